@@ -260,6 +260,11 @@ export class Replica {
     return this.node.requests.inFlight;
   }
 
+  /** How many of them it admits at present. */
+  get requestsLimit(): number {
+    return Math.min(this.config.requestsMax, this.node.requests.transferShare.limit);
+  }
+
   /** Conversations with peers in progress. */
   get conversationsOpen(): number {
     return this.node.conversations.size;

@@ -13,14 +13,14 @@ import {
   jsonAnswer,
   problemAnswer,
 } from "../node_api/http/answers.ts";
-import { keyAnswer, type SealedContext } from "../node_api/http/key_answers.ts";
+import { type Asker, keyAnswer, type SealedContext } from "../node_api/http/key_answers.ts";
 import {
   CONTEXT_REFUSALS,
   keyOf,
   keyQueries,
+  type KeyRequest,
   KV_PREFIX,
   readKeyRequest,
-  type RequestHead,
   tooLarge,
 } from "../node_api/http/key_requests.ts";
 import { LIST_PATH, listAnswer, readListRequest } from "../node_api/http/listing.ts";
@@ -198,7 +198,7 @@ export class SimulatedHost implements ClientHost {
       request,
       given,
       end,
-      (reply, operation) => this.answerTo(head, operation, reply as ClientReply),
+      (reply, operation) => this.answerTo(head, asked, operation, reply as ClientReply),
     );
     if (!live.isOver) {
       exchanged.values.set(live.run.driver.history.size, { value: base64, contentType });
@@ -265,8 +265,13 @@ export class SimulatedHost implements ClientHost {
     return { token, tag: token };
   }
 
-  private answerTo(head: RequestHead, operation: Operation, stored: ClientReply): HttpAnswer {
-    const { key, returned } = operation;
+  private answerTo(
+    head: Asker,
+    asked: KeyRequest,
+    operation: Operation,
+    stored: ClientReply,
+  ): HttpAnswer {
+    const { returned } = operation;
     const reply: ClientReply = stored.status !== "read" ? stored : {
       ...stored,
       siblings: stored.siblings.map((version, i) => ({
@@ -274,7 +279,7 @@ export class SimulatedHost implements ClientHost {
         ...this.exchanged.values.get(returned[i] ?? 0),
       })),
     };
-    return keyAnswer(head, key, reply, {
+    return keyAnswer(head, asked, reply, {
       config: this.live.scenario.config,
       tokens: { seal: (_key, context) => this.seal(operation, context) },
       decoded: (base64) => bytesOfCharacters(atob(base64)),

@@ -69,7 +69,7 @@ export class OpenStreams {
   }
 }
 
-const METHODS = "GET, HEAD, PUT, DELETE, OPTIONS";
+const METHODS = "GET, HEAD, PUT, POST, DELETE, OPTIONS";
 const REQUEST_HEADERS =
   "content-type, x-dynamo-context, accept, if-none-match, authorization, x-request-id";
 const EXPOSED_HEADERS =

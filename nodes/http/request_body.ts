@@ -9,7 +9,7 @@
 
 type Body = { readonly kind: "read"; readonly bytes: Uint8Array<ArrayBuffer> } | UnreadBody;
 
-type UnreadBody =
+export type UnreadBody =
   | { readonly kind: "too-large" }
   /** `broken`: the client disconnected or violated the protocol. The others are codes of problems. */
   | { readonly kind: "broken" | "too-slow" | "overloaded"; readonly detail: string };

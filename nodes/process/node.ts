@@ -143,7 +143,9 @@ export async function startNode(
   let stopping: Promise<void> | undefined;
   const stop = async () => {
     service.stopAccepting();
-    await finishRequests(() => requests.size + service.host.requestsWaiting > 0);
+    await finishRequests(() =>
+      requests.size + rest.batches.open + service.host.requestsWaiting > 0
+    );
     await listening.close();
     changes.close();
     await service.close();

@@ -14,12 +14,13 @@ import { debugRoutes } from "./debug.ts";
 import { faultRoutes, ifFaultsAllowed } from "./faults.ts";
 import { healthRoutes } from "./health.ts";
 import { type JsonRoutes, jsonServer } from "./json_route.ts";
-import { kvRoutes } from "./kv.ts";
+import { type BatchOptions, batchRoutes } from "./batch.ts";
+import { KvHandlers, kvRoutes } from "./kv.ts";
 import { listingRoutes } from "./listing.ts";
 import { membershipRoutes } from "./membership.ts";
 import { ringRoutes } from "./ring.ts";
 
-export interface RouteOptions {
+export interface RouteOptions extends BatchOptions {
   /** The address that the server listens on. */
   readonly host: string;
   /** Whether the answer to this request may name keys. */
@@ -30,9 +31,11 @@ export interface RouteOptions {
 
 export function apiRoutes(service: NodeService, options: RouteOptions): readonly ApiRoute[] {
   const json = jsonServer(service, options.host);
+  const kv = new KvHandlers(service);
   const routes: readonly ApiRoute[] = routesIn({
-    ...kvRoutes(service),
+    ...kvRoutes(service, kv),
     ...listingRoutes(service),
+    ...batchRoutes(service, kv, options),
     ...json(ringRoutes(service)),
     ...json(stateRoutes(service, options)),
     ...eventRoutes(service),

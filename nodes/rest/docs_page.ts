@@ -131,7 +131,9 @@ function curlLine(url: string, verb: string, path: string, operation: Operation)
   if (content !== undefined) {
     const [type, { example }] = content;
     if (example === undefined) parts.push("--data-binary hello");
-    else parts.push(`-H 'Content-Type: ${type}' -d '${JSON.stringify(example)}'`);
+    else if (typeof example === "string") {
+      parts.push(`-H 'Content-Type: ${type}' --data-binary '${example.trim()}'`);
+    } else parts.push(`-H 'Content-Type: ${type}' -d '${JSON.stringify(example)}'`);
   }
   const examples = new Map(
     (operation.parameters ?? []).map((each) => [each.name, each.schema?.example]),

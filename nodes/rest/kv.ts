@@ -2,7 +2,8 @@
 import type { ClientReply, ClientRequest } from "../../lib/dynamo/types/client_messages.ts";
 import { VALUE_BYTES_MAX } from "../../lib/dynamo/types/config.ts";
 import { type HttpAnswer, problemAnswer, responseOf } from "../../lib/node_api/http/answers.ts";
-import { keyAnswer, type Wording } from "../../lib/node_api/http/key_answers.ts";
+import type { LineCall } from "../../lib/node_api/http/batch_lines.ts";
+import { type Asker, keyAnswer, type Wording } from "../../lib/node_api/http/key_answers.ts";
 import {
   CONTEXT_HEADER,
   keyQueries,
@@ -13,7 +14,7 @@ import {
 } from "../../lib/node_api/http/key_requests.ts";
 import { decodedValue, encodedValue } from "../codec/decoded_values.ts";
 import type { NodeService } from "../host/node_service.ts";
-import { readBody } from "../http/request_body.ts";
+import { readBody, type UnreadBody } from "../http/request_body.ts";
 import type { Answer, Handler, RouteTable } from "./api_route.ts";
 import { PutBudget } from "./put_budget.ts";
 
@@ -41,16 +42,14 @@ const FAILURES: Readonly<Record<number, Answer>> = {
     "disk. So is every delete without a context there, or in a range that is in doubt",
 };
 
-export function kvRoutes(service: NodeService): RouteTable {
-  const { config } = service;
+export function kvRoutes({ config }: NodeService, kv: KvHandlers): RouteTable {
   const tooManySiblings = `The key would have more than ${config.siblingsMax} siblings, or more ` +
     `than ${config.siblingBytesMax} bytes in them. Nothing was stored. Read the key, merge its ` +
     "values, and put the result with the context of that read";
-  const kv = new KvHandlers(service);
   const options = keyQueries(config);
   const handler = (method: "get" | "put" | "delete"): Handler => async (request, target) => {
     const asked = readKeyRequest(method, request, target, options);
-    return responseOf("status" in asked ? asked : await kv[method](request, asked));
+    return responseOf("status" in asked ? asked : await kv.single(request, asked));
   };
   return {
     "GET /kv/{key}": {
@@ -131,7 +130,16 @@ function namesOf(headers: Readonly<Record<string, string>>): string {
   return Object.keys(headers).join(", ");
 }
 
-class KvHandlers {
+/** The answer to a request whose body could not be read. */
+export function unreadAnswer(body: UnreadBody, ifTooLarge: HttpAnswer): HttpAnswer {
+  if (body.kind === "too-large") return ifTooLarge;
+  return problemAnswer(body.kind === "broken" ? "invalid" : body.kind, body.detail);
+}
+
+type Opened = Pick<ClientRequest & { method: "put" }, "context" | "fastest">;
+
+/** Carries out calls for keys, whether they come alone or in a batch. A bad context throws. */
+export class KvHandlers {
   private readonly budget = new PutBudget();
   private readonly wording: Wording;
 
@@ -139,33 +147,46 @@ class KvHandlers {
     this.wording = { config: service.config, tokens: service.tokens, decoded: decodedValue };
   }
 
-  async get(request: Request, { key, options }: KeyRequest): Promise<HttpAnswer> {
-    return keyAnswer(
-      request,
-      key,
-      await this.ask({ ...options, method: "get", key }),
-      this.wording,
-    );
+  single(request: Request, asked: KeyRequest): Promise<HttpAnswer> {
+    return asked.method === "put"
+      ? this.upload(request, asked)
+      : this[asked.method](request, asked);
   }
 
-  async put(request: Request, asked: KeyRequest): Promise<HttpAnswer> {
-    const { key, options, token, contentType } = asked;
-    const { config, meter, tokens } = this.service;
-    const opened = token === null ? { context: null } : tokens.open(key, token);
+  line(call: LineCall): Promise<HttpAnswer> {
+    if (call.method !== "put") return this[call.method]("line", call);
+    return this.put("line", call, this.open(call), call.value);
+  }
+
+  private async get(asker: Asker, asked: KeyRequest): Promise<HttpAnswer> {
+    const reply = await this.ask({ ...asked.options, method: "get", key: asked.key });
+    return keyAnswer(asker, asked, reply, this.wording);
+  }
+
+  private async upload(request: Request, asked: KeyRequest): Promise<HttpAnswer> {
+    const opened = this.open(asked);
     const body = await readBody(request, VALUE_BYTES_MAX);
+    if (body.kind === "read") return await this.put(request, asked, opened, body.bytes);
     // These refusals never reach the service, which counts all other requests.
-    if (body.kind === "overloaded") meter.load.offered++;
-    if (body.kind === "too-large") return tooLarge(request.headers.get("content-length") ?? "more");
-    if (body.kind !== "read") {
-      return problemAnswer(body.kind === "broken" ? "invalid" : body.kind, body.detail);
-    }
-    const { length } = body.bytes;
+    if (body.kind === "overloaded") this.service.meter.load.offered++;
+    return unreadAnswer(body, tooLarge(request.headers.get("content-length") ?? "more"));
+  }
+
+  private async put(
+    asker: Asker,
+    asked: KeyRequest,
+    opened: Opened,
+    bytes: Uint8Array,
+  ): Promise<HttpAnswer> {
+    const { key, options, contentType } = asked;
+    const { config, meter } = this.service;
+    const { length } = bytes;
     const timeoutMs = await this.budget.take(length, options.timeoutMs ?? config.timeoutMs);
     if (typeof timeoutMs === "string") {
       meter.load.offered++;
       return problemAnswer("overloaded", timeoutMs);
     }
-    const value = encodedValue(body.bytes);
+    const value = encodedValue(bytes);
     const reply = await this.ask({
       ...options,
       timeoutMs,
@@ -176,13 +197,17 @@ class KvHandlers {
       ...opened,
     });
     this.budget.release(length);
-    return keyAnswer(request, key, reply, this.wording);
+    return keyAnswer(asker, asked, reply, this.wording);
   }
 
-  async delete(request: Request, { key, options, token }: KeyRequest): Promise<HttpAnswer> {
-    const opened = token === null ? { context: null } : this.service.tokens.open(key, token);
-    const reply = await this.ask({ ...options, method: "delete", key, ...opened });
-    return keyAnswer(request, key, reply, this.wording);
+  private async delete(asker: Asker, asked: KeyRequest): Promise<HttpAnswer> {
+    const { key, options } = asked;
+    const reply = await this.ask({ ...options, method: "delete", key, ...this.open(asked) });
+    return keyAnswer(asker, asked, reply, this.wording);
+  }
+
+  private open({ key, token }: KeyRequest): Opened {
+    return token === null ? { context: null } : this.service.tokens.open(key, token);
   }
 
   private ask(request: ClientRequest): Promise<ClientReply> {

@@ -7,10 +7,18 @@ import { ConfigError } from "../../lib/dynamo/types/config.ts";
 import type { NodeService } from "../host/node_service.ts";
 import { Cors, HostCheck } from "../http/access.ts";
 import { allowOf, wrongMethod } from "../../lib/node_api/http/allow.ts";
-import { CACHE_CONTROL } from "../../lib/node_api/http/answers.ts";
+import { BATCH_PATH } from "../../lib/node_api/batch_limits.ts";
+import {
+  CACHE_CONTROL,
+  documentAnswer,
+  type HttpAnswer,
+  problemAnswer,
+  responseOf,
+} from "../../lib/node_api/http/answers.ts";
+import { BatchRoom } from "../../lib/node_api/http/batch_runs.ts";
 import { headOf, measureHead, serveApp } from "../http/head.ts";
 import { indented, isPretty } from "../../lib/node_api/http/pretty.ts";
-import { problem, ProblemError, problemResponse } from "../http/problems.ts";
+import { problem, ProblemError } from "../http/problems.ts";
 import { isLogged, type NodeLog } from "../system/log.ts";
 import { BearerCheck } from "../system/secret.ts";
 import { RPC_PATH } from "../rpc/messages.ts";
@@ -38,7 +46,7 @@ export interface RestOptions extends Accepted, Pick<RouteOptions, "certificates"
   /** Whether clients may list keys. With the cluster's secret they always may. */
   readonly listKeys?: boolean;
   /** Called with internal errors. */
-  readonly onError?: (error: unknown, requestId: string) => void;
+  readonly onError?: (error: unknown, requestId?: string) => void;
   /** Gets a line for each request, if the level is `debug`. */
   readonly log?: NodeLog;
 }
@@ -47,25 +55,27 @@ export interface Rest {
   /** Answers any request; never throws. */
   readonly fetch: (request: Request) => Promise<Response>;
   readonly routes: readonly ApiRoute[];
+  /** A batch goes on after `fetch` has returned the beginning of its answer. */
+  readonly batches: Pick<BatchRoom, "open">;
   /** Accepts these from now on, and ends the streams that others have opened. */
   readonly accept: (accepted: Accepted) => void;
 }
 
 export function createRest(service: NodeService, options: RestOptions): Rest {
   const credentials = credentialsOf(options, service);
-  const { accept } = credentials;
-  const routes = apiRoutes(service, { ...options, maySeeKeys: credentials.maySeeKeys });
-  const hosts = new HostCheck(options.host, () => service.self.url);
-  const cors = new Cors(options.allowOrigins ?? []);
-  const handle = dispatcher(routes, service, credentials, options.listKeys === true);
-  const failureOf = (error: unknown, { method }: Request, requestId: string) => {
+  const { accept, maySeeKeys } = credentials;
+  const failureOf = (error: unknown, isRead: boolean, requestId?: string): HttpAnswer => {
     const refused = refusalOf(error);
     if (refused !== null) return refused;
     options.onError?.(error, requestId);
-    return problem("internal", "the node had an internal error; see its log", {
-      definite: method === "GET" || method === "HEAD",
-    });
+    const detail = "the node had an internal error; see its log";
+    return problemAnswer("internal", detail, { definite: isRead });
   };
+  const batches = new BatchRoom(() => service.replica.requestsLimit);
+  const routes = apiRoutes(service, { ...options, maySeeKeys, batches, failureOf });
+  const hosts = new HostCheck(options.host, () => service.self.url);
+  const cors = new Cors(options.allowOrigins ?? []);
+  const handle = dispatcher(routes, service, credentials, options.listKeys === true);
   const log = isLogged("debug") ? options.log : undefined;
   const fetch = async (request: Request) => {
     const id = requestIdOf(request);
@@ -73,14 +83,19 @@ export function createRest(service: NodeService, options: RestOptions): Rest {
     let response = cors.isOff ? null : cors.preflight(request);
     if (response === null) {
       let isCounted = false;
+      let hasLines = false;
       try {
         const target = targetOf(request.url);
+        hasLines = isBatch(request, target);
         // The refusals of a node that starts or stops are no outage: clients turn to the others.
-        isCounted = target.path.startsWith(KV_PREFIX) && service.whyNoExport() === null;
+        isCounted = (hasLines || target.path.startsWith(KV_PREFIX)) &&
+          service.whyNoExport() === null;
         response = hosts.refuse(target.authority) ?? await handle(request, target);
       } catch (error) {
-        response = failureOf(error, request, id);
+        response = responseOf(failureOf(error, ["GET", "HEAD"].includes(request.method), id));
       }
+      // A batch that is served counts line by line.
+      if (hasLines && response.ok) isCounted = false;
       if (isCounted) service.meter.responded(request.method, response.status);
       if (isPretty(request.url)) response = await indented(response);
       if (!cors.isOff) cors.mark(request, response);
@@ -90,18 +105,22 @@ export function createRest(service: NodeService, options: RestOptions): Rest {
     if (logAnswer) await logAnswer(response);
     return response;
   };
-  return { routes, accept, fetch };
+  return { routes, accept, fetch, batches };
+}
+
+function isBatch({ method }: Request, { path }: Target): boolean {
+  return path === BATCH_PATH && method === "POST";
 }
 
 /** The answer to an error caused by the request or by the disk; null for an internal error. */
-function refusalOf(error: unknown): Response | null {
+function refusalOf(error: unknown): HttpAnswer | null {
   if (
     error instanceof TargetError || error instanceof TokenError || error instanceof ConfigError
   ) {
-    return problem("invalid", error.message);
+    return problemAnswer("invalid", error.message);
   }
-  if (error instanceof ProblemError) return problemResponse(error.problem);
-  return error instanceof StorageError ? problem("storage-failed", error.message) : null;
+  if (error instanceof ProblemError) return documentAnswer(error.problem, {});
+  return error instanceof StorageError ? problemAnswer("storage-failed", error.message) : null;
 }
 
 interface Credentials {
@@ -138,10 +157,11 @@ function dispatcher(
 ): Handler {
   const ofKeys = routes.filter(({ path }) => path.startsWith(KV_PREFIX));
   const ofPeers = routes.filter(({ path }) => path === RPC_PATH);
-  const ofListing = routes.filter(({ path }) => path === LIST_PATH);
-  const others = routes.filter((route) => ![...ofKeys, ...ofPeers, ...ofListing].includes(route));
-  const list = byMethod(ofListing);
-  const listForClients = forClients(listsKeys ? list : refuseListing, service, clients);
+  const ofManyKeys = routes.filter(({ path }) => path === LIST_PATH);
+  const others = routes.filter((route) => ![...ofKeys, ...ofPeers, ...ofManyKeys].includes(route));
+  const listOrBatch = byMethod(ofManyKeys);
+  const batch = forClients(listOrBatch, service, clients);
+  const listForClients = forClients(listsKeys ? listOrBatch : refuseListing, service, clients);
   const kv = forClients(byMethod(ofKeys, keyOf), service, clients);
   const rpc = byMethod(ofPeers.map((route) => forPeers(route, peers)));
   const app = createApp(others.map((route) => forReadersOfKeys(route, maySeeKeys)), peers);
@@ -149,8 +169,10 @@ function dispatcher(
     if (target.path.startsWith(KV_PREFIX)) return kv(request, target);
     if (target.path === RPC_PATH) return rpc(request, target);
     if (target.path !== LIST_PATH) return serveApp(app, request);
+    // The secret opens only the listing.
+    if (request.method !== "GET" && request.method !== "HEAD") return batch(request, target);
     const hasSecret = peers.passes(request.headers.get("authorization"));
-    return (hasSecret ? list : listForClients)(request, target);
+    return (hasSecret ? listOrBatch : listForClients)(request, target);
   };
 }
 
@@ -254,7 +276,7 @@ function createApp(routes: readonly ApiRoute[], peers: BearerCheck): Hono {
     // Answered here, so that an answer to HEAD gets its length.
     const refused = refusalOf(error);
     if (refused === null) throw error;
-    return refused;
+    return responseOf(refused);
   });
   return app;
 }

@@ -22,7 +22,7 @@ const LIMIT_MAX = 4_096;
 
 export class TransferShare {
   /** The most requests of clients that may be in flight. */
-  private limit = Infinity;
+  limit = Infinity;
   private wasOverloaded = false;
 
   /** A tick has come `lateUs` after its time, while ranges move. */

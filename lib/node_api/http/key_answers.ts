@@ -13,7 +13,7 @@ import type { CausalContext } from "../../dynamo/versions/versions.ts";
 import type { Shape } from "../routes.ts";
 import { acceptsAnything, prefers } from "./accept.ts";
 import { errorAnswer, type HttpAnswer, jsonAnswer, problemAnswer } from "./answers.ts";
-import { CONTEXT_HEADER, type RequestHead } from "./key_requests.ts";
+import { CONTEXT_HEADER, type KeyRequest, type RequestHead } from "./key_requests.ts";
 import { isPretty } from "./pretty.ts";
 import { isRaw } from "./raw.ts";
 import { shownVersion } from "./shown_version.ts";
@@ -43,9 +43,12 @@ const VALUE_HEADERS = {
 
 const RAW_NOTE = "This is an envelope. Add ?raw to the URL to get the stored value itself.";
 
+/** A request's headers choose the form of its answer. A line of a batch always gets short JSON. */
+export type Asker = RequestHead | "line";
+
 export function keyAnswer(
-  request: RequestHead,
-  key: string,
+  request: Asker,
+  { method, key }: KeyRequest,
   reply: ClientReply,
   wording: Wording,
 ): HttpAnswer {
@@ -56,25 +59,24 @@ export function keyAnswer(
     reply.error.context ? tokens.seal(key, reply.error.context).token : null,
   );
   // Sets and counters need siblings. The usual mode is left out, to keep the headers short.
-  if (mode === "dvv" || request.method === "PUT" || request.method === "DELETE") return answer;
+  if (mode === "dvv" || method !== "get") return answer;
   return { ...answer, headers: { ...answer.headers, "x-dynamo-mode": mode } };
 }
 
-function answerWritten(request: RequestHead, reply: WriteReply, { tokens }: Wording): HttpAnswer {
+function answerWritten(request: Asker, reply: WriteReply, { tokens }: Wording): HttpAnswer {
   const { key, coordinator, acks, hints, replicas } = reply;
   const context = tokens.seal(key, reply.context).token;
-  const body: Shape<"Written"> = wantsJson(request)
+  const body: Shape<"Written"> = request !== "line" && wantsJson(request)
     ? { key, context, coordinator, acks, hints, replicas, seen: seenIn(reply.context) }
     : { key, context, coordinator, acks, hints };
   return jsonAnswer(body, { [CONTEXT_HEADER]: context });
 }
 
-function answerRead(request: RequestHead, reply: ReadReply, wording: Wording): HttpAnswer {
+function answerRead(request: Asker, reply: ReadReply, wording: Wording): HttpAnswer {
   const { config, tokens, decoded } = wording;
   const { key, siblings, coordinator, replicas } = reply;
   const fastest = config.coordinator === "fastest" ? reply.answerers[0] : undefined;
   const sealed = reply.context && tokens.seal(key, reply.context, fastest);
-  const json = wantsJson(request);
   const [first] = siblings;
   if (first === undefined || sealed === null) {
     return problemAnswer(
@@ -93,6 +95,14 @@ function answerRead(request: RequestHead, reply: ReadReply, wording: Wording): H
     );
   }
   const many = siblings.length > 1;
+  const envelope = (): Omit<Shape<"Read">, "replicas"> => ({
+    key,
+    context: sealed.token,
+    siblings: siblings.map((each) => shownVersion(each, decoded)),
+    coordinator,
+  });
+  if (request === "line") return jsonAnswer(envelope(), {}, many ? 300 : 200);
+  const json = wantsJson(request);
   const headers: Record<string, string> = {
     ...VALUE_HEADERS,
     [CONTEXT_HEADER]: sealed.token,
@@ -111,13 +121,7 @@ function answerRead(request: RequestHead, reply: ReadReply, wording: Wording): H
       headers,
     };
   }
-  const body: Shape<"Read"> = {
-    key,
-    context: sealed.token,
-    siblings: siblings.map((each) => shownVersion(each, decoded)),
-    coordinator,
-    replicas,
-  };
+  const body: Shape<"Read"> = { ...envelope(), replicas };
   if (many) return jsonAnswer(body, headers, 300);
   const mayExpectValue = acceptsAnything(request.headers.get("accept"));
   return jsonAnswer(mayExpectValue ? { note: RAW_NOTE, ...body } : body, headers);

@@ -36,6 +36,7 @@ export interface RequestHead {
 }
 
 export interface KeyRequest {
+  readonly method: "get" | "put" | "delete";
   readonly key: string;
   readonly options: RequestOptions;
   /** The context of a write, still sealed. */
@@ -64,10 +65,10 @@ export const REFUSED_HEADERS = {
 
 /** Throws {@link TargetError}, or returns the answer to a request that is refused in another way. */
 export function readKeyRequest(
-  method: "get" | "put" | "delete",
+  method: KeyRequest["method"],
   request: RequestHead,
   target: Target,
-  queries: ReturnType<typeof keyQueries>,
+  queries: KeyQueries,
 ): KeyRequest | HttpAnswer {
   const { headers } = request;
   const key = keyOf(target);
@@ -76,15 +77,20 @@ export function readKeyRequest(
   if (options.raw !== undefined) delete options.raw;
   refuseHeaders(request, REFUSED_HEADERS[method]);
   const token = method === "get" ? null : headers.get(CONTEXT_HEADER);
-  if (method !== "put") return { key, options, token, contentType: "" };
+  if (method !== "put") return { method, key, options, token, contentType: "" };
   const encoding = headers.get("content-encoding");
   if (encoding !== null && encoding.toLowerCase() !== "identity") {
     const detail = `Content-Encoding is not kept with a value: it is '${encoding.slice(0, 60)}'. ` +
       "Leave it out, and name the compressed format in Content-Type";
     return problemAnswer("unsupported-media-type", detail, {}, { "accept-encoding": "identity" });
   }
-  const contentType = headers.get("content-type") ?? CONTENT_TYPE_DEFAULT;
-  if (isContentType(contentType)) return { key, options, token, contentType };
+  return { method, key, options, token, contentType: contentTypeOf(headers.get("content-type")) };
+}
+
+/** The type that a value is stored with. Throws {@link TargetError}. */
+export function contentTypeOf(given: string | null): string {
+  if (given === null) return CONTENT_TYPE_DEFAULT;
+  if (isContentType(given)) return given;
   throw new TargetError("Content-Type must be 1 to 255 printable characters");
 }
 
@@ -110,6 +116,8 @@ function refuseHeaders(
 export function keyOf({ path }: Target): string {
   return keyIn(path, KV_PREFIX);
 }
+
+export type KeyQueries = ReturnType<typeof keyQueries>;
 
 /** The query parameters of each method. */
 export function keyQueries({ n }: ClusterConfig) {

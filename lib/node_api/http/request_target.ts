@@ -46,7 +46,11 @@ export function keyIn(path: string, prefix: string): string {
   if (!/^[!-~]*$/.test(segment)) {
     throw new TargetError("a key must be percent-encoded: the path has characters beyond ASCII");
   }
-  const key = segment.includes("%") ? decoded(segment) : segment;
+  return checkedKey(segment.includes("%") ? decoded(segment) : segment);
+}
+
+/** Throws {@link TargetError} unless the text can be a key. */
+export function checkedKey(key: string): string {
   if (key === "." || key === "..") {
     throw new TargetError(
       `a key cannot be '${key}': most clients and proxies resolve it as a path`,
@@ -141,6 +145,7 @@ export function readQuery<T extends Record<string, unknown>>(
   return found;
 }
 
-function cut(text: string): string {
+/** The beginning of a client's text, for a message. */
+export function cut(text: string): string {
   return text.length > 60 ? `${text.slice(0, 60)}…` : text;
 }

@@ -1,0 +1,212 @@
+/**
+ * The lines of `POST /kv`. A line is read into what a request to `/kv/{key}` asks for, and the answer
+ * to that request is written as a line. So both routes share all that lies between.
+ */
+import { VALUE_BYTES_MAX } from "../../dynamo/types/config.ts";
+import { BATCH_BYTES_MAX, BATCH_LINES_MAX, BATCH_TYPE, isBatchType } from "../batch_limits.ts";
+import { type HttpAnswer, problemAnswer } from "./answers.ts";
+import {
+  contentTypeOf,
+  type KeyQueries,
+  type KeyRequest,
+  type RequestHead,
+  tooLarge,
+} from "./key_requests.ts";
+import { checkedKey, cut, readQuery, type Target, TargetError } from "./request_target.ts";
+
+export interface RawLine {
+  /** Counted from 1, with the blank lines, as an editor does. */
+  readonly number: number;
+  readonly bytes: Uint8Array;
+}
+
+export interface LineCall extends KeyRequest {
+  /** Empty unless it is a put. */
+  readonly value: Uint8Array;
+}
+
+export interface Line {
+  readonly id: string | number | null;
+  /** For the metrics. A line without a known method counts as a get. */
+  readonly method: KeyRequest["method"];
+  /** An answer if the line is refused. */
+  readonly call: LineCall | HttpAnswer;
+}
+
+export interface LineReading {
+  readonly queries: KeyQueries;
+  /** Throws unless the text is base64. */
+  readonly decoded: (base64: string) => Uint8Array;
+}
+
+type Fields = Readonly<Record<string, unknown>>;
+
+const NEWLINE = 10;
+const BLANKS: readonly (number | undefined)[] = [9, NEWLINE, 13, 32];
+/** It drops a byte order mark at the start of a line. */
+const UTF8 = new TextDecoder("utf-8", { fatal: true });
+const ENCODER = new TextEncoder();
+const NO_VALUE = new Uint8Array();
+const METHODS: readonly unknown[] = ["get", "put", "delete"];
+const FIELDS = ["id", "method", "key", "value", "valueBase64", "contentType", "context"];
+
+export const BATCH_TOO_LARGE = problemAnswer(
+  "too-large",
+  `a batch must have at most ${BATCH_LINES_MAX} lines and ${BATCH_BYTES_MAX} bytes: it has more. ` +
+    "Nothing was done. Send it in parts",
+);
+
+/** The refusal of a batch by its head; null if its body may be read. Throws {@link TargetError}. */
+export function refusalOfBatch({ headers }: RequestHead, { query }: Target): HttpAnswer | null {
+  readQuery(query, {});
+  const type = headers.get("content-type");
+  if (!isBatchType(type)) {
+    const given = type === null ? "missing" : `'${cut(type)}'`;
+    const detail = `Content-Type must be ${BATCH_TYPE}: it is ${given}`;
+    return problemAnswer("unsupported-media-type", detail, {}, { "accept-post": BATCH_TYPE });
+  }
+  const encoding = headers.get("content-encoding");
+  if (encoding === null || encoding.toLowerCase() === "identity") return null;
+  const detail = `a batch must have no Content-Encoding: it is '${cut(encoding)}'`;
+  return problemAnswer("unsupported-media-type", detail, {}, { "accept-encoding": "identity" });
+}
+
+/** The lines that are not blank; null if the body is beyond the limits. */
+export function splitLines(body: Uint8Array): RawLine[] | null {
+  if (body.length > BATCH_BYTES_MAX) return null;
+  const lines: RawLine[] = [];
+  for (let at = 0, number = 1; at < body.length;) {
+    if (BLANKS.includes(body[at])) {
+      if (body[at++] === NEWLINE) number++;
+      continue;
+    }
+    if (lines.length === BATCH_LINES_MAX) return null;
+    const newline = body.indexOf(NEWLINE, at);
+    const end = newline === -1 ? body.length : newline;
+    lines.push({ number, bytes: body.subarray(at, end) });
+    at = end;
+  }
+  return lines;
+}
+
+export function readLine({ number, bytes }: RawLine, reading: LineReading): Line {
+  let id: Line["id"] = null;
+  let method: Line["method"] = "get";
+  try {
+    const fields = fieldsIn(bytes);
+    id = idOf(fields["id"]);
+    if (!METHODS.includes(fields["method"])) {
+      throw wrong("method", "get, put or delete", fields["method"]);
+    }
+    method = fields["method"] as Line["method"];
+    return { id, method, call: callOf(method, fields, reading) };
+  } catch (error) {
+    if (!(error instanceof TargetError)) throw error;
+    const place = id === null ? { line: number } : {};
+    return { id, method, call: problemAnswer("invalid", error.message, place) };
+  }
+}
+
+/** The answer's JSON document, with the id, the status and the headers that it does not repeat. */
+export function answerLine(id: Line["id"], { status, content, headers }: HttpAnswer): string {
+  const { "x-dynamo-mode": mode, "retry-after": retryAfter } = headers;
+  let front = `{"id":${JSON.stringify(id)},`;
+  // A problem document has its status already.
+  if (status < 400) front += `"status":${status},`;
+  if (mode !== undefined) front += `"mode":"${mode}",`;
+  if (retryAfter !== undefined) front += `"retryAfter":${retryAfter},`;
+  return front + (content?.body as string).slice("{".length);
+}
+
+function fieldsIn(bytes: Uint8Array): Fields {
+  let fields: unknown;
+  try {
+    fields = JSON.parse(UTF8.decode(bytes));
+  } catch (error) {
+    const { message } = error as Error;
+    const advice = message.includes("after JSON")
+      ? ". curl keeps line ends only with --data-binary"
+      : "";
+    throw new TargetError(`a line must be one JSON object, in UTF-8: ${message}${advice}`);
+  }
+  if (typeof fields !== "object" || fields === null || Array.isArray(fields)) {
+    throw wrong("a line", "one JSON object", fields);
+  }
+  return fields as Fields;
+}
+
+/** A larger number would come back rounded, and so match no call or another one. */
+function idOf(id: unknown): string | number {
+  if (typeof id === "string") return id;
+  if (typeof id === "number" && Math.abs(id) <= Number.MAX_SAFE_INTEGER) return id;
+  throw wrong("id", "a string, or a number below 2^53", id);
+}
+
+/** A field that is null counts as left out, so the `context` of any answer can be sent back. */
+function callOf(method: Line["method"], fields: Fields, reading: LineReading): Line["call"] {
+  const key = checkedKey(textOf("key", fields["key"]));
+  const options = optionsIn(fields, reading.queries[method] as KeyQueries["delete"]);
+  // As around a header's value, white space does not count.
+  const header = (name: string): string | null =>
+    (fields[name] ?? null) === null ? null : textOf(name, fields[name]).trim();
+  const token = method === "get" ? null : header("context");
+  const contentType = method === "put" ? contentTypeOf(header("contentType")) : "";
+  const value = valueIn(method, fields, reading);
+  if (value.length > VALUE_BYTES_MAX) return tooLarge(value.length);
+  return { method, key, options, token, contentType, value };
+}
+
+function optionsIn(fields: Fields, parameters: KeyQueries["delete"]): KeyRequest["options"] {
+  const options: Record<string, unknown> = {};
+  for (const name in fields) {
+    const given = fields[name];
+    if (given === null || FIELDS.includes(name)) continue;
+    if (!Object.hasOwn(parameters, name)) {
+      const allowed = [...FIELDS, ...Object.keys(parameters)].join(", ");
+      throw new TargetError(`unknown field '${cut(name)}': allowed here are ${allowed}`);
+    }
+    const text = typeof given === "object" ? shown(given) : String(given);
+    const value = parameters[name as keyof typeof parameters].read(name, text);
+    // The answer to a line has only one form.
+    if (name !== "raw") options[name] = value;
+  }
+  return options;
+}
+
+function valueIn(method: Line["method"], fields: Fields, { decoded }: LineReading): Uint8Array {
+  const { value = null, valueBase64 = null } = fields;
+  if (method !== "put") {
+    if (value === null && valueBase64 === null) return NO_VALUE;
+    throw new TargetError(`only a put has a value: this line is a ${method}`);
+  }
+  if ((value === null) === (valueBase64 === null)) {
+    const has = value === null ? "neither" : "both";
+    throw new TargetError(`a put must have either value or valueBase64: it has ${has}`);
+  }
+  if (value !== null) return ENCODER.encode(textOf("value", value));
+  const base64 = textOf("valueBase64", valueBase64);
+  try {
+    return decoded(base64);
+  } catch {
+    throw wrong("valueBase64", "base64, with + and /", base64);
+  }
+}
+
+/** UTF-8 has no lone surrogates, so such a text would be stored as another one. */
+function textOf(name: string, given: unknown): string {
+  if (typeof given !== "string") throw wrong(name, "a string", given);
+  if (given.isWellFormed()) return given;
+  throw new TargetError(`${name} must be valid Unicode text: it has a lone surrogate`);
+}
+
+function wrong(name: string, expected: string, given: unknown): TargetError {
+  return new TargetError(`${name} must be ${expected}: it is ${shown(given)}`);
+}
+
+function shown(given: unknown): string {
+  if (typeof given === "string") return `'${cut(given)}'`;
+  if (typeof given !== "object" || given === null) {
+    return given === undefined ? "missing" : `${given}`;
+  }
+  return Array.isArray(given) ? "an array" : "an object";
+}

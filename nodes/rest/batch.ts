@@ -1,0 +1,163 @@
+/** `POST /kv`: many gets, puts and deletes in one request. */
+import { Buffer } from "node:buffer";
+import { BATCH_BYTES_MAX, BATCH_LINES_MAX, BATCH_TYPE } from "../../lib/node_api/batch_limits.ts";
+import { type HttpAnswer, problemAnswer, responseOf } from "../../lib/node_api/http/answers.ts";
+import {
+  answerLine,
+  BATCH_TOO_LARGE,
+  type Line,
+  refusalOfBatch,
+  splitLines,
+} from "../../lib/node_api/http/batch_lines.ts";
+import { type BatchRoom, BatchRun, type LineServer } from "../../lib/node_api/http/batch_runs.ts";
+import { keyQueries } from "../../lib/node_api/http/key_requests.ts";
+import { decodedValue } from "../codec/decoded_values.ts";
+import type { NodeService } from "../host/node_service.ts";
+import { readBody } from "../http/request_body.ts";
+import type { RouteTable } from "./api_route.ts";
+import { type KvHandlers, unreadAnswer } from "./kv.ts";
+
+export interface BatchOptions {
+  readonly batches: BatchRoom;
+  /** The answer to an error that a call has thrown. */
+  readonly failureOf: (error: unknown, isRead: boolean) => HttpAnswer;
+}
+
+/** A caller that takes no answers for so long loses the rest of its batch, which holds memory. */
+const STALL_MS = 60_000;
+const STALLED = problemAnswer(
+  "too-slow",
+  `the answers were not read for ${STALL_MS} ms, so the batch has ended. ` +
+    "A write without an answer may have been made",
+  { title: "The answers were not read in time", definite: false },
+);
+const EXAMPLE = '{"id":1,"method":"put","key":"greeting","value":"hello"}\n' +
+  '{"id":2,"method":"get","key":"cart"}\n';
+
+export function batchRoutes(
+  service: NodeService,
+  kv: KvHandlers,
+  options: BatchOptions,
+): RouteTable {
+  const { batches } = options;
+  const server = lineServer(service, kv, options);
+  return {
+    "POST /kv": {
+      access: "clients",
+      summary: "Make many calls",
+      description:
+        "Each line is a JSON object with an `id`, a `method` (get, put or delete) and a `key`. It may " +
+        "have `value` or `valueBase64`, `contentType`, `context` and the parameters of /kv/{key}, and " +
+        "means the same as that request. Nothing is atomic or ordered, and a bad line fails alone.",
+      body: { type: BATCH_TYPE, schema: "Text", required: true, example: EXAMPLE },
+      answers: {
+        200: {
+          description:
+            "A line for each call, as soon as it is done: its `id` and its own `status`, " +
+            "with `context`, `siblings` or its problem's fields. A line that cannot be read is " +
+            "answered with `id: null` and its number as `line`",
+          type: BATCH_TYPE,
+          schema: "Text",
+        },
+        400: "The URL has a parameter, or the body ended too early",
+        413: `More than ${BATCH_LINES_MAX} lines or ${BATCH_BYTES_MAX} bytes. Nothing was done`,
+        415: `The Content-Type is not ${BATCH_TYPE}, or the body has a Content-Encoding`,
+        503: "The node is not ready, or has too many batches. Nothing was done",
+      },
+      handle: async (request, target) => {
+        const refusal = refusalOfBatch(request, target);
+        if (refusal !== null) return responseOf(refusal);
+        const body = await readBody(request, BATCH_BYTES_MAX);
+        if (body.kind !== "read") return responseOf(unreadAnswer(body, BATCH_TOO_LARGE));
+        const lines = splitLines(body.bytes);
+        if (lines === null) return responseOf(BATCH_TOO_LARGE);
+        const overloaded = batches.refusalOf(body.bytes.length);
+        if (overloaded === null) return await respond(new BatchRun(batches, lines, server));
+        service.meter.load.offered += lines.length;
+        return responseOf(overloaded);
+      },
+    },
+  };
+}
+
+/** Does for a line what `rest.ts` does around a single request, since a node's state may change between two. */
+function lineServer(service: NodeService, kv: KvHandlers, { failureOf }: BatchOptions): LineServer {
+  const { config, gate, meter } = service;
+  const answerTo = async ({ method, call }: Line): Promise<HttpAnswer> => {
+    if ("status" in call) return call;
+    const notReady = service.whyNotReady() ?? gate.whyClosed;
+    if (notReady !== null) return problemAnswer("not-ready", notReady);
+    try {
+      const answer = await kv.line(call);
+      if (method !== "get" || gate.whyClosed === null) return answer;
+      return problemAnswer("not-ready", gate.whyClosed);
+    } catch (error) {
+      return failureOf(error, method === "get");
+    }
+  };
+  const serve: LineServer["serve"] = (line, end) => {
+    const isCounted = service.whyNoExport() === null;
+    answerTo(line).then((answer) => {
+      if (isCounted) meter.responded(line.method.toUpperCase(), answer.status);
+      end(answer);
+    });
+  };
+  const { requestBytesMax } = config;
+  return { queries: keyQueries(config), decoded: decodedValue, requestBytesMax, serve };
+}
+
+/** A stream costs more than a plain body, and the lines of a short batch often end together. */
+async function respond(run: BatchRun): Promise<Response> {
+  run.advance();
+  const first = run.isDone ? "" : await nextAnswers(run);
+  const headers = { "content-type": BATCH_TYPE };
+  if (run.isDone) {
+    run.close();
+    return new Response(first, { headers });
+  }
+  const response = new Response(streamOf(run, first), { headers });
+  // Otherwise nginx holds answers back until its buffer is full.
+  response.headers.append("x-accel-buffering", "no");
+  return response;
+}
+
+/** Waits for an answer, and takes it with all others of that turn of the event loop. */
+function nextAnswers(run: BatchRun): Promise<string> {
+  return new Promise((resolve) => {
+    run.onAnswer = () => {
+      run.onAnswer = () => {};
+      setImmediate(() => resolve(run.take()));
+    };
+    if (run.hasAnswers) run.onAnswer();
+  });
+}
+
+/** The stream has no queue of its own, so answers are taken only as fast as the caller reads them. */
+function streamOf(run: BatchRun, first: string): ReadableStream<Uint8Array> {
+  let stall: ReturnType<typeof setTimeout> | undefined;
+  const close = (): void => {
+    clearTimeout(stall);
+    run.close();
+  };
+  const send = (
+    controller: ReadableStreamDefaultController,
+    text: string,
+    isLast: boolean,
+  ): void => {
+    // The timer comes first, because `enqueue` may call `pull` at once.
+    if (isLast) close();
+    else stall = setTimeout(() => send(controller, answerLine(null, STALLED), true), STALL_MS);
+    controller.enqueue(Buffer.from(text));
+    if (isLast) controller.close();
+  };
+  return new ReadableStream({
+    start: (controller) => send(controller, first, false),
+    async pull(controller) {
+      clearTimeout(stall);
+      const text = await nextAnswers(run);
+      // There is none if the caller has gone meanwhile.
+      if (text !== "") send(controller, text, run.isDone);
+    },
+    cancel: close,
+  }, { highWaterMark: 0 });
+}
