@@ -18,7 +18,7 @@ export interface Router<Run = AmbientRun> {
 }
 
 export const ROUTER = Symbol.for("dynamo-simulator.router");
-/** Marks the package's own `fetch`. A run takes its place, but not that of a user's. */
+/** The option that has the package's own transport. A run takes its place, but not that of a user's `fetch`. */
 export const BUILT_IN = Symbol("built in");
 
 export function routerOf<Run = AmbientRun>(): Router<Run> | undefined {

@@ -9,7 +9,7 @@ import { type AmbientRun, BUILT_IN, routerOf } from "./ambient.ts";
 import { Deadline, TIMING, type Timing } from "./deadline.ts";
 import { type Asked, Dispatcher } from "./dispatcher.ts";
 import { type ClientHost, realHost } from "./host.ts";
-import { readToken, wrongHeader } from "./http.ts";
+import { readToken, type Transport, wrongHeader } from "./http.ts";
 import { type KeyMethod, pathOf } from "./key_path.ts";
 import { type KeysOptions, listKeys } from "./listing.ts";
 import {
@@ -108,7 +108,10 @@ const TIMEOUT_MS = 5_000;
 const RING_MAX_AGE_MS = 10_000;
 /** The key of options that only this package sets. */
 const INTERNAL = Symbol("internal");
-type AllOptions = ClientOptions & { [INTERNAL]?: { host?: ClientHost; retries?: boolean } };
+type AllOptions = ClientOptions & {
+  [INTERNAL]?: { host?: ClientHost; retries?: boolean };
+  [BUILT_IN]?: Transport;
+};
 
 /** A client with the time and the network of `host`. */
 export function clientOn(host: ClientHost, options: ClientOptions): DynamoClient {
@@ -155,7 +158,7 @@ export class DynamoClient {
     if (run === undefined || (options as AllOptions)[INTERNAL]?.host) return this.own;
     let session = sessions.get(run);
     if (session === undefined) {
-      const isRouted = options.fetch === undefined || BUILT_IN in options.fetch;
+      const isRouted = !options.fetch;
       sessions.set(run, session = sessionOf(options, isRouted ? run.newClientHost() : undefined));
     }
     return session;
@@ -331,7 +334,10 @@ export class DynamoClient {
   }
 }
 
-function sessionOf(options: AllOptions, host: ClientHost = realHost(options.fetch)): Session {
+function sessionOf(
+  options: AllOptions,
+  host: ClientHost = realHost(options.fetch, options[BUILT_IN]),
+): Session {
   const timing = { host, timeoutMs: options.timeoutMs ?? TIMEOUT_MS };
   const hasRing = options.routing === "partition-aware";
   const dispatcher = new Dispatcher({

@@ -2,7 +2,15 @@
  * What a client needs from its surroundings: time, the network and ids. The simulator gives it virtual
  * ones, so between two calls of its host a client may wait only for promises.
  */
-import { exchange, type Fetch, MAY_RESEND, type NodeRequest, startTimer } from "./http.ts";
+import {
+  exchange,
+  type Fetch,
+  fetchTransport,
+  MAY_RESEND,
+  type NodeRequest,
+  startTimer,
+  type Transport,
+} from "./http.ts";
 import type { Refusal, Reply } from "./results.ts";
 
 export type { Reply } from "./results.ts";
@@ -22,11 +30,12 @@ export interface ClientHost {
 const ID_BYTES = 12;
 
 /** The real clock and network. The global `fetch` is looked up late, as tests replace it. */
-export function realHost(given?: Fetch): ClientHost {
+export function realHost(given?: Fetch, builtIn?: Transport): ClientHost {
+  const transport = builtIn ?? fetchTransport((url, init) => (given ?? fetch)(url, init));
   return {
     nowMs: () => performance.now(),
     after: startTimer,
-    send: (request) => exchange(given ?? fetch, request),
+    send: (request) => exchange(transport, request),
     newWriterId: () =>
       btoa(String.fromCharCode(...crypto.getRandomValues(new Uint8Array(ID_BYTES)))),
     mayResend: MAY_RESEND,

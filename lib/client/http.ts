@@ -29,7 +29,7 @@ export class NotConnected extends Error {
 
 /** Returns the node's answer, whatever its status, or why there is none. Never rejects. */
 export async function attemptHttp(fetch: Fetch, request: NodeRequest): Promise<Answer> {
-  const answer = await exchange(fetch, request);
+  const answer = await exchange(fetchTransport(fetch), request);
   if (!("reply" in answer)) return answer;
   const { status, headers, bytes } = answer.reply;
   // Responses with status 204 or 304 must not have a body.
@@ -38,45 +38,67 @@ export async function attemptHttp(fetch: Fetch, request: NodeRequest): Promise<A
 
 type WholeReply = Reply & { readonly headers: Headers; readonly bytes: Uint8Array<ArrayBuffer> };
 
-/** Like {@link attemptHttp}, with the answer as plain data. */
-export async function exchange(
-  fetch: Fetch,
+/** Sends a request, and reads its answer whole. Returns what cancels that. */
+export type Transport<R extends Reply = Reply> = (
   request: NodeRequest,
-): Promise<{ readonly reply: WholeReply } | Refusal> {
-  const { url, timeoutMs, signal } = request;
-  const isAborted = () => signal?.aborted === true;
-  if (isAborted()) {
-    return refused("aborted", "the caller aborted before the request was sent", true);
-  }
-  const wrong = wrongUrl(url) ?? wrongHeader(request.headers);
-  if (wrong !== null) return refused("invalid", wrong, true);
-  const limit = new AbortController();
-  let stop = () => {};
-  // An application's own `fetch` may ignore the signal.
-  const stopped = new Promise<never>((_, reject) => stop = () => (limit.abort(), reject()));
-  const cancel = startTimer(timeoutMs, stop);
-  signal?.addEventListener("abort", stop);
-  const read = async () => {
-    const response = await fetch(url, initOf(request, limit.signal));
-    // Read within the time limit, because a node may stop in the middle of its answer.
-    const bytes = new Uint8Array(await response.arrayBuffer());
-    return { reply: { status: response.status, headers: response.headers, bytes } };
+  onReply: (reply: R) => void,
+  onError: (error: unknown) => void,
+) => () => void;
+
+export function fetchTransport(fetch: Fetch): Transport<WholeReply> {
+  const read = async (request: NodeRequest, signal: AbortSignal): Promise<WholeReply> => {
+    const response = await fetch(request.url, initOf(request, signal));
+    const { status, headers } = response;
+    return { status, headers, bytes: new Uint8Array(await response.arrayBuffer()) };
   };
-  try {
-    return await Promise.race([read(), stopped]);
-  } catch (error) {
-    if (isAborted()) return refused("aborted", "the caller aborted the request", false);
-    if (limit.signal.aborted) {
-      const shown = Math.round(timeoutMs);
-      return refused("timed-out", `${origin(url)} did not answer within ${shown} ms`, false);
-    }
-    const reason = reasonOf(error);
-    const definite = error instanceof NotConnected || isUndelivered(reason);
-    return refused("unreachable", `${origin(url)}: ${reason}`, definite);
-  } finally {
-    cancel();
-    signal?.removeEventListener("abort", stop);
-  }
+  return (request, onReply, onError) => {
+    const limit = new AbortController();
+    read(request, limit.signal).then(onReply, onError);
+    return () => limit.abort();
+  };
+}
+
+/** Like {@link attemptHttp}, with the answer as plain data. */
+export function exchange<R extends Reply>(
+  transport: Transport<R>,
+  request: NodeRequest,
+): Promise<{ readonly reply: R } | Refusal> {
+  const { url, timeoutMs, signal } = request;
+  return new Promise((resolve) => {
+    if (signal?.aborted) return resolve(aborted(false));
+    const wrong = wrongUrl(url) ?? wrongHeader(request.headers);
+    if (wrong !== null) return resolve(refused("invalid", wrong, true));
+    const end = (answer: { readonly reply: R } | Refusal): void => {
+      stopTimer();
+      signal?.removeEventListener("abort", abort);
+      resolve(answer);
+    };
+    let cancel = (): void => {};
+    // It does not wait for the transport, since an application's own `fetch` may ignore the signal.
+    const giveUp = (why: Refusal): void => {
+      end(why);
+      cancel();
+    };
+    const abort = (): void => giveUp(aborted(true));
+    const stopTimer = startTimer(timeoutMs, () => giveUp(timedOut(origin(url), timeoutMs, true)));
+    signal?.addEventListener("abort", abort);
+    cancel = transport(request, (reply) => end({ reply }), (error) => end(unreachable(url, error)));
+  });
+}
+
+export function aborted(isSent: boolean): Refusal {
+  const what = isSent ? "the request" : "before the request was sent";
+  return refused("aborted", `the caller aborted ${what}`, !isSent);
+}
+
+export function timedOut(node: string, timeoutMs: number, isSent: boolean): Refusal {
+  return refused("timed-out", `${node} did not answer within ${Math.round(timeoutMs)} ms`, !isSent);
+}
+
+function unreachable(url: string, error: unknown): Refusal {
+  const reason = reasonOf(error);
+  const definite = error instanceof NotConnected || isUndelivered(reason);
+  return refused("unreachable", `${origin(url)}: ${reason}`, definite);
 }
 
 /** Returns what cancels the timer. A longer time than a timer can hold would make it fire at once. */
@@ -85,10 +107,29 @@ export function startTimer(ms: number, act: () => void): () => void {
   return () => clearTimeout(timer);
 }
 
+/** Requests differ mostly in their key, so what comes before it is parsed once. */
+const folders = new Map<string, URL | null>();
+const FOLDERS_MAX = 1_000;
+
+/** The URL up to its last slash; null if that is none. */
+export function folderOf(url: string): URL | null {
+  const text = url.slice(0, url.lastIndexOf("/") + 1);
+  let folder = folders.get(text);
+  if (folder === undefined) {
+    if (folders.size >= FOLDERS_MAX) folders.clear();
+    folders.set(text, folder = parsed(text));
+  }
+  return folder;
+}
+
+/** Node.js has `URL.parse` only from 20.18. */
+function parsed(url: string): URL | null {
+  return URL.canParse(url) ? new URL(url) : null;
+}
+
 /** Why `fetch` cannot send a request to this URL; null if it can. */
 function wrongUrl(url: string): string | null {
-  // Node.js has `URL.parse` only from 20.18.
-  const protocol = URL.canParse(url) ? new URL(url).protocol : null;
+  const protocol = (folderOf(url) ?? parsed(url))?.protocol;
   if (protocol === "http:" || protocol === "https:") return null;
   return `a node's URL must begin with http:// or https:// and name a host: it is '${url}'`;
 }
@@ -96,6 +137,7 @@ function wrongUrl(url: string): string | null {
 /** Which of the headers `fetch` cannot send, and why; null if it can send all. */
 export function wrongHeader(headers: Readonly<Record<string, string>> = {}): string | null {
   for (const [name, value] of Object.entries(headers)) {
+    if (/^[\w-]+$/.test(name) && /^[ -~]*$/.test(value)) continue;
     try {
       new Headers([[name, value]]);
     } catch {
@@ -112,11 +154,16 @@ export function readToken(given: string): string {
   throw new RangeError("token must be a string of printable ASCII without spaces, and not empty");
 }
 
+/** All headers to send, in a new object. */
+export function headersOf({ headers, secret }: NodeRequest): Record<string, string> {
+  return typeof secret === "string"
+    ? { ...headers, authorization: `Bearer ${secret}` }
+    : { ...headers };
+}
+
 function initOf(request: NodeRequest, signal: AbortSignal): RequestInit {
-  const { method, body, secret } = request;
-  const headers: Record<string, string> = { ...request.headers };
-  if (typeof secret === "string") headers["authorization"] = `Bearer ${secret}`;
-  const init: RequestInit = { method, headers, signal };
+  const { method, body } = request;
+  const init: RequestInit = { method, headers: headersOf(request), signal };
   if (!(request.isIdempotent ?? method === "GET")) return Object.assign(init, bodySentOnce(body));
   if (body !== undefined) init.body = body as BodyInit;
   return init;

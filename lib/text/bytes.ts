@@ -27,3 +27,14 @@ export function textIn(bytes: Uint8Array): string | null {
     return null;
   }
 }
+
+/** A copy of the pieces, in a buffer that holds nothing else. */
+export function joinedBytes(pieces: readonly Uint8Array[]): Uint8Array<ArrayBuffer> {
+  const whole = new Uint8Array(pieces.reduce((sum, { length }) => sum + length, 0));
+  let at = 0;
+  for (const piece of pieces) {
+    whole.set(piece, at);
+    at += piece.length;
+  }
+  return whole;
+}

@@ -1,18 +1,25 @@
 /**
- * As much of `fetch` as the client needs, over `node:http`, for Node.js and Deno.
+ * Requests to nodes over `node:http`, for Node.js and Deno.
  *
  * Their own `fetch` does not do. That of Node.js takes no CA. That of Deno refuses the usual self-signed
  * certificate, which is its own CA, and hands requests with their token to `HTTP_PROXY`. And neither
  * says reliably whether a request that failed was sent, which decides whether a write may be repeated.
  */
-import { Buffer } from "node:buffer";
 import http from "node:http";
 import https from "node:https";
 import type { LookupFunction, Socket } from "node:net";
 import { Readable } from "node:stream";
 import type { TLSSocket } from "node:tls";
-import { type Fetch, NotConnected } from "../../lib/client/http.ts";
+import { urlToHttpOptions } from "node:url";
+import {
+  type Fetch,
+  folderOf,
+  headersOf,
+  NotConnected,
+  type Transport,
+} from "../../lib/client/http.ts";
 import { TOKEN_CHARACTERS_MAX } from "../../lib/node_api/limits.ts";
+import { joinedBytes } from "../../lib/text/bytes.ts";
 import { explainTlsError } from "../system/certificate_dates.ts";
 import { requireTrusted } from "../system/trust.ts";
 
@@ -22,74 +29,147 @@ const IDLE_MS = 4_000;
 const HEADER_BYTES_MAX = 16_384 + TOKEN_CHARACTERS_MAX;
 /** The connections that may carry a request. One that an aborted request has left in the pool is not yet. */
 const usable = new WeakSet<Socket>();
+const addresses = new WeakMap<URL, http.RequestOptions>();
 
-/**
- * `ca`: the certificates to trust in place of the runtime's. `lookup` takes the place of the resolver.
- * Idle connections keep no program alive.
- */
-export function directFetch(ca: string | undefined, lookup?: LookupFunction): Fetch {
-  // Without `proxyEnv`, Deno's agents obey NODE_USE_ENV_PROXY.
-  const pooling = {
-    keepAlive: true,
-    timeout: IDLE_MS,
-    noDelay: true,
-    proxyEnv: {},
-    ...lookup && { lookup },
-  };
-  const plain = new http.Agent(pooling);
-  const secure = new https.Agent(ca === undefined ? pooling : { ...pooling, ca });
-  return async (url, { method = "GET", headers, body, signal }) => {
-    const bytes = body instanceof ReadableStream
-      ? new Uint8Array(await new Response(body).arrayBuffer())
-      : body as Uint8Array | undefined;
-    const isSecure = new URL(url).protocol === "https:";
-    let request: http.ClientRequest;
-    try {
-      request = (isSecure ? https : http).request(url, {
-        method,
-        headers: Object.fromEntries(new Headers(headers)),
-        agent: isSecure ? secure : plain,
-        maxHeaderSize: HEADER_BYTES_MAX,
-        signal: signal ?? undefined,
-      });
-    } catch (error) {
-      // For example, Deno lacks a permission.
-      throw new NotConnected(wordsOf(error as Error));
-    }
-    const explain = (error: Error) =>
-      "errors" in error || !isSecure
-        ? Promise.resolve(wordsOf(error))
-        : explainTlsError(error, request.host, +new URL(url).port || 443, signal ?? undefined);
-    return responseOf(await send(request, bytes, ca, explain));
+/** The last segment of a path, with its query, is added to `folder` as it is. */
+interface Outgoing {
+  readonly folder: URL;
+  readonly last: string;
+  readonly method: string;
+  readonly headers: Record<string, string>;
+  readonly body: Uint8Array | undefined;
+}
+
+/** The client library's way to the nodes. Web objects would cost more than the request itself. */
+export function directTransport(ca: string | undefined): Transport {
+  const connections = new Connections(ca);
+  return (request, onReply, onError) => {
+    const { url, method, body } = request;
+    const headers = headersOf(request);
+    // As `fetch` does. A context that was read from a file may end with a line break.
+    for (const name in headers) headers[name] = String(headers[name]).trim();
+    const folder = folderOf(url);
+    const last = folder === null ? "" : url.slice(url.lastIndexOf("/") + 1);
+    return connections.send(
+      { folder: folder ?? new URL(url), last, method, headers, body },
+      (message) => {
+        const status = message.statusCode as number;
+        const headers = { get: (name: string) => message.headers[name]?.toString() ?? null };
+        const chunks: Uint8Array[] = [];
+        message.on("data", (chunk) => chunks.push(chunk));
+        message.on("end", () => onReply({ status, headers, bytes: joinedBytes(chunks) }));
+        message.on("error", onError);
+      },
+      onError,
+    );
   };
 }
 
-/** Sends nothing until the connection is usable. An error before that is a {@link NotConnected}. */
-function send(
-  request: http.ClientRequest,
-  body: Uint8Array | undefined,
-  ca: string | undefined,
-  explain: (error: Error) => Promise<string>,
-): Promise<http.IncomingMessage> {
-  return new Promise((resolve, reject) => {
+/** The same connections behind the interface of `fetch`. */
+export function directFetch(ca: string | undefined, lookup?: LookupFunction): Fetch {
+  const connections = new Connections(ca, lookup);
+  return async (url, { method = "GET", headers: given, body: content, signal }) => {
+    const body = content instanceof ReadableStream
+      ? new Uint8Array(await new Response(content).arrayBuffer())
+      : content as Uint8Array | undefined;
+    const headers = Object.fromEntries(new Headers(given));
+    const outgoing = { folder: new URL(url), last: "", method, headers, body };
+    return responseOf(
+      await new Promise((resolve, reject) =>
+        connections.send(outgoing, resolve, reject, signal ?? undefined)
+      ),
+    );
+  };
+}
+
+/** Idle connections keep no program alive. */
+class Connections {
+  private readonly plain: http.Agent;
+  private readonly secure: https.Agent;
+
+  /** `ca`: the certificates to trust in place of the runtime's. `lookup` takes the place of the resolver. */
+  constructor(private readonly ca: string | undefined, lookup?: LookupFunction) {
+    // Without `proxyEnv`, Deno's agents obey NODE_USE_ENV_PROXY.
+    const pooling = {
+      keepAlive: true,
+      timeout: IDLE_MS,
+      noDelay: true,
+      proxyEnv: {},
+      ...lookup && { lookup },
+    };
+    this.plain = new http.Agent(pooling);
+    this.secure = new https.Agent(ca === undefined ? pooling : { ...pooling, ca });
+  }
+
+  /**
+   * Sends nothing until the connection is usable. An error before that is a {@link NotConnected}.
+   * Returns what cancels the request, which is cheaper than a `signal`.
+   */
+  send(
+    outgoing: Outgoing,
+    onMessage: (message: http.IncomingMessage) => void,
+    onError: (error: unknown) => void,
+    signal?: AbortSignal,
+  ): () => void {
+    let request: http.ClientRequest;
+    try {
+      request = this.open(outgoing, signal);
+    } catch (error) {
+      // For example, Deno lacks a permission.
+      onError(new NotConnected(wordsOf(error as Error)));
+      return () => {};
+    }
     let isSent = false;
-    const sendOn = (socket: Socket) => {
+    let explaining: AbortController | undefined;
+    const sendOn = (socket: Socket): void => {
       usable.add(socket);
       isSent = true;
-      request.end(body);
+      request.end(outgoing.body);
     };
-    request.once("socket", (socket) => {
+    request.on("socket", (socket) => {
       // Deno sends a request with this mark again when its connection breaks or it is aborted, and a
       // write would be made twice (https://github.com/denoland/deno/issues/36786).
       request.reusedSocket = false;
       if (usable.has(socket)) return sendOn(socket);
-      untilUsable(socket, ca).then(() => sendOn(socket), (error) => request.destroy(error));
+      untilUsable(socket, this.ca).then(() => sendOn(socket), (error) => request.destroy(error));
     });
     request.on("error", async (error) => {
-      reject(isSent ? error : new NotConnected(await explain(error)));
+      if (isSent) return onError(error);
+      const { protocol, port } = outgoing.folder;
+      explaining = new AbortController();
+      const why = "errors" in error || protocol !== "https:"
+        ? wordsOf(error)
+        : await explainTlsError(error, request.host, +port || 443, signal ?? explaining.signal);
+      onError(new NotConnected(why));
     });
-    request.once("response", resolve);
-  });
+    request.on("response", onMessage);
+    return () => {
+      explaining?.abort();
+      request.destroy(new Error("the request was cancelled"));
+    };
+  }
+
+  private open(
+    { folder, last, method, headers }: Outgoing,
+    signal?: AbortSignal,
+  ): http.ClientRequest {
+    let address = addresses.get(folder);
+    if (address === undefined) addresses.set(folder, address = urlToHttpOptions(folder));
+    const { protocol, hostname, port, path, auth } = address;
+    const isSecure = protocol === "https:";
+    return (isSecure ? https : http).request({
+      protocol,
+      host: hostname,
+      port,
+      auth,
+      path: path + last,
+      method,
+      headers,
+      agent: isSecure ? this.secure : this.plain,
+      maxHeaderSize: HEADER_BYTES_MAX,
+      signal,
+    });
+  }
 }
 
 /** Never settles if the connection fails, which its request reports. */
@@ -113,7 +193,7 @@ async function responseOf(message: http.IncomingMessage): Promise<Response> {
   if (init.status === 200 && message.headers["content-type"]?.startsWith("text/event-stream")) {
     return new Response(Readable.toWeb(message) as ReadableStream<Uint8Array>, init);
   }
-  const chunks: Buffer[] = [];
+  const chunks: Uint8Array[] = [];
   for await (const chunk of message) chunks.push(chunk);
-  return new Response(chunks.length === 0 ? null : Buffer.concat(chunks), init);
+  return new Response(chunks.length === 0 ? null : joinedBytes(chunks), init);
 }

@@ -2,7 +2,7 @@
 import { BUILT_IN } from "../../lib/client/ambient.ts";
 import { TIMING } from "../../lib/client/deadline.ts";
 import { type ClientOptions, DynamoClient as PortableClient } from "../../lib/client/mod.ts";
-import { directFetch } from "./direct_fetch.ts";
+import { directTransport } from "./direct_fetch.ts";
 
 export { CounterWriter, resolveCounter, resolveSet, SetWriter } from "../../lib/client/mod.ts";
 
@@ -22,7 +22,7 @@ export class DynamoClient extends PortableClient {
     }
     super({
       ...options,
-      fetch: options.fetch ?? Object.assign(directFetch(ca), { [BUILT_IN]: true }),
+      ...!options.fetch && { [BUILT_IN]: directTransport(ca) },
     });
   }
 }

@@ -6,6 +6,7 @@
  * A refused body is not stored. But up to a limit it is still read and discarded first: if a request is
  * answered and reset while the client is sending, the client may report an error instead of the response.
  */
+import { joinedBytes } from "../../lib/text/bytes.ts";
 
 type Body = { readonly kind: "read"; readonly bytes: Uint8Array<ArrayBuffer> } | UnreadBody;
 
@@ -89,7 +90,7 @@ export class BodyReader {
         return await this.refuse(upload, this.overloaded());
       }
     }
-    this.end(upload, { kind: "read", bytes: joined(upload) });
+    this.end(upload, { kind: "read", bytes: joinedBytes(upload.chunks) });
   }
 
   /** Ends slow uploads until the incomplete bodies fit. Returns whether this upload may go on. */
@@ -160,16 +161,6 @@ const BODIES = new BodyReader(BODY_LIMITS);
 
 export function readBody(request: Request, bytesMax: number): Promise<Body> {
   return BODIES.read(request, bytesMax);
-}
-
-function joined({ chunks, bytes }: Upload): Uint8Array<ArrayBuffer> {
-  const whole = new Uint8Array(bytes);
-  let at = 0;
-  for (const chunk of chunks) {
-    whole.set(chunk, at);
-    at += chunk.length;
-  }
-  return whole;
 }
 
 async function drain(reader: Reader): Promise<void> {
