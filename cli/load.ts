@@ -54,6 +54,7 @@ interface Flags extends CurveOptions {
   readonly r?: number;
   readonly w?: number;
   readonly timeoutMs: number;
+  readonly multiplex?: boolean;
   readonly kvTokenFile?: string;
   readonly ca?: string;
   readonly threshold: readonly Threshold[];
@@ -134,6 +135,7 @@ async function readCommandLine(): Promise<{ urls: readonly string[]; flags: Flag
       count("--w <count>", "acknowledgements that a put waits for (default: the cluster's)", 1, 64),
     )
     .addOption(count("--timeout-ms <ms>", "time for one operation", 1, 600_000).default(5_000))
+    .option("--multiplex", "send operations that wait at the same time together, with POST /kv")
     .addOption(
       new Option("--threshold <limit>", `${THRESHOLD_FORMAT}. May be given several times`)
         .argParser(addThreshold).default([], "none"),
@@ -264,6 +266,7 @@ async function main(): Promise<void> {
     r,
     w,
     timeoutMs,
+    multiplex: flags.multiplex === true,
     token,
     isTokenForAnyServer: flags.kvTokenFile !== undefined,
     // Deno's own `fetch` refuses a self-signed certificate, and would hand the token to a proxy.

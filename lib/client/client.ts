@@ -56,6 +56,8 @@ export interface ClientOptions {
    * one, like a session that reads before it writes. 0: none.
    */
   readonly rememberContexts?: number;
+  /** Sends calls that wait at the same time together, with `POST /kv`. A proxy must pass that route on. */
+  readonly multiplex?: boolean;
   /** The token of the nodes' `--kv-token-file`. White space around it is ignored. */
   readonly token?: string | undefined;
   /**
@@ -174,7 +176,7 @@ export class DynamoClient {
     const deadline = new Deadline(this.session.timing, options);
     const body = await encoded(value, "a value");
     const contentType = options.contentType ?? body.contentType;
-    return await this.write("PUT", key, { ...body, contentType }, options, deadline);
+    return await this.write("PUT", key, { value: body.value, contentType }, options, deadline);
   }
 
   /**
@@ -256,20 +258,24 @@ export class DynamoClient {
     this.remember(key, context);
     // For writers of sets and counters. It is not enumerable, so it changes no comparison.
     const mode = { value: reply.headers.get("x-dynamo-mode") };
-    const result = <const T>(fields: T) =>
-      Object.defineProperty({ outcome: "ok" as const, ...fields, node }, "mode", mode);
+    const result = <const T>(fields: T): T => Object.defineProperty(fields, "mode", mode);
     const [only] = siblings;
-    if (only === undefined) return result({ found: false, context });
+    if (only === undefined) return result({ outcome: "ok", found: false, context, node });
     if (context === null) return failure(badAnswer("a value without context"), tried);
-    let value: Sibling = only;
+    let merged: Sibling = only;
     if (siblings.length > 1) {
       const { resolve = this.options.resolve ?? null } = options;
-      if (resolve === null) return result({ found: "siblings", siblings, context });
+      if (resolve === null) {
+        return result({ outcome: "ok", found: "siblings", siblings, context, node });
+      }
       const resolved = await deadline.wait("the resolver", resolve(siblings));
       if ("error" in resolved) return failure(resolved, tried);
-      value = await encoded(resolved.value, "the result of a resolver");
+      merged = await encoded(resolved.value, "the result of a resolver");
     }
-    return readable(result({ found: true, ...value, context, siblings }));
+    const { value, contentType } = merged;
+    return readable(
+      result({ outcome: "ok", found: true, value, contentType, context, siblings, node }),
+    );
   }
 
   private async write(
@@ -347,6 +353,7 @@ function sessionOf(
     coordinator: options.coordinator ?? "first",
     ringMaxAgeMs: hasRing ? options.ringMaxAgeMs ?? RING_MAX_AGE_MS : null,
     retries: options[INTERNAL]?.retries ?? true,
+    multiplex: options.multiplex ?? false,
   });
   return { timing, dispatcher, contexts: new Map() };
 }

@@ -7,6 +7,7 @@ import type { CoordinatorChoice } from "../dynamo/types/config.ts";
 import type { FloatSource } from "../random/seeded.ts";
 import type { Deadline, Timing } from "./deadline.ts";
 import type { NodeRequest } from "./http.ts";
+import { Multiplexer } from "./multiplexer.ts";
 import { isProxyFailure, jsonOf, type Refusal, refusalOf, refused, type Reply } from "./results.ts";
 import { RingView } from "./ring_view.ts";
 import { NodeSelection } from "./routing.ts";
@@ -20,6 +21,7 @@ interface DispatcherOptions extends Timing {
   readonly ringMaxAgeMs: number | null;
   /** False: each node is asked once, and there are no pauses. */
   readonly retries: boolean;
+  readonly multiplex: boolean;
 }
 
 interface KeyRequest extends Pick<NodeRequest, "method" | "headers" | "body" | "secret"> {
@@ -52,21 +54,25 @@ const NOT_ASKED = refused("timed-out", "the time was over before a node was aske
 
 export class Dispatcher {
   private readonly selection: NodeSelection;
+  private readonly multiplexers = new Map<string, Multiplexer>();
   private ring: RingView | null = null;
   private ringAskedMs = -Infinity;
   private ringFetch: Promise<void> | null = null;
 
   constructor(private readonly options: DispatcherOptions) {
-    this.selection = new NodeSelection(options.nodes, options.random);
+    const isGathering = (node: string): boolean =>
+      this.multiplexers.get(node)?.isGathering === true;
+    this.selection = new NodeSelection(options.nodes, options.random, isGathering);
   }
 
   /** A reply has a status that the request's caller can read: a success, or a get's 404. */
-  async ask({ key, path, mayRepeat, ...request }: KeyRequest, deadline: Deadline): Promise<Asked> {
+  async ask(request: KeyRequest, deadline: Deadline): Promise<Asked> {
+    const { method, key, path, headers, body, secret, mayRepeat } = request;
     const { host, coordinator, retries, random } = this.options;
     const { signal } = deadline;
     if (!signal?.aborted) await this.prepare(deadline);
     const ring = key === null ? null : this.ring;
-    const queue = [...this.selection.order(key ?? "", ring, coordinator, host.nowMs())];
+    const queue = this.selection.order(key ?? "", ring, coordinator, host.nowMs());
     const tried: string[] = [];
     /** When each node that was busy may be asked again. */
     const dueMs = new Map<string, number>();
@@ -84,7 +90,8 @@ export class Dispatcher {
       // What may be repeated leaves time for another node.
       const timeoutMs = mayRepeat && queue.length > 0 ? leftMs / 2 : leftMs;
       tried.push(node);
-      const answer = await this.send(node, { ...request, url: node + path, timeoutMs, signal });
+      const sent = { method, url: node + path, headers, body, secret, timeoutMs, signal };
+      const answer = await this.send(node, sent, key);
       if (!("reply" in answer)) {
         mayHaveArrived ||= !answer.definite;
         const isAborted = answer.error.code === "aborted";
@@ -94,7 +101,7 @@ export class Dispatcher {
         continue;
       }
       const { reply } = answer;
-      if (isServed(request.method, reply)) return { reply, node, tried };
+      if (isServed(method, reply)) return { reply, node, tried };
       if (key === null && NOT_LISTING.includes(reply.status)) {
         // The error of a node that does list says more.
         if (refusal.error.status === null) refusal = refusalOf(reply);
@@ -118,11 +125,18 @@ export class Dispatcher {
   }
 
   /** Sends one request, and tells the selection how it went. */
-  private async send(node: string, request: NodeRequest): Promise<{ reply: Reply } | Refusal> {
-    const { host } = this.options;
+  private async send(
+    node: string,
+    request: NodeRequest,
+    key: string | null = null,
+  ): Promise<{ reply: Reply } | Refusal> {
+    const { host, multiplex } = this.options;
     const startedMs = host.nowMs();
     this.selection.sent(node);
-    const answer = await host.send(request);
+    const answer =
+      await (multiplex && key !== null
+        ? this.multiplexerOf(node).send(key, request)
+        : host.send(request));
     const nowMs = host.nowMs();
     if ("reply" in answer && !isProxyFailure(answer.reply)) {
       this.selection.answered(node, nowMs - startedMs);
@@ -130,9 +144,17 @@ export class Dispatcher {
     else {
       this.selection.failed(node, nowMs, !("error" in answer && answer.definite));
       // The node may have left the cluster, so the ring is fetched again.
-      if (request.url.startsWith(`${node}/kv/`)) this.ringAskedMs = -Infinity;
+      if (key !== null) this.ringAskedMs = -Infinity;
     }
     return answer;
+  }
+
+  private multiplexerOf(node: string): Multiplexer {
+    let found = this.multiplexers.get(node);
+    if (found === undefined) {
+      this.multiplexers.set(node, found = new Multiplexer(this.options.host, node));
+    }
+    return found;
   }
 
   /** Probes nodes that have failed, and fetches the ring if it is too old. */

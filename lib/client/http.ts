@@ -1,4 +1,5 @@
 /** One HTTP request to a node with a time limit. A failure is returned, not thrown. */
+import { isBatchType } from "../node_api/batch_limits.ts";
 import { type Refusal, refused, type Reply } from "./results.ts";
 
 export interface NodeRequest {
@@ -16,6 +17,13 @@ export interface NodeRequest {
   readonly isBackground?: boolean;
   /** Cancels the request. */
   readonly signal?: AbortSignal | undefined;
+  /** Gets the body of an answer that {@link hasLines}, in pieces as they come. The reply then has no bytes. */
+  readonly onLines?: (piece: Uint8Array) => void;
+}
+
+/** Whether this is a node's answer to a batch that it serves. */
+export function hasLines({ status, headers }: Omit<Reply, "bytes">): boolean {
+  return status === 200 && isBatchType(headers.get("content-type"));
 }
 
 export type Answer = { readonly response: Response } | Refusal;
@@ -49,13 +57,24 @@ export function fetchTransport(fetch: Fetch): Transport<WholeReply> {
   const read = async (request: NodeRequest, signal: AbortSignal): Promise<WholeReply> => {
     const response = await fetch(request.url, initOf(request, signal));
     const { status, headers } = response;
-    return { status, headers, bytes: new Uint8Array(await response.arrayBuffer()) };
+    if (request.onLines === undefined || !hasLines(response)) {
+      return { status, headers, bytes: new Uint8Array(await response.arrayBuffer()) };
+    }
+    await readPieces(response, request.onLines);
+    return { status, headers, bytes: new Uint8Array() };
   };
   return (request, onReply, onError) => {
     const limit = new AbortController();
     read(request, limit.signal).then(onReply, onError);
     return () => limit.abort();
   };
+}
+
+/** The body of an application's own `fetch`, such as node-fetch, may be no web stream. */
+async function readPieces(response: Response, onPiece: (piece: Uint8Array) => void): Promise<void> {
+  const reader = response.body?.getReader?.();
+  if (reader === undefined) return onPiece(new Uint8Array(await response.arrayBuffer()));
+  for (let next; !(next = await reader.read()).done;) onPiece(next.value);
 }
 
 /** Like {@link attemptHttp}, with the answer as plain data. */

@@ -4,6 +4,12 @@ export type KeyMethod = "GET" | "PUT" | "DELETE";
 
 type QueryName = "r" | "pr" | "w" | "pw" | "sloppy" | "timeoutMs";
 
+const QUERY_NAMES: Readonly<Record<KeyMethod, readonly QueryName[]>> = {
+  GET: ["r", "pr", "sloppy", "timeoutMs"],
+  PUT: ["w", "pw", "sloppy", "timeoutMs"],
+  DELETE: ["r", "pr", "w", "pw", "sloppy", "timeoutMs"],
+};
+
 /** A node's HTTP server refuses a longer URL without saying that nothing was written. */
 const SEGMENT_LENGTH_MAX = 65_000;
 
@@ -26,11 +32,10 @@ export function pathOf(
   if (segment.length > SEGMENT_LENGTH_MAX) {
     return { wrong: `a key of ${key.length} characters is too long` };
   }
-  const query = new URLSearchParams();
-  const reads = method === "PUT" ? [] : ["r", "pr"] as const;
-  const writes = method === "GET" ? [] : ["w", "pw"] as const;
-  for (const name of [...reads, ...writes, "sloppy", "timeoutMs"] as const) {
-    if (options[name] !== undefined) query.set(name, String(options[name]));
+  let query = "";
+  for (const name of QUERY_NAMES[method]) {
+    const given = options[name];
+    if (given !== undefined) query += `${query ? "&" : "?"}${name}=${encodeURIComponent(given)}`;
   }
-  return { path: `/kv/${segment}${query.size === 0 ? "" : `?${query}`}` };
+  return { path: `/kv/${segment}${query}` };
 }

@@ -13,6 +13,8 @@ export interface Reply {
   readonly status: number;
   readonly headers: { get(name: string): string | null };
   readonly bytes: Uint8Array;
+  /** In place of the bytes, if the answer was a line of a batch. */
+  readonly line?: Record<string, unknown>;
 }
 
 /** Opaque: the versions of a key that a client has seen. Send it with the next write of that key. */
@@ -141,12 +143,12 @@ export function readGetAnswer(
 ): { siblings: StoredValue[]; context: ContextToken | null } {
   const context = reply.headers.get(CONTEXT_HEADER);
   if (reply.status === 404) return { siblings: [], context };
-  if (reply.status === 200) {
+  if (reply.status === 200 && reply.line === undefined) {
     const contentType = reply.headers.get("content-type") ?? OCTETS;
     return { siblings: [readable({ value: reply.bytes, contentType })], context };
   }
   const body = jsonOf(reply);
-  if (!Array.isArray(body["siblings"])) throw new TypeError("a 300 without siblings");
+  if (!Array.isArray(body["siblings"])) throw new TypeError(`a ${reply.status} without siblings`);
   const siblings = body["siblings"].map(siblingOf).map(readable);
   return { siblings, context: textOr(body["context"], context) };
 }
@@ -216,7 +218,8 @@ export function isProxyFailure({ status, headers }: Reply): boolean {
 }
 
 /** Throws unless the body is a JSON object. */
-export function jsonOf({ bytes }: Reply): Record<string, unknown> {
+export function jsonOf({ bytes, line }: Reply): Record<string, unknown> {
+  if (line !== undefined) return line;
   const body: unknown = JSON.parse(new TextDecoder().decode(bytes));
   if (typeof body !== "object" || body === null) {
     throw new TypeError("a body that is not an object");

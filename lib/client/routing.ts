@@ -41,18 +41,23 @@ export class NodeSelection {
   private spares: readonly string[] = [];
   private turn: number;
 
-  constructor(private readonly given: readonly string[], private readonly random: FloatSource) {
+  /** `keepsTurn`: whether the node that was first for the last request is first again. */
+  constructor(
+    private readonly given: readonly string[],
+    private readonly random: FloatSource,
+    private readonly keepsTurn: (node: string) => boolean = () => false,
+  ) {
     this.members = [...new Set(given)];
     this.turn = Math.floor(random.float() * given.length);
   }
 
-  /** All nodes in the order to ask them. `ring` is null for the any-node strategy. */
+  /** All nodes in the order to ask them. `ring` is null for the any-node strategy, in which nodes take turns. */
   order(
     key: string,
     ring: RingView | null,
     choice: CoordinatorChoice,
     nowMs: number,
-  ): readonly string[] {
+  ): string[] {
     const ranked = ring === null ? this.rotated() : this.byRing(ring.preferenceOf(key), choice);
     ranked.push(...this.spares);
     const rankOf = (node: string) => {
@@ -68,9 +73,13 @@ export class NodeSelection {
 
   /** The nodes to probe. None of them is returned again within `probeMs`. */
   takeDueProbes(nowMs: number, probeMs: number): string[] {
-    const due = [...this.peers].filter(([, peer]) => peer.failures > 0 && peer.dueMs <= nowMs);
-    for (const [, peer] of due) peer.dueMs = nowMs + probeMs;
-    return due.map(([node]) => node).filter((node) => this.isKnown(node));
+    const due: string[] = [];
+    this.peers.forEach((peer, node) => {
+      if (peer.failures === 0 || peer.dueMs > nowMs) return;
+      peer.dueMs = nowMs + probeMs;
+      if (this.isKnown(node)) due.push(node);
+    });
+    return due;
   }
 
   /** The node has said that it is not ready, so others are asked first. */
@@ -135,7 +144,7 @@ export class NodeSelection {
 
   private rotated(): string[] {
     const nodes = this.members;
-    this.turn = (this.turn + 1) % nodes.length;
+    if (!this.keepsTurn(nodes[this.turn] ?? "")) this.turn = (this.turn + 1) % nodes.length;
     return [...nodes.slice(this.turn), ...nodes.slice(0, this.turn)];
   }
 

@@ -40,10 +40,13 @@ const NOT_JSON = ["Map", "Set", "Promise", "Error", "RegExp", "ArrayBuffer", "Bl
 
 /** Adds `text` and `json`. They are not enumerable, so the value still compares and clones as data. */
 export function readable<T extends Sibling>(given: T): T & StoredValue {
-  return Object.defineProperties(given, {
-    text: { value: () => new TextDecoder("utf-8", { ignoreBOM: true }).decode(given.value) },
-    json: { value: () => JSON.parse(new TextDecoder().decode(given.value)) },
-  }) as T & StoredValue;
+  Object.defineProperty(given, "text", {
+    value: () => new TextDecoder("utf-8", { ignoreBOM: true }).decode(given.value),
+  });
+  Object.defineProperty(given, "json", {
+    value: () => JSON.parse(new TextDecoder().decode(given.value)),
+  });
+  return given as T & StoredValue;
 }
 
 /**

@@ -77,6 +77,7 @@ const CLIENT_OPTIONS: readonly string[] = [
   "token",
   "random",
   "ringMaxAgeMs",
+  "multiplex",
 ] satisfies (keyof ClientOptions)[];
 
 const URLS_UNROUTED =

@@ -1,4 +1,5 @@
 /** What a client gets in place of a network and a clock: simulated nodes that answer as the REST API does. */
+import { bytesOfBase64 as decoded } from "../client/base64.ts";
 import type { ClientHost, Reply } from "../client/host.ts";
 import type { NodeRequest } from "../client/http.ts";
 import { type Refusal, refused } from "../client/results.ts";
@@ -13,14 +14,24 @@ import {
   jsonAnswer,
   problemAnswer,
 } from "../node_api/http/answers.ts";
+import {
+  BATCH_TOO_LARGE,
+  type Line,
+  type LineCall,
+  refusalOfBatch,
+  splitLines,
+} from "../node_api/http/batch_lines.ts";
+import { BatchRoom } from "../node_api/http/batch_runs.ts";
 import { type Asker, keyAnswer, type SealedContext } from "../node_api/http/key_answers.ts";
 import {
   CONTEXT_REFUSALS,
   keyOf,
+  type KeyQueries,
   keyQueries,
   type KeyRequest,
   KV_PREFIX,
   readKeyRequest,
+  type RequestHead,
   tooLarge,
 } from "../node_api/http/key_requests.ts";
 import { LIST_PATH, listAnswer, readListRequest } from "../node_api/http/listing.ts";
@@ -30,8 +41,9 @@ import { DURATION_MS_MAX } from "../simulation/faults/faults.ts";
 import { ScenarioError } from "../simulation/scenario/fields.ts";
 import type { Operation } from "../simulation/workload/history.ts";
 import type { ScriptedOperation } from "../simulation/workload/workload_plan.ts";
-import { bytesOfCharacters, charactersOf, textIn } from "../text/bytes.ts";
+import { charactersOf, textIn } from "../text/bytes.ts";
 import type { LiveRun, Wait } from "./live_run.ts";
+import { type End, sendBatch, SERVED } from "./simulated_batch.ts";
 
 export type Answer =
   | {
@@ -57,6 +69,8 @@ export class Exchanged {
   readonly contexts = new Map<string, { readonly key: string; readonly atUs: number }>();
   /** The operations whose callers did not wait for the answer. The nodes carry them out all the same. */
   readonly aborted = new Set<number>();
+  /** By node. */
+  readonly rooms = new Map<string, BatchRoom>();
 }
 
 /** The time of a request that the core does not see, such as one for the ring. */
@@ -81,7 +95,7 @@ export function urlOf(id: string): string {
 
 export class SimulatedHost implements ClientHost {
   private readonly client: number;
-  private readonly queries: ReturnType<typeof keyQueries>;
+  private readonly queries: KeyQueries;
   /** By token, the start of this client's last request that returned it. */
   private readonly returnedAt = new Map<string, number>();
 
@@ -118,7 +132,7 @@ export class SimulatedHost implements ClientHost {
       const onAbort = () => (wait.keep(false), abort());
       const wait = this.begin(request, node, target, (answer) => {
         signal?.removeEventListener("abort", onAbort);
-        resolve(answer);
+        resolve("error" in answer ? answer : replyOf(answer));
       });
       signal?.addEventListener("abort", onAbort);
     });
@@ -137,20 +151,27 @@ export class SimulatedHost implements ClientHost {
     throw new Error(why);
   }
 
-  private begin(
+  private begin(request: NodeRequest, node: string, target: Target, end: End): Pick<Wait, "keep"> {
+    return this.answerEarly(request, node, end, () => {
+      if (target.path.startsWith(KV_PREFIX)) return this.sendForKey(request, node, target, end);
+      if (target.path !== LIST_PATH) return this.describe(request, node, target.path);
+      return request.method === "POST"
+        ? this.sendForBatch(request, node, target, end)
+        : this.sendForListing(request, node, target, end);
+    });
+  }
+
+  /** If `send` returns an answer or refuses, the core sees no request. The node must be up all the same. */
+  private answerEarly<Sent extends Pick<Wait, "keep">>(
     request: NodeRequest,
     node: string,
-    target: Target,
-    end: (answer: Answer) => void,
-  ): Wait {
+    end: End,
+    send: () => HttpAnswer | Sent,
+  ): Sent | Wait {
     const { live } = this;
     let early: HttpAnswer;
     try {
-      const sent = target.path.startsWith(KV_PREFIX)
-        ? this.sendForKey(request, node, target, end)
-        : target.path === LIST_PATH
-        ? this.sendForListing(request, node, target, end)
-        : this.describe(request, node, target.path);
+      const sent = send();
       if (!("status" in sent)) return sent;
       early = sent;
     } catch (error) {
@@ -160,35 +181,66 @@ export class SimulatedHost implements ClientHost {
     const { isUp, isPaused } = live.world.machine(live.world.indexOf(node));
     const wait = isUp && isPaused
       ? live.after(request.timeoutMs, () => end(silence(node, request.timeoutMs)))
-      : live.after(ROUND_TRIP_MS, () => end(isUp ? replyOf(early) : broken(node, "refused")));
+      : live.after(ROUND_TRIP_MS, () => end(isUp ? early : broken(node, "refused")));
     // A client asks for these beside its calls, and the program does not wait for them.
     wait.keep(request.isBackground !== true);
     return wait;
   }
 
-  /** Returns the answer if the request is refused before it reaches the core. */
   private sendForKey(
     request: NodeRequest,
     node: string,
     target: Target,
-    end: (answer: Answer) => void,
+    end: End,
   ): HttpAnswer | Wait {
-    const { live, exchanged } = this;
     const method = METHODS[request.method];
     if (method === undefined) {
       keyOf(target);
       return notAllowed(request, ["GET", "PUT", "DELETE"]);
     }
-    // HTTP drops the white space around a header's value.
-    const head = {
-      ...request,
-      headers: { get: (name: string) => request.headers?.[name.toLowerCase()]?.trim() ?? null },
-    };
+    const head = headOf(request);
     const asked = readKeyRequest(method, head, target, this.queries);
     if ("status" in asked) return asked;
-    const { key, options, token, contentType } = asked;
+    const value = Uint8Array.from(method === "put" ? request.body ?? [] : []);
+    return this.sendCall(request, node, head, { ...asked, value }, end);
+  }
+
+  private sendForBatch(
+    request: NodeRequest,
+    node: string,
+    target: Target,
+    end: End,
+  ): HttpAnswer | Pick<Wait, "keep"> {
+    const { live: { world, scenario: { config } }, exchanged: { rooms }, queries } = this;
+    const { body = new Uint8Array() } = request;
+    const refusal = refusalOfBatch(headOf(request), target);
+    const lines = splitLines(body);
+    if (refusal !== null || lines === null) return refusal ?? BATCH_TOO_LARGE;
+    if (lines.length === 0) return SERVED;
+    const room = rooms.get(node) ??
+      new BatchRoom(() => world.machine(world.indexOf(node)).replica?.requestsLimit ?? Infinity);
+    rooms.set(node, room);
+    const send = ({ call }: Line, end: End): Wait =>
+      this.answerEarly(
+        request,
+        node,
+        end,
+        () => "status" in call ? call : this.sendCall(request, node, "line", call, end),
+      );
+    const server = { room, queries, decoded, requestBytesMax: config.requestBytesMax, send };
+    return room.refusalOf(body.length) ?? sendBatch(request, lines, server, end);
+  }
+
+  private sendCall(
+    request: NodeRequest,
+    node: string,
+    head: Asker,
+    asked: LineCall,
+    end: End,
+  ): HttpAnswer | Wait {
+    const { live, exchanged } = this;
+    const { method, key, options, token, contentType, value: bytes } = asked;
     const context = token === null ? {} : { contextOf: this.open(key, token) };
-    const bytes = Uint8Array.from(method === "put" ? request.body ?? [] : []);
     if (bytes.length > VALUE_BYTES_MAX) return tooLarge(bytes.length);
     const [text, base64] = [textIn(bytes), btoa(charactersOf(bytes))];
     const value = method !== "put" ? {} : text === null ? { valueBase64: base64 } : { value: text };
@@ -210,9 +262,9 @@ export class SimulatedHost implements ClientHost {
     request: NodeRequest,
     node: string,
     { query }: Target,
-    end: (answer: Answer) => void,
+    end: End,
   ): HttpAnswer | Wait {
-    if (METHODS[request.method] !== "get") return notAllowed(request, ["GET"]);
+    if (METHODS[request.method] !== "get") return notAllowed(request, ["GET", "POST"]);
     const { method, prefix, start, limit, ...options } = readListRequest(
       query,
       this.live.scenario.config,
@@ -230,7 +282,7 @@ export class SimulatedHost implements ClientHost {
   private ask(
     { signal, timeoutMs }: NodeRequest,
     given: Omit<ScriptedOperation, "atUs" | "client">,
-    end: (answer: Answer) => void,
+    end: End,
     word: (reply: ClientReply | ListReply, operation: Operation) => HttpAnswer,
   ): Wait {
     const { client, live, exchanged } = this;
@@ -240,7 +292,7 @@ export class SimulatedHost implements ClientHost {
       signal?.removeEventListener("abort", onAbort);
       if (outcome === null) end(silence(given.node, waitMs));
       else if (outcome.kind !== "reply") end(broken(given.node, outcome.kind));
-      else end(replyOf(word(outcome.reply, operation)));
+      else end(word(outcome.reply, operation));
     });
     const id = live.run.driver.history.size;
     if (!live.isOver) signal?.addEventListener("abort", onAbort);
@@ -282,7 +334,7 @@ export class SimulatedHost implements ClientHost {
     return keyAnswer(head, asked, reply, {
       config: this.live.scenario.config,
       tokens: { seal: (_key, context) => this.seal(operation, context) },
-      decoded: (base64) => bytesOfCharacters(atob(base64)),
+      decoded,
     });
   }
 
@@ -309,6 +361,11 @@ export class SimulatedHost implements ClientHost {
 /** Keys are encoded, so the path after an id has no colon. */
 function isUrl(address: string): boolean {
   return address.includes("://");
+}
+
+/** HTTP drops the white space around a header's value. */
+function headOf({ method, url, headers }: NodeRequest): RequestHead {
+  return { method, url, headers: { get: (name) => headers?.[name.toLowerCase()]?.trim() ?? null } };
 }
 
 function notAllowed({ method }: NodeRequest, methods: readonly string[]): HttpAnswer {

@@ -14,10 +14,12 @@ import { urlToHttpOptions } from "node:url";
 import {
   type Fetch,
   folderOf,
+  hasLines,
   headersOf,
   NotConnected,
   type Transport,
 } from "../../lib/client/http.ts";
+import { isBatchType } from "../../lib/node_api/batch_limits.ts";
 import { TOKEN_CHARACTERS_MAX } from "../../lib/node_api/limits.ts";
 import { joinedBytes } from "../../lib/text/bytes.ts";
 import { explainTlsError } from "../system/certificate_dates.ts";
@@ -44,7 +46,7 @@ interface Outgoing {
 export function directTransport(ca: string | undefined): Transport {
   const connections = new Connections(ca);
   return (request, onReply, onError) => {
-    const { url, method, body } = request;
+    const { url, method, body, onLines } = request;
     const headers = headersOf(request);
     // As `fetch` does. A context that was read from a file may end with a line break.
     for (const name in headers) headers[name] = String(headers[name]).trim();
@@ -56,7 +58,8 @@ export function directTransport(ca: string | undefined): Transport {
         const status = message.statusCode as number;
         const headers = { get: (name: string) => message.headers[name]?.toString() ?? null };
         const chunks: Uint8Array[] = [];
-        message.on("data", (chunk) => chunks.push(chunk));
+        const isStreamed = onLines !== undefined && hasLines({ status, headers });
+        message.on("data", isStreamed ? onLines : (chunk) => chunks.push(chunk));
         message.on("end", () => onReply({ status, headers, bytes: joinedBytes(chunks) }));
         message.on("error", onError);
       },
@@ -78,6 +81,7 @@ export function directFetch(ca: string | undefined, lookup?: LookupFunction): Fe
       await new Promise((resolve, reject) =>
         connections.send(outgoing, resolve, reject, signal ?? undefined)
       ),
+      method,
     );
   };
 }
@@ -185,12 +189,15 @@ function wordsOf(error: Error): string {
   return (error as Partial<AggregateError>).errors?.map(wordsOf).join("; ") ?? error.message;
 }
 
-/** Rejects if the connection ends before the body does. An event stream is not waited for. */
-async function responseOf(message: http.IncomingMessage): Promise<Response> {
+/** Rejects if the connection ends before the body does. Events and the lines of a batch are not waited for. */
+async function responseOf(message: http.IncomingMessage, method: string): Promise<Response> {
   const headers = Object.entries(message.headers)
     .map(([name, value]): [string, string] => [name, String(value)]);
   const init = { status: message.statusCode as number, headers };
-  if (init.status === 200 && message.headers["content-type"]?.startsWith("text/event-stream")) {
+  const type = message.headers["content-type"];
+  const isStream = type?.startsWith("text/event-stream") ||
+    (method === "POST" && isBatchType(type));
+  if (init.status === 200 && isStream) {
     return new Response(Readable.toWeb(message) as ReadableStream<Uint8Array>, init);
   }
   const chunks: Uint8Array[] = [];

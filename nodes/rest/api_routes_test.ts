@@ -127,6 +127,11 @@ type Ask = (
 async function askForKeys(ask: Ask): Promise<void> {
   await ask("GET /kv");
   await ask("GET /kv?limit=0");
+  const lines = { "content-type": "application/x-ndjson" };
+  await ask("POST /kv", "{}", lines);
+  await ask("POST /kv?w=1", "{}", lines);
+  await ask("POST /kv", "{}\n".repeat(1_001), lines);
+  await ask("POST /kv", "{}");
   await ask("GET /kv/k");
   const before = contextOf(await ask("PUT /kv/k", "a"));
   await ask("GET /kv/k");

@@ -18,6 +18,7 @@ interface StoreOptions {
   readonly w?: number | undefined;
   readonly timeoutMs?: number | undefined;
   readonly token?: string | undefined;
+  readonly multiplex?: boolean;
   readonly fetch?: Fetch;
 }
 
@@ -26,10 +27,11 @@ const CONTEXTS_MAX = 100_000;
 const OK: EndedOperation = { outcome: "ok" };
 
 export function storeSender(options: StoreOptions): SendOperation {
-  const { nodes, routing, r, w, timeoutMs, token } = options;
+  const { nodes, routing, r, w, timeoutMs, token, multiplex = false } = options;
   const client = clientWithoutRetries({
     nodes,
     routing,
+    multiplex,
     rememberContexts: CONTEXTS_MAX,
     token,
     fetch: withoutRedirects(options.fetch ?? fetch),

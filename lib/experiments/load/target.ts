@@ -3,6 +3,8 @@
  * or any other HTTP server.
  */
 import { attemptHttp, type Fetch } from "../../client/http.ts";
+import { lacksBatches } from "../../client/multiplexer.ts";
+import { BATCH_PATH, BATCH_TYPE } from "../../node_api/batch_limits.ts";
 import { askCluster } from "./ask_cluster.ts";
 import { httpSender, KEY_PLACE, urlOfKey, withoutRedirects } from "./http_sender.ts";
 import type { LoadedCluster } from "./loaded_cluster.ts";
@@ -30,6 +32,7 @@ interface TargetOptions extends Access {
   readonly r?: number | undefined;
   readonly w?: number | undefined;
   readonly timeoutMs: number;
+  readonly multiplex?: boolean;
 }
 
 /** No server answers. */
@@ -51,7 +54,7 @@ export async function findTarget(
       `a URL must begin with http:// or https:// and name a host: it is '${url}'`,
     );
   }
-  const { r, w, timeoutMs, token } = options;
+  const { r, w, timeoutMs, token, multiplex = false } = options;
   const fetch = token === undefined ? options.fetch : hidingToken(options.fetch, token);
   const forAnyServer = options.isTokenForAnyServer ? token : undefined;
   const found = await Promise.all(urls.map((url) => identify(url, timeoutMs, fetch, forAnyServer)));
@@ -68,10 +71,11 @@ export async function findTarget(
   if (nodes.length > 0) {
     // A node that is down now may be back later.
     const all = found.map((each) => "store" in each ? each.store : (each as Silent).url);
+    if (multiplex) { for (const node of nodes) await requireBatches(node, fetch, options); }
     return {
-      about: `Dynamo Simulator at ${all.join(", ")}`,
+      about: `Dynamo Simulator at ${all.join(", ")}${multiplex ? ", in batches" : ""}`,
       cluster: await askCluster(nodes[0] as string, withoutRedirects(fetch), options),
-      send: storeSender({ nodes: all, routing: "any", r, w, timeoutMs, token, fetch }),
+      send: storeSender({ nodes: all, routing: "any", r, w, timeoutMs, token, fetch, multiplex }),
       isTokenWithheld: false,
     };
   }
@@ -79,12 +83,35 @@ export async function findTarget(
   if (r !== undefined || w !== undefined) {
     throw new RangeError(`R and W need a cluster of Dynamo Simulator: ${others[0]} is none`);
   }
+  if (multiplex) {
+    throw new RangeError(`--multiplex needs nodes of Dynamo Simulator: ${others[0]} is none`);
+  }
   return {
     about: `HTTP server: PUT and GET ${urls.map((url) => urlOfKey(url, "KEY")).join(", ")}`,
     cluster: null,
     send: httpSender(urls, timeoutMs, fetch, forAnyServer),
     isTokenWithheld: forAnyServer !== token,
   };
+}
+
+/** The client would fall back to single requests, and the report would pass them off as batches. */
+async function requireBatches(
+  node: string,
+  fetch: Fetch,
+  { timeoutMs, token }: TargetOptions,
+): Promise<void> {
+  const answer = await attemptHttp(withoutRedirects(fetch), {
+    method: "POST",
+    url: node + BATCH_PATH,
+    headers: { "content-type": BATCH_TYPE },
+    timeoutMs,
+    secret: token,
+  });
+  if (!("response" in answer) || !lacksBatches(answer.response)) return;
+  throw new RangeError(
+    `--multiplex needs POST ${BATCH_PATH}, which ${node} answers with ${answer.response.status}: ` +
+      "give the URLs of the nodes themselves, of release 0.5.0 or later",
+  );
 }
 
 /** A server may quote the token in an error, and errors go into the report. */

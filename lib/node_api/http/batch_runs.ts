@@ -117,11 +117,16 @@ export class BatchRun {
     return piece;
   }
 
+  dropUnstarted(): void {
+    this.lines = [];
+    this.started = 0;
+  }
+
   /** Drops the lines that have not started, and all answers. */
   close(): void {
     if (this.isClosed) return;
     this.isClosed = true;
-    this.lines = [];
+    this.dropUnstarted();
     this.unread = [];
     this.room.heldBytes -= this.bodyBytes + this.unreadBytes;
     this.room.waiting.delete(this);
