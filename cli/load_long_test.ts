@@ -235,3 +235,26 @@ Deno.test("load: a curve from a file is in the report, and needs a rate", async 
     assert.match(refused.err, /--curve needs --rate/);
   });
 });
+
+Deno.test("load --multiplex sends batches, and refuses a server that takes none", async () => {
+  let batches = 0;
+  await withCluster({ nodes: 1, config: { n: 1, r: 1, w: 1 } }, async ({ nodes: [node] }) => {
+    await using proxy = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, (request) => {
+      const [, kind, path] = /^\/(\w+)(.*)/.exec(new URL(request.url).pathname);
+      if (request.method === "POST" && kind === "old") return new Response(null, { status: 404 });
+      if (request.method === "POST") batches++;
+      return fetch(node.url + path, request);
+    });
+    const run = (kind) =>
+      load(
+        `http://127.0.0.1:${proxy.addr.port}/${kind}`,
+        "--multiplex",
+        "--keys=20",
+        "--operations=50",
+      );
+    const [served, refused] = await Promise.all([run("new"), run("old")]);
+    assert.deepEqual([served.code, refused.code], [0, 2], served.err);
+    assert.ok(batches > 1, `${batches} batches`);
+    assert.match(refused.err, /--multiplex needs POST \/kv, which .* answers with 404/);
+  });
+});

@@ -220,6 +220,7 @@ async function upgrade(released: string, order: string[], back: string[]): Promi
       for (const [upgraded, id] of order.entries()) {
         await restartAs(current, id, cluster, ledger);
         await assertAllServe(cluster, `after ${id}`);
+        await assertMultiplexWorks(cluster, id);
         await assertListsOrSaysWhy(cluster, id, order.length - 1 - upgraded);
         assert.equal((await operatorOf(cluster).json(0, "status")).lostRanges, 0);
         if (upgraded > 0) continue;
@@ -243,6 +244,15 @@ async function upgrade(released: string, order: string[], back: string[]): Promi
     throw error;
   } finally {
     await cluster.close();
+  }
+}
+
+/** A released node refuses the batch, and gets its calls one by one. */
+async function assertMultiplexWorks({ nodes }: HandStartedCluster, step: string): Promise<void> {
+  for (const { id, url } of nodes) {
+    const client = new DynamoClient({ nodes: [url], multiplex: true });
+    const puts = [1, 2].map((i) => client.put(`batch ${step} ${id} ${i}`, "v"));
+    for (const { error } of await Promise.all(puts)) assert.equal(error, undefined);
   }
 }
 

@@ -155,7 +155,8 @@ function wrongUrl(url: string): string | null {
 
 /** Which of the headers `fetch` cannot send, and why; null if it can send all. */
 export function wrongHeader(headers: Readonly<Record<string, string>> = {}): string | null {
-  for (const [name, value] of Object.entries(headers)) {
+  for (const name in headers) {
+    const value = headers[name] as string;
     if (/^[\w-]+$/.test(name) && /^[ -~]*$/.test(value)) continue;
     try {
       new Headers([[name, value]]);

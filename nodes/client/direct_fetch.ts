@@ -101,7 +101,8 @@ class Connections {
       proxyEnv: {},
       ...lookup && { lookup },
     };
-    this.plain = new http.Agent(pooling);
+    // Without a `servername`, the agent works one out for each request, although only TLS needs it.
+    this.plain = new http.Agent({ ...pooling, servername: "" } as http.AgentOptions);
     this.secure = new https.Agent(ca === undefined ? pooling : { ...pooling, ca });
   }
 

@@ -147,7 +147,7 @@ async function requireDescribed(
   const { type = "application/json", schema } = expected;
   if (response.body === null || (typeof answer === "string" && status < 400)) return;
   if (type !== "*/*") equal(response.headers.get("content-type")?.split(";")[0], type);
-  if (!type.endsWith("json")) return;
+  if (!/[/+]json$/.test(type)) return;
   const { error } = shapeOf(schema).safeParse(await response.clone().json());
   equal(error, undefined, `${method} ${path} answers ${status} other than as ${schema}: ${error}`);
 }

@@ -49,6 +49,14 @@ async function answersOf({ urls: [url] }) {
   await ask("PUT", "/kv/k", { "content-type": "x".repeat(300) }, "v");
   await ask("PUT", "/kv/k", {}, new Uint8Array(2 ** 20 + 1));
   await ask("POST", "/kv/k", {}, "v");
+  const lines = { "content-type": "application/x-ndjson" };
+  for (
+    const call of [{ method: "put", value: "v" }, { method: "get" }, { method: "get", r: 0 }, {}]
+  ) {
+    await ask("POST", "/kv", lines, JSON.stringify({ id: 1, key: "line", ...call }));
+  }
+  for (const body of ["", "[]", "{}\n".repeat(1_001)]) await ask("POST", "/kv", lines, body);
+  for (const method of ["POST", "PUT"]) await ask(method, "/kv", {}, "{}");
   for (const path of ["", "a/b", "%ff", "語".repeat(400), "k?r=0", "k?w=1", "k?timeoutMs=600001"]) {
     await ask("GET", `/kv/${path}`);
   }

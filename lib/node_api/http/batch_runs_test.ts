@@ -1,0 +1,62 @@
+import { deepEqual, equal } from "node:assert/strict";
+import { clusterConfig } from "../../dynamo/types/config.ts";
+import { jsonAnswer } from "./answers.ts";
+import { splitLines } from "./batch_lines.ts";
+import { BatchRoom, BatchRun } from "./batch_runs.ts";
+import { keyQueries } from "./key_requests.ts";
+
+/** A node whose lines run until the test ends the oldest. */
+function nodeOf(requestsLimit) {
+  const room = new BatchRoom(() => requestsLimit);
+  const running = [];
+  const config = clusterConfig({});
+  const serve = ({ id }, end) => running.push({ id, end });
+  const begin = (id, count) => {
+    const text = `{"id":"${id}","method":"get","key":"k"}\n`.repeat(count);
+    const run = new BatchRun(room, splitLines(new TextEncoder().encode(text)), {
+      ...config,
+      queries: keyQueries(config),
+      serve,
+    });
+    run.advance();
+    return run;
+  };
+  const endOldest = (bytes = 1) => {
+    const { id, end } = running.shift();
+    end(jsonAnswer({ value: "x".repeat(bytes) }));
+    return id;
+  };
+  return { room, running, begin, endOldest };
+}
+
+Deno.test("a long batch widens to 32 lines while its answers are small, and a short one starts whole", () => {
+  const { running, begin, endOldest } = nodeOf(4_096);
+  begin("long", 1_000);
+  equal(running.length, 4);
+  for (let i = 0; i < 100; i++) endOldest();
+  equal(running.length, 32);
+  begin("short", 32);
+  equal(running.length, 64);
+});
+
+Deno.test("batches take turns where room is short, and too many are refused", () => {
+  const { room, begin, endOldest } = nodeOf(1);
+  for (const id of "abc") begin(id, 4);
+  equal(Array.from({ length: 12 }, () => endOldest()).join(""), "aabcabcabcbc");
+  for (let i = 0; i < 31; i++) begin("d", 2);
+  equal(room.refusalOf(1), null);
+  begin("e", 2);
+  equal(room.refusalOf(1).status, 503);
+});
+
+Deno.test("while unread answers fill the memory, large batches are refused and others go line by line", () => {
+  const { room, running, begin, endOldest } = nodeOf(4_096);
+  const unread = begin("slow", 9);
+  while (running.length > 0) endOldest(8_000_000);
+  deepEqual([room.refusalOf(100), room.refusalOf(100_000).status], [null, 503]);
+  begin("small", 10);
+  equal(running.length, 1);
+  unread.close();
+  endOldest();
+  deepEqual([running.length, room.refusalOf(100_000)], [9, null]);
+});
