@@ -243,7 +243,8 @@ Deno.test("load --multiplex sends batches, and refuses a server that takes none"
       const [, kind, path] = /^\/(\w+)(.*)/.exec(new URL(request.url).pathname);
       if (request.method === "POST" && kind === "old") return new Response(null, { status: 404 });
       if (request.method === "POST") batches++;
-      return fetch(node.url + path, request);
+      const { method, headers, body } = request;
+      return fetch(node.url + path, { method, headers, body });
     });
     const run = (kind) =>
       load(

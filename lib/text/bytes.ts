@@ -12,13 +12,6 @@ export function charactersOf(bytes: Uint8Array): string {
   return characters;
 }
 
-/** The reverse, for what `atob` gives. */
-export function bytesOfCharacters(characters: string): Uint8Array<ArrayBuffer> {
-  const bytes = new Uint8Array(characters.length);
-  for (let at = 0; at < bytes.length; at++) bytes[at] = characters.charCodeAt(at);
-  return bytes;
-}
-
 /** The text that the bytes encode in UTF-8; null if they encode none. */
 export function textIn(bytes: Uint8Array): string | null {
   try {

@@ -1,0 +1,94 @@
+/** The part of `client.ts` that runs in Node.js. Its argument names two libraries with their nodes. */
+import http from "node:http";
+import process from "node:process";
+import { formatQuartiles, quartilesOf } from "../../cli/bench/quartiles.ts";
+import type { DynamoClient } from "../../lib/client/client.ts";
+
+type Call = (key: string) => Promise<{ readonly outcome: string }>;
+type Way = Record<"put" | "get", Call>;
+
+interface Side {
+  readonly library: string;
+  readonly nodes: readonly string[];
+}
+
+const VALUE = "v".repeat(100);
+const KEYS = 2_000;
+const WARM_UP = 60_000;
+const ROUNDS = 9;
+let written = KEYS;
+
+async function libraryWay({ library, nodes }: Side, multiplex: boolean): Promise<Way> {
+  const client: DynamoClient = new (await import(library)).DynamoClient({ nodes, multiplex });
+  return { put: (key) => client.put(key, VALUE), get: (key) => client.get(key) };
+}
+
+/** The least that a program can do: it has no time limit, and drops the answer's body. */
+function plainWay({ nodes }: Side): Way {
+  const agent = new http.Agent({ keepAlive: true });
+  const ports = nodes.map((url) => new URL(url).port);
+  let turn = 0;
+  const call = (method: string, body?: string): Call => (key) =>
+    new Promise((resolve) => {
+      const port = ports[turn++ % ports.length];
+      http.request({ host: "127.0.0.1", port, method, path: `/kv/${key}`, agent }, (answer) => {
+        const outcome = answer.statusCode === 200 ? "ok" : "failed";
+        answer.resume().on("end", () => resolve({ outcome }));
+      }).end(body);
+    });
+  return { put: call("PUT", VALUE), get: call("GET") };
+}
+
+async function measure(
+  way: Way,
+  operation: keyof Way,
+  callers: number,
+  count: number,
+): Promise<{ rate: number; cpu: number }> {
+  const [startedMs, usage] = [performance.now(), process.cpuUsage()];
+  await Promise.all(Array.from({ length: callers }, async () => {
+    while (count-- > 0) {
+      const result = await way[operation](`k${operation === "put" ? written++ : count % KEYS}`);
+      if (result.outcome !== "ok") throw new Error(JSON.stringify(result));
+    }
+  }));
+  const { user, system } = process.cpuUsage(usage);
+  return { rate: 1 / (performance.now() - startedMs), cpu: user + system };
+}
+
+async function compare(
+  name: string,
+  ways: readonly [Way, Way],
+  callers: number,
+  figure: "rate" | "cpu",
+): Promise<void> {
+  const count = callers === 1 ? 300 : 4_000;
+  for (const operation of ["put", "get"] as const) {
+    const ratios: number[] = [];
+    // The first three rounds warm the client up.
+    for (let round = -3; round < ROUNDS; round++) {
+      const first = await measure(ways[0], operation, callers, count);
+      const second = await measure(ways[1], operation, callers, count);
+      if (round >= 0) ratios.push(first[figure] / second[figure]);
+    }
+    console.log(
+      `${name}, ${operation}, ${callers} at a time: ${formatQuartiles(quartilesOf(ratios))}`,
+    );
+  }
+}
+
+const [ours, theirs]: [Side, Side] = JSON.parse(process.argv[2] as string);
+const batches = await libraryWay(ours, true);
+const other = await libraryWay(theirs, false);
+for (const way of [batches, other]) {
+  for (let i = 0; i < KEYS; i++) await way.put(`k${i}`);
+  await measure(way, "put", 64, WARM_UP);
+}
+await compare("operations a second, multiplex over the other", [batches, other], 64, "rate");
+await compare(
+  "CPU time, single calls over node:http",
+  [await libraryWay(ours, false), plainWay(ours)],
+  64,
+  "cpu",
+);
+await compare("operations a second, multiplex over the other", [batches, other], 1, "rate");
