@@ -31,6 +31,9 @@ const STALLED = problemAnswer(
     "A write without an answer may have been made",
   { title: "The answers were not read in time", definite: false },
 );
+const STALLED_LINE = Buffer.from(answerLine(null, STALLED));
+/** A long line is sent in parts, so that a slow reader shows progress. */
+const CHUNK_BYTES_MAX = 262_144;
 const EXAMPLE = '{"id":1,"method":"put","key":"greeting","value":"hello"}\n' +
   '{"id":2,"method":"get","key":"cart"}\n';
 
@@ -59,7 +62,7 @@ export function batchRoutes(
           type: BATCH_TYPE,
           schema: "Text",
         },
-        400: "The URL has a parameter, or the body ended too early",
+        400: "The request has a parameter, a context or a condition, or the body ended too early",
         413: `More than ${BATCH_LINES_MAX} lines or ${BATCH_BYTES_MAX} bytes. Nothing was done`,
         415: `The Content-Type is not ${BATCH_TYPE}, or the body has a Content-Encoding`,
         503: "The node is not ready, or has too many batches. Nothing was done",
@@ -134,29 +137,32 @@ function nextAnswers(run: BatchRun): Promise<string> {
 
 /** The stream has no queue of its own, so answers are taken only as fast as the caller reads them. */
 function streamOf(run: BatchRun, first: string): ReadableStream<Uint8Array> {
+  let unsent = Buffer.from(first);
   let stall: ReturnType<typeof setTimeout> | undefined;
   const close = (): void => {
     clearTimeout(stall);
     run.close();
   };
-  const send = (
-    controller: ReadableStreamDefaultController,
-    text: string,
-    isLast: boolean,
-  ): void => {
+  const end = (controller: ReadableStreamDefaultController, last: Uint8Array): void => {
+    close();
+    controller.enqueue(last);
+    controller.close();
+  };
+  const send = (controller: ReadableStreamDefaultController): void => {
+    const chunk = unsent.subarray(0, CHUNK_BYTES_MAX);
+    unsent = unsent.subarray(chunk.length);
+    if (unsent.length === 0 && run.isDone) return end(controller, chunk);
     // The timer comes first, because `enqueue` may call `pull` at once.
-    if (isLast) close();
-    else stall = setTimeout(() => send(controller, answerLine(null, STALLED), true), STALL_MS);
-    controller.enqueue(Buffer.from(text));
-    if (isLast) controller.close();
+    stall = setTimeout(() => end(controller, Buffer.concat([unsent, STALLED_LINE])), STALL_MS);
+    controller.enqueue(chunk);
   };
   return new ReadableStream({
-    start: (controller) => send(controller, first, false),
+    start: send,
     async pull(controller) {
       clearTimeout(stall);
-      const text = await nextAnswers(run);
-      // There is none if the caller has gone meanwhile.
-      if (text !== "") send(controller, text, run.isDone);
+      if (unsent.length === 0) unsent = Buffer.from(await nextAnswers(run));
+      // There is nothing if the caller has gone meanwhile.
+      if (unsent.length > 0) send(controller);
     },
     cancel: close,
   }, { highWaterMark: 0 });

@@ -139,6 +139,9 @@ onNode.test("a batch beyond the limits, or of a type that any page can send, doe
   }
   equal((await node.send("/kv", { method: "POST", body: bytesOf(line) })).status, 415);
   equal((await post(node, line, { "content-encoding": "gzip" })).status, 415);
+  for (const name of ["if-none-match", "if-match", "x-dynamo-context"]) {
+    equal((await post(node, line, { [name]: "*" })).status, 400, name);
+  }
   equal(node.service.meter.load.offered, 0);
 });
 
@@ -147,6 +150,8 @@ Deno.test("the token and readiness guard a batch, and the secret does not open i
     const send = (bearer) => post(node, textOf([PUT]), { authorization: `Bearer ${bearer}` });
     for (const wrong of ["other", SECRET]) equal((await send(wrong)).status, 401);
     equal(node.service.meter.kv.get.unauthorized, 2);
+    const { paths } = await (await node.send("/openapi.json")).json();
+    deepEqual(paths["/kv"].post.security, paths["/kv/{key}"].put.security);
     equal((await linesOf(await send("token")))[0].status, 200);
     node.service.stopAccepting();
     equal((await problemOf(await send("token"))).type, "not-ready");
@@ -165,7 +170,11 @@ onNode.test("large values are read only as the caller takes them, and not after 
   await node.put("/kv/large", "x".repeat(VALUE_BYTES_MAX));
   const response = await post(node, textOf(many(1_000, () => ({ method: "get", key: "large" }))));
   const reader = response.body.getReader();
-  for (let i = 0; i < 10; i++) await reader.read();
+  for (let bytes = 0; bytes < 9 * VALUE_BYTES_MAX;) {
+    const { length } = (await reader.read()).value;
+    ok(length <= 262_144, "a slow reader shows progress within a long line");
+    bytes += length;
+  }
   await until("no get runs", () => service.host.requestsWaiting === 0);
   equal(rest.batches.open, 1);
   await reader.cancel();

@@ -1,5 +1,6 @@
 /** The description of the REST API (OpenAPI 3.1). Loaded when it is first requested. */
 import { KEY_BYTES_MAX } from "../../lib/dynamo/types/config.ts";
+import { BATCH_PATH } from "../../lib/node_api/batch_limits.ts";
 import { BODY_LIMITS } from "../http/request_body.ts";
 import { VERSION } from "../system/version.ts";
 import { RPC_PATH } from "../rpc/messages.ts";
@@ -61,7 +62,7 @@ export function describeApi(routes: readonly ApiRoute[], url: string) {
       version: VERSION,
       description:
         "Keys and values, the ring, the node's state and its administration. Errors are " +
-        "problem details (RFC 9457). `?pretty` indents the JSON of any answer. A request that " +
+        "problem details (RFC 9457). `?pretty` indents the JSON of any answer but a batch's. A request that " +
         "has a Content-Length or a body and offers `Upgrade: h2c`, as Java's HttpClient does by " +
         "default, is refused with an empty 400 before the node sees it. In Java, use " +
         "`HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()`; with curl, " +
@@ -127,9 +128,10 @@ function operationIdOf({ method, path }: ApiRoute): string {
 }
 
 /** The alternatives. The empty one is for a node that has no token. */
-function securityOf({ access, path }: ApiRoute): Record<string, never[]>[] | undefined {
+function securityOf({ access, method, path }: ApiRoute): Record<string, never[]>[] | undefined {
   if (access !== "clients") return access === "secret" ? [{ secret: [] }] : undefined;
-  return [{ token: [] }, ...path.startsWith(KV_PREFIX) ? [] : [{ secret: [] }], {}];
+  const isForValues = path.startsWith(KV_PREFIX) || (path === BATCH_PATH && method === "POST");
+  return [{ token: [] }, ...isForValues ? [] : [{ secret: [] }], {}];
 }
 
 function parametersOf({ path, query = {}, headers = {} }: ApiRoute) {

@@ -9,6 +9,7 @@ import {
   contentTypeOf,
   type KeyQueries,
   type KeyRequest,
+  refuseHeaders,
   type RequestHead,
   tooLarge,
 } from "./key_requests.ts";
@@ -50,6 +51,14 @@ const NO_VALUE = new Uint8Array();
 const METHODS: readonly unknown[] = ["get", "put", "delete"];
 const FIELDS = ["id", "method", "key", "value", "valueBase64", "contentType", "context"];
 
+const CONTEXT_ADVICE = "give each write the context of a read, in the field context of its line";
+/** To ignore one of these would make another write than the caller has asked for. */
+const REFUSED_HEADERS = {
+  "If-Match": CONTEXT_ADVICE,
+  "If-None-Match": CONTEXT_ADVICE,
+  "X-Dynamo-Context": CONTEXT_ADVICE,
+};
+
 export const BATCH_TOO_LARGE = problemAnswer(
   "too-large",
   `a batch must have at most ${BATCH_LINES_MAX} lines and ${BATCH_BYTES_MAX} bytes: it has more. ` +
@@ -57,8 +66,10 @@ export const BATCH_TOO_LARGE = problemAnswer(
 );
 
 /** The refusal of a batch by its head; null if its body may be read. Throws {@link TargetError}. */
-export function refusalOfBatch({ headers }: RequestHead, { query }: Target): HttpAnswer | null {
+export function refusalOfBatch(request: RequestHead, { query }: Target): HttpAnswer | null {
+  const { headers } = request;
   readQuery(query, {});
+  refuseHeaders(request, REFUSED_HEADERS);
   const type = headers.get("content-type");
   if (!isBatchType(type)) {
     const given = type === null ? "missing" : `'${cut(type)}'`;
@@ -163,7 +174,7 @@ function optionsIn(fields: Fields, parameters: KeyQueries["delete"]): KeyRequest
     if (given === null || FIELDS.includes(name)) continue;
     if (!Object.hasOwn(parameters, name)) {
       const allowed = [...FIELDS, ...Object.keys(parameters)].join(", ");
-      throw new TargetError(`unknown field '${cut(name)}': allowed here are ${allowed}`);
+      throw new TargetError(`unknown field '${cut(name)}': known here are ${allowed}`);
     }
     const text = typeof given === "object" ? shown(given) : String(given);
     const value = parameters[name as keyof typeof parameters].read(name, text);

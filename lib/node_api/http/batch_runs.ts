@@ -7,14 +7,20 @@ import { RUNNING_LINES_MAX } from "../batch_limits.ts";
 import { type HttpAnswer, problemAnswer } from "./answers.ts";
 import { answerLine, type Line, type LineReading, type RawLine, readLine } from "./batch_lines.ts";
 
-/** A batch starts no line while its running lines and its unread answers have so many bytes. */
+/**
+ * A batch starts no line while its running lines and its unread answers have so many bytes. And no
+ * batch starts a large line while the running lines of all batches have so many.
+ */
 const WINDOW_BYTES = 2 * 1_048_576;
+const LARGE_LINE_BYTES_MIN = 4_096;
 /** While the bodies and unread answers of all batches have so many bytes, each runs line by line. */
 const HELD_BYTES_MAX = 64 * 1_048_576;
 /** A body of this size takes no more memory than its connection, so it is never refused for that. */
 const SMALL_BYTES_MAX = 65_536;
 /** With a longer queue, callers would time out where they could have asked another node. */
 const WAITING_BATCHES_MAX = 32;
+/** A long batch begins with so many lines, as it cannot know the size of their answers. Each answer adds one. */
+const FIRST_LINES = 8;
 /** A get is expected to be as large as recent ones. Each smaller answer lowers that by this factor. */
 const DECAY = 0.75;
 /** Answers are handed over in pieces of about this size, so the rest still counts as unread. */
@@ -24,6 +30,7 @@ const PIECE_BYTES = 262_144;
 export class BatchRoom {
   open = 0;
   runningLines = 0;
+  runningBytes = 0;
   heldBytes = 0;
   /** The batches that wait for a line of any batch to end, oldest first. */
   readonly waiting = new Set<BatchRun>();
@@ -49,7 +56,7 @@ export class BatchRoom {
 
   wake(): void {
     for (const batch of this.waiting) {
-      if (this.isFull) return;
+      if (!batch.hasRoom) continue;
       this.waiting.delete(batch);
       batch.advance();
     }
@@ -72,7 +79,8 @@ export class BatchRun {
   private started = 0;
   private running = 0;
   private runningBytes = 0;
-  private expectedGetBytes: number;
+  private runningMax: number;
+  private expectedGetBytes = 0;
   private unread: string[] = [];
   private unreadBytes = 0;
   private isClosed = false;
@@ -84,8 +92,8 @@ export class BatchRun {
   ) {
     // A value is under way as base64, and once for each replica.
     this.windowBytes = Math.min(WINDOW_BYTES, server.requestBytesMax / 16);
-    // A short batch starts whole, as so many single requests would. A long one begins with four gets.
-    this.expectedGetBytes = lines.length > RUNNING_LINES_MAX ? WINDOW_BYTES / 4 : 0;
+    // A short batch starts whole, as so many single requests would.
+    this.runningMax = lines.length > RUNNING_LINES_MAX ? FIRST_LINES : RUNNING_LINES_MAX;
     this.bodyBytes = lines[0]?.bytes.buffer.byteLength ?? 0;
     room.heldBytes += this.bodyBytes;
     room.open++;
@@ -100,10 +108,17 @@ export class BatchRun {
     return this.started === this.lines.length && this.running === 0 && !this.hasAnswers;
   }
 
+  /** Whether the other batches leave room for its next line. */
+  get hasRoom(): boolean {
+    const { isFull, runningBytes } = this.room;
+    const bytes = (this.lines[this.started]?.bytes.length ?? 0) + this.expectedGetBytes;
+    return !isFull && (bytes < LARGE_LINE_BYTES_MIN || runningBytes < this.windowBytes);
+  }
+
   /** Starts as many lines as it may. */
   advance(): void {
     while (this.started < this.lines.length && this.hasWindow) {
-      if (this.room.isFull) return void this.room.waiting.add(this);
+      if (!this.hasRoom) return void this.room.waiting.add(this);
       this.start(this.lines[this.started++] as RawLine);
     }
   }
@@ -136,7 +151,7 @@ export class BatchRun {
   private get hasWindow(): boolean {
     const bytes = this.runningBytes + this.unreadBytes;
     if (this.room.heldBytes > HELD_BYTES_MAX) return bytes === 0;
-    return this.running < RUNNING_LINES_MAX && bytes < this.windowBytes;
+    return this.running < this.runningMax && bytes < this.windowBytes;
   }
 
   private start(raw: RawLine): void {
@@ -153,6 +168,7 @@ export class BatchRun {
       if (method === "get") {
         this.expectedGetBytes = Math.max(text.length, Math.floor(this.expectedGetBytes * DECAY));
       }
+      if (this.runningMax < RUNNING_LINES_MAX) this.runningMax++;
       this.unread.push(text);
       this.hold(text.length);
       this.advance();
@@ -164,6 +180,7 @@ export class BatchRun {
     this.running += lines;
     this.room.runningLines += lines;
     this.runningBytes += bytes;
+    this.room.runningBytes += bytes;
   }
 
   private hold(bytes: number): void {

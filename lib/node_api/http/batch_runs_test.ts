@@ -11,8 +11,8 @@ function nodeOf(requestsLimit) {
   const running = [];
   const config = clusterConfig({});
   const serve = ({ id }, end) => running.push({ id, end });
-  const begin = (id, count) => {
-    const text = `{"id":"${id}","method":"get","key":"k"}\n`.repeat(count);
+  const begin = (id, count, padding = "") => {
+    const text = `{"id":"${id}","method":"get","key":"k"}${padding}\n`.repeat(count);
     const run = new BatchRun(room, splitLines(new TextEncoder().encode(text)), {
       ...config,
       queries: keyQueries(config),
@@ -32,7 +32,7 @@ function nodeOf(requestsLimit) {
 Deno.test("a long batch widens to 32 lines while its answers are small, and a short one starts whole", () => {
   const { running, begin, endOldest } = nodeOf(4_096);
   begin("long", 1_000);
-  equal(running.length, 4);
+  equal(running.length, 8);
   for (let i = 0; i < 100; i++) endOldest();
   equal(running.length, 32);
   begin("short", 32);
@@ -59,4 +59,14 @@ Deno.test("while unread answers fill the memory, large batches are refused and o
   unread.close();
   endOldest();
   deepEqual([running.length, room.refusalOf(100_000)], [9, null]);
+});
+
+Deno.test("large lines of all batches share one window, and small ones pass them", () => {
+  const { running, begin, endOldest } = nodeOf(4_096);
+  const ids = () => running.map(({ id }) => id).join("");
+  for (const id of "abc") begin(id, 3, " ".repeat(1_100_000));
+  begin("s", 2);
+  equal(ids(), "aass");
+  for (let i = 0; i < 2; i++) endOldest();
+  equal(ids(), "ssbc");
 });

@@ -102,7 +102,7 @@ export function tooLarge(bytes: number | string): HttpAnswer {
 }
 
 /** Throws {@link TargetError} if the request has one of the headers. */
-function refuseHeaders(
+export function refuseHeaders(
   { method, headers }: RequestHead,
   refused: Readonly<Record<string, string>>,
 ): void {
