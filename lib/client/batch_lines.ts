@@ -28,7 +28,7 @@ export function lineOf(
     method: method.toLowerCase(),
     key,
     valueBase64: body && btoa(charactersOf(body)),
-    contentType: headers?.["content-type"],
+    contentType: headers?.["content-type"]?.toString(),
     context: headers?.["x-dynamo-context"],
   };
   const mark = url.indexOf("?");

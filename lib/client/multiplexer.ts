@@ -18,16 +18,11 @@ import {
 
 type Answer = { readonly reply: Reply } | Refusal;
 
-interface Call {
-  readonly key: string;
-  readonly request: NodeRequest;
-  readonly endMs: number;
-  readonly resolve: (answer: Answer | Promise<Answer>) => void;
-}
-
 /** With so many requests under way, calls gather until one of them ends, for at most {@link GATHER_MS}. */
 const PROMPT_REQUESTS = 2;
 const GATHER_MS = 1;
+/** Further calls wait here. In the node they would only make each other time out. */
+const CALLS_UNDER_WAY_MAX = 512;
 /** Calls that a program makes at once arrive here up to so many microtasks apart. */
 const MICROTASKS = 8;
 /** A node of an earlier release may have been upgraded after this time. */
@@ -41,89 +36,121 @@ export function lacksBatches(reply: Omit<Reply, "bytes">): boolean {
 }
 
 export class Multiplexer {
-  private gathered: Call[] = [];
+  private readonly gathered = new Set<Call>();
   private stopGathering: (() => void) | null = null;
-  private underWay = 0;
+  private requestsUnderWay = 0;
+  private callsUnderWay = 0;
   private singleUntilMs = -Infinity;
 
   constructor(private readonly host: ClientHost, private readonly node: string) {}
 
   /** Whether a further call would join others. */
   get isGathering(): boolean {
-    return this.gathered.length > 0;
+    return this.gathered.size % RUNNING_LINES_MAX > 0;
   }
 
   /** Like `ClientHost.send`, for a request to `/kv/{key}`. */
   send(key: string, request: NodeRequest): Promise<Answer> {
-    const nowMs = this.host.nowMs();
-    if (nowMs < this.singleUntilMs || !fitsBatch(request)) return this.host.send(request);
+    const { host, node, gathered } = this;
+    // A limit that is no number would become that of the whole batch.
+    const isOver = request.signal?.aborted || !(request.timeoutMs > 0);
+    if (isOver || !this.takesBatches || !fitsBatch(request)) return host.send(request);
     return new Promise((resolve) => {
-      const size = this.gathered.push({ key, request, endMs: nowMs + request.timeoutMs, resolve });
-      // A further line would wait in the node for an earlier one, while its time runs out.
-      if (size === RUNNING_LINES_MAX) this.flush();
-      else if (size === 1) void this.flushSoon();
+      const call = new Call(host, node, key, request, resolve);
+      call.onGiveUp = () => gathered.delete(call);
+      gathered.add(call);
+      if (gathered.size === RUNNING_LINES_MAX) this.flush();
+      else if (gathered.size === 1) void this.flushSoon();
     });
+  }
+
+  private get takesBatches(): boolean {
+    return this.host.nowMs() >= this.singleUntilMs;
   }
 
   private async flushSoon(): Promise<void> {
     for (let i = 0; i < MICROTASKS; i++) await null;
-    if (this.underWay < PROMPT_REQUESTS) this.flush();
-    else if (this.isGathering) {
-      this.stopGathering ??= this.host.after(GATHER_MS, () => this.flush());
-    }
+    const { size } = this.gathered;
+    if (this.requestsUnderWay < PROMPT_REQUESTS || size >= RUNNING_LINES_MAX) this.flush();
+    else if (size > 0) this.stopGathering ??= this.host.after(GATHER_MS, () => this.flush());
   }
 
   private flush(): void {
     this.stopGathering?.();
     this.stopGathering = null;
-    const calls: Call[] = [];
-    const nowMs = this.host.nowMs();
-    for (const call of this.gathered.splice(0)) {
-      if (call.request.signal?.aborted || call.endMs <= nowMs) call.resolve(this.sendAlone(call));
-      else calls.push(call);
+    // A further line would wait in the node for an earlier one, while its time runs out.
+    const callsMax = this.takesBatches ? RUNNING_LINES_MAX : 1;
+    while (this.gathered.size > 0 && this.callsUnderWay < CALLS_UNDER_WAY_MAX) {
+      const calls: Call[] = [];
+      for (const call of this.gathered) {
+        this.gathered.delete(call);
+        if (calls.push(call) === callsMax) break;
+      }
+      void this.sendTogether(calls);
     }
-    const [first] = calls;
-    if (first === undefined) return;
-    this.underWay++;
-    const sent = calls.length === 1
-      ? this.sendAlone(first).then(first.resolve)
-      : this.sendBatch(calls);
-    // A simulated host rejects an address outside its cluster.
-    sent.catch((error) => calls.forEach(({ resolve }) => resolve(Promise.reject(error)))).then(
-      () => {
-        this.underWay--;
-        if (this.isGathering) void this.flushSoon();
-      },
-    );
   }
 
-  private sendAlone({ request, endMs }: Call): Promise<Answer> {
+  private async sendTogether(calls: readonly Call[]): Promise<void> {
+    this.requestsUnderWay++;
+    this.callsUnderWay += calls.length;
+    try {
+      await (calls.length === 1 ? this.sendAlone(calls[0] as Call) : this.sendBatch(calls));
+    } catch (error) {
+      // A simulated host rejects an address outside its cluster. A lone call has that error already.
+      if (calls.length > 1) { for (const call of calls) call.end(Promise.reject(error)); }
+    }
+    this.requestsUnderWay--;
+    this.callsUnderWay -= calls.length;
+    if (this.gathered.size > 0) void this.flushSoon();
+  }
+
+  private async sendAlone(call: Call): Promise<void> {
+    const { request, endMs } = call;
     const timeoutMs = endMs - this.host.nowMs();
-    if (timeoutMs <= 0) return Promise.resolve(timedOut(this.node, request.timeoutMs, false));
-    return this.host.send({ ...request, timeoutMs });
+    if (timeoutMs <= 0) return call.end(timedOut(this.node, request.timeoutMs, false));
+    const answer = this.host.send({ ...request, timeoutMs });
+    call.end(answer);
+    await answer;
   }
 
   private async sendBatch(calls: readonly Call[]): Promise<void> {
     const { host, node } = this;
-    const open = new OpenCalls(host, node, calls);
-    const text = calls.map(({ key, request }, id) => lineOf(id, key, request)).join("");
+    const open = new Map(calls.entries());
+    const abandoned = new AbortController();
+    let hasGivenUp = false;
+    // When no call waits any more, but the node still owes answers, the connection is given up.
+    const leave = (id: number, isAnswered: boolean): void => {
+      open.delete(id);
+      hasGivenUp ||= !isAnswered;
+      if (hasGivenUp && open.size === 0) abandoned.abort();
+    };
+    let text = "";
+    for (const [id, call] of open) {
+      call.isSent = true;
+      call.onGiveUp = () => leave(id, false);
+      text += lineOf(id, call.key, call.request);
+    }
     const answer = await host.send({
       method: "POST",
       url: node + BATCH_PATH,
       headers: { "content-type": BATCH_TYPE },
       body: new TextEncoder().encode(text),
       secret: calls[0]?.request.secret,
-      timeoutMs: Math.max(...calls.map(({ endMs }) => endMs)) - host.nowMs(),
-      signal: open.abandoned.signal,
-      onLines: replyReader((id, reply) => open.end(id, { reply })),
-    }).finally(() => open.stopWatching());
-    for (const call of open.unanswered) {
-      call.resolve("reply" in answer ? this.withoutLine(call, answer.reply) : answer);
-    }
+      timeoutMs: Math.max(1, Math.max(...calls.map(({ endMs }) => endMs)) - host.nowMs()),
+      signal: abandoned.signal,
+      onLines: replyReader((id, reply) => {
+        open.get(id)?.end({ reply });
+        leave(id, true);
+      }),
+    });
+    await Promise.all(Array.from(open.values(), (call) => {
+      const ending = "reply" in answer ? this.withoutLine(call, answer.reply) : answer;
+      return ending === "again" ? this.sendAlone(call) : call.end(ending);
+    }));
   }
 
   /** What becomes of a call if the reply to its batch has no line for it. */
-  private withoutLine(call: Call, reply: Reply): Answer | Promise<Answer> {
+  private withoutLine(call: Call, reply: Reply): Answer | "again" {
     // A proxy may pass a broken answer on as if it were whole.
     if (hasLines(reply)) {
       return refused("unreachable", `${this.node}: the answer ended early`, false);
@@ -133,49 +160,44 @@ export class Multiplexer {
     // through a proxy would leave writes indeterminate.
     const { definite } = refusalOf(reply);
     this.singleUntilMs = definite ? this.host.nowMs() + SINGLE_MS : Infinity;
-    if (definite || call.request.method === "GET") return this.sendAlone(call);
+    if (definite || call.request.method === "GET") return "again";
     return reply.status === 200 ? badAnswer(`POST ${BATCH_PATH} has no lines`) : { reply };
   }
 }
 
-/** The calls of a batch that is sent. Each ends by its own time limit and its own signal. */
-class OpenCalls {
-  /** Aborted when no call waits any more, although the node still owes answers. */
-  readonly abandoned = new AbortController();
-  private readonly open = new Map<number, { readonly call: Call; readonly stop: () => void }>();
-  private hasGivenUp = false;
+/** A call ends by its own time limit and its own signal, whether it waits or is under way in a batch. */
+class Call {
+  readonly endMs: number;
+  isSent = false;
+  onGiveUp: () => void = () => {};
+  private readonly stopTimer: () => void;
+  private readonly abort = (): void => this.giveUp(aborted(this.isSent));
 
-  constructor(host: ClientHost, node: string, calls: readonly Call[]) {
-    const nowMs = host.nowMs();
-    calls.forEach((call, id) => {
-      const { signal, timeoutMs } = call.request;
-      const abort = (): void => this.end(id, aborted(true));
-      const late = (): void => this.end(id, timedOut(node, timeoutMs, true));
-      const stopTimer = host.after(call.endMs - nowMs, late, true);
-      signal?.addEventListener("abort", abort);
-      const stop = (): void => {
-        stopTimer();
-        signal?.removeEventListener("abort", abort);
-      };
-      this.open.set(id, { call, stop });
-    });
+  constructor(
+    host: ClientHost,
+    node: string,
+    readonly key: string,
+    readonly request: NodeRequest,
+    private readonly resolve: (answer: Answer | Promise<Answer>) => void,
+  ) {
+    const { timeoutMs, signal } = request;
+    this.endMs = host.nowMs() + timeoutMs;
+    this.stopTimer = host.after(
+      timeoutMs,
+      () => this.giveUp(timedOut(node, timeoutMs, this.isSent)),
+      true,
+    );
+    signal?.addEventListener("abort", this.abort);
   }
 
-  get unanswered(): Call[] {
-    return Array.from(this.open.values(), ({ call }) => call);
+  end(answer: Answer | Promise<Answer>): void {
+    this.stopTimer();
+    this.request.signal?.removeEventListener("abort", this.abort);
+    this.resolve(answer);
   }
 
-  end(id: number, answer: Answer): void {
-    const watched = this.open.get(id);
-    if (watched === undefined) return;
-    this.open.delete(id);
-    watched.stop();
-    watched.call.resolve(answer);
-    this.hasGivenUp ||= "error" in answer;
-    if (this.hasGivenUp && this.open.size === 0) this.abandoned.abort();
-  }
-
-  stopWatching(): void {
-    for (const { stop } of this.open.values()) stop();
+  private giveUp(why: Refusal): void {
+    this.end(why);
+    this.onGiveUp();
   }
 }

@@ -153,3 +153,24 @@ Deno.test("a proxy's 404 repeats no write, since it may be the page for a node t
   for (const key of "ab") client.delete(key);
   equal(methods(await pass()), "DELETE,DELETE");
 });
+
+Deno.test("a call whose time limit is no number does not spoil that of its batch", async () => {
+  const { client, pass } = scripted();
+  for (const timeoutMs of [NaN, 100, 200]) client.put("k", "v", { timeoutMs, contentType: 5 });
+  const batch = (await pass()).at(-1);
+  deepEqual([batch.timeoutMs, batch.lines.map(({ contentType }) => contentType)], [700, [
+    "5",
+    "5",
+  ]]);
+});
+
+Deno.test("of a large burst, the rest waits in the client, where a timeout is definite", async () => {
+  const { client, pass } = scripted();
+  for (let i = 0; i < 1_000; i++) client.delete(`${i}`);
+  const hurried = client.delete("last", { timeoutMs: 100 });
+  const sent = [...await pass(), ...await pass(600)];
+  equal(sent.flatMap(({ lines }) => lines).length, 512);
+  deepEqual(await outcomes([hurried]), ["failed timed-out"]);
+  sent[0].end(refused("unreachable", "", false));
+  deepEqual((await pass()).map(({ lines }) => [lines[0].key, lines.length]), [["512", 32]]);
+});

@@ -280,23 +280,26 @@ export class SimulatedHost implements ClientHost {
 
   /** Makes the request an operation of the run. `word` turns the core's reply into an answer. */
   private ask(
-    { signal, timeoutMs }: NodeRequest,
+    { timeoutMs }: NodeRequest,
     given: Omit<ScriptedOperation, "atUs" | "client">,
     end: End,
     word: (reply: ClientReply | ListReply, operation: Operation) => HttpAnswer,
   ): Wait {
     const { client, live, exchanged } = this;
     const waitMs = Math.min(timeoutMs, DURATION_MS_MAX);
-    const onAbort = () => exchanged.aborted.add(id);
     const wait = live.request({ ...given, client, waitMs }, (operation, outcome) => {
-      signal?.removeEventListener("abort", onAbort);
       if (outcome === null) end(silence(given.node, waitMs));
       else if (outcome.kind !== "reply") end(broken(given.node, outcome.kind));
       else end(word(outcome.reply, operation));
     });
     const id = live.run.driver.history.size;
-    if (!live.isOver) signal?.addEventListener("abort", onAbort);
-    return wait;
+    if (live.isOver) return wait;
+    // Only a caller that aborts lets go of an operation.
+    const keep = (isKept: boolean): void => {
+      if (!isKept) exchanged.aborted.add(id);
+      wait.keep(isKept);
+    };
+    return { ...wait, keep };
   }
 
   /** The start of the request that has returned the context. Throws {@link TargetError}. */
