@@ -6,7 +6,7 @@ import { statusOf, withCluster } from "./live_cluster.ts";
 import { until } from "./until.ts";
 
 const ROUNDS = Number(Deno.env.get("ROUNDS") ?? 1);
-const CALLERS = 48;
+const CALLERS = Number(Deno.env.get("CALLERS") ?? 48);
 const COPIES = { ok: [1], failed: [0], indeterminate: [0, 1] };
 
 /** Puts new keys while each node in turn is ended and started. Returns the results, which it has checked. */

@@ -111,7 +111,8 @@ export function aborted(isSent: boolean): Refusal {
 }
 
 export function timedOut(node: string, timeoutMs: number, isSent: boolean): Refusal {
-  return refused("timed-out", `${node} did not answer within ${Math.round(timeoutMs)} ms`, !isSent);
+  const what = isSent ? "did not answer" : "had no room for the call";
+  return refused("timed-out", `${node} ${what} within ${Math.round(timeoutMs)} ms`, !isSent);
 }
 
 function unreachable(url: string, error: unknown): Refusal {

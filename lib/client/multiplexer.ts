@@ -39,7 +39,7 @@ export class Multiplexer {
   private readonly gathered = new Set<Call>();
   private stopGathering: (() => void) | null = null;
   private requestsUnderWay = 0;
-  private callsUnderWay = 0;
+  private readonly underWay = new Set<Call>();
   private singleUntilMs = -Infinity;
 
   constructor(private readonly host: ClientHost, private readonly node: string) {}
@@ -80,19 +80,22 @@ export class Multiplexer {
     this.stopGathering = null;
     // A further line would wait in the node for an earlier one, while its time runs out.
     const callsMax = this.takesBatches ? RUNNING_LINES_MAX : 1;
-    while (this.gathered.size > 0 && this.callsUnderWay < CALLS_UNDER_WAY_MAX) {
+    const nowMs = this.host.nowMs();
+    while (this.gathered.size > 0 && this.underWay.size + callsMax <= CALLS_UNDER_WAY_MAX) {
       const calls: Call[] = [];
       for (const call of this.gathered) {
         this.gathered.delete(call);
+        // Its timer ends it as failed. If it were sent so late, it would most likely be indeterminate.
+        if (call.endMs - nowMs < call.request.timeoutMs / 10) continue;
         if (calls.push(call) === callsMax) break;
       }
-      void this.sendTogether(calls);
+      if (calls.length > 0) void this.sendTogether(calls);
     }
   }
 
   private async sendTogether(calls: readonly Call[]): Promise<void> {
     this.requestsUnderWay++;
-    this.callsUnderWay += calls.length;
+    for (const call of calls) this.underWay.add(call);
     try {
       await (calls.length === 1 ? this.sendAlone(calls[0] as Call) : this.sendBatch(calls));
     } catch (error) {
@@ -100,7 +103,7 @@ export class Multiplexer {
       if (calls.length > 1) { for (const call of calls) call.end(Promise.reject(error)); }
     }
     this.requestsUnderWay--;
-    this.callsUnderWay -= calls.length;
+    for (const call of calls) this.underWay.delete(call);
     if (this.gathered.size > 0) void this.flushSoon();
   }
 
@@ -121,6 +124,9 @@ export class Multiplexer {
     // When no call waits any more, but the node still owes answers, the connection is given up.
     const leave = (id: number, isAnswered: boolean): void => {
       open.delete(id);
+      this.underWay.delete(calls[id] as Call);
+      // From here on, another batch fits.
+      if (this.underWay.size === CALLS_UNDER_WAY_MAX - RUNNING_LINES_MAX) void this.flushSoon();
       hasGivenUp ||= !isAnswered;
       if (hasGivenUp && open.size === 0) abandoned.abort();
     };

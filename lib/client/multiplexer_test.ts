@@ -174,3 +174,25 @@ Deno.test("of a large burst, the rest waits in the client, where a timeout is de
   sent[0].end(refused("unreachable", "", false));
   deepEqual((await pass()).map(({ lines }) => [lines[0].key, lines.length]), [["512", 32]]);
 });
+
+Deno.test("answered calls make room, although their batches are still open", async () => {
+  const { client, pass } = scripted();
+  for (let i = 0; i < 513; i++) client.delete(`${i}`);
+  for (const batch of await pass()) {
+    for (const id of [0, 1]) batch.line({ id, status: 200, context: "c" });
+  }
+  await pass();
+  equal(methods(await pass(1)), "DELETE");
+});
+
+Deno.test("a call that has waited for most of its time is not sent, so that it fails definitely", async () => {
+  const { client, pass } = scripted();
+  for (let i = 0; i < 512; i++) client.delete(`${i}`);
+  const batches = await pass(100);
+  const late = client.delete("late");
+  await pass();
+  await pass(4_900);
+  for (const batch of batches) batch.end(refused("aborted", "", false));
+  deepEqual([await pass(), await pass(1), await pass(100)], [[], [], []]);
+  deepEqual(await outcomes([late]), ["failed timed-out"]);
+});

@@ -228,7 +228,7 @@ export class SimulatedHost implements ClientHost {
         () => "status" in call ? call : this.sendCall(request, node, "line", call, end),
       );
     const server = { room, queries, decoded, requestBytesMax: config.requestBytesMax, send };
-    return room.refusalOf(body.length) ?? sendBatch(request, lines, server, end);
+    return room.refusalOf(lines) ?? sendBatch(request, lines, server, end);
   }
 
   private sendCall(

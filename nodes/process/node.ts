@@ -68,6 +68,12 @@ export interface RunningNode {
 
 /** How long a stopping node waits for running requests, in ms. */
 const FINISH_MS = 3_000;
+/**
+ * A client that sends batches has the next ones ready. If they met a closing connection, all their
+ * writes would be indeterminate. So the node refuses them until none has come for this time, in ms,
+ * which is shorter than the Retry-After for which the client then stays away.
+ */
+const QUIET_MS = 500;
 /** With {@link FINISH_MS}, it fits into the 10 s after which Docker kills a container. */
 const DRAIN_MS = 5_000;
 /** A load balancer asks `/ready` at least this often, in ms. */
@@ -143,9 +149,12 @@ export async function startNode(
   let stopping: Promise<void> | undefined;
   const stop = async () => {
     service.stopAccepting();
-    await finishRequests(() =>
-      requests.size + rest.batches.open + service.host.requestsWaiting > 0
-    );
+    let batchesUntilMs = -Infinity;
+    await finishRequests(() => {
+      const nowMs = performance.now();
+      batchesUntilMs = rest.batches.open > 0 ? nowMs : Math.max(batchesUntilMs, rest.lastBatchMs());
+      return requests.size + service.host.requestsWaiting > 0 || nowMs < batchesUntilMs + QUIET_MS;
+    });
     await listening.close();
     changes.close();
     await service.close();

@@ -74,7 +74,7 @@ export function batchRoutes(
         if (body.kind !== "read") return responseOf(unreadAnswer(body, BATCH_TOO_LARGE));
         const lines = splitLines(body.bytes);
         if (lines === null) return responseOf(BATCH_TOO_LARGE);
-        const overloaded = batches.refusalOf(body.bytes.length);
+        const overloaded = batches.refusalOf(lines);
         if (overloaded === null) return await respond(new BatchRun(batches, lines, server));
         service.meter.load.offered += lines.length;
         return responseOf(overloaded);

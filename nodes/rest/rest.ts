@@ -57,6 +57,8 @@ export interface Rest {
   readonly routes: readonly ApiRoute[];
   /** A batch goes on after `fetch` has returned the beginning of its answer. */
   readonly batches: Pick<BatchRoom, "open">;
+  /** When the last batch came, served or not, in ms of `performance.now()`. */
+  readonly lastBatchMs: () => number;
   /** Accepts these from now on, and ends the streams that others have opened. */
   readonly accept: (accepted: Accepted) => void;
 }
@@ -77,6 +79,7 @@ export function createRest(service: NodeService, options: RestOptions): Rest {
   const cors = new Cors(options.allowOrigins ?? []);
   const handle = dispatcher(routes, service, credentials, options.listKeys === true);
   const log = isLogged("debug") ? options.log : undefined;
+  let lastBatchMs = -Infinity;
   const fetch = async (request: Request) => {
     const id = requestIdOf(request);
     const logAnswer = log && answerLogger(log, request, id);
@@ -87,6 +90,7 @@ export function createRest(service: NodeService, options: RestOptions): Rest {
       try {
         const target = targetOf(request.url);
         hasLines = isBatch(request, target);
+        if (hasLines) lastBatchMs = performance.now();
         // The refusals of a node that starts or stops are no outage: clients turn to the others.
         isCounted = (hasLines || target.path.startsWith(KV_PREFIX)) &&
           service.whyNoExport() === null;
@@ -105,7 +109,7 @@ export function createRest(service: NodeService, options: RestOptions): Rest {
     if (logAnswer) await logAnswer(response);
     return response;
   };
-  return { routes, accept, fetch, batches };
+  return { routes, accept, fetch, batches, lastBatchMs: () => lastBatchMs };
 }
 
 function isBatch({ method }: Request, { path }: Target): boolean {

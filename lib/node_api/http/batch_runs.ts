@@ -43,11 +43,13 @@ export class BatchRoom {
     return this.runningLines >= Math.max(1, Math.floor(this.requestsLimit() / 2));
   }
 
-  /** The refusal of a further batch with a body of this size; null if there is room. */
-  refusalOf(bytes: number): HttpAnswer | null {
+  /** The refusal of a further batch; null if there is room. */
+  refusalOf(lines: readonly RawLine[]): HttpAnswer | null {
+    const bytes = bodyBytesOf(lines);
+    const mayWait = this.isFull || lines.some((line) => line.bytes.length >= LARGE_LINE_BYTES_MIN);
     const refusal = (what: string): HttpAnswer =>
       problemAnswer("overloaded", `This node has ${what}: try again or ask another`);
-    if (this.waiting.size >= WAITING_BATCHES_MAX) {
+    if (mayWait && this.waiting.size >= WAITING_BATCHES_MAX) {
       return refusal(`${this.waiting.size} batches that wait for their turn`);
     }
     if (bytes <= SMALL_BYTES_MAX || this.heldBytes + bytes <= HELD_BYTES_MAX) return null;
@@ -94,7 +96,7 @@ export class BatchRun {
     this.windowBytes = Math.min(WINDOW_BYTES, server.requestBytesMax / 16);
     // A short batch starts whole, as so many single requests would.
     this.runningMax = lines.length > RUNNING_LINES_MAX ? FIRST_LINES : RUNNING_LINES_MAX;
-    this.bodyBytes = lines[0]?.bytes.buffer.byteLength ?? 0;
+    this.bodyBytes = bodyBytesOf(lines);
     room.heldBytes += this.bodyBytes;
     room.open++;
   }
@@ -112,7 +114,9 @@ export class BatchRun {
   get hasRoom(): boolean {
     const { isFull, runningBytes } = this.room;
     const bytes = (this.lines[this.started]?.bytes.length ?? 0) + this.expectedGetBytes;
-    return !isFull && (bytes < LARGE_LINE_BYTES_MIN || runningBytes < this.windowBytes);
+    // A few slow lines with the largest values must not shut all others out.
+    const bytesMax = bytes <= SMALL_BYTES_MAX ? 2 * this.windowBytes : this.windowBytes;
+    return !isFull && (bytes < LARGE_LINE_BYTES_MIN || runningBytes < bytesMax);
   }
 
   /** Starts as many lines as it may. */
@@ -187,4 +191,9 @@ export class BatchRun {
     this.unreadBytes += bytes;
     this.room.heldBytes += bytes;
   }
+}
+
+/** The lines are views of one body, and keep all of it in memory. */
+function bodyBytesOf([first]: readonly RawLine[]): number {
+  return first?.bytes.buffer.byteLength ?? 0;
 }

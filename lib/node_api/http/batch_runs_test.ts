@@ -5,6 +5,8 @@ import { splitLines } from "./batch_lines.ts";
 import { BatchRoom, BatchRun } from "./batch_runs.ts";
 import { keyQueries } from "./key_requests.ts";
 
+const lineOf = (bytes) => [{ bytes: new Uint8Array(bytes) }];
+
 /** A node whose lines run until the test ends the oldest. */
 function nodeOf(requestsLimit) {
   const room = new BatchRoom(() => requestsLimit);
@@ -44,29 +46,31 @@ Deno.test("batches take turns where room is short, and too many are refused", ()
   for (const id of "abc") begin(id, 4);
   equal(Array.from({ length: 12 }, () => endOldest()).join(""), "aabcabcabcbc");
   for (let i = 0; i < 31; i++) begin("d", 2);
-  equal(room.refusalOf(1), null);
+  equal(room.refusalOf(lineOf(1)), null);
   begin("e", 2);
-  equal(room.refusalOf(1).status, 503);
+  equal(room.refusalOf(lineOf(1)).status, 503);
 });
 
 Deno.test("while unread answers fill the memory, large batches are refused and others go line by line", () => {
   const { room, running, begin, endOldest } = nodeOf(4_096);
   const unread = begin("slow", 9);
   while (running.length > 0) endOldest(8_000_000);
-  deepEqual([room.refusalOf(100), room.refusalOf(100_000).status], [null, 503]);
+  deepEqual([room.refusalOf(lineOf(100)), room.refusalOf(lineOf(100_000)).status], [null, 503]);
   begin("small", 10);
   equal(running.length, 1);
   unread.close();
   endOldest();
-  deepEqual([running.length, room.refusalOf(100_000)], [9, null]);
+  deepEqual([running.length, room.refusalOf(lineOf(100_000))], [9, null]);
 });
 
 Deno.test("large lines of all batches share one window, and small ones pass them", () => {
-  const { running, begin, endOldest } = nodeOf(4_096);
+  const { room, running, begin, endOldest } = nodeOf(4_096);
   const ids = () => running.map(({ id }) => id).join("");
   for (const id of "abc") begin(id, 3, " ".repeat(1_100_000));
-  begin("s", 2);
+  begin("s", 2, " ".repeat(5_000));
   equal(ids(), "aass");
   for (let i = 0; i < 2; i++) endOldest();
   equal(ids(), "ssbc");
+  for (let i = 0; i < 32; i++) begin("d", 1, " ".repeat(100_000));
+  deepEqual([room.refusalOf(lineOf(100)), room.refusalOf(lineOf(100_000)).status], [null, 503]);
 });
