@@ -13,11 +13,10 @@ import { LaunchError } from "../cluster/launcher/launch_error.ts";
 import { formatCount } from "../lib/text/format.ts";
 import { NODES_MAX } from "../nodes/config/cluster_config_file.ts";
 import { readUserFile } from "../nodes/system/user_file.ts";
-import { compareRows, compareWithEtcd, parseEarlierRun } from "./bench/comparison.ts";
+import { compareRows, compareSystems, parseEarlierRun } from "./bench/comparison.ts";
 import type { BenchOperation } from "./bench/load.ts";
 import { benchWars } from "./bench/models.ts";
 import { readProfiles, summarise } from "./bench/profiles.ts";
-import { formatQuartiles } from "./bench/quartiles.ts";
 import { type BenchRow, FillError, OPERATIONS, runRounds } from "./bench/rounds.ts";
 import { markdownTable, measureScale, type ScaleRows } from "./bench/scale.ts";
 import { runSimulationBench } from "./bench/simulation_process.ts";
@@ -35,6 +34,7 @@ import {
   comparisonTable,
   modelTable,
   profileTables,
+  ratioLines,
   simulationTable,
   storeTable,
   sweepTables,
@@ -56,6 +56,7 @@ interface Flags {
   readonly w: number;
   readonly readFanout: ClusterConfig["readFanout"];
   readonly situation: Situation;
+  readonly multiplex?: boolean;
   readonly etcd: boolean;
   readonly only?: "store" | "simulator" | "models";
   readonly simulatedOps: number;
@@ -108,6 +109,10 @@ function readFlags(): Flags {
     .addOption(
       new Option("--situation <name>", "what the systems are measured in")
         .choices(SITUATIONS).default("calm"),
+    )
+    .addOption(
+      new Option("--multiplex", "also measure three nodes that get waiting calls in batches")
+        .conflicts(["scale", "sweep"]),
     )
     .option("--no-etcd", "do not measure etcd")
     .addOption(
@@ -166,7 +171,11 @@ async function benchStore(flags: Flags, etcd: string | null): Promise<BenchRow[]
   try {
     showProgress("starting three nodes");
     const profileDir = profile === undefined ? {} : { profileDir: profile };
-    systems.push(await startDynamo({ r, w, readFanout, situation, ...profileDir }));
+    const setup = { r, w, readFanout, situation };
+    // Only one cluster is profiled, because the sum of both ways would describe neither.
+    if (flags.multiplex === true) systems.push(await startDynamo(setup));
+    const dialect = flags.multiplex === true ? "multiplex" : "dynamo";
+    systems.push(await startDynamo({ ...setup, dialect, ...profileDir }));
     if (etcd !== null) {
       showProgress("starting three etcd");
       systems.push(await startEtcd(situation));
@@ -239,7 +248,11 @@ const etcd = flags.etcd && wants("store") ? await etcdVersion() : null;
 const store = wants("store") ? await benchStore(flags, etcd).catch(tell) : [];
 const simulator = wants("simulator") ? await runSimulationBench(flags.simulatedOps) : [];
 const models = wants("models") ? benchWars(flags.trials) : [];
-const ratios = compareWithEtcd(store);
+const ratios = compareSystems(store, "dynamo", "etcd");
+const multiplexRatios = flags.multiplex !== true ? undefined : {
+  dynamo: compareSystems(store, "multiplex", "dynamo"),
+  etcd: compareSystems(store, "multiplex", "etcd"),
+};
 const comparison = compareRows(store, earlier);
 const profile = flags.profile === undefined ? null : summarise(await readProfiles(flags.profile));
 
@@ -256,7 +269,7 @@ if (flags.json === true) {
   };
   const load = { clients, operations, seconds, rounds, keys, valueBytes, warmUp, workers };
   const parameters = { ...load, r, w, readFanout, situation };
-  const results = { store, ratios, comparison, profile, simulator, models };
+  const results = { store, ratios, multiplexRatios, comparison, profile, simulator, models };
   print(JSON.stringify({ parameters, environment, ...results }));
 } else {
   const parts: string[] = [];
@@ -270,18 +283,16 @@ if (flags.json === true) {
       storeTable(store),
     );
   }
-  if (ratios.length > 0) {
-    parts.push(
-      ratios.map(({ operation, clients, valueBytes, rounds }) =>
-        `${operation}, ${clients} clients, ${valueBytes} bytes: ` +
-        `${formatQuartiles(rounds)} times etcd ${etcd}, asked by gRPC at its leader`
-      ).join("\n"),
-    );
-  }
+  const ofEtcd = `etcd ${etcd}, asked by gRPC at its leader`;
+  parts.push(
+    ratioLines(ratios, ofEtcd),
+    ratioLines(multiplexRatios?.etcd ?? [], ofEtcd, "multiplex "),
+    ratioLines(multiplexRatios?.dynamo ?? [], "single requests", "multiplex "),
+  );
   if (comparison.length > 0) parts.push(comparisonTable(comparison));
   if (profile !== null) parts.push(profileTables(profile));
   if (simulator.length > 0) parts.push(simulationTable(simulator));
   if (models.length > 0) parts.push(modelTable(models));
-  print(parts.join("\n\n"));
+  print(parts.filter((part) => part !== "").join("\n\n"));
 }
 reportFailures(store);

@@ -57,6 +57,24 @@ Deno.test("bench --sweep: a curve by size, one by clients, and one with a node d
   assert.ok(sweep.nodeDown[0].ofImplied.middle > 0);
 });
 
+Deno.test("bench --multiplex: both ways take turns, and are compared", async () => {
+  const few = ["--clients", "8", "--keys", "500", "--warm-up", "20", "--operations", "overwrite"];
+  const { store, multiplexRatios } = await runBench([
+    "--multiplex",
+    "--only=store",
+    "--no-etcd",
+    ...few,
+  ]);
+  assert.deepEqual(store.map((row: BenchRow) => `${row.system} ${row.failed}`), [
+    "dynamo 0",
+    "multiplex 0",
+  ]);
+  assert.equal(
+    multiplexRatios.dynamo[0].opsPerSecond,
+    store[1].opsPerSecond / store[0].opsPerSecond,
+  );
+});
+
 Deno.test("bench --json: reports every load, compares it, and sums up profiles", async () => {
   const directory = await Deno.makeTempDir();
   const earlier = `${directory}/earlier.json`;

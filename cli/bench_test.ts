@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { createServer, type ServerHttp2Stream } from "node:http2";
 import type { AddressInfo } from "node:net";
-import { compareRows, compareWithEtcd, parseEarlierRun } from "./bench/comparison.ts";
+import { compareRows, compareSystems, parseEarlierRun } from "./bench/comparison.ts";
 import { HttpConnection, httpRequest } from "./bench/http_connection.ts";
 import { type BenchLoad, runBenchLoad } from "./bench/load.ts";
 import { busyMsIn, cpuMsIn, residentBytesIn, usageOf } from "./bench/process_usage.ts";
@@ -113,6 +113,61 @@ Deno.test("an overwrite sends the context of the last put, and the keys take tur
   ]);
 });
 
+Deno.test("lines are read from chunks that arrive byte by byte, and from a plain body", async () => {
+  using listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
+  const connection = await HttpConnection.open("127.0.0.1", listener.addr.port);
+  using server = await listener.accept();
+  server.setNoDelay(true);
+  for (
+    const rest of [
+      "Transfer-Encoding: chunked\r\n\r\n3\r\na\n0\r\nA\r\n123456789\n\r\n0\r\n\r\n",
+      "Content-Length: 12\r\n\r\na\n0123456789",
+    ]
+  ) {
+    const lines: string[] = [];
+    const status = connection.exchangeLines(new Uint8Array(), (line) => lines.push(line));
+    for (const byte of Buffer.from(`HTTP/1.1 200 OK\r\n${rest}`)) {
+      await server.write(Uint8Array.of(byte));
+      await new Promise((resolve) => setImmediate(resolve));
+    }
+    assert.deepEqual([await status, lines], [200, ["a", "0123456789"]]);
+  }
+  connection.close();
+});
+
+Deno.test("waiting calls share a batch, each with its own context and status", async () => {
+  const seen: string[] = [];
+  const handle = async (request: Request) => {
+    const lines = (await request.text()).trim().split("\n");
+    seen.push(`${request.method} ${lines.length}`);
+    if (request.method !== "POST") return new Response("");
+    const answers = lines.map((line) => JSON.parse(line)).filter(({ key }) => key !== "p-5")
+      .map(({ id, key, context = "" }) =>
+        JSON.stringify({ id, status: key === "p-3" ? 503 : 200, context: context + key })
+      );
+    return new Response(answers.reverse().join("\n"));
+  };
+  await withServer(handle, async (host) => {
+    const given = { dialect: "multiplex", contexts: new Map([["p-1", "old "]]) } as const;
+    const many = await runBenchLoad(load(host, { ...given, clients: 40, countMost: 40 }));
+    assert.deepEqual(seen.splice(0).sort(), ["POST 32", "POST 8"]);
+    assert.deepEqual([many.ok, many.failed], [38, 2]);
+    assert.match(many.failure ?? "", /^503 /);
+    assert.deepEqual([many.contexts.get("p-1"), many.contexts.get("p-7")], ["old p-1", "p-7"]);
+    await runBenchLoad(load(host, { ...given, clients: 1, countMost: 2 }));
+    assert.deepEqual(seen, ["PUT 1", "PUT 1"]);
+  });
+});
+
+Deno.test("a refused batch fails each of its calls", async () => {
+  await withServer(() => new Response("no such route", { status: 404 }), async (host) => {
+    const { failed, failure } = await runBenchLoad(
+      load(host, { dialect: "multiplex", countMost: 3 }),
+    );
+    assert.deepEqual([failed, failure], [3, "404 from POST /kv: no such route"]);
+  });
+});
+
 const row = (opsPerSecond: readonly number[], cpuMs: number | null) =>
   ({
     system: "dynamo",
@@ -156,10 +211,8 @@ Deno.test("etcd's rows of an earlier run are compared only if it asked by gRPC",
 
 Deno.test("each round is compared with etcd's turn in it, and an outlier does not decide", () => {
   const etcd = { ...row([100, 10, 100], 1), system: "etcd" };
-  const [ratio, ...others] = compareWithEtcd([row([200, 30, 9_000], 1), etcd, {
-    ...row([1], 1),
-    clients: 64,
-  }]);
+  const rows = [row([200, 30, 9_000], 1), etcd, { ...row([1], 1), clients: 64 }];
+  const [ratio, ...others] = compareSystems(rows, "dynamo", "etcd");
   assert.deepEqual([ratio?.opsPerSecond, ratio?.rounds, others], [3, {
     low: 2,
     middle: 3,

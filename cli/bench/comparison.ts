@@ -1,18 +1,18 @@
-/** Compares the store with etcd in one run, and with an earlier run that was saved with `--json`. */
+/** Compares the systems of one run, and a run with an earlier run that was saved with `--json`. */
 import { type Quartiles, quartilesOf } from "./quartiles.ts";
 import type { BenchRow, LoadKind, RoundFigures } from "./rounds.ts";
 
-/** The throughput of this store divided by etcd's under the same load. */
-interface EtcdRatio extends LoadKind {
+/** The throughput of one system divided by another's under the same load. */
+export interface Ratio extends LoadKind {
   /** The median of the rounds. */
   readonly opsPerSecond: number;
   readonly rounds: Quartiles;
 }
 
-/** Each round is compared with etcd's turn in it, when the machine was about as busy. */
-export function compareWithEtcd(rows: readonly BenchRow[]): EtcdRatio[] {
-  return rows.filter((row) => row.system === "dynamo").flatMap((ours) => {
-    const theirs = rows.find((row) => isSameLoad(row, { ...ours, system: "etcd" }));
+/** Each round is compared with the other system's turn in it, when the machine was about as busy. */
+export function compareSystems(rows: readonly BenchRow[], system: string, other: string): Ratio[] {
+  return rows.filter((row) => row.system === system).flatMap((ours) => {
+    const theirs = rows.find((row) => isSameLoad(row, { ...ours, system: other }));
     const rounds = quartilesOf(
       ours.rounds.map(({ opsPerSecond }, i) =>
         opsPerSecond / (theirs?.rounds[i]?.opsPerSecond ?? NaN)

@@ -3,10 +3,16 @@
  *
  * The load generator should cost little compared with the server. `fetch` takes 70 µs of CPU
  * time per request and this takes 10, so half a core is enough to load a fast server. It reads only
- * the status and the length of an answer.
+ * the status and the length of an answer, or its lines.
  */
+import { Buffer } from "node:buffer";
+import { LineSplitter } from "../../nodes/rpc/line_splitter.ts";
+
 const BUFFER_BYTES = 16_384;
 const CR = 13;
+const CHUNKED = /\r\ntransfer-encoding:/i;
+/** The size of a chunk, after the end of the one before it. An empty line follows the last one. */
+const CHUNK_HEAD = /^(?:\r\n)?(0+\r\n|0*[1-9a-f][0-9a-f]*)\r\n/i;
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
@@ -23,12 +29,12 @@ export class HttpConnection {
   private bodyFrom = 0;
   private head = "";
 
-  private constructor(private readonly connection: Deno.TcpConn) {}
+  private constructor(private readonly connection: Deno.TcpConn, readonly host: string) {}
 
   static async open(hostname: string, port: number): Promise<HttpConnection> {
     const connection = await Deno.connect({ hostname, port });
     connection.setNoDelay(true);
-    return new HttpConnection(connection);
+    return new HttpConnection(connection, `${hostname}:${port}`);
   }
 
   /**
@@ -36,22 +42,43 @@ export class HttpConnection {
    * HTTP.
    */
   async exchange(request: Uint8Array): Promise<Answer> {
-    for (let sent = 0; sent < request.length;) {
-      sent += await this.connection.write(sent === 0 ? request : request.subarray(sent));
-    }
-    this.filled = 0;
-    let head = -1;
-    while (head < 0) {
-      await this.fill();
-      head = endOfHead(this.buffer, this.filled);
-    }
-    this.bodyFrom = head;
-    const status = digits(this.buffer, 9);
-    this.head = decoder.decode(this.buffer.subarray(0, head));
+    const status = await this.begin(request);
+    const head = this.bodyFrom;
     const length = contentLength(this.head);
     if (head + length > this.buffer.length) await this.skip(head + length - this.filled);
     else while (this.filled < head + length) await this.fill();
     return { status, length };
+  }
+
+  /** Likewise, but hands over each line of the body as it comes. Returns the status. */
+  async exchangeLines(request: Uint8Array, onLine: (line: string) => void): Promise<number> {
+    const status = await this.begin(request);
+    const isChunked = CHUNKED.test(this.head);
+    const lines = new LineSplitter(Infinity);
+    // In Latin-1 a character is a byte, which is what lengths count.
+    const bytes = Buffer.from(this.buffer.buffer);
+    let text = bytes.toString("latin1", this.bodyFrom, this.filled);
+    let left = isChunked ? 0 : contentLength(this.head);
+    while (isChunked || left > 0) {
+      const chunk = left === 0 ? CHUNK_HEAD.exec(text) : null;
+      if (chunk !== null) {
+        left = Number.parseInt(chunk[1] as string, 16);
+        if (left === 0) break;
+        text = text.slice(chunk[0].length);
+      } else if (left > 0 && text !== "") {
+        const piece = text.slice(0, left);
+        text = text.slice(left);
+        left -= piece.length;
+        for (const line of lines.take(piece)) onLine(line);
+      } else {
+        this.filled = 0;
+        await this.fill();
+        text += bytes.toString("latin1", 0, this.filled);
+      }
+    }
+    const last = lines.rest();
+    if (last !== "") onLine(last);
+    return status;
   }
 
   /** A header of the last answer by its lower-case name; undefined if it has none. */
@@ -66,6 +93,20 @@ export class HttpConnection {
 
   close(): void {
     this.connection.close();
+  }
+
+  /** Sends a request and reads the head of the answer. Returns the status. */
+  private async begin(request: Uint8Array): Promise<number> {
+    for (let sent = 0; sent < request.length;) {
+      sent += await this.connection.write(sent === 0 ? request : request.subarray(sent));
+    }
+    this.filled = 0;
+    do {
+      await this.fill();
+      this.bodyFrom = endOfHead(this.buffer, this.filled);
+    } while (this.bodyFrom < 0);
+    this.head = decoder.decode(this.buffer.subarray(0, this.bodyFrom));
+    return digits(this.buffer, 9);
   }
 
   private async fill(): Promise<void> {
@@ -123,6 +164,6 @@ function digits(bytes: Uint8Array, from: number): number {
 function contentLength(head: string): number {
   const length = /\r\ncontent-length: *(\d+)/i.exec(head)?.[1];
   if (length !== undefined) return Number(length);
-  if (!/\r\ntransfer-encoding:/i.test(head)) return 0;
+  if (!CHUNKED.test(head)) return 0;
   throw new Error("the answer must have a Content-Length: it is chunked");
 }

@@ -12,13 +12,15 @@ import { COUNT_MAX } from "../../lib/experiments/workload/load.ts";
 import type { Tally } from "../../lib/experiments/workload/tally.ts";
 import { runLoad } from "../../lib/experiments/workload/wall_clock_load.ts";
 import { SeededRandom } from "../../lib/random/seeded.ts";
+import { Batcher } from "./batcher.ts";
 import { GrpcConnection } from "./grpc_connection.ts";
-import { HttpConnection, httpRequest } from "./http_connection.ts";
+import { HttpConnection } from "./http_connection.ts";
+import { callAlone } from "./node_calls.ts";
 
 /** Puts write new keys. Overwrites replace the version that the last put of the key has written. */
 export type BenchOperation = "put" | "overwrite" | "get";
-/** The API of a store. */
-export type Dialect = "dynamo" | "etcd";
+/** The API of a store. `multiplex` is ours, with waiting calls sent together. */
+export type Dialect = "dynamo" | "multiplex" | "etcd";
 
 export interface BenchLoad {
   readonly dialect: Dialect;
@@ -63,9 +65,9 @@ type Client = (key: string) => Promise<string | null>;
 export async function runBenchLoad(load: BenchLoad): Promise<LoadOutcome> {
   using connections = new DisposableStack();
   const contexts = new Map(load.contexts);
-  const idle = load.dialect === "dynamo"
-    ? await dynamoClients(load, connections, contexts)
-    : await etcdClients(load, connections);
+  const idle = load.dialect === "etcd"
+    ? await etcdClients(load, connections)
+    : await dynamoClients(load, connections, contexts);
   const { prefix, firstKey: first, stride } = load;
   const operation = load.operation === "get" ? "get" : "put";
   let failure: string | null = null;
@@ -95,30 +97,25 @@ export async function runBenchLoad(load: BenchLoad): Promise<LoadOutcome> {
   return { ok, failed, elapsedMs, latencies: latency.snapshot(), failure, contexts };
 }
 
-/** Each client has a connection of its own. */
-function dynamoClients(
+/** Each client has a connection of its own, unless they share batches. */
+async function dynamoClients(
   load: BenchLoad,
   connections: DisposableStack,
   contexts: Map<string, string>,
 ): Promise<Client[]> {
-  const isPut = load.operation !== "get";
-  const text = "v".repeat(load.valueBytes);
-  const body = isPut ? { contentType: "application/octet-stream", text } : undefined;
-  return Promise.all(
-    spread(load.hosts, load.clients).map(async (host): Promise<Client> => {
-      const connection = await HttpConnection.open(...addressOf(host));
-      connections.defer(() => connection.close());
-      return async (key) => {
-        const context = contexts.get(key);
-        const headers = context === undefined ? undefined : { "X-Dynamo-Context": context };
-        const request = httpRequest(isPut ? "PUT" : "GET", `/kv/${key}`, host, body, headers);
-        const { status } = await connection.exchange(request);
-        const seen = load.contexts && connection.header("x-dynamo-context");
-        if (seen !== undefined) contexts.set(key, seen);
-        return status === 200 ? null : `${status} ${connection.body().slice(0, 300)}`;
-      };
-    }),
-  );
+  const data = {
+    value: load.operation === "get" ? null : "v".repeat(load.valueBytes),
+    contexts: load.contexts === undefined ? null : contexts,
+  };
+  const open = async (host: string) =>
+    connections.adopt(await HttpConnection.open(...addressOf(host)), (each) => each.close());
+  if (load.dialect === "multiplex") {
+    // Few clients ask the same nodes as they do without batches.
+    const batcher = new Batcher(load.hosts.slice(0, load.clients), data, open);
+    return spread([(key: string) => batcher.call(key)], load.clients);
+  }
+  const opened = await Promise.all(spread(load.hosts, load.clients).map(open));
+  return opened.map((connection) => (key) => callAlone(connection, key, data));
 }
 
 /**

@@ -7,6 +7,8 @@ export interface ProcessUsage {
   /** CPU time since the start of the process, user and system, ms. */
   readonly cpuMs: number;
   readonly residentBytes: number;
+  /** The most that was resident since the start. */
+  readonly peakBytes: number;
 }
 
 /** Ticks per second in /proc/PID/stat (USER_HZ): 100 on every Linux that Deno supports. */
@@ -18,7 +20,8 @@ export async function usageOf(pid: number): Promise<ProcessUsage | null> {
       Deno.readTextFile(`/proc/${pid}/stat`),
       Deno.readTextFile(`/proc/${pid}/status`),
     ]);
-    return { cpuMs: cpuMsIn(stat), residentBytes: residentBytesIn(status) };
+    const peakBytes = residentBytesIn(status, "VmHWM");
+    return { cpuMs: cpuMsIn(stat), residentBytes: residentBytesIn(status), peakBytes };
   } catch (error) {
     if (error instanceof Deno.errors.NotFound) return null;
     throw error;
@@ -53,6 +56,6 @@ export function cpuMsIn(stat: string): number {
   return (Number(fields[11]) + Number(fields[12])) / TICKS_PER_SECOND * 1_000;
 }
 
-export function residentBytesIn(status: string): number {
-  return Number(/^VmRSS:\s+(\d+) kB$/m.exec(status)?.[1] ?? NaN) * 1_024;
+export function residentBytesIn(status: string, field = "VmRSS"): number {
+  return Number(new RegExp(`^${field}:\\s+(\\d+) kB$`, "m").exec(status)?.[1] ?? NaN) * 1_024;
 }

@@ -23,6 +23,8 @@ export interface BenchedSystem {
 }
 
 interface DynamoSetup {
+  /** It is also the system's name. Default: `dynamo`. */
+  readonly dialect?: Exclude<Dialect, "etcd">;
   /** Default: 3. */
   readonly nodes?: number;
   readonly r: number;
@@ -42,7 +44,8 @@ const BUSY_INTERVAL_MS = 100;
 
 /** N=3, every acknowledged write on disk. */
 export async function startDynamo(setup: DynamoSetup): Promise<BenchedSystem> {
-  const { nodes = NODES, r, w, readFanout = "all", situation, profileDir } = setup;
+  const { dialect = "dynamo", nodes = NODES, r, w, readFanout = "all", situation, profileDir } =
+    setup;
   const busy = situation === "anti-entropy" ? { antiEntropyIntervalMs: BUSY_INTERVAL_MS } : {};
   const cluster = await launchCluster({
     nodes,
@@ -52,8 +55,8 @@ export async function startDynamo(setup: DynamoSetup): Promise<BenchedSystem> {
   });
   const running = () => cluster.nodes.filter((node) => node.state === "running");
   return {
-    name: "dynamo",
-    dialect: "dynamo",
+    name: dialect,
+    dialect,
     get hosts() {
       return running().map((node) => new URL(node.url).host);
     },

@@ -1,7 +1,7 @@
 /** The results of the benchmark as tables for a terminal. */
 import { formatCount } from "../../lib/text/format.ts";
 import { tableLines } from "../../lib/text/table.ts";
-import type { Comparison } from "./comparison.ts";
+import type { Comparison, Ratio } from "./comparison.ts";
 import type { ModelRow } from "./models.ts";
 import type { ProfileLine, ProfileSummary } from "./profiles.ts";
 import { formatQuartiles } from "./quartiles.ts";
@@ -48,6 +48,14 @@ export function storeTable(rows: readonly BenchRow[]): string {
       row.othersCpu === null ? "-" : percent(row.othersCpu),
     ]),
   );
+}
+
+/** `other` names what the ratios are divided by, and `prefix` begins each line. */
+export function ratioLines(ratios: readonly Ratio[], other: string, prefix = ""): string {
+  return ratios.map(({ operation, clients, valueBytes, rounds }) =>
+    `${prefix}${operation}, ${clients} clients, ${valueBytes} bytes: ` +
+    `${formatQuartiles(rounds)} times ${other}`
+  ).join("\n");
 }
 
 export function sweepTables({ sizes, clients, nodeDown }: Sweep): string {

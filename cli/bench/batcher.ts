@@ -1,0 +1,73 @@
+/**
+ * Sends the calls that wait at the same time together, much as the client library does with `multiplex`.
+ * The nodes take turns, a batch at a time.
+ */
+import type { HttpConnection } from "./http_connection.ts";
+import { callAlone, type CallData, callTogether } from "./node_calls.ts";
+
+const LINES_MAX = 32;
+/** A longer value has a request of its own. */
+const VALUE_BYTES_MAX = 24_000;
+/** With so many requests under way to a node, its next batch gathers until one ends, or for a millisecond. */
+const BUSY_REQUESTS = 2;
+
+interface Call extends PromiseWithResolvers<string | null> {
+  readonly key: string;
+}
+
+interface Target {
+  readonly host: string;
+  readonly idle: HttpConnection[];
+  requests: number;
+}
+
+export class Batcher {
+  /** The first one gets the next batch. */
+  private readonly targets: Target[];
+  private readonly waiting: Call[] = [];
+  private timer: ReturnType<typeof setTimeout> | undefined;
+
+  constructor(
+    hosts: readonly string[],
+    private readonly data: CallData,
+    private readonly open: (host: string) => Promise<HttpConnection>,
+  ) {
+    this.targets = hosts.map((host) => ({ host, idle: [], requests: 0 }));
+  }
+
+  /** Resolves with the failure, or with null. Rejects if the connection breaks. */
+  call(key: string): Promise<string | null> {
+    const { promise, resolve, reject } = Promise.withResolvers<string | null>();
+    const count = this.waiting.push({ key, promise, resolve, reject });
+    if (count === LINES_MAX || (this.data.value?.length ?? 0) > VALUE_BYTES_MAX) this.send();
+    else if (count === 1) queueMicrotask(() => this.sendUnlessBusy());
+    return promise;
+  }
+
+  private sendUnlessBusy(): void {
+    if (this.waiting.length === 0) return;
+    if ((this.targets[0] as Target).requests < BUSY_REQUESTS) this.send();
+    else this.timer ??= setTimeout(() => this.send(), 1);
+  }
+
+  private async send(): Promise<void> {
+    clearTimeout(this.timer);
+    this.timer = undefined;
+    const calls = this.waiting.splice(0);
+    const keys = calls.map(({ key }) => key);
+    const answer = (index: number, failure: string | null) => calls[index]?.resolve(failure);
+    const target = this.targets.shift() as Target;
+    this.targets.push(target);
+    target.requests++;
+    try {
+      const connection = target.idle.pop() ?? await this.open(target.host);
+      if (keys.length > 1) await callTogether(connection, keys, this.data, answer);
+      else answer(0, await callAlone(connection, keys[0] as string, this.data));
+      target.idle.push(connection);
+    } catch (error) {
+      for (const { reject } of calls) reject(error);
+    }
+    target.requests--;
+    if (this.timer !== undefined) this.sendUnlessBusy();
+  }
+}
