@@ -1,11 +1,12 @@
 /**
  * Counts the instructions of one operation, in this checkout and in another one:
  *
- *     deno run -A --cached-only tools/bench/count.ts [OTHER_CHECKOUT] [--only simulate,fuzz,requests]
+ *     deno run -A --cached-only tools/bench/count.ts [OTHER_CHECKOUT]
+ *         [--only simulate,fuzz,requests,batches]
  *
  * Times differ by a tenth between runs, and these counts by less than a hundredth, also on a busy machine.
  * Each is the difference between a long and a short run, so it leaves out the start. It needs Linux and
- * valgrind, and a core for each checkout.
+ * valgrind, and a core for each checkout. A checkout without `POST /kv` has no count of batches.
  */
 import { parseArgs } from "node:util";
 import { formatCount } from "../../lib/text/format.ts";
@@ -42,14 +43,16 @@ if (import.meta.main) {
   const { values, positionals } = parseArgs({ allowPositionals: true, options });
   if (positionals.length > 1) throw new Error("Name at most one other checkout");
   const checkouts = checkoutsOf(positionals);
-  const only = chosen(values.only, [...SIMULATIONS.keys(), "requests"]);
+  const only = chosen(values.only, [...SIMULATIONS.keys(), "requests", "batches"]);
   requireValgrind();
   const rows = [["instructions", "this", ...checkouts.length > 1 ? ["other", "ratio"] : []]];
   for (const name of only) {
     console.error(`Counting ${name}`);
     const simulation = SIMULATIONS.get(name);
     const counts = checkouts.map((checkout) =>
-      simulation === undefined ? countRequests(checkout) : countSimulation(simulation, checkout)
+      simulation === undefined
+        ? countRequests(checkout, name === "batches")
+        : countSimulation(simulation, checkout)
     );
     // After a failure in one checkout, the other one's processes must still be ended.
     await Promise.allSettled(counts);

@@ -4,12 +4,18 @@
  *
  *     deno run -A --cached-only tools/bench/pairs.ts OTHER_CHECKOUT [--pairs 5]
  *         [--only simulate,fuzz,put,overwrite,get] [--rounds 7] [--warm-up 120000] [--keys 2000]
+ *         [--multiplex this|both]
  *
  * For `simulate` and `fuzz` it is the duration of the whole command. For the others it is the CPU time of
  * three nodes under the load of `bench`, after a warm-up. `--keys` are read and overwritten: with too few,
  * clients write one key at once, and the run fails on siblings. `simulate` and `fuzz` need 0.3.0 or later.
+ *
+ * Requests are also compared by their rate, and by the peak memory of the largest node. After the warm-up
+ * both clusters have the same keys; at the end the faster one has more. `--multiplex` says which checkouts
+ * get their calls in batches. 0.4.0 and earlier cannot.
  */
 import { parseArgs } from "node:util";
+import { usageOf } from "../../cli/bench/process_usage.ts";
 import { formatQuartiles, quartilesOf } from "../../cli/bench/quartiles.ts";
 import { type BenchOptions, OPERATIONS, runRounds } from "../../cli/bench/rounds.ts";
 import { onStopSignal } from "../../cli/bench/stop_signal.ts";
@@ -21,22 +27,23 @@ import { runSimulation, type Simulation, SIMULATIONS } from "./simulations.ts";
 
 type Launcher = typeof import("../../cluster/launcher/launcher.ts");
 
-interface Timing {
+interface Figure {
+  readonly unit: "ms" | "operations/s" | "peak MiB of a node";
   readonly name: string;
   readonly checkout: string;
-  readonly ms: number;
+  readonly value: number;
 }
 
 const NUMBERS = ["pairs", "rounds", "warm-up", "keys"] as const;
 const LOAD = { clients: [64, 1], valueBytes: [100], durationMs: 400, workers: 1 };
 
-async function start(checkout: string): Promise<BenchedSystem> {
+async function start(checkout: string, isBatched: boolean): Promise<BenchedSystem> {
   await bundledNode(checkout);
   const { launchCluster }: Launcher = await import(launcherModule(checkout, "launcher.ts"));
   const cluster = await launchCluster({ nodes: 3, port: 0, config: { n: 3, r: 2, w: 2 } });
   return {
     name: checkout,
-    dialect: "dynamo",
+    dialect: isBatched ? "multiplex" : "dynamo",
     hosts: cluster.nodes.map(({ url }) => new URL(url).host),
     pids: cluster.nodes.flatMap(({ pid }) => pid ?? []),
     afterFill: () => Promise.resolve(),
@@ -44,40 +51,57 @@ async function start(checkout: string): Promise<BenchedSystem> {
   };
 }
 
+async function peakOf({ name: checkout, pids }: BenchedSystem, name: string): Promise<Figure> {
+  const peaks = (await Promise.all(pids.map(usageOf))).map((usage) => usage?.peakBytes ?? NaN);
+  return { unit: "peak MiB of a node", name, checkout, value: Math.max(...peaks) / 1_048_576 };
+}
+
 /** Equal clusters differ by up to a sixth for as long as they run, so each call starts new ones. */
-async function timeRequests(checkouts: readonly string[], load: BenchOptions): Promise<Timing[]> {
+async function timeRequests(
+  checkouts: readonly string[],
+  batched: readonly string[],
+  load: BenchOptions,
+): Promise<Figure[]> {
   const interrupted = Promise.withResolvers<null>();
   using _ = onStopSignal(() => interrupted.resolve(null));
   await using running = new AsyncDisposableStack();
   const systems: BenchedSystem[] = [];
+  const figures: Figure[] = [];
   for (const checkout of checkouts) {
-    systems.push(running.adopt(await start(checkout), (system) => system.close()));
+    const system = await start(checkout, batched.includes(checkout));
+    running.defer(() => system.close());
+    const afterFill = async () => void figures.push(await peakOf(system, "after the warm-up"));
+    systems.push({ ...system, afterFill });
   }
   const rows = await Promise.race([interrupted.promise, runRounds(systems, load, () => {})]);
   if (rows === null) throw new Error("Interrupted");
-  return rows.map(({ system, operation, clients, cpuMsPerOperation, failure }) => {
-    if (failure !== null) throw new Error(`A request failed in ${system}: ${failure}`);
-    const name = `${operation}, ${clients} at a time`;
-    return { name, checkout: system, ms: cpuMsPerOperation ?? NaN };
-  });
+  for (const system of systems) figures.push(await peakOf(system, "at the end"));
+  return rows.flatMap(({ system: checkout, failure, ...row }): Figure[] => {
+    if (failure !== null) throw new Error(`A request failed in ${checkout}: ${failure}`);
+    const name = `${row.operation}, ${row.clients} at a time`;
+    return [
+      { unit: "ms", name, checkout, value: row.cpuMsPerOperation ?? NaN },
+      { unit: "operations/s", name, checkout, value: row.opsPerSecond },
+    ];
+  }).concat(figures);
 }
 
-async function timeSimulation(checkout: string, simulation: Simulation): Promise<Timing> {
+async function timeSimulation(checkout: string, simulation: Simulation): Promise<Figure> {
   const { unit, v8Flags } = simulation;
   const flags = v8Flags.length === 0 ? [] : [`--v8-flags=${v8Flags.join(",")}`];
   const deno = [Deno.execPath(), "run", "-A", "--cached-only", ...flags];
   const startedMs = performance.now();
   const { units } = await runSimulation(simulation, checkout, "timed", deno);
-  return { name: unit, checkout, ms: (performance.now() - startedMs) / units };
+  return { unit: "ms", name: unit, checkout, value: (performance.now() - startedMs) / units };
 }
 
 /** The medians of both checkouts, and the quartiles of the pairs' ratios. */
-function rowOf(name: string, timings: readonly Timing[], checkouts: readonly string[]): string[] {
+function rowOf(name: string, figures: readonly Figure[], checkouts: readonly string[]): string[] {
   const [ours = [], theirs = []] = checkouts.map((wanted) =>
-    timings.filter(({ checkout }) => checkout === wanted).map(({ ms }) => ms)
+    figures.filter(({ checkout }) => checkout === wanted).map(({ value }) => value)
   );
-  const medians = [ours, theirs].map((ms) => `${Number(quartilesOf(ms)?.middle.toPrecision(3))}`);
-  const ratios = ours.map((ms, pair) => ms / (theirs[pair] as number));
+  const medians = [ours, theirs].map((all) => `${Number(quartilesOf(all)?.middle.toPrecision(3))}`);
+  const ratios = ours.map((value, pair) => value / (theirs[pair] as number));
   return [name, ...medians, formatQuartiles(quartilesOf(ratios))];
 }
 
@@ -94,6 +118,7 @@ if (import.meta.main) {
     allowPositionals: true,
     options: {
       only: { type: "string" },
+      multiplex: { type: "string" },
       pairs: { type: "string", default: "5" },
       rounds: { type: "string", default: "7" },
       "warm-up": { type: "string", default: "120000" },
@@ -102,25 +127,32 @@ if (import.meta.main) {
   });
   if (positionals.length !== 1) throw new Error("Name the directory of the other checkout");
   const checkouts = checkoutsOf(positionals);
+  const batchedCount = [undefined, "this", "both"].indexOf(values.multiplex);
+  if (batchedCount < 0) {
+    throw new Error(`--multiplex takes this or both: it is '${values.multiplex}'`);
+  }
+  const batched = checkouts.slice(0, batchedCount);
   const only = chosen(values.only, [...SIMULATIONS.keys(), ...OPERATIONS]);
   const [pairs = 0, rounds = 0, warmUp = 0, keys = 0] = NUMBERS.map((name) =>
     countOf(name, values[name])
   );
   const operations = OPERATIONS.filter((operation) => only.includes(operation));
   const load = { ...LOAD, operations, rounds, warmUp, keys };
-  const timings: Timing[] = [];
+  const figures: Figure[] = [];
   for (let pair = 0; pair < pairs; pair++) {
     console.error(`Pair ${pair + 1} of ${pairs}`);
     // The one that begins changes, because the second may profit from the first.
     const order = pair % 2 === 0 ? checkouts : checkouts.toReversed();
     for (const [name, simulation] of SIMULATIONS) {
       if (!only.includes(name)) continue;
-      for (const checkout of order) timings.push(await timeSimulation(checkout, simulation));
+      for (const checkout of order) figures.push(await timeSimulation(checkout, simulation));
     }
-    if (operations.length > 0) timings.push(...await timeRequests(order, load));
+    if (operations.length > 0) figures.push(...await timeRequests(order, batched, load));
   }
-  const rows = [...Map.groupBy(timings, ({ name }) => name)]
-    .map(([name, ofName]) => rowOf(name, ofName, checkouts));
-  const table = tableLines([["ms", "this", "other", "ratio"], ...rows], (column) => column > 0);
-  console.log(table.join("\n"));
+  const tables = [...Map.groupBy(figures, ({ unit }) => unit)].map(([unit, ofUnit]) => {
+    const rows = [...Map.groupBy(ofUnit, ({ name }) => name)]
+      .map(([name, ofName]) => rowOf(name, ofName, checkouts));
+    return tableLines([[unit, "this", "other", "ratio"], ...rows], (column) => column > 0);
+  });
+  console.log(tables.map((lines) => lines.join("\n")).join("\n\n"));
 }

@@ -8,6 +8,7 @@
 import { join } from "node:path";
 import { HttpConnection, httpRequest } from "../../../cli/bench/http_connection.ts";
 import type { BenchOperation } from "../../../cli/bench/load.ts";
+import { callAlone, type CallData, callTogether } from "../../../cli/bench/node_calls.ts";
 import { OPERATIONS } from "../../../cli/bench/rounds.ts";
 import { onStopSignal } from "../../../cli/bench/stop_signal.ts";
 import { freePorts } from "../../../nodes/system/ports.ts";
@@ -20,13 +21,15 @@ interface Load {
   readonly wavesInStep: number;
   /** The length of a pass of one operation. */
   readonly steps: number;
+  /** Whether each node gets its share of a wave in one request. */
+  readonly isBatched?: true;
 }
 
 const HOST = "127.0.0.1";
 const IDS = ["n1", "n2", "n3"];
 /** These jobs are rare and long, and would fall into a count by chance. The trees are still kept. */
 const RARE_JOBS_OFF = ["--anti-entropy-interval-ms", "600000", "--scrub-interval-ms", "0"];
-const VALUE = { contentType: "application/octet-stream", text: "v".repeat(100) };
+const VALUE = "v".repeat(100);
 /** The nodes' time passes in steps of this length. */
 const STEP_MS = 16;
 /** A wave that takes more rounds waits for a timer, so time must pass. */
@@ -36,11 +39,15 @@ const LOADS: readonly Load[] = [
   { clients: CLIENTS_MAX, wavesInStep: 1, steps: 40 },
   { clients: 1, wavesInStep: 8, steps: 32 },
 ];
+const BATCHES: Load = { clients: CLIENTS_MAX, wavesInStep: 1, steps: 40, isBatched: true };
 /** Only the last pass over the operations is counted. In the others, V8 compiles them. */
 const PASSES = 3;
 
 /** The instructions of all nodes for one operation, by a name such as "put, 64 at a time". */
-export async function countRequests(checkout: string): Promise<Map<string, number>> {
+export async function countRequests(
+  checkout: string,
+  isBatched: boolean,
+): Promise<Map<string, number>> {
   const program = await bundledNode(checkout);
   await using cleanUp = new AsyncDisposableStack();
   const directory = await Deno.makeTempDir({ prefix: "dynamo-count-" });
@@ -50,28 +57,27 @@ export async function countRequests(checkout: string): Promise<Map<string, numbe
   cleanUp.use(onStopSignal(() => cluster.endNodes()));
   await cluster.start(checkout, program, directory);
   const counts = new Map<string, number>();
-  for (const load of LOADS) {
+  if (isBatched && !await cluster.takesBatches()) return counts;
+  for (const load of isBatched ? [BATCHES] : LOADS) {
     for (let pass = 0; pass < PASSES; pass++) {
       for (const operation of OPERATIONS) {
         const before = await cluster.count();
         const requests = await cluster.run(operation, load, `${load.clients}-${pass}`);
         const each = (await cluster.count() - before) / requests;
-        counts.set(`${operation}, ${load.clients} at a time`, each);
+        counts.set(
+          `${operation}, ${load.clients} at a time${isBatched ? ", in batches" : ""}`,
+          each,
+        );
       }
     }
   }
   return counts;
 }
 
-interface Client {
-  readonly host: string;
-  readonly connection: HttpConnection;
-}
-
 class CountedCluster {
   private readonly nodes: CountedNode[] = [];
   /** They take turns, so that each node coordinates a third of the requests. */
-  private readonly clients: Client[] = [];
+  private readonly clients: HttpConnection[] = [];
   private requests = 0;
   private readonly contexts = new Map<string, string>();
 
@@ -85,18 +91,30 @@ class CountedCluster {
     while (!this.nodes.every(({ isReady }) => isReady)) await this.step();
     for (let i = 0; i < CLIENTS_MAX; i++) {
       const port = ports[i % ports.length] as number;
-      const connection = await HttpConnection.open(HOST, port);
-      this.clients.push({ host: `${HOST}:${port}`, connection });
+      this.clients.push(await HttpConnection.open(HOST, port));
       await this.step();
     }
   }
 
+  async takesBatches(): Promise<boolean> {
+    const client = this.clients[0] as HttpConnection;
+    const { status } = await this.wave(client.exchange(httpRequest("POST", "/kv", client.host)));
+    return status !== 404 && status !== 405;
+  }
+
   /** Returns the number of requests. Overwrites and gets use the keys of the puts with the same prefix. */
   async run(operation: BenchOperation, load: Load, prefix: string): Promise<number> {
+    const data = operation === "get"
+      ? { value: null, contexts: null }
+      : { value: VALUE, contexts: this.contexts };
     const waves = load.steps * load.wavesInStep;
     for (let wave = 0; wave < waves; wave++) {
       const keys = Array.from({ length: load.clients }, (_, i) => `${prefix}-${wave}-${i}`);
-      await this.wave(operation, keys);
+      const failures = await this.wave(
+        load.isBatched ? this.together(keys, data) : this.alone(keys, data),
+      );
+      const failure = failures.find((each) => each !== null);
+      if (failure !== undefined) throw new Error(`A call to ${operation} failed: ${failure}`);
       if (wave % load.wavesInStep === 0) await this.step();
     }
     return waves * load.clients;
@@ -109,7 +127,7 @@ class CountedCluster {
   }
 
   async close(): Promise<void> {
-    for (const { connection } of this.clients) connection.close();
+    for (const connection of this.clients) connection.close();
     await this.endNodes();
   }
 
@@ -117,19 +135,18 @@ class CountedCluster {
     await Promise.all(this.nodes.map((node) => node.close()));
   }
 
-  /** Sends a request for each key at once, and lets the nodes finish all that follows from them. */
-  private async wave(operation: BenchOperation, keys: readonly string[]): Promise<void> {
+  /** Lets the nodes answer the requests that were just sent, and finish all that follows from them. */
+  private async wave<T>(answers: Promise<T>): Promise<T> {
     let isAnswered = false;
-    const answers = Promise.all(keys.map((key) => this.request(operation, key)));
     answers.catch(() => {}).finally(() => isAnswered = true);
     // The requests are written before a node runs.
     await new Promise((resolve) => setTimeout(resolve, 1));
     for (let rounds = 1; !isAnswered; rounds++) {
       await (rounds <= ROUNDS_MAX ? this.round() : this.step());
     }
-    await answers;
     // The third replica may not have answered yet.
     await this.round();
+    return await answers;
   }
 
   private async step(): Promise<void> {
@@ -141,16 +158,19 @@ class CountedCluster {
     for (const node of this.nodes) await node.turn();
   }
 
-  private async request(operation: BenchOperation, key: string): Promise<void> {
-    const { host, connection } = this.clients[this.requests++ % CLIENTS_MAX] as Client;
-    const context = this.contexts.get(key);
-    const headers = context === undefined ? {} : { "X-Dynamo-Context": context };
-    const { status } = await connection.exchange(
-      operation === "get"
-        ? httpRequest("GET", `/kv/${key}`, host)
-        : httpRequest("PUT", `/kv/${key}`, host, VALUE, headers),
+  private alone(keys: readonly string[], data: CallData): Promise<(string | null)[]> {
+    const next = () => this.clients[this.requests++ % CLIENTS_MAX] as HttpConnection;
+    return Promise.all(keys.map((key) => callAlone(next(), key, data)));
+  }
+
+  private async together(keys: readonly string[], data: CallData): Promise<(string | null)[]> {
+    const failures: (string | null)[] = [];
+    await Promise.all(
+      this.clients.slice(0, IDS.length).map((client, node) => {
+        const share = keys.filter((_, i) => i % IDS.length === node);
+        return callTogether(client, share, data, (_, failure) => failures.push(failure));
+      }),
     );
-    if (status !== 200) throw new Error(`The ${operation} of ${key} failed: ${connection.body()}`);
-    this.contexts.set(key, connection.header("x-dynamo-context") ?? "");
+    return failures;
   }
 }
