@@ -75,7 +75,7 @@ class SealKey {
   /** Whether `given` is the seal of the first `length` bytes. Overwrites the bytes after them. */
   hasSealed(bytes: Buffer, length: number, given: Buffer): boolean {
     this.hash.append(bytes, length);
-    if (timingSafeEqual(bytes.subarray(length), given)) return true;
+    if (timingSafeEqual(bytes.subarray(length, length + SIP_BYTES), given)) return true;
     const seal = createHmac("sha256", this.hmacKey).update(bytes.subarray(0, length)).digest();
     return timingSafeEqual(seal.subarray(0, SIP_BYTES), given);
   }
@@ -85,6 +85,7 @@ export class ContextTokens {
   /** The newest first. The first one seals. */
   private known: SealKey[];
   private readonly scratch = Buffer.alloc(SCRATCH_BYTES);
+  private readonly givenSeal = Buffer.alloc(SIP_BYTES);
   /** Called when {@link keys} may have changed. */
   onKeys: () => void = () => {};
 
@@ -133,27 +134,30 @@ export class ContextTokens {
         `the context must have at most ${TOKEN_CHARACTERS_MAX} characters: it has ${token.length}`,
       );
     }
-    if (!/^[A-Za-z0-9_-]+$/.test(token)) {
-      throw new TokenError(
-        "the context is garbled: it must be a token from this cluster, unchanged",
-      );
-    }
-    const bytes = Buffer.from(token, "base64url");
+    const bytes = this.roomFor(token.length);
+    const end = bytes.write(token, "base64url");
     // Each context has one valid token, so the spare bits of the last character must be zero.
-    if (bytes.length <= SIP_BYTES || bytes.toString("base64url") !== token) {
-      throw new TokenError("the context is garbled: it was cut or changed");
+    if (end <= SIP_BYTES || bytes.toString("base64url", 0, end) !== token) {
+      const why = /^[A-Za-z0-9_-]+$/.test(token)
+        ? "it was cut or changed"
+        : "it must be a token from this cluster, unchanged";
+      throw new TokenError(`the context is garbled: ${why}`);
     }
-    const length = bytes.length - SIP_BYTES;
-    const given = Buffer.from(bytes.subarray(length));
+    const length = end - SIP_BYTES;
+    const given = this.givenSeal;
+    given.set(bytes.subarray(length, end));
     if (!this.known.some((each) => each.hasSealed(bytes, length, given))) {
       throw new TokenError(CONTEXT_REFUSALS.unknown);
     }
-    return openPayload(key, bytes.subarray(0, length));
+    return openPayload(key, bytes.toString("utf8", 0, length));
+  }
+
+  private roomFor(bytes: number): Buffer {
+    return bytes <= SCRATCH_BYTES ? this.scratch : Buffer.alloc(bytes);
   }
 
   private sealText(text: string): string {
-    const bytesMax = UTF8_BYTES_MAX * text.length + SIP_BYTES;
-    const bytes = bytesMax <= SCRATCH_BYTES ? this.scratch : Buffer.alloc(bytesMax);
+    const bytes = this.roomFor(UTF8_BYTES_MAX * text.length + SIP_BYTES);
     const length = bytes.write(text);
     (this.known[0] as SealKey).hash.append(bytes, length);
     return bytes.toString("base64url", 0, length + SIP_BYTES);
@@ -161,7 +165,7 @@ export class ContextTokens {
 }
 
 /** The seal is valid, but another version of this program may have used another format. */
-function openPayload(key: string, plain: Buffer): OpenedContext {
+function openPayload(key: string, plain: string): OpenedContext {
   const [k, clock, stampUs, dots, fastest] = parsed(plain);
   const context = { clock, stampUs, ...(dots === 0 ? {} : { dots }) } as CausalContext;
   const invalid = validateContext(context);
@@ -172,9 +176,9 @@ function openPayload(key: string, plain: Buffer): OpenedContext {
   return typeof fastest === "string" ? { context, fastest } : { context };
 }
 
-function parsed(plain: Buffer): Partial<Payload> {
+function parsed(plain: string): Partial<Payload> {
   try {
-    const payload = JSON.parse(plain.toString());
+    const payload = JSON.parse(plain);
     return Array.isArray(payload) ? payload as unknown as Payload : [];
   } catch {
     return [];
