@@ -61,9 +61,12 @@ export class Batcher {
     target.requests++;
     try {
       const connection = target.idle.pop() ?? await this.open(target.host);
-      if (keys.length > 1) await callTogether(connection, keys, this.data, answer);
+      let status = 200;
+      if (keys.length > 1) status = await callTogether(connection, keys, this.data, answer);
       else answer(0, await callAlone(connection, keys[0] as string, this.data));
-      target.idle.push(connection);
+      // A node that refuses a batch without reading it closes the connection.
+      if (status === 200) target.idle.push(connection);
+      else connection.close();
     } catch (error) {
       for (const { reject } of calls) reject(error);
     }

@@ -91,8 +91,9 @@ export class HttpConnection {
     return decoder.decode(this.buffer.subarray(this.bodyFrom, this.filled));
   }
 
+  /** It may be called again. */
   close(): void {
-    this.connection.close();
+    this.connection[Symbol.dispose]();
   }
 
   /** Sends a request and reads the head of the answer. Returns the status. */

@@ -28,13 +28,13 @@ export async function callAlone(
   return status === 200 ? null : `${status} ${connection.body().slice(0, FAILURE_CHARACTERS)}`;
 }
 
-/** Calls `onAnswer` once for the index of each key, as soon as its line has come. */
+/** Calls `onAnswer` once for the index of each key, as soon as its line has come. Returns the status. */
 export async function callTogether(
   connection: HttpConnection,
   keys: readonly string[],
   { value, contexts }: CallData,
   onAnswer: (index: number, failure: string | null) => void,
-): Promise<void> {
+): Promise<number> {
   const method = value === null
     ? `"method":"get"`
     : `"method":"put","contentType":"${CONTENT_TYPE}","value":"${value}"`;
@@ -58,4 +58,5 @@ export async function callTogether(
     onAnswer(index, status === "200" ? null : `${status} ${line.slice(0, FAILURE_CHARACTERS)}`);
   });
   for (const index of unanswered) onAnswer(index, `${status} from POST /kv: ${problem}`);
+  return status;
 }
