@@ -29,9 +29,11 @@ const MUTATIONS_MAX = 800;
 const QUEUED_BYTES_MAX = 256 * 1_048_576;
 /**
  * A commit costs as much CPU time as twenty writes in it. So after a commit with many writes, the next one
- * waits for more, for as long as some arrive in each pause of a millisecond.
+ * waits for more, for as long as some arrive in each pause of a millisecond. With twenty it waits no
+ * longer, because their callers are waiting too.
  */
 const BUSY_WRITES = 10;
+const ENOUGH_WRITES = 20;
 const PAUSES_MAX = 3;
 /** A kind of failure is reported again only after it has been absent for this long. */
 const REPORT_PAUSE_MS = 60_000;
@@ -252,10 +254,11 @@ export class KvWriter {
     return this.#queuedBytes < this.table.roomBytes;
   }
 
-  /** Waits while writes keep coming. */
+  /** Waits while writes keep coming, until there are enough. */
   async #gather(): Promise<void> {
     for (let pauses = 0; pauses < PAUSES_MAX && this.#hasRoom; pauses++) {
       const before = this.#queue.length;
+      if (before >= ENOUGH_WRITES) return;
       await pause(1);
       if (this.#queue.length === before) return;
     }
