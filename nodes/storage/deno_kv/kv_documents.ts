@@ -85,7 +85,7 @@ export class KvDocuments {
 
   /** The size of the document's chunks. */
   chunkBytesOf(address: Address): number {
-    return bytesInSets(this.#sets.get(address) ?? []);
+    return this.#sets.size === 0 ? 0 : bytesInSets(this.#sets.get(address) ?? []);
   }
 
   /** The size of all documents' chunks. */
@@ -250,6 +250,8 @@ export class KvDocuments {
 
   /** Whether the document has chunk sets, or an unfinished write of it had. */
   #hasSets(address: Address): boolean {
+    // Even an empty map would hash the address.
+    if (this.#sets.size + this.#writing.size === 0) return false;
     return this.#sets.has(address) || this.#writing.has(address);
   }
 
