@@ -2,12 +2,11 @@
  * Sends the calls that wait at the same time together, much as the client library does with `multiplex`.
  * The nodes take turns, a batch at a time.
  */
+import { CALL_BYTES_MAX } from "../../lib/client/batch_lines.ts";
+import { RUNNING_LINES_MAX } from "../../lib/node_api/batch_limits.ts";
 import type { HttpConnection } from "./http_connection.ts";
 import { callAlone, type CallData, callTogether } from "./node_calls.ts";
 
-const LINES_MAX = 32;
-/** A longer value has a request of its own. */
-const VALUE_BYTES_MAX = 24_000;
 /** With so many requests under way to a node, its next batch gathers until one ends, or for a millisecond. */
 const BUSY_REQUESTS = 2;
 
@@ -39,7 +38,7 @@ export class Batcher {
   call(key: string): Promise<string | null> {
     const { promise, resolve, reject } = Promise.withResolvers<string | null>();
     const count = this.waiting.push({ key, promise, resolve, reject });
-    if (count === LINES_MAX || (this.data.value?.length ?? 0) > VALUE_BYTES_MAX) this.send();
+    if (count === RUNNING_LINES_MAX || (this.data.value?.length ?? 0) > CALL_BYTES_MAX) this.send();
     else if (count === 1) queueMicrotask(() => this.sendUnlessBusy());
     return promise;
   }

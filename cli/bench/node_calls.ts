@@ -1,4 +1,5 @@
 /** The benchmark's calls to a node: one in a request to `/kv/{key}`, or many in one to `POST /kv`. */
+import { BATCH_PATH, BATCH_TYPE } from "../../lib/node_api/batch_limits.ts";
 import { type HttpConnection, httpRequest } from "./http_connection.ts";
 
 /** Keys and values must need no escapes, in a URL or in JSON. */
@@ -42,8 +43,8 @@ export async function callTogether(
     const context = contexts?.get(key);
     return `{"id":${id},"key":"${key}",${method}${context ? `,"context":"${context}"` : ""}}\n`;
   }).join("");
-  const body = { contentType: "application/x-ndjson", text };
-  const request = httpRequest("POST", "/kv", connection.host, body);
+  const body = { contentType: BATCH_TYPE, text };
+  const request = httpRequest("POST", BATCH_PATH, connection.host, body);
   const unanswered = new Set(keys.keys());
   let problem = "the answer has no line for the call";
   const status = await connection.exchangeLines(request, (line) => {

@@ -4,7 +4,7 @@ import type { NodeRequest } from "./http.ts";
 import type { Reply } from "./results.ts";
 
 /** A larger call gains nothing in a batch, and a full batch of these stays below a proxy's usual 1 MiB. */
-const CALL_BYTES_MAX = 16_384;
+export const CALL_BYTES_MAX = 16_384;
 const NEWLINE = 10;
 const NO_BYTES = new Uint8Array();
 const FIELDS_OF_HEADERS: Readonly<Record<string, string>> = {

@@ -1,5 +1,6 @@
 /** `POST /kv`: many gets, puts and deletes in one request. */
 import { Buffer } from "node:buffer";
+import { positionOf } from "../../lib/dynamo/ring/position.ts";
 import { BATCH_BYTES_MAX, BATCH_LINES_MAX, BATCH_TYPE } from "../../lib/node_api/batch_limits.ts";
 import { type HttpAnswer, problemAnswer, responseOf } from "../../lib/node_api/http/answers.ts";
 import {
@@ -85,7 +86,7 @@ export function batchRoutes(
 
 /** Does for a line what `rest.ts` does around a single request, since a node's state may change between two. */
 function lineServer(service: NodeService, kv: KvHandlers, { failureOf }: BatchOptions): LineServer {
-  const { config, gate, meter } = service;
+  const { config, gate, meter, store } = service;
   const answerTo = async ({ method, call }: Line): Promise<HttpAnswer> => {
     if ("status" in call) return call;
     const notReady = service.whyNotReady() ?? gate.whyClosed;
@@ -105,8 +106,15 @@ function lineServer(service: NodeService, kv: KvHandlers, { failureOf }: BatchOp
       end(answer);
     });
   };
+  const storedBytesOf = (key: string): number => store.sizeOf(key, positionOf(key));
   const { requestBytesMax } = config;
-  return { queries: keyQueries(config), decoded: decodedValue, requestBytesMax, serve };
+  return {
+    queries: keyQueries(config),
+    decoded: decodedValue,
+    requestBytesMax,
+    storedBytesOf,
+    serve,
+  };
 }
 
 /** A stream costs more than a plain body, and the lines of a short batch often end together. */

@@ -194,3 +194,11 @@ onNode.test("a node that stops answers every line, and refuses those that have n
   equal(written.length, node.service.meter.load.offered);
   ok(refused.every(({ definite, retryAfter }) => definite && retryAfter === 1));
 });
+
+onNode.test("a short batch of large gets is paced too, by the size of the node's own copy", async (node) => {
+  await node.put("/kv/large", "x".repeat(VALUE_BYTES_MAX));
+  const response = await post(node, textOf(many(32, () => ({ method: "get", key: "large" }))));
+  const begun = node.service.meter.load.offered - 1;
+  equal((await linesOf(response)).length, 32);
+  ok(begun <= 4, `${begun} gets`);
+});

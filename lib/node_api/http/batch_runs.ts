@@ -19,7 +19,7 @@ const HELD_BYTES_MAX = 64 * 1_048_576;
 const SMALL_BYTES_MAX = 65_536;
 /** With a longer queue, callers would time out where they could have asked another node. */
 const WAITING_BATCHES_MAX = 32;
-/** A long batch begins with so many lines, as it cannot know the size of their answers. Each answer adds one. */
+/** A long batch begins with so many lines, as it may not know the size of their answers. Each answer adds one. */
 const FIRST_LINES = 8;
 /** A get is expected to be as large as recent ones. Each smaller answer lowers that by this factor. */
 const DECAY = 0.75;
@@ -68,6 +68,8 @@ export class BatchRoom {
 export interface LineServer extends LineReading {
   /** The node's setting: it refuses requests while values of so many bytes are under way. */
   readonly requestBytesMax: number;
+  /** About the size of the node's own copy of a key; 0 if it has none. */
+  readonly storedBytesOf?: (key: string) => number;
   /** Calls `end` once, and not before it has returned. Null: the line gets no answer. */
   readonly serve: (line: Line, end: (answer: HttpAnswer | null) => void) => void;
 }
@@ -160,7 +162,11 @@ export class BatchRun {
 
   private start(raw: RawLine): void {
     const line = readLine(raw, this.server);
-    const { id, method } = line;
+    const { id, method, call } = line;
+    if (method === "get" && "key" in call) {
+      const storedBytes = this.server.storedBytesOf?.(call.key) ?? 0;
+      this.expectedGetBytes = Math.max(this.expectedGetBytes, storedBytes);
+    }
     const bytes = raw.bytes.length + (method === "get" ? this.expectedGetBytes : 0);
     this.count(1, bytes);
     this.server.serve(line, (answer) => {
