@@ -35,6 +35,14 @@ export interface BenchOptions {
   readonly workers: number;
 }
 
+interface Turn {
+  readonly prefix: string;
+  readonly durationMs: number;
+  readonly countMost?: number;
+  /** Each call has its own request, also where the system is measured with batches. */
+  readonly isSingle?: boolean;
+}
+
 /** A system failed before the rounds, so they could not be compared. */
 export class FillError extends Error {
   override name = "FillError";
@@ -132,7 +140,9 @@ async function measureInTurns(
   for (let done = 0; done < options.warmUp; done += WARM_UP_TURN) {
     onStep(`warming up: ${done} of ${options.warmUp} operations`);
     const count = Math.min(WARM_UP_TURN, options.warmUp - done);
-    for (const store of stores) await store.warmUp(`warm-up-${done}-`, count);
+    // A lone caller sends no batches, so every third turn warms up the route of single requests.
+    const isSingle = done / WARM_UP_TURN % 3 === 1;
+    for (const store of stores) await store.warmUp(`warm-up-${done}-`, count, isSingle);
   }
   for (const { system } of stores) await system.afterFill();
   const kinds = options.loads ??
@@ -176,12 +186,12 @@ class StoreUnderLoad {
   }
 
   /** Half of the operations put new keys with this prefix, and half get the first keys. */
-  async warmUp(prefix: string, count: number): Promise<void> {
+  async warmUp(prefix: string, count: number, isSingle: boolean): Promise<void> {
     const [valueBytes = 0] = this.options.valueBytes;
     const countMost = Math.ceil(count / 2);
-    await this.run(this.fillKind("put", valueBytes), { prefix, countMost });
+    await this.run(this.fillKind("put", valueBytes), { prefix, countMost, isSingle });
     const gets = this.fillKind("get", valueBytes);
-    await this.run(gets, { prefix: prefixOf(gets), countMost });
+    await this.run(gets, { prefix: prefixOf(gets), countMost, isSingle });
   }
 
   private fillKind(operation: BenchOperation, valueBytes: number): LoadKind {
@@ -193,7 +203,7 @@ class StoreUnderLoad {
   /** Throws {@link FillError} if an operation fails. */
   private async run(
     kind: LoadKind,
-    how: { readonly prefix: string; readonly countMost: number },
+    how: Omit<Turn, "durationMs">,
   ): Promise<void> {
     const outcomes = await this.onWorkers(kind, { ...how, durationMs: FILL_MS_MAX });
     const failure = outcomes.find((outcome) => outcome.failed > 0)?.failure;
@@ -247,7 +257,7 @@ class StoreUnderLoad {
   /** Divides a load among workers. With `countMost`, it makes that many operations. */
   private async onWorkers(
     { operation, clients, valueBytes }: LoadKind,
-    how: { readonly prefix: string; readonly durationMs: number; readonly countMost?: number },
+    how: Turn,
   ): Promise<LoadOutcome[]> {
     const { hosts, dialect } = this.system;
     const workers = Math.min(this.options.workers, clients);
@@ -256,7 +266,7 @@ class StoreUnderLoad {
     const outcomes = await Promise.all(Array.from({ length: workers }, (_, i) => {
       const share = (total: number) => Math.floor(total / workers) + (i < total % workers ? 1 : 0);
       return inWorker(this.workers[i] as Worker, {
-        dialect,
+        dialect: dialect === "multiplex" && how.isSingle ? "dynamo" : dialect,
         operation,
         // Each worker begins with another node. Else, with one client each, the last nodes get no
         // load.
