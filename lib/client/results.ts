@@ -105,6 +105,8 @@ export interface Refusal {
 }
 
 const CONTEXT_HEADER = "x-dynamo-context";
+/** Made at its first use: a test environment may add `TextDecoder` after its imports. */
+let decoder: TextDecoder | undefined;
 
 export function refused(code: string, message: string, definite: boolean): Refusal {
   return { definite, error: { code, message, status: null } };
@@ -220,7 +222,7 @@ export function isProxyFailure({ status, headers }: Reply): boolean {
 /** Throws unless the body is a JSON object. */
 export function jsonOf({ bytes, line }: Reply): Record<string, unknown> {
   if (line !== undefined) return line;
-  const body: unknown = JSON.parse(new TextDecoder().decode(bytes));
+  const body: unknown = JSON.parse((decoder ??= new TextDecoder()).decode(bytes));
   if (typeof body !== "object" || body === null) {
     throw new TypeError("a body that is not an object");
   }

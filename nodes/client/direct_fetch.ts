@@ -98,7 +98,7 @@ class Connections {
       keepAlive: true,
       timeout: IDLE_MS,
       noDelay: true,
-      proxyEnv: {},
+      ..."Deno" in globalThis && { proxyEnv: {} },
       ...lookup && { lookup },
     };
     // Without a `servername`, the agent works one out for each request, although only TLS needs it.
@@ -162,18 +162,21 @@ class Connections {
     if (address === undefined) addresses.set(folder, address = urlToHttpOptions(folder));
     const { protocol, hostname, port, path, auth } = address;
     const isSecure = protocol === "https:";
-    return (isSecure ? https : http).request({
-      protocol,
+    const agent = isSecure ? this.secure : this.plain;
+    const options: http.RequestOptions = {
       host: hostname,
       port,
-      auth,
       path: path + last,
       method,
       headers,
-      agent: isSecure ? this.secure : this.plain,
+      agent,
       maxHeaderSize: HEADER_BYTES_MAX,
-      signal,
-    });
+    };
+    // Node.js copies these options and the agent's several times, so needless ones are left out.
+    if (protocol !== "http:") options.protocol = protocol;
+    if (auth) options.auth = auth;
+    if (signal) options.signal = signal;
+    return (isSecure ? https : http).request(options);
   }
 }
 
