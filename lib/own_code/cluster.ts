@@ -13,7 +13,6 @@ import { isMoving, type Task } from "../simulation/world/tasks.ts";
 import { formatSpan } from "../text/format.ts";
 import type { LiveRun } from "./live_run.ts";
 import { type Exchanged, SimulatedHost, urlOf } from "./simulated_host.ts";
-import type { Ending } from "./tested_part.ts";
 
 /** A cluster in virtual time. Its nodes are named by their ids: `n1`, `n2`, … */
 export interface Cluster {
@@ -91,7 +90,7 @@ const LOOK_MS = [5, 1_000] as const;
 export function clusterOf(
   live: LiveRun,
   exchanged: Exchanged,
-  onFaultsEnded: (by: Ending) => void,
+  onFaultsEnded: () => void,
 ): Cluster {
   const { world, scenario, scenario: { spares, convergeWithinMs } } = live;
   const root = SeededRandom.from(scenario.seed).child("program");
@@ -171,7 +170,7 @@ export function clusterOf(
       );
     },
     heal() {
-      onFaultsEnded("heal");
+      onFaultsEnded();
       live.end((fault) => !crashes.has(fault));
     },
     crash(id) {
@@ -212,7 +211,7 @@ export function clusterOf(
       if (cluster.nodes.includes(id)) throw new Error(`No other member has let ${id} leave`);
     },
     settle() {
-      onFaultsEnded("settle");
+      onFaultsEnded();
       live.end(() => true);
       const underWay = new Set(world.waiting.filter(isMoving));
       return until("settle()", () => {
@@ -223,7 +222,6 @@ export function clusterOf(
         const why = whyUnsettled(live, underWay);
         // Every disk that will ever return is back, and nobody else could end the doubt.
         if (why === IN_DOUBT) live.begin({ kind: "accept-loss" });
-        if (why === undefined) onFaultsEnded("settled");
         return why;
       });
     },

@@ -2,7 +2,8 @@ import assert from "node:assert/strict";
 import { Run } from "../simulation/run.ts";
 import { parseScenarioText } from "../simulation/scenario/scenario.ts";
 import { Things } from "../simulation/timeline/things.ts";
-import { fuzz } from "./fuzz.ts";
+import { fuzz, fuzzOn } from "./fuzz.ts";
+import { BROWSER } from "./platform.ts";
 import { simulate } from "./simulate.ts";
 import { faultSentence } from "../simulation/timeline/fault_sentence.ts";
 
@@ -106,6 +107,69 @@ Deno.test("fuzz: the error shows the requests that matter, with their values", a
   assert.deepEqual([lines.length, history.length], [12, 23]);
 });
 
+Deno.test("fuzz: polls are folded, and heartbeats leave room for another key's write", async () => {
+  const lines = async (busy) => {
+    const { message } = await failureOf({ nodes: 3, kinds: [] }, async (cluster) => {
+      const client = cluster.client();
+      await client.put("order", "7");
+      for (let i = 0; i < 20; i++) await busy(client, i);
+      assert.fail("the outbox is wrong");
+    });
+    return message.match(/(put|get) .*/g).map((line) => line.replace(/ until .*/, ""));
+  };
+  const polls = (client, i) => i === 15 ? client.put("outbox", "7") : client.get("outbox");
+  assert.deepEqual(await lines(polls), [
+    "put order = 7 without context → ok",
+    "get outbox → absent (15 times",
+    "put outbox = 7 without context → ok",
+    "get outbox → 7 (4 times",
+  ]);
+  const [first] = await lines((client, i) => client.update("outbox", () => `${i}`));
+  assert.equal(first, "put order = 7 without context → ok");
+});
+
+Deno.test("fuzz: the run that the error tells of is the last one", async () => {
+  const ends = [];
+  const { history } = await failureOf(
+    { seeds: 200 },
+    (cluster) => trusting(cluster).finally(() => ends.push(cluster.nowMs)),
+  );
+  assert.equal(ends.at(-1), history.at(-1).endMs);
+});
+
+Deno.test("fuzz: no seed begins after the time limit, and a failure is not shrunk then", async () => {
+  let ms = 0;
+  const limited = (options, run) =>
+    fuzzOn({ ...BROWSER, nowMs: () => ms }, { nodes: 1, kinds: [], ...options }, run);
+  const open = await limited({ timeLimitMs: 120 }, () => ms++);
+  assert.deepEqual([open.seeds, open.warnings], [120, []]);
+  const { seeds, warnings } = await limited({ timeLimitMs: 3, seeds: 9 }, () => ms++);
+  assert.deepEqual([seeds, warnings], [3, ["Only 3 of 9 seeds ran within timeLimitMs"]]);
+  await assert.rejects(
+    limited({ timeLimitMs: 1, kinds: ["crash"] }, async (cluster) => {
+      for (const key of "abc") await cluster.client().put(key, `${ms++}`);
+      assert.fail("always");
+    }),
+    /fails with \d drawn[^]*not all of them may be needed/,
+  );
+});
+
+Deno.test("fuzz: a signal ends it within a seed, but a failure that was found is told", async () => {
+  let [stop, turns] = [new AbortController(), 0];
+  const endless = async (cluster) => {
+    for (;; await cluster.sleep(1)) if (++turns === 5) stop.abort("enough");
+  };
+  for (const _ of ["running", "aborted already"]) {
+    assert.deepEqual([await failureOf({ signal: stop.signal }, endless), turns], ["enough", 5]);
+  }
+  stop = new AbortController();
+  const found = await failureOf(
+    { signal: stop.signal },
+    () => (stop.abort(), assert.fail("found")),
+  );
+  assert.match(found.message, /^found\n\nSeed 1 /);
+});
+
 Deno.test("fuzz: a request that succeeded after its caller had aborted it says so", async () => {
   const { message } = await failureOf({ kinds: [] }, async (cluster) => {
     const [client, caller] = [cluster.client({ nodes: ["n1"] }), new AbortController()];
@@ -139,28 +203,18 @@ Deno.test("fuzz: setup meets no fault, and its settle() spares the function none
     return [unfaulted === 6, /unfaulted/.test(warnings.join())];
   };
   const tested = (cluster, client) => puts(client, 4).then(cluster.settle);
-  const inline = async (cluster) => {
-    await puts(cluster.client(), 6).then(cluster.settle);
-    await tested(cluster, cluster.client());
-  };
   assert.deepEqual(await unfaulted({ setup }, tested), [false, false]);
-  assert.deepEqual(await unfaulted({}, inline), [true, true]);
   assert.deepEqual(await unfaulted({ setup, kinds: [] }, tested), [true, false]);
-  const recovers = (cluster, client) => tested(cluster, client).then(() => puts(client, 1));
-  assert.deepEqual(await unfaulted({ setup }, recovers), [false, false]);
-  const open = (cluster) =>
-    puts(cluster.client(), 6).then(cluster.settle).then(() => puts(cluster.client(), 2));
-  assert.deepEqual(await unfaulted({}, open), [true, true]);
-  const cleansUp = (cluster) =>
-    tested(cluster, cluster.client()).then(() =>
-      Promise.all(["k0", "k1"].map((key) => cluster.client().delete(key)))
-    );
-  assert.deepEqual(await unfaulted({}, cleansUp), [false, false]);
-  const beats = (cluster) => {
-    const beat = () => cluster.sleep(9_000).then(() => puts(cluster.client(), 1)).then(beat);
-    return (beat(), tested(cluster, cluster.client()));
+  assert.deepEqual(await unfaulted({ setup }, (cluster) => cluster.sleep(1_000)), [true, true]);
+  const goesOn = (cluster, client) => tested(cluster, client).then(() => puts(client, 9));
+  assert.deepEqual(await unfaulted({ setup }, goesOn), [false, false]);
+  const between = async (cluster, client) => {
+    await puts(client, 1);
+    cluster.crash("n3");
+    await cluster.settle();
+    await puts(client, 1);
   };
-  assert.deepEqual(await unfaulted({}, beats), [false, false]);
+  assert.deepEqual(await unfaulted({ setup, kinds: [] }, between), [true, false]);
   const ownFault = (cluster, client) => (cluster.crash("n3"), tested(cluster, client));
   assert.deepEqual(await unfaulted({ setup, kinds: [] }, ownFault), [false, false]);
 });
@@ -202,9 +256,12 @@ Deno.test("fuzz: a violation of the store fails it, though the function passes",
 });
 
 Deno.test("fuzz: bad options are refused with their cause", async () => {
-  const cases = [[{ seeds: 0 }, /seeds must/], [{ seed: 1 }, /`from`/], [
-    { kinds: ["x"] },
-    /crash/,
-  ]];
+  const cases = [
+    [{ seeds: 0 }, /seeds must/],
+    [{ seed: 1 }, /`from`/],
+    [{ kinds: ["x"] }, /crash/],
+    [{ timeLimitMs: "1s" }, /timeLimitMs must be a number/],
+    [{ signal: new AbortController() }, /signal must be an AbortSignal/],
+  ];
   for (const [options, cause] of cases) await assert.rejects(fuzz(options, () => {}), cause);
 });

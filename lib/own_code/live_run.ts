@@ -33,7 +33,6 @@ export class LiveRun {
   readonly run: Run;
   readonly world: Simulation;
   beforeRequest: (request: ScriptedOperation) => void = () => {};
-  afterRequest: () => void = () => {};
   /** From then on, whatever the program calls does nothing and never settles. */
   isOver = false;
   /** The requests and timers so far. */
@@ -67,7 +66,6 @@ export class LiveRun {
       const ended = this.requests.get(operation.startedAt);
       this.requests.delete(operation.startedAt);
       if (this.isOver || ended === undefined) return;
-      this.afterRequest();
       this.at(this.world.now, () => ended(operation, outcome)).keep(!this.loose.delete(ended));
     };
   }

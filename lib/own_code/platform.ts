@@ -4,6 +4,8 @@ export interface Platform {
   nextTurn(): Promise<void>;
   /** Lets about this much real time pass, or less if `isOver`. */
   pause(ms: number, isOver: () => boolean): Promise<void>;
+  /** Real time, from any start. */
+  nowMs(): number;
   /** Saves a scenario, and returns the path of the file. */
   save(text: string, seed: number): string | undefined;
 }
@@ -11,9 +13,11 @@ export interface Platform {
 const LOOK_MS = 10;
 
 // Taken at the start, because test runners replace the timers with fake ones later.
-const { setTimeout, setImmediate, MessageChannel } = globalThis as typeof globalThis & {
-  setImmediate?: (act: () => void) => unknown;
-};
+const { setTimeout, setImmediate, MessageChannel, performance } = globalThis as
+  & typeof globalThis
+  & {
+    setImmediate?: (act: () => void) => unknown;
+  };
 
 export const BROWSER: Platform = {
   nextTurn: () =>
@@ -29,5 +33,6 @@ export const BROWSER: Platform = {
       await new Promise((resolve) => setTimeout(resolve, LOOK_MS));
     }
   },
+  nowMs: () => performance.now(),
   save: () => undefined,
 };

@@ -7,7 +7,17 @@ import type { Trial } from "./trial.ts";
 
 type Requests = Pick<Trial<unknown>, "operations" | "scenario" | "aborted">;
 
+/** Requests for one key that follow each other and read the same, at whichever node. */
+interface Fold {
+  readonly words: string;
+  readonly first: Operation;
+  last: Operation;
+  count: number;
+}
+
 const LINES_MAX = 12;
+/** Of these, so many are kept for the last acknowledged writes of different keys. */
+const LAST_WRITES_MAX = 5;
 const TEXT_LENGTH_MAX = 100;
 
 /** Of many requests, those that most likely explain an error with this message. */
@@ -19,16 +29,44 @@ export function requestLines(trial: Requests, message: string): string[] {
   const rankOf = (each: Operation): number =>
     (message.includes(each.key) ? 8 : 0) + (oddKeys.has(each.key) ? 4 : 0) +
     (each.outcome === "failed" ? 0 : isOdd(each) ? 2 : isWrite(each) ? 1 : 0);
-  // The last one is what the function has seen when it threw.
-  const shown = operations.slice(0, -1).sort((a, b) => rankOf(b) - rankOf(a) || b.id - a.id)
-    .slice(0, LINES_MAX - 1).concat(operations.slice(-1)).sort((a, b) => a.id - b.id);
-  if (shown.length === 0) return [];
+  const folds = folded(trial).sort((a, b) => b.last.id - a.last.id);
+  const ranked = folds.toSorted((a, b) => rankOf(b.first) - rankOf(a.first));
+  const written = operations.filter((each) => isWrite(each) && each.outcome === "ok");
+  const lastWrites = new Map(written.map((each) => [each.key, each]));
+  const chosen = new Set([
+    // The last one is what the function has seen when it threw.
+    ...folds.slice(0, 1),
+    ...ranked.filter(({ last }) => lastWrites.get(last.key) === last).slice(0, LAST_WRITES_MAX),
+    ...ranked,
+  ]);
+  const shown = [...chosen].slice(0, LINES_MAX).sort((a, b) => a.first.id - b.first.id);
+  const told = shown.reduce((sum, { count }) => sum + count, 0);
+  if (told === 0) return [];
   return [
-    shown.length === operations.length
-      ? `Its ${plural(shown.length, "request")}:`
-      : `${shown.length} of its ${formatCount(operations.length)} requests:`,
-    ...shown.map((each) => `  ${lineOf(each, trial, TEXT_LENGTH_MAX)}`),
+    told === operations.length
+      ? `Its ${plural(told, "request")}:`
+      : `${formatCount(told)} of its ${formatCount(operations.length)} requests:`,
+    ...shown.map(({ first, last, count }) =>
+      `  ${lineOf(first, trial, TEXT_LENGTH_MAX)}` +
+      (count === 1 ? "" : ` (${formatCount(count)} times until ${timeOf(last)})`)
+    ),
   ];
+}
+
+function folded(trial: Requests): Fold[] {
+  const folds: Fold[] = [];
+  const latest = new Map<string, Fold>();
+  for (const each of trial.operations) {
+    const words = wordsOf(each, trial, Infinity);
+    let fold = latest.get(each.key);
+    if (fold?.words !== words) {
+      folds.push(fold = { words, first: each, last: each, count: 0 });
+      latest.set(each.key, fold);
+    }
+    fold.last = each;
+    fold.count++;
+  }
+  return folds;
 }
 
 /** The first request in which two runs differ; null if there is none. */
@@ -51,8 +89,16 @@ export function firstDifference(first: Requests, second: Requests): string[] | n
   return null;
 }
 
-function lineOf(operation: Operation, { scenario, aborted }: Requests, lengthMax: number): string {
-  const { id, kind, key, node, startedAt, outcome, reason, returned, contextFrom } = operation;
+function timeOf({ startedAt }: Operation): string {
+  return formatSpan(startedAt / US_PER_MS);
+}
+
+function lineOf(operation: Operation, trial: Requests, lengthMax: number): string {
+  return `${timeOf(operation)}: ${operation.node} ${wordsOf(operation, trial, lengthMax)}`;
+}
+
+function wordsOf(operation: Operation, { scenario, aborted }: Requests, lengthMax: number): string {
+  const { id, kind, key, outcome, reason, returned, contextFrom } = operation;
   const shown = (text: string): string => shorten(text, lengthMax).replace(/\p{Cc}/gu, "·");
   const valueOf = (put: number): string => {
     const { value, valueBase64 = "" } = operationsOf(scenario)[put - 1] ?? {};
@@ -69,5 +115,5 @@ function lineOf(operation: Operation, { scenario, aborted }: Requests, lengthMax
     aborted.has(id) ? ", but the caller had aborted" : ""
   }`;
   const end = outcome === "ok" ? answer : `${outcome} (${reason ?? "no answer"})`;
-  return `${formatSpan(startedAt / US_PER_MS)}: ${node} ${asked} → ${end}`;
+  return `${asked} → ${end}`;
 }

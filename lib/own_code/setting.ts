@@ -16,6 +16,8 @@ export interface Setting {
   readonly limit: { readonly ms: number; readonly waits: number };
   readonly platform: Platform;
   readonly warnings: Warnings;
+  /** Ends a run with its reason. */
+  readonly signal?: AbortSignal | undefined;
 }
 
 /** They differ from message to message, so that each seed has its own order of events. */

@@ -12,7 +12,6 @@ import { LiveRun } from "./live_run.ts";
 import type { Setting } from "./setting.ts";
 import { Exchanged } from "./simulated_host.ts";
 import { Surroundings } from "./surroundings.ts";
-import { TestedPart } from "./tested_part.ts";
 
 export type Program<T, Fixture = never> = (cluster: Cluster, fixture: Fixture) => T | Promise<T>;
 
@@ -30,8 +29,6 @@ export interface Trial<T> {
   readonly drawn: ReadonlyMap<Fault, Hung>;
   /** For those that the program has ended, how long they lasted. */
   readonly shortened: ReadonlyMap<Fault, Fault>;
-  /** Whether a fault has met the part under test. */
-  readonly isFaulted: boolean;
 }
 
 /** In real time: how long the program may wait for something outside the simulation. */
@@ -49,18 +46,13 @@ export async function runTrial<T>(
   const exchanged = new Exchanged();
   const surroundings = new Surroundings(live, exchanged);
   const drawn = new DrawnFaults(live, draw);
-  const part = new TestedPart(live, setup !== undefined);
-  const cluster = clusterOf(live, exchanged, (by) => (drawn.stop(), part.onFaultsEnded(by)));
+  const cluster = clusterOf(live, exchanged, () => drawn.stop());
   let setupRequests = 0;
   let returned: { readonly value: T } | undefined;
   const main = async (): Promise<void> => {
     const fixture = await setup?.(cluster);
     setupRequests = live.run.driver.history.size;
-    live.beforeRequest = (request) => {
-      part.onRequest(request.act, returned !== undefined);
-      drawn.onRequest(request);
-    };
-    live.afterRequest = () => part.onAnswer();
+    live.beforeRequest = (request) => drawn.onRequest(request);
     returned = { value: await program(cluster, fixture as never) };
   };
   // Not at once: the stack of an error would show who called, and differ from that of the next run.
@@ -93,7 +85,6 @@ export async function runTrial<T>(
     scenario: live.scenario,
     drawn: drawn.timed,
     shortened: live.shortened,
-    isFaulted: part.isFaulted,
   };
 }
 
@@ -101,7 +92,7 @@ export async function runTrial<T>(
 async function takeTurns(
   live: LiveRun,
   surroundings: Surroundings,
-  { platform }: Setting,
+  { platform, signal }: Setting,
   isDone: () => boolean,
   check: () => void = () => {},
 ): Promise<void> {
@@ -112,6 +103,7 @@ async function takeTurns(
     if (surroundings.failure === null && surroundings.held !== null) await surroundings.held;
     else if (isOver()) return;
     else {
+      if (signal?.aborted) throw signal.reason;
       // Virtual time stands still while the program waits only for something outside.
       if (live.isIdle && (await platform.pause(OUTSIDE_MS, hasReturned), hasReturned())) continue;
       do check(); while (!isOver() && !live.wakeNext());

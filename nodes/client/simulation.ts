@@ -18,6 +18,7 @@ const NODE: Platform = {
     const endS = process.uptime() + ms / 1_000;
     while (!isOver() && process.uptime() < endS) await scheduler.yield();
   },
+  nowMs: () => process.uptime() * 1_000,
   save,
 };
 

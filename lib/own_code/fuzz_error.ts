@@ -1,0 +1,101 @@
+/** The error of a seed that has failed: its faults are shrunk, and told with its requests. */
+import { routerOf } from "../client/ambient.ts";
+import { formatScenario } from "../simulation/scenario/scenario.ts";
+import { faultSentence } from "../simulation/timeline/fault_sentence.ts";
+import { formatSpan, plural, shorten } from "../text/format.ts";
+import type { Hung } from "./drawn_faults.ts";
+import {
+  annotated,
+  failureOf,
+  isRepeatOf,
+  messageOf,
+  NOT_REPEATED,
+  whyNotRepeated,
+} from "./failure.ts";
+import { requestLines } from "./request_lines.ts";
+import type { Setting } from "./setting.ts";
+import { entriesOf } from "./simulate.ts";
+import { type Program, runTrial, type Trial } from "./trial.ts";
+
+const NAME_LENGTH_MAX = 100;
+const UNLIKE_THE_WORLD =
+  "If it passes outside a run: here the year is 2025, and a timeout overtakes real I/O " +
+  "such as files and import().";
+const NOT_SHRUNK = "The search for fewer faults was stopped, so not all of them may be needed.";
+
+export async function errorOf(
+  first: Trial<unknown>,
+  setting: Setting,
+  run: Program<unknown>,
+  isStopped: () => boolean,
+): Promise<Error> {
+  const runWith = (faults: readonly Hung[]) =>
+    runTrial(setting, run, (scene) => faults.filter(({ request }) => request === scene.request));
+  const again = await runWith(hungOf(first));
+  const repeats = isRepeatOf(again, first);
+  const trial = repeats ? await shrunk(first, runWith, isStopped) : first;
+  const isUnfinished = isStopped() && trial.drawn.size > 0;
+  // Shrinking ends with runs that pass. The application's last logs must be those of the failure.
+  if (repeats && first.drawn.size > 0) await runWith(hungOf(trial));
+  const { ending, result: { violations: [violation] }, drawn, shortened, scenario, operations } =
+    trial;
+  const error = "error" in ending
+    ? ending.error
+    : new Error(`The store violates ${violation?.checker}: ${violation?.message}`);
+  const { seed } = scenario;
+  const name = shorten(
+    `Your test fails at its end: ${messageOf(error).split("\n")[0]}`,
+    NAME_LENGTH_MAX,
+  );
+  const text = formatScenario({ ...scenario, name });
+  const file = setting.platform.save(text, seed);
+  const faults = [...drawn.keys()].sort((a, b) => a.atMs - b.atMs);
+  const lines = [
+    `Seed ${seed} fails with ${
+      faults.length === 0 ? "no drawn fault." : `${plural(faults.length, "drawn fault")}:`
+    }`,
+    ...faults.map((fault) =>
+      `  ${formatSpan(fault.atMs)}: ${faultSentence(shortened.get(fault) ?? fault)}`
+    ),
+    ...isUnfinished ? [NOT_SHRUNK] : [],
+    ...requestLines(trial, messageOf(error)),
+    ...faults.length === 0 && routerOf() !== undefined ? [UNLIKE_THE_WORLD] : [],
+    ...repeats ? [] : [NOT_REPEATED, ...whyNotRepeated(first, again)],
+    `To run it again: fuzz({ from: ${seed}, seeds: 1 }, …)`,
+    `To watch it, open this file in the time machine: ${file ?? "(save error.scenario as one)"}`,
+  ];
+  const history = operations.flatMap(entriesOf);
+  return annotated(error, lines.join("\n"), { seed, faults, history, scenario: text, file });
+}
+
+/** In the order in which they were drawn. */
+function hungOf({ drawn }: Trial<unknown>): Hung[] {
+  return [...drawn.values()].sort((a, b) => a.request - b.request);
+}
+
+/**
+ * Drops smaller and smaller groups of faults, until each one that is left is needed. A single fault
+ * among those that went may still do alone.
+ */
+async function shrunk(
+  first: Trial<unknown>,
+  runWith: (faults: readonly Hung[]) => Promise<Trial<unknown>>,
+  isStopped: () => boolean,
+): Promise<Trial<unknown>> {
+  let best = first;
+  const stillFails = async (faults: readonly Hung[]): Promise<boolean> => {
+    if (isStopped()) return false;
+    const trial = await runWith(faults);
+    if (failureOf(trial) === failureOf(first)) best = trial;
+    return best === trial;
+  };
+  for (let size = first.drawn.size; size > 0;) {
+    const before = best;
+    for (let from = 0; from < best.drawn.size;) {
+      if (!await stillFails(hungOf(best).toSpliced(from, size))) from += size;
+    }
+    if (size > 1 || best === before) size >>= 1;
+  }
+  for (const hung of first.drawn.values()) if (best.drawn.size > 1) await stillFails([hung]);
+  return best;
+}
