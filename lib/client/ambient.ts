@@ -6,7 +6,10 @@ import type { ClientHost } from "./host.ts";
 
 /** What a client needs of a run. */
 export interface AmbientRun {
-  newClientHost(): ClientHost;
+  /** Of the application's process that the code runs in, if any. */
+  readonly processName?: string;
+  /** A process puts itself between a client and the `host` that the client has already. */
+  newClientHost(host?: ClientHost): ClientHost;
 }
 
 export interface Router<Run = AmbientRun> {

@@ -157,11 +157,15 @@ export class DynamoClient {
   private get session(): Session {
     const { options, sessions } = this;
     const run = routerOf()?.current();
-    if (run === undefined || (options as AllOptions)[INTERNAL]?.host) return this.own;
+    const host = (options as AllOptions)[INTERNAL]?.host;
+    if (run === undefined || (host && run.processName === undefined)) return this.own;
     let session = sessions.get(run);
     if (session === undefined) {
       const isRouted = !options.fetch;
-      sessions.set(run, session = sessionOf(options, isRouted ? run.newClientHost() : undefined));
+      sessions.set(
+        run,
+        session = sessionOf(options, isRouted ? run.newClientHost(host) : undefined),
+      );
     }
     return session;
   }

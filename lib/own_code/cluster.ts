@@ -11,31 +11,47 @@ import { activeReplicasOf } from "../simulation/world/running.ts";
 import { latestStatus } from "../simulation/world/membership_orders.ts";
 import { isMoving, type Task } from "../simulation/world/tasks.ts";
 import { formatSpan } from "../text/format.ts";
-import type { LiveRun } from "./live_run.ts";
-import { type Exchanged, SimulatedHost, urlOf } from "./simulated_host.ts";
+import type { LiveRun, Untimed } from "./live_run.ts";
+import type { ApplicationProcess } from "./processes/application_process.ts";
+import { isCrash } from "./processes/fault_schedule.ts";
+import { processId, processOf } from "./processes/process_faults.ts";
+import type { Processes } from "./processes/processes.ts";
+import { SimulatedHost, urlOf } from "./simulated_host.ts";
+import type { Surroundings } from "./surroundings.ts";
 
 /** A cluster in virtual time. Its nodes are named by their ids: `n1`, `n2`, … */
 export interface Cluster {
   /** The members, without those that leave. */
   readonly nodes: string[];
-  /** Their URLs, for `fetch` and `DynamoClient`. They need `import "dynamo-simulator/globals"`. */
+  /** Their URLs, for HTTP clients. They need `import "dynamo-simulator/globals"`. */
   readonly urls: string[];
   /** The virtual time since the start. */
   readonly nowMs: number;
   /** A client whose `nodes` are ids. Default: all present members. */
   client(options?: Partial<Omit<ClientOptions, "fetch" | "ca">>): DynamoClient;
   /**
+   * Runs a part of your application as a process, with all timers, requests and servers that `start` sets
+   * going. `start` is called at once, and again after each crash. Needs `import "dynamo-simulator/globals"`.
+   */
+  process<T>(name: string, start: () => T): Process<Awaited<T>>;
+  /** Refuses a process's requests to these nodes, or to all, until `heal` or `settle`. */
+  cutOff(name: string, nodes?: readonly string[]): void;
+  /** Stops a node or a process for so long, or until `heal` or `settle`. Its clocks go on. */
+  pause(id: string, ms?: number): void;
+  /** Sets the date of a process so far ahead of the true one, or behind it. */
+  skewClock(name: string, ms: number): void;
+  /**
    * Refuses all messages between the groups, in place of an earlier partition. Nodes that are not
    * named form one more group. Clients reach every group.
    */
   partition(...groups: readonly (readonly string[])[]): void;
-  /** Ends all faults but your own crashes. `fuzz` draws no more. */
+  /** Ends all faults but your own crashes and the wrong clocks of processes. `fuzz` draws no more. */
   heal(): void;
-  /** Ends the node's process until `restart` or `settle`. Its disk stays. */
+  /** Ends a node or a process until `restart` or `settle`. A node's disk stays. */
   crash(id: string): void;
   /** The same, as in `startCluster`: the node's `restart` then resolves when it serves. */
   kill(id: string): Promise<void>;
-  /** Starts the node again, after a crash or in place of one. */
+  /** Starts it again, after a crash or in place of one. */
   restart(id: string): Promise<void>;
   /** Adds a node, and resolves with its id when it is a member. Its data moves in the background. */
   join(): Promise<string>;
@@ -52,6 +68,14 @@ export interface Cluster {
   /** The N nodes that own the key, in the order of its preference list. */
   owners(key: string): string[];
   status(id: string): NodeStatus;
+}
+
+export interface Process<Started> {
+  /**
+   * Waits until the process is up, and calls `work` in it with what `start` has returned. Rejects with the
+   * code `crashed` if the process dies first.
+   */
+  run<T>(work: (started: Started) => T | PromiseLike<T>): Promise<T>;
 }
 
 export interface NodeStatus {
@@ -80,18 +104,23 @@ const CLIENT_OPTIONS: readonly string[] = [
 ] satisfies (keyof ClientOptions)[];
 
 const URLS_UNROUTED =
-  'fetch and DynamoClient reach cluster.urls only after import "dynamo-simulator/globals"';
+  'HTTP clients reach cluster.urls only after import "dynamo-simulator/globals"';
+
+const PROCESS_ACTS = "for crash, restart, pause, cutOff and skewClock";
 
 const IN_DOUBT = "ranges are in doubt";
 
 /** The pause between two looks at the cluster grows from the first to the second. */
 const LOOK_MS = [5, 1_000] as const;
+/** So long do `restart` and `settle` wait for a process's `start`, which may be a worker's endless loop. */
+const START_MS = 10_000;
 
 export function clusterOf(
-  live: LiveRun,
-  exchanged: Exchanged,
+  main: Surroundings,
+  processes: Processes,
   onFaultsEnded: () => void,
 ): Cluster {
+  const { live, exchanged } = main;
   const { world, scenario, scenario: { spares, convergeWithinMs } } = live;
   const root = SeededRandom.from(scenario.seed).child("program");
   const [random, looks] = [root.child("random"), root.child("looks")];
@@ -104,10 +133,24 @@ export function clusterOf(
     const machine = existing().find((each) => each.id === id);
     if (machine !== undefined) return machine;
     const known = existing().map((each) => each.id).join(", ");
-    throw new RangeError(`There is no node ${JSON.stringify(id)}: the nodes are ${known}`);
+    const others = processes.declared.length === 0
+      ? ""
+      : `. ${namesOf(processes)}, ${PROCESS_ACTS}`;
+    throw new RangeError(`There is no node ${JSON.stringify(id)}: the nodes are ${known}${others}`);
   };
+  const processNamed = (name: string): ApplicationProcess => {
+    const process = processes.find(name);
+    if (process !== undefined) return process;
+    throw new RangeError(`There is no process ${JSON.stringify(name)}. ${namesOf(processes)}`);
+  };
+  /** What a fault calls the node or the process. */
+  const targetOf = (id: string): string => processes.find(id) ? processId(id) : machineOf(id).id;
+  const begin = (fault: Untimed<Fault>): Fault =>
+    processOf(fault) === undefined ? live.begin(fault) : processes.begin(fault);
   const sleep = (ms: number): Promise<void> => {
-    if (typeof ms === "number" && ms >= 0) return new Promise((wake) => live.after(ms, wake));
+    if (typeof ms === "number" && ms >= 0) {
+      return new Promise((wake) => main.current.after(ms, wake));
+    }
     throw new RangeError(`sleep needs a number of milliseconds from 0: it got ${String(ms)}`);
   };
   /** Waits until nothing is in the way. */
@@ -124,6 +167,13 @@ export function clusterOf(
       }
       // Even pauses could meet the requests of a heartbeat every time.
       await sleep(history.size === requestsBefore ? pauseMs : pauseMs * looks.float());
+    }
+  };
+  const untilStarted = async (starting: readonly ApplicationProcess[]): Promise<void> => {
+    const endMs = cluster.nowMs + START_MS;
+    for (let pauseMs: number = LOOK_MS[0]; cluster.nowMs < endMs; pauseMs *= 2) {
+      if (starting.every(({ isUp }) => isUp)) return;
+      await sleep(Math.min(LOOK_MS[1], pauseMs));
     }
   };
 
@@ -153,6 +203,29 @@ export function clusterOf(
       const host = new SimulatedHost(live, exchanged, own.child("writers"));
       return clientOn(host, { random: own, ...options, nodes });
     },
+    process(name, start) {
+      const process = processes.declare(name, start);
+      return { run: (work) => process.run(work) };
+    },
+    cutOff(name, nodes = live.ids) {
+      if (!Array.isArray(nodes)) throw new TypeError('nodes must be a list of ids, such as ["n1"]');
+      if (nodes !== live.ids) nodes.forEach(machineOf);
+      const groups = [[processId(processNamed(name).name)], nodes];
+      begin({ kind: "partition", groups, how: "refuse", forMs: DURATION_MS_MAX });
+    },
+    pause(id, forMs = DURATION_MS_MAX) {
+      begin({ kind: "pause", node: targetOf(id), forMs });
+    },
+    skewClock(name, byMs) {
+      const { faults } = processNamed(name);
+      const skew = begin({
+        kind: "clock-skew",
+        node: processId(name),
+        byMs,
+        forMs: DURATION_MS_MAX,
+      });
+      faults.end((fault) => fault.kind === "clock-skew" && fault !== skew);
+    },
     partition(...given) {
       const named = given.flat();
       named.forEach(machineOf);
@@ -172,9 +245,10 @@ export function clusterOf(
     heal() {
       onFaultsEnded();
       live.end((fault) => !crashes.has(fault));
+      processes.heal((fault) => !crashes.has(fault));
     },
     crash(id) {
-      crashes.add(live.begin({ kind: "crash", node: machineOf(id).id, downMs: DURATION_MS_MAX }));
+      crashes.add(begin({ kind: "crash", node: targetOf(id), downMs: DURATION_MS_MAX }));
     },
     kill(id) {
       cluster.crash(id);
@@ -182,6 +256,12 @@ export function clusterOf(
       return Promise.resolve();
     },
     restart(id) {
+      const process = processes.find(id);
+      if (process !== undefined) {
+        begin({ kind: "restart", node: processId(id) });
+        process.faults.end(isCrash);
+        return untilStarted([process]);
+      }
       if (machineOf(id).isGone) throw new Error(`Cannot restart ${id}: it has left the cluster`);
       const ended = live.end((fault) => "downMs" in fault && "node" in fault && fault.node === id);
       if (ended === 0) live.begin({ kind: "restart", node: id });
@@ -214,11 +294,16 @@ export function clusterOf(
       onFaultsEnded();
       live.end(() => true);
       const underWay = new Set(world.waiting.filter(isMoving));
+      const startedByMs = cluster.nowMs + Math.min(START_MS, convergeWithinMs / 2);
       return until("settle()", () => {
         // The scenario may list faults that begin meanwhile.
         if ([...world.faults.active.values()].some(({ kind }) => kind !== "leave")) {
           live.end(() => true);
         }
+        processes.heal(() => true);
+        if (processes.declared.some(({ isBehind }) => isBehind)) return "a process catches up";
+        const isStarting = processes.declared.some(({ isUp }) => !isUp);
+        if (isStarting && cluster.nowMs < startedByMs) return "a process is starting";
         const why = whyUnsettled(live, underWay);
         // Every disk that will ever return is back, and nobody else could end the doubt.
         if (why === IN_DOUBT) live.begin({ kind: "accept-loss" });
@@ -240,6 +325,12 @@ export function clusterOf(
   };
   // A copy of the cluster does not use the URLs yet.
   return Object.defineProperty(cluster, "urls", { enumerable: false });
+}
+
+function namesOf({ declared }: Processes): string {
+  return declared.length === 0
+    ? "Declare it with cluster.process"
+    : `The processes are ${declared.map(({ name }) => name).join(", ")}`;
 }
 
 /** While no node runs, every machine that has run counts. */

@@ -17,8 +17,11 @@ import { chance, drawFault, integer, plainDice } from "../simulation/scenario/sw
 import type { ScriptedOperation } from "../simulation/workload/workload_plan.ts";
 import { membersOf } from "./cluster.ts";
 import type { LiveRun } from "./live_run.ts";
+import { drawingFor, type ProcessDraw } from "./processes/drawn_process_faults.ts";
+import { processOf } from "./processes/process_faults.ts";
+import type { Occasion, Processes } from "./processes/processes.ts";
 
-/** `atMs` of the fault counts from the request with this index. */
+/** `atMs` of the fault counts from the request with this index, or from that occasion of its process. */
 export interface Hung {
   readonly request: number;
   readonly fault: Fault;
@@ -37,8 +40,14 @@ interface Scene {
   readonly members: () => readonly string[];
 }
 
-/** The faults that hang on a request. */
-export type Draw = (scene: Scene) => Hung[];
+/** An occasion for a fault of a process. Each process counts its own. */
+interface ProcessScene extends Pick<Scene, "request" | "members"> {
+  readonly process: string;
+  readonly occasion: Occasion;
+}
+
+/** The faults that hang on a request or an occasion. */
+export type Draw<At = Scene | ProcessScene> = (scene: At) => Hung[];
 
 /** The faults that destroy no copy and that `heal()` can end. The program decides on the members. */
 export const HARMLESS_KINDS: readonly FaultKind[] = FAULT_KINDS.filter((kind) =>
@@ -57,6 +66,8 @@ const CHANCE_MAX = 0.6;
 const SPLITTING = 0.4;
 /** Of the other faults, the share at a node that the request needs. */
 const AIMED = 0.7;
+/** The share of seeds in which the nodes are spared if there are processes, so that those get far. */
+const PROCESSES_ALONE = 0.3;
 
 export function drawing(seed: number, kinds: readonly FaultKind[]): Draw {
   const random = SeededRandom.from(seed).child("drawn faults");
@@ -65,11 +76,33 @@ export function drawing(seed: number, kinds: readonly FaultKind[]): Draw {
     ...splits ? [splitting(random)] : [],
     ...!splits || chance(random, 0.25) ? [harming(random, kinds)] : [],
   ];
-  return (scene) => draws.flatMap((draw) => draw(scene));
+  const byProcess = new Map<string, ProcessDraw>();
+  const sparesNodes = COMMON_KINDS.some((kind) => kinds.includes(kind)) &&
+    chance(SeededRandom.from(seed).child("spared nodes"), PROCESSES_ALONE);
+  return (scene) => {
+    if (!("process" in scene)) {
+      return sparesNodes && byProcess.size > 0 ? [] : draws.flatMap((draw) => draw(scene));
+    }
+    const { process, request, occasion, members } = scene;
+    const draw = byProcess.get(process) ?? drawingFor(process, seed, kinds);
+    byProcess.set(process, draw);
+    const fault = draw(occasion, members);
+    return fault === null ? [] : [{ request, fault }];
+  };
+}
+
+/** Draws just these faults again. */
+export function redrawing(faults: readonly Hung[]): Draw {
+  return (scene) => {
+    const process = "process" in scene ? scene.process : undefined;
+    return faults.filter(({ request, fault }) =>
+      request === scene.request && processOf(fault) === process
+    );
+  };
 }
 
 /** Each seed has only some kinds, so that they do not hide each other (swarm testing). */
-function harming(random: SeededRandom, kinds: readonly FaultKind[]): Draw {
+function harming(random: SeededRandom, kinds: readonly FaultKind[]): Draw<Scene> {
   const some = kinds.filter((kind) => chance(random, COMMON_KINDS.includes(kind) ? 0.6 : 0.15));
   const chosen = some.length > 0 ? some : kinds;
   const intensity = pick(random, INTENSITIES);
@@ -116,7 +149,7 @@ function drawnAt(
  * Splits the network anew every few requests. Each side has an owner of the key, so both can read and
  * write it, and the last two nodes that were asked are apart. Splits grow with the program's length.
  */
-function splitting(random: SeededRandom): Draw {
+function splitting(random: SeededRandom): Draw<Scene> {
   const steps = pick(random, [2, 6, 12]);
   const how = pick(random, ["refuse", "refuse", "refuse", "drop"] as const);
   let until = 0;
@@ -148,14 +181,22 @@ export class DrawnFaults {
   private readonly ending = new Map<Fault, Hung>();
   private requests = 0;
   private asked: readonly string[] = [];
+  /** By process. */
+  private readonly occasions = new Map<string, number>();
+  private hasBegun = false;
   private isStopped = false;
 
-  constructor(private readonly live: LiveRun, private readonly draw: Draw) {}
+  constructor(
+    private readonly live: LiveRun,
+    private readonly processes: Processes,
+    private readonly draw: Draw,
+  ) {}
 
   onRequest({ atUs, act, key, node }: ScriptedOperation): void {
     if (this.isStopped) return;
     const { live } = this;
     const request = this.requests++;
+    this.hasBegun = true;
     for (const [fault, hung] of this.ending) {
       const shorter = request < (hung.until ?? 0) ? null : live.endAt(atUs, fault);
       if (shorter === null) continue;
@@ -168,19 +209,37 @@ export class DrawnFaults {
     const owners = live.world.ring.primariesOfKey(key);
     const members = () => membersOf(live);
     for (const hung of this.draw({ request, isWrite, asked: this.asked, owners, members })) {
-      const fault = live.schedule({
-        ...hung.fault,
-        atMs: (atUs + usOf(hung.fault.atMs)) / US_PER_MS,
-      });
+      const fault = live.schedule(timedFrom(atUs, hung));
       this.timed.set(fault, hung);
       if (hung.until !== undefined) this.ending.set(fault, hung);
     }
   }
 
+  onOccasion(process: string, occasion: Occasion, atUs: number): void {
+    if (this.isStopped) return;
+    const request = this.occasions.get(process) ?? 0;
+    this.occasions.set(process, request + 1);
+    this.hasBegun ||= typeof occasion !== "string";
+    const members = () => membersOf(this.live);
+    for (const hung of this.draw({ process, request, occasion, members })) {
+      const fault = timedFrom(atUs, hung);
+      this.processes.schedule(fault);
+      this.timed.set(fault, hung);
+    }
+  }
+
   /** Does nothing before the first request: a program may begin with `settle()`. */
   stop(): void {
-    if (this.isStopped || this.requests === 0) return;
+    if (this.isStopped || !this.hasBegun) return;
     this.isStopped = true;
-    for (const fault of this.live.cancel([...this.timed.keys()])) this.timed.delete(fault);
+    const faults = [...this.timed.keys()];
+    const ofNodes = faults.filter((fault) => processOf(fault) === undefined);
+    for (const fault of [...this.live.cancel(ofNodes), ...this.processes.cancel(faults)]) {
+      this.timed.delete(fault);
+    }
   }
+}
+
+function timedFrom(atUs: number, { fault }: Hung): Fault {
+  return { ...fault, atMs: (atUs + usOf(fault.atMs)) / US_PER_MS };
 }

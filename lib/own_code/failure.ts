@@ -8,7 +8,7 @@ export function whyNotRepeated(first: Trial<unknown>, second: Trial<unknown>): s
   const causes = routerOf() === undefined
     ? "Math.random, Date.now, a real timer, or state from an earlier run. " +
       'import "dynamo-simulator/globals" gives the first three to the seed.'
-    : "state in a module (a counter, a cache, nanoid's pool of ids), real I/O (files, zlib, sockets), or " +
+    : "state in a module (a counter, a cache, a limiter, nanoid's pool of ids), real I/O (files, sockets), or " +
       "a library that was loaded before dynamo-simulator/globals.";
   return [
     ...firstDifference(first, second) ?? [],

@@ -9,6 +9,7 @@ import { DRAWABLE_KINDS, drawing, HARMLESS_KINDS } from "./drawn_faults.ts";
 import { failureOf, whyNotRepeated } from "./failure.ts";
 import { errorOf } from "./fuzz_error.ts";
 import { BROWSER, type Platform } from "./platform.ts";
+import { durationOf } from "./processes/process_faults.ts";
 import { firstDifference } from "./request_lines.ts";
 import { fieldsOf, readSetting } from "./setting.ts";
 import type { HistoryEntry, SimulateOptions } from "./simulate.ts";
@@ -96,6 +97,8 @@ export async function fuzzOn(
     ? []
     : [0, wanted >> 1, wanted - 1].map((i) => from + i);
   const operations = { total: 0, ok: 0, failed: 0, indeterminate: 0 };
+  /** By process, whether any seed had a message of it. */
+  const isUsed = new Map<string, boolean>();
   let [seeds, unproven, unfaulted, faults] = [0, 0, 0, 0];
   if (signal?.aborted) throw signal.reason;
   do {
@@ -127,12 +130,23 @@ export async function fuzzOn(
     for (const count of ["total", "ok", "failed", "indeterminate"] as const) {
       operations[count] += trial.result.operations[count];
     }
+    for (const { name, hasMessages } of trial.processes) {
+      isUsed.set(name, hasMessages || isUsed.get(name) === true);
+    }
     if (!hasWritten(trial)) unproven++;
     if (!isFaulted(trial)) unfaulted++;
   } while (seeds < wanted && !isStopped());
   if (seeds < wanted && fields.has("seeds")) {
     const share = `${formatCount(seeds)} of ${formatCount(wanted)}`;
     warnings.add("time", `Only ${share} seeds ran within timeLimitMs`);
+  }
+  for (const [name, hasMessages] of isUsed) {
+    if (hasMessages || kinds.length === 0) continue;
+    warnings.add(
+      `unused ${name}`,
+      `Process ${name} had no request or connection in any seed, so it was never crashed or paused. ` +
+        "Code runs where it is called, and a server where it listens: do that in start or in run()",
+    );
   }
   if (kinds.length > 0 && unfaulted > seeds / 2) {
     warnings.add("unfaulted", whyUnfaulted(unfaulted, seeds, operations.total));
@@ -154,11 +168,10 @@ function hasWritten({ operations, setupRequests }: Trial<unknown>): boolean {
 }
 
 /** Whether a fault was in effect while a request of the function was under way. */
-function isFaulted({ operations, setupRequests, scenario }: Trial<unknown>): boolean {
+function isFaulted({ operations, setupRequests, faults }: Trial<unknown>): boolean {
   const requests = operations.slice(setupRequests);
-  return scenario.faults.some((fault) => {
-    const lastsMs = "forMs" in fault ? fault.forMs : "downMs" in fault ? fault.downMs : 0;
-    const [fromUs, untilUs] = [usOf(fault.atMs), usOf(fault.atMs + lastsMs)];
+  return faults.some((fault) => {
+    const [fromUs, untilUs] = [usOf(fault.atMs), usOf(fault.atMs + durationOf(fault))];
     return requests.some(({ startedAt, endedAt }) => startedAt <= untilUs && fromUs <= endedAt);
   });
 }

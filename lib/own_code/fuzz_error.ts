@@ -1,9 +1,8 @@
 /** The error of a seed that has failed: its faults are shrunk, and told with its requests. */
 import { routerOf } from "../client/ambient.ts";
 import { formatScenario } from "../simulation/scenario/scenario.ts";
-import { faultSentence } from "../simulation/timeline/fault_sentence.ts";
 import { formatSpan, plural, shorten } from "../text/format.ts";
-import type { Hung } from "./drawn_faults.ts";
+import { type Hung, redrawing } from "./drawn_faults.ts";
 import {
   annotated,
   failureOf,
@@ -12,12 +11,14 @@ import {
   NOT_REPEATED,
   whyNotRepeated,
 } from "./failure.ts";
+import { processOf, sentenceOf } from "./processes/process_faults.ts";
 import { requestLines } from "./request_lines.ts";
 import type { Setting } from "./setting.ts";
 import { entriesOf } from "./simulate.ts";
 import { type Program, runTrial, type Trial } from "./trial.ts";
 
 const NAME_LENGTH_MAX = 100;
+const EARLIER_OCCASIONS_MAX = 30;
 const UNLIKE_THE_WORLD =
   "If it passes outside a run: here the year is 2025, and a timeout overtakes real I/O " +
   "such as files and import().";
@@ -29,8 +30,7 @@ export async function errorOf(
   run: Program<unknown>,
   isStopped: () => boolean,
 ): Promise<Error> {
-  const runWith = (faults: readonly Hung[]) =>
-    runTrial(setting, run, (scene) => faults.filter(({ request }) => request === scene.request));
+  const runWith = (faults: readonly Hung[]) => runTrial(setting, run, redrawing(faults));
   const again = await runWith(hungOf(first));
   const repeats = isRepeatOf(again, first);
   const trial = repeats ? await shrunk(first, runWith, isStopped) : first;
@@ -55,7 +55,7 @@ export async function errorOf(
       faults.length === 0 ? "no drawn fault." : `${plural(faults.length, "drawn fault")}:`
     }`,
     ...faults.map((fault) =>
-      `  ${formatSpan(fault.atMs)}: ${faultSentence(shortened.get(fault) ?? fault)}`
+      `  ${formatSpan(fault.atMs)}: ${sentenceOf(shortened.get(fault) ?? fault)}`
     ),
     ...isUnfinished ? [NOT_SHRUNK] : [],
     ...requestLines(trial, messageOf(error)),
@@ -97,5 +97,16 @@ async function shrunk(
     if (size > 1 || best === before) size >>= 1;
   }
   for (const hung of first.drawn.values()) if (best.drawn.size > 1) await stillFails([hung]);
+  // The others may only cause retries, without which a process's fault would hang on an earlier message.
+  for (const { fault, request: last } of hungOf(best)) {
+    if (processOf(fault) === undefined) continue;
+    for (
+      let request = 1;
+      request < Math.min(last, EARLIER_OCCASIONS_MAX) && best.drawn.size > 1;
+      request++
+    ) {
+      await stillFails([{ fault, request }]);
+    }
+  }
   return best;
 }

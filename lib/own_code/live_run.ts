@@ -16,7 +16,7 @@ import type { ClientOutcome } from "../simulation/world/tasks.ts";
 import type { Warnings } from "./warnings.ts";
 
 type Ended = (operation: Operation, outcome: ClientOutcome | null) => void;
-type Untimed<T> = T extends unknown ? Omit<T, "atMs" | "atUs"> : never;
+export type Untimed<T> = T extends unknown ? Omit<T, "atMs" | "atUs"> : never;
 
 /** A request or a timer of the program. */
 export interface Wait {
@@ -39,7 +39,10 @@ export class LiveRun {
   waits = 0;
   /** For each fault that was ended early, the one that the scenario has in its place. */
   readonly shortened = new Map<Fault, Fault>();
-  private readonly ids: readonly string[];
+  /** The calls of a process's `run` that have not ended. The run goes on for them. */
+  openCalls = 0;
+  /** Of the nodes and the spares. */
+  readonly ids: readonly string[];
   private readonly faults: Fault[];
   private readonly operations: ScriptedOperation[] = [];
   /** By their start. */
@@ -77,7 +80,7 @@ export class LiveRun {
 
   /** The requests and timers that the run goes on for. */
   get openWaits(): number {
-    return this.requests.size + this.uncancelled.size - this.loose.size;
+    return this.requests.size + this.uncancelled.size - this.loose.size + this.openCalls;
   }
 
   get hasLimits(): boolean {

@@ -5,7 +5,7 @@ import { operationsOf } from "../simulation/scenario/script.ts";
 import { formatBytes, formatCount, formatSpan, plural, shorten } from "../text/format.ts";
 import type { Trial } from "./trial.ts";
 
-type Requests = Pick<Trial<unknown>, "operations" | "scenario" | "aborted">;
+type Requests = Pick<Trial<unknown>, "operations" | "scenario" | "aborted" | "senders">;
 
 /** Requests for one key that follow each other and read the same, at whichever node. */
 interface Fold {
@@ -57,7 +57,9 @@ function folded(trial: Requests): Fold[] {
   const folds: Fold[] = [];
   const latest = new Map<string, Fold>();
   for (const each of trial.operations) {
-    const words = wordsOf(each, trial, Infinity);
+    // That two processes have written the same may be just the fault.
+    const writer = isWrite(each) ? trial.senders.get(each.id) : undefined;
+    const words = `${writer} ${wordsOf(each, trial, Infinity)}`;
     let fold = latest.get(each.key);
     if (fold?.words !== words) {
       folds.push(fold = { words, first: each, last: each, count: 0 });
@@ -94,7 +96,9 @@ function timeOf({ startedAt }: Operation): string {
 }
 
 function lineOf(operation: Operation, trial: Requests, lengthMax: number): string {
-  return `${timeOf(operation)}: ${operation.node} ${wordsOf(operation, trial, lengthMax)}`;
+  const sender = trial.senders.get(operation.id);
+  const way = sender === undefined ? operation.node : `[${sender}] ${operation.node}`;
+  return `${timeOf(operation)}: ${way} ${wordsOf(operation, trial, lengthMax)}`;
 }
 
 function wordsOf(operation: Operation, { scenario, aborted }: Requests, lengthMax: number): string {

@@ -1,19 +1,24 @@
 /** Reads the options that `simulate` and `fuzz` share. */
+import { routerOf } from "../client/ambient.ts";
 import { clusterConfig } from "../dynamo/types/config.ts";
-import { DURATION_MS_MAX } from "../simulation/faults/faults.ts";
+import { DURATION_MS_MAX, type Fault } from "../simulation/faults/faults.ts";
 import { Fields } from "../simulation/scenario/fields.ts";
 import { BACKGROUND_OFF, parseScenario, type Scenario } from "../simulation/scenario/scenario.ts";
 import { OPERATIONS_MAX } from "../simulation/workload/workload_plan.ts";
 import type { Cluster } from "./cluster.ts";
 import type { Platform } from "./platform.ts";
+import { processOf, readProcessFault } from "./processes/process_faults.ts";
 import { Warnings } from "./warnings.ts";
 import { refuseRecurring } from "../simulation/faults/recurrence.ts";
 
 export interface Setting {
   readonly scenario: Scenario;
+  /** Those of the listed faults that are for processes. The scenario has the others. */
+  readonly processFaults: readonly Fault[];
   readonly setup: ((cluster: Cluster) => unknown) | undefined;
   /** Beyond these the program is taken to run for ever. */
   readonly limit: { readonly ms: number; readonly waits: number };
+  readonly realSockets: "warn" | "fail";
   readonly platform: Platform;
   readonly warnings: Warnings;
   /** Ends a run with its reason. */
@@ -46,24 +51,38 @@ export function readSetting(
   }
   const { setup } = input as Pick<Setting, "setup">;
   if (setup !== undefined && typeof setup !== "function") fields.fail("setup", "a function");
+  const realSockets = fields.oneOf("realSockets", ["warn", "fail"], "warn");
+  if (realSockets === "fail" && routerOf() === undefined) {
+    fields.fail(
+      "realSockets",
+      'left out without import "dynamo-simulator/globals", which watches sockets',
+    );
+  }
   const real: Record<string, unknown> = { ...clusterConfig() };
   const background = Object.fromEntries(
     Object.keys(BACKGROUND_OFF).map((name) => [name, real[name]]),
   );
   const { length } = parseScenario({ nodes: fields.raw("nodes") }).nodes;
   const n = Math.min(clusterConfig().n, length);
+  const faults = fields.raw("faults");
+  const listed: unknown[] = Array.isArray(faults) ? faults : [];
   const given = parseScenario({
     ...input as object,
+    ...listed.length > 0 && { faults: listed.filter((fault) => processOf(fault) === undefined) },
     config: withDefaults(fields.object("config"), { ...background, n }),
     network: withDefaults(fields.object("network"), NETWORK),
-  }, ["setup", ...ownFields]);
+  }, ["setup", "realSockets", ...ownFields]);
   refuseRecurring(given, "your function or fuzz makes the faults that recur");
   const spares = fields.has("spares") ? given.spares : sparesFor(given);
   const limit = fields.has("durationMs")
     ? { ms: Math.min(given.durationMs, LIMIT_MS), waits: OPERATIONS_MAX }
     : { ms: LIMIT_MS, waits: LIMIT_WAITS };
   const scenario = { ...given, spares, durationMs: DURATION_MS_MAX };
-  return { scenario, setup, limit, platform, warnings: new Warnings() };
+  const ids = [...given.nodes, ...spares].map(({ id }) => id);
+  const processFaults = listed.flatMap((fault, i) =>
+    processOf(fault) === undefined ? [] : readProcessFault(`faults[${i}]`, fault, ids)
+  );
+  return { scenario, processFaults, setup, limit, realSockets, platform, warnings: new Warnings() };
 }
 
 function withDefaults(fields: Fields, defaults: object): object {

@@ -13,6 +13,8 @@ export interface SimulateOptions<Fixture = undefined>
   extends Omit<Scenario, "workload" | "order" | "endWhenIdle"> {
   /** Runs first, and `fuzz` draws no fault for it. Your function gets its result. */
   readonly setup?: (cluster: Cluster) => Fixture | Promise<Fixture>;
+  /** What a socket to an address outside the run gives. With `"fail"` it sends nothing. Default: `"warn"`. */
+  readonly realSockets?: "warn" | "fail";
 }
 
 export interface SimulateResult<T> extends ScenarioResult {

@@ -69,6 +69,8 @@ export class Exchanged {
   readonly contexts = new Map<string, { readonly key: string; readonly atUs: number }>();
   /** The operations whose callers did not wait for the answer. The nodes carry them out all the same. */
   readonly aborted = new Set<number>();
+  /** By operation, the name of the process that has sent it. */
+  readonly senders = new Map<number, string>();
   /** By node. */
   readonly rooms = new Map<string, BatchRoom>();
 }
@@ -91,6 +93,11 @@ const ACTS = {
 /** The same in every run. No name server knows the domain (RFC 6761). */
 export function urlOf(id: string): string {
   return `http://${id.toLowerCase()}.invalid`;
+}
+
+/** The id of the node that a request for this address goes to. */
+export function nodeOf({ ids }: LiveRun, url: string): string | undefined {
+  return ids.find((id) => url.startsWith(`${urlOf(id)}/`) || url.startsWith(`${id}/`));
 }
 
 export class SimulatedHost implements ClientHost {
@@ -126,8 +133,7 @@ export class SimulatedHost implements ClientHost {
     return new Promise((resolve) => {
       const target = targetOf(isUrl(url) ? url : `//${url}`);
       const node = this.nodeAt(url, target);
-      const abort = (isUnsent = false) =>
-        resolve(refused("aborted", "the caller aborted the request", isUnsent));
+      const abort = (isUnsent = false) => resolve(aborted(isUnsent));
       if (signal?.aborted) return void this.after(0, () => abort(true));
       const onAbort = () => (wait.keep(false), abort());
       const wait = this.begin(request, node, target, (answer) => {
@@ -139,13 +145,12 @@ export class SimulatedHost implements ClientHost {
   }
 
   private nodeAt(url: string, { authority }: Target): string {
-    const { world, scenario: { seed }, warnings } = this.live;
-    const found = world.machines
-      .find(({ id }) => url.startsWith(`${urlOf(id)}/`) || url.startsWith(`${id}/`));
-    if (found !== undefined) return found.id;
+    const { scenario: { seed }, warnings } = this.live;
+    const found = nodeOf(this.live, url);
+    if (found !== undefined) return found;
     const why =
-      `Seed ${seed} cannot reach ${url}: a simulated run has no network but cluster.urls. ` +
-      "Give your code a mock of that service";
+      `Seed ${seed} cannot reach ${url}: a simulated run has no network but cluster.urls ` +
+      "and the node:http servers that listen inside it. Give your code a mock of that service";
     // The application may catch the error.
     warnings.add(`address ${authority}`, why);
     throw new Error(why);
@@ -387,10 +392,14 @@ function replyOf({ status, content, headers }: HttpAnswer): Answer {
   return { reply: { status, bytes, headers: { all, get: (name) => all[name] ?? null } } };
 }
 
-function broken(node: string, how: "refused" | "reset"): Refusal {
+export function aborted(isUnsent: boolean): Refusal {
+  return refused("aborted", "the caller aborted the request", isUnsent);
+}
+
+export function broken(node: string, how: "refused" | "reset"): Refusal {
   return refused("unreachable", `${node}: connection ${how}`, how === "refused");
 }
 
-function silence(node: string, waitMs: number): Refusal {
+export function silence(node: string, waitMs: number): Refusal {
   return refused("timed-out", `${node} did not answer within ${Math.round(waitMs)} ms`, false);
 }

@@ -1,17 +1,37 @@
-/** Time, chance and the network of one run, as `dynamo-simulator/globals` gives them to an application. */
-import type { AmbientRun } from "../client/ambient.ts";
+/**
+ * Time, chance and the network of one run, as `dynamo-simulator/globals` gives them to the user's function.
+ * Each process that the function declares has surroundings of its own, which extend these.
+ */
+import { type AmbientRun, routerOf } from "../client/ambient.ts";
+import type { ClientHost } from "../client/host.ts";
 import type { NodeRequest } from "../client/http.ts";
 import { SeededRandom } from "../random/seeded.ts";
 import type { LiveRun, Wait } from "./live_run.ts";
-import { type Answer, type Exchanged, SimulatedHost } from "./simulated_host.ts";
+import { type Answer, type Exchanged, nodeOf, SimulatedHost } from "./simulated_host.ts";
+
+export type Host = Pick<SimulatedHost, Exclude<keyof ClientHost, "mayResend">>;
+
+/** A message on its way into a process or out of it. */
+export interface Passage {
+  readonly isLeaving: boolean;
+  /** False if it is known to change nothing. */
+  readonly isWrite: boolean;
+}
 
 /** No time passes while code runs, so a loop that waits for the clock would never end. */
 const READINGS_MAX = 5_000_000;
 
 export class Surroundings implements AmbientRun {
+  /** Those of the user's function. They have what holds for the whole run, such as its `failure`. */
+  readonly main: Surroundings;
+  readonly processName?: string;
+  /** By a crash, or with the run. */
+  hasEnded = false;
   /** Apart, so that a library's pool of random bytes does not shift `Math.random`. */
   readonly numbers: SeededRandom;
   readonly bytes: SeededRandom;
+  readonly network: SeededRandom;
+  allowsRealSockets = true;
   /** The first error of the program, be it in background work. */
   failure: { readonly error: unknown } | null = null;
   /** Resolves when the real work has ended that virtual time waits for; null if there is none. */
@@ -20,17 +40,36 @@ export class Surroundings implements AmbientRun {
   tidiedAtUs = -1;
   private readonly root: SeededRandom;
   private hosts = 0;
-  private fetchHost: SimulatedHost | null = null;
+  private fetchHost: Host | null = null;
+  private readonly cleanUps = new Set<() => void>();
   private readings = { atUs: 0, count: 0 };
 
-  constructor(private readonly live: LiveRun, private readonly exchanged: Exchanged) {
-    this.root = SeededRandom.from(live.scenario.seed).child("globals");
+  constructor(
+    readonly live: LiveRun,
+    readonly exchanged: Exchanged,
+    main?: Surroundings,
+    stream = "globals",
+  ) {
+    this.main = main ?? this;
+    this.root = SeededRandom.from(live.scenario.seed).child(stream);
     this.numbers = this.root.child("numbers");
     this.bytes = this.root.child("bytes");
+    this.network = this.root.child("network");
   }
 
   get isOver(): boolean {
     return this.live.isOver;
+  }
+
+  /** The surroundings of the calling code, if that belongs to this run. */
+  get current(): Surroundings {
+    const found = routerOf<Surroundings>()?.current();
+    return found?.main === this.main ? found : this.main;
+  }
+
+  /** By how much the date is ahead. */
+  get clockOffsetMs(): number {
+    return 0;
   }
 
   /** The virtual time since the start. */
@@ -44,8 +83,34 @@ export class Surroundings implements AmbientRun {
     );
   }
 
-  after(ms: number, act: () => void): Wait {
-    return this.live.after(ms, act);
+  after(ms: number, act: () => void, isLimit = false): Wait {
+    return this.live.after(ms, act, isLimit);
+  }
+
+  /** Calls `act` when the code here can run. The user's function always can. */
+  deliver(act: () => void): void {
+    act();
+  }
+
+  /** The same for a message, at which `fuzz` may draw a fault. */
+  pass(_passage: Passage, act: () => void): void {
+    act();
+  }
+
+  /** Returns what takes the clean-up back. */
+  onEnd(cleanUp: () => void): () => void {
+    if (this.hasEnded) cleanUp();
+    else this.cleanUps.add(cleanUp);
+    return () => this.cleanUps.delete(cleanUp);
+  }
+
+  /** Returns whether there was anything to clean up. */
+  end(): boolean {
+    const cleanUps = [...this.cleanUps];
+    this.hasEnded = true;
+    this.cleanUps.clear();
+    for (const cleanUp of cleanUps) cleanUp();
+    return cleanUps.length > 0;
   }
 
   /** False if the run has passed already, so that the error must be reported in another way. */
@@ -56,18 +121,29 @@ export class Surroundings implements AmbientRun {
 
   /** Virtual time stands still until the work has ended. Results come in the order of the calls. */
   hold<T>(work: Promise<T>): Promise<T> {
-    const held = this.held = Promise.allSettled([this.held, work]);
+    const { main } = this;
+    const held = main.held = Promise.allSettled([main.held, work]);
     return held.then(() => {
-      if (this.held === held) this.held = null;
-      return work;
+      if (main.held === held) main.held = null;
+      return new Promise((resolve) => this.deliver(() => resolve(work)));
     });
   }
 
-  newClientHost(): SimulatedHost {
+  nodeAt(url: string): string | undefined {
+    return nodeOf(this.live, url);
+  }
+
+  /** Whether a new connection to the node fails at once. */
+  isRefusedBy(node: string): boolean {
+    const { world } = this.live;
+    return !world.machine(world.indexOf(node)).isUp;
+  }
+
+  newClientHost(): Host {
     return new SimulatedHost(this.live, this.exchanged, this.root.child(`host ${this.hosts++}`));
   }
 
-  /** All calls of `fetch` count as one client. */
+  /** All calls of `fetch` and all sockets count as one client. */
   send(request: NodeRequest): Promise<Answer> {
     return (this.fetchHost ??= this.newClientHost()).send(request);
   }

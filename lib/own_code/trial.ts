@@ -9,6 +9,7 @@ import { formatCount, formatSpan } from "../text/format.ts";
 import { type Cluster, clusterOf } from "./cluster.ts";
 import { type Draw, DrawnFaults, type Hung } from "./drawn_faults.ts";
 import { LiveRun } from "./live_run.ts";
+import { Processes } from "./processes/processes.ts";
 import type { Setting } from "./setting.ts";
 import { Exchanged } from "./simulated_host.ts";
 import { Surroundings } from "./surroundings.ts";
@@ -21,10 +22,15 @@ export interface Trial<T> {
   readonly operations: readonly Operation[];
   /** The ids of those that their callers have aborted. */
   readonly aborted: ReadonlySet<number>;
+  /** By id, the process that has sent it. */
+  readonly senders: ReadonlyMap<number, string>;
   /** How many of them `setup` has made. */
   readonly setupRequests: number;
   /** Repeats the run without the program. */
   readonly scenario: Scenario;
+  readonly processes: readonly { readonly name: string; readonly hasMessages: boolean }[];
+  /** All faults of nodes and processes that have begun, each as long as it lasted. */
+  readonly faults: readonly Fault[];
   /** The drawn faults that have begun. */
   readonly drawn: ReadonlyMap<Fault, Hung>;
   /** For those that the program has ended, how long they lasted. */
@@ -45,14 +51,19 @@ export async function runTrial<T>(
   const live = new LiveRun(scenario, warnings);
   const exchanged = new Exchanged();
   const surroundings = new Surroundings(live, exchanged);
-  const drawn = new DrawnFaults(live, draw);
-  const cluster = clusterOf(live, exchanged, () => drawn.stop());
+  surroundings.allowsRealSockets = setting.realSockets === "warn";
+  const processes = new Processes(surroundings);
+  for (const fault of setting.processFaults) processes.schedule(fault);
+  const drawn = new DrawnFaults(live, processes, draw);
+  const cluster = clusterOf(surroundings, processes, () => drawn.stop());
   let setupRequests = 0;
   let returned: { readonly value: T } | undefined;
   const main = async (): Promise<void> => {
     const fixture = await setup?.(cluster);
     setupRequests = live.run.driver.history.size;
     live.beforeRequest = (request) => drawn.onRequest(request);
+    processes.onOccasion = (name, occasion, atUs) => drawn.onOccasion(name, occasion, atUs);
+    for (const { name } of processes.declared) drawn.onOccasion(name, "running", live.world.now);
     returned = { value: await program(cluster, fixture as never) };
   };
   // Not at once: the stack of an error would show who called, and differ from that of the next run.
@@ -66,7 +77,7 @@ export async function runTrial<T>(
       surroundings,
       setting,
       () => returned !== undefined,
-      () => requireWithin(limit, live),
+      () => requireWithin(limit, live, processes),
     );
     if (live.openWaits > 0) await runOn(live, surroundings, setting);
     const { tidiedAtUs } = surroundings;
@@ -76,13 +87,27 @@ export async function runTrial<T>(
   }
   drawn.stop();
   const result = live.finish();
+  // Libraries need a turn to take closed connections out of their pools.
+  if (surroundings.end()) await setting.platform.nextTurn();
+  for (const { name, isDeclared } of processes.all) {
+    if (isDeclared || surroundings.failure !== null) continue;
+    warnings.add(
+      `undeclared ${name}`,
+      `\`faults\` names process ${name}, which was never declared`,
+    );
+  }
+  const ofProcesses = processes.declared.flatMap(({ faults }) => faults.begun)
+    .map((fault) => live.shortened.get(fault) ?? fault);
   return {
     ending: surroundings.failure ?? returned as { readonly value: T },
     result,
     operations: live.run.driver.history.operations.filter(({ healing }) => !healing),
     aborted: exchanged.aborted,
+    senders: exchanged.senders,
     setupRequests,
     scenario: live.scenario,
+    processes: processes.declared,
+    faults: [...live.scenario.faults, ...ofProcesses],
     drawn: drawn.timed,
     shortened: live.shortened,
   };
@@ -136,12 +161,13 @@ async function runOn(live: LiveRun, surroundings: Surroundings, setting: Setting
 }
 
 /** Throws if the program seems to wait for ever. */
-function requireWithin({ ms, waits }: Setting["limit"], live: LiveRun): void {
+function requireWithin({ ms, waits }: Setting["limit"], live: LiveRun, processes: Processes): void {
+  const errorOf = (text: string): Error => new Error([text, ...processes.hindrances].join(".\n"));
   if (live.isIdle && !live.hasLimits) {
     const at = `Your function waits for ever: at ${
       formatSpan(live.world.now / US_PER_MS)
     } it has not ended, `;
-    throw new Error(
+    throw errorOf(
       routerOf() === undefined
         ? `${at}but no request and no cluster.sleep is open. Look for a promise that nothing resolves. ` +
           'Or import "dynamo-simulator/globals" first, if it waits for a real timer'
@@ -156,7 +182,7 @@ function requireWithin({ ms, waits }: Setting["limit"], live: LiveRun): void {
     ? `${formatSpan(ms)} of virtual time`
     : null;
   if (past === null) return;
-  throw new Error(
+  throw errorOf(
     `Your function seems to wait for ever: it has not ended within ${past}. If it needs that ` +
       "long, set `durationMs` to the virtual time that it may take",
   );

@@ -6,10 +6,6 @@ import { type InRun, routed, runs, wrap } from "./routing.ts";
 
 type Fillable = ArrayBufferView & { readonly BYTES_PER_ELEMENT?: number } | ArrayBuffer;
 
-/** They take real time, as hashing a password does, in which virtual time would race ahead to the next timeout. */
-const SUBTLE = "decrypt deriveBits deriveKey digest encrypt exportKey generateKey importKey sign " +
-  "unwrapKey verify wrapKey";
-
 /** `offset` and `size` count the target's elements. */
 function filled<T extends Fillable>(run: Surroundings, target: T, offset = 0, size?: number): T {
   const view = ArrayBuffer.isView(target) ? target : new Uint8Array(target as ArrayBuffer);
@@ -44,27 +40,13 @@ function orCallback(draw: InRun): InRun {
   };
 }
 
-const heldCallback: InRun = (run, args: unknown[], real) => {
-  const callback = args.at(-1);
-  if (typeof callback !== "function") return real(...args);
-  let finish: (results: unknown[]) => void;
-  const work = new Promise<unknown[]>((resolve) => finish = resolve);
-  real(...args.slice(0, -1), (...results: unknown[]) => finish(results));
-  return void run.hold(work).then((results) => callback(...results));
-};
-
 export function routeChance(): void {
   wrap(Math, "random", routed((run) => run.numbers.float()));
   // They differ under jsdom.
   for (const each of [globalThis.crypto, nodeCrypto.webcrypto]) {
     wrap(each, "getRandomValues", routed(fresh));
     wrap(each, "randomUUID", routed(uuid));
-    const held = routed((run, args: unknown[], real) =>
-      run.hold(real(...args) as Promise<unknown>)
-    );
-    for (const name of SUBTLE.split(" ")) wrap(each?.subtle, name, held);
   }
-  for (const name of ["scrypt", "pbkdf2"]) wrap(nodeCrypto, name, routed(heldCallback));
   const { randomFillSync } = nodeCrypto;
   const fill: InRun = (run, args: [Fillable, number?, number?]) => {
     runs.run(undefined, randomFillSync, ...args as Parameters<typeof randomFillSync>);

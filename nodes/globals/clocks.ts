@@ -1,30 +1,54 @@
 /** The clocks of a run. Each begins at the same time in every run. */
 import hooks from "node:perf_hooks";
 import type { Surroundings } from "../../lib/own_code/surroundings.ts";
-import { liveRun, type Real, routed, wrap } from "./routing.ts";
+import { type Clock, noteReading } from "./early_readings.ts";
+import { type InRun, liveRun, type Real, routed, wrap } from "./routing.ts";
 
 /** In the past, so that what a test has prepared outside the run has not expired. */
 const START_MS = Date.UTC(2025, 0, 1);
 /** Libraries take a reading of 0 for none. */
 const UPTIME_US = 1_000_000;
 
-const dateOf = (run: Surroundings): number => START_MS + Math.floor(run.readClockUs() / 1_000);
+const dateOf = (run: Surroundings): number =>
+  START_MS + Math.floor(run.readClockUs() / 1_000 + run.clockOffsetMs);
 const uptimeUs = (run: Surroundings): number => UPTIME_US + run.readClockUs();
+
+/** `msOf` converts a reading. */
+function clock(
+  name: Clock,
+  inRun: InRun,
+  msOf: (reading: never) => number = Number,
+): ProxyHandler<Real> {
+  const handler = routed(inRun);
+  return {
+    apply: function trap(real, self, args) {
+      const reading = handler.apply?.(real, self, args);
+      if (args[0] === undefined) noteReading(liveRun(), name, msOf(reading as never), trap);
+      return reading;
+    },
+  };
+}
 
 const DATE: ProxyHandler<Real> = {
   ...routed((run) => new Date(dateOf(run)).toString()),
-  construct(real, args, derived) {
+  construct: function trap(real, args, derived) {
     const run = args.length === 0 ? liveRun() : undefined;
-    return Reflect.construct(real, run === undefined ? args : [dateOf(run)], derived);
+    const date = Reflect.construct(real, run === undefined ? args : [dateOf(run)], derived);
+    if (args.length === 0) noteReading(run, "date", real.prototype.getTime.call(date), trap);
+    return date;
   },
 };
-const DATE_NOW = routed(dateOf);
-const PERFORMANCE_NOW = routed((run) => uptimeUs(run) / 1_000);
-const HRTIME = routed((run, [[seconds, nanos] = [0, 0]]: [[number, number]?]) => {
+const DATE_NOW = clock("date", dateOf);
+const PERFORMANCE_NOW = clock("uptime", (run) => uptimeUs(run) / 1_000);
+const HRTIME = clock("uptime", (run, [[seconds, nanos] = [0, 0]]: [[number, number]?]) => {
   const ns = (uptimeUs(run) - seconds * 1e6) * 1_000 - nanos;
   return [Math.floor(ns / 1e9), ns % 1e9];
-});
-const HRTIME_BIGINT = routed((run) => BigInt(uptimeUs(run)) * 1_000n);
+}, ([seconds, nanos]: [number, number]) => seconds * 1e3 + nanos / 1e6);
+const HRTIME_BIGINT = clock(
+  "uptime",
+  (run) => BigInt(uptimeUs(run)) * 1_000n,
+  (ns) => Number(ns) / 1e6,
+);
 const UPTIME = routed((run) => uptimeUs(run) / 1e6);
 
 export function routeClocks(): void {

@@ -1,83 +1,73 @@
-/** The `fetch` of a run. It reaches the simulated nodes, and fails as that of Node.js does. */
+/** The `fetch` of a run. It reaches the simulated nodes and the run's servers, and fails as that of Node.js does. */
 import { STATUS_CODES } from "node:http";
-import type { NodeRequest } from "../../lib/client/http.ts";
-import type { Refusal } from "../../lib/client/results.ts";
-import { CACHE_CONTROL } from "../../lib/node_api/http/answers.ts";
-import { BATCH_TYPE } from "../../lib/node_api/batch_limits.ts";
-import { indented, isPretty } from "../../lib/node_api/http/pretty.ts";
 import type { Surroundings } from "../../lib/own_code/surroundings.ts";
+import { askNode } from "./node_answers.ts";
 import { routed, runs, wrap } from "./routing.ts";
+import { fetchFromServer, redirectOf } from "./sockets/server_fetch.ts";
 
-/** So long does Node.js wait for an answer. */
-const TIMEOUT_MS = 300_000;
-const LINES_HEADERS = { "content-type": BATCH_TYPE, "cache-control": CACHE_CONTROL };
+const REDIRECTS_MAX = 20;
 
 async function simulatedFetch(
   run: Surroundings,
   args: Parameters<typeof fetch>,
 ): Promise<Response> {
-  const request = new Request(...args);
-  const { signal } = request;
-  const [url = ""] = request.url.split("#");
-  const method = request.method as NodeRequest["method"];
-  const body = request.body === null ? undefined : new Uint8Array(await request.arrayBuffer());
-  const headers = Object.fromEntries(request.headers);
-  const { status, bytes, headers: { all } } = await replyTo(run, {
-    method,
-    url,
-    headers,
-    body,
-    timeoutMs: TIMEOUT_MS,
-    signal,
-  });
-  const hasBody = status !== 304;
-  const response = new Response(hasBody && request.method !== "HEAD" ? bytes : null, {
-    status,
-    statusText: STATUS_CODES[status] ?? "",
-    headers: all,
-  });
-  response.headers.set("x-request-id", headers["x-request-id"] ?? "simulated");
-  if (hasBody && "length" in bytes) response.headers.set("content-length", `${bytes.length}`);
-  return Object.defineProperty(isPretty(url) ? await indented(response) : response, "url", {
-    value: url,
-  });
+  let request = new Request(...args);
+  for (let redirects = 0;; redirects++) {
+    const [url = ""] = request.url.split("#");
+    const body = request.body === null ? undefined : new Uint8Array(await request.arrayBuffer());
+    const served = run.nodeAt(url) === undefined ? await fetchFromServer(run, request, body) : null;
+    const response = served ?? await fetchFromNode(run, request, url, body);
+    const next = redirectOf(request, body, response);
+    if (next === null) {
+      return Object.defineProperties(response, {
+        url: { value: url },
+        redirected: { value: redirects > 0 },
+        // A request's signal follows the caller's only until the request is collected.
+        [Symbol("request")]: { value: request },
+      });
+    }
+    if (request.redirect === "error" || redirects === REDIRECTS_MAX) {
+      throw new TypeError("fetch failed", { cause: new Error("unexpected redirect") });
+    }
+    request = next;
+  }
 }
 
-interface StreamedReply {
-  readonly status: number;
-  readonly headers: { readonly all: Readonly<Record<string, string>> };
-  readonly bytes: Uint8Array<ArrayBuffer> | ReadableStream;
-}
-
-/** The reply to a batch comes with its first lines, and a later failure breaks their stream. */
-function replyTo(run: Surroundings, request: NodeRequest): Promise<StreamedReply> {
+function fetchFromNode(
+  run: Surroundings,
+  { method, headers, signal }: Request,
+  url: string,
+  body: Uint8Array | undefined,
+): Promise<Response> {
   return new Promise((resolve, reject) => {
     let lines: ReadableStream | undefined;
     let stream: ReadableStreamDefaultController | undefined;
-    const onLines = (piece: Uint8Array): void => {
-      lines ??= new ReadableStream({
-        start: (controller) => void (stream = controller),
-        cancel: () => stream = undefined,
-      });
-      stream?.enqueue(piece);
-      resolve({ status: 200, headers: { all: LINES_HEADERS }, bytes: lines });
-    };
-    run.send({ ...request, onLines }).then((answer) => {
-      request.signal?.throwIfAborted();
-      if ("error" in answer) throw failureOf(answer);
-      stream?.close();
-      resolve(answer.reply);
-    }).catch((error) => lines === undefined ? reject(error) : stream?.error(error));
+    const respond = (status: number, headers: HeadersInit, content: BodyInit | undefined): void =>
+      signal.aborted ? reject(signal.reason) : resolve(
+        new Response(content, { status, statusText: STATUS_CODES[status] ?? "", headers }),
+      );
+    askNode(run, { method, url, headers: Object.fromEntries(headers), body, signal }, {
+      whole: respond,
+      lines(headers, piece) {
+        if (lines === undefined) {
+          lines = new ReadableStream({
+            start: (controller) => void (stream = controller),
+            cancel: () => stream = undefined,
+          });
+          respond(200, headers, lines);
+        }
+        stream?.enqueue(piece);
+      },
+      endOfLines: () => stream?.close(),
+      fail(why, message) {
+        const code = why === "ETIMEDOUT" ? "UND_ERR_HEADERS_TIMEOUT" : why;
+        const cause = Object.assign(new Error(message), { code });
+        const error = signal.aborted ? signal.reason : new TypeError("fetch failed", { cause });
+        reject(error);
+        stream?.error(error);
+      },
+    }).catch(reject);
   });
-}
-
-function failureOf({ error: { code: why, message }, definite }: Refusal): TypeError {
-  const code = why === "timed-out"
-    ? "UND_ERR_HEADERS_TIMEOUT"
-    : definite
-    ? "ECONNREFUSED"
-    : "ECONNRESET";
-  return new TypeError("fetch failed", { cause: Object.assign(new Error(message), { code }) });
 }
 
 /** Also what comes too late for its run must not reach the real network. */

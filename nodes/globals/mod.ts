@@ -1,5 +1,5 @@
 /**
- * `dynamo-simulator/globals`: inside a simulated run, timers, clocks, chance and `fetch` belong to its seed.
+ * `dynamo-simulator/globals`: inside a simulated run, timers, clocks, chance and the network belong to its seed.
  * Libraries take these functions when they load, so each is wrapped once, and decides at every call.
  */
 import { ROUTER, type Router, routerOf } from "../../lib/client/ambient.ts";
@@ -8,11 +8,17 @@ import { routeDenoErrors, routeProcessErrors } from "./background_errors.ts";
 import { renewNamedImports } from "./builtins.ts";
 import { routeChance } from "./chance.ts";
 import { routeClocks } from "./clocks.ts";
+import { beginReadings } from "./early_readings.ts";
 import { routeFetch } from "./fetch.ts";
+import { routeRealWork } from "./real_work.ts";
 import { runs } from "./routing.ts";
+import { routeClients } from "./sockets/clients.ts";
+import { watchOtherSockets } from "./sockets/real_sockets.ts";
+import { routeServers } from "./sockets/servers.ts";
+import { routeUndici } from "./sockets/undici.ts";
 import { routeTimers } from "./timers.ts";
 
-/** Fake timers are wrapped too. Chance and `fetch` are wrapped once, so that a user's mock of them stays. */
+/** Fake timers are wrapped too. All else is wrapped once, so that a user's mock of it stays. */
 function refresh(): void {
   routeTimers();
   routeClocks();
@@ -23,13 +29,21 @@ function refresh(): void {
 if (routerOf() === undefined) {
   const router: Router<Surroundings> = {
     current: () => runs.getStore(),
-    enter: (run, act) => runs.run(run, act),
+    enter(run, act) {
+      if (run === run.main) beginReadings();
+      return runs.run(run, act);
+    },
     refresh,
   };
   Object.defineProperty(globalThis, ROUTER, { value: router, configurable: true });
   refresh();
   routeChance();
+  routeRealWork();
   routeFetch();
+  routeClients();
+  routeServers();
+  routeUndici();
+  watchOtherSockets();
   routeDenoErrors();
   renewNamedImports();
 }

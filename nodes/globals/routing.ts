@@ -1,5 +1,5 @@
 /** Wraps a function, so that a call goes to the run that it comes from, and otherwise to the function. */
-import { AsyncLocalStorage } from "node:async_hooks";
+import { AsyncLocalStorage, AsyncResource } from "node:async_hooks";
 import type { Surroundings } from "../../lib/own_code/surroundings.ts";
 
 export type Real = (...args: unknown[]) => unknown;
@@ -9,10 +9,29 @@ export type InRun = (run: Surroundings, args: never, real: Real) => unknown;
 export const runs = new AsyncLocalStorage<Surroundings | undefined>();
 const wrappers = new WeakSet<object>();
 
-/** A socket or a file may outlive the run that opened it, and then has the real timers again. */
+/** A real socket or a file may outlive the run that opened it, and then has the real timers again. */
 export function liveRun(): Surroundings | undefined {
   const run = runs.getStore();
   return run?.isOver ? undefined : run;
+}
+
+/** Calls back into the application. An error that it throws fails the run. */
+export type Scope = (act: () => unknown) => void;
+
+/** A callback has the application's own async contexts of this moment too. */
+export function scopeIn(run: Surroundings): Scope {
+  const context = runs.run(run, () => new AsyncResource("DynamoSimulator"));
+  return (act) => {
+    try {
+      context.runInAsyncScope(act);
+    } catch (error) {
+      run.fail(error);
+    }
+  };
+}
+
+export function isWrapper(value: object): boolean {
+  return wrappers.has(value);
 }
 
 /** Does nothing if the owner lacks the function, or has a wrapper already. A proxy keeps its properties. */
@@ -29,10 +48,13 @@ export function wrap(owner: object | undefined, name: string, handler: ProxyHand
   });
 }
 
-export function routed(inRun: InRun, runOf: typeof liveRun = liveRun): ProxyHandler<Real> {
+export function routed(
+  inRun: InRun,
+  runOf: (args: unknown[]) => Surroundings | undefined = liveRun,
+): ProxyHandler<Real> {
   return {
     apply(real, self, args) {
-      const run = runOf();
+      const run = runOf(args);
       if (run === undefined) return Reflect.apply(real, self, args);
       return inRun(
         run,

@@ -2,7 +2,9 @@
 import { promisify } from "node:util";
 import type { Surroundings } from "../../lib/own_code/surroundings.ts";
 import { promises, timers } from "./builtins.ts";
+import { warnOfOverflow } from "./early_readings.ts";
 import { liveRun, type Real, routed, wrap } from "./routing.ts";
+import { undiciTimer } from "./sockets/undici.ts";
 import { VirtualTimer } from "./virtual_timer.ts";
 
 interface TimerOptions {
@@ -14,8 +16,9 @@ interface TimerOptions {
 const IMMEDIATE_MS = 0.05;
 
 /** As in Node.js. */
-function delayOf(given: unknown): number {
+function delayOf(run: Surroundings, given: unknown): number {
   const ms = Math.trunc(Number(given));
+  if (ms >= 2 ** 31 && ms < Infinity) warnOfOverflow(run, ms);
   return ms >= 1 && ms < 2 ** 31 ? ms : 1;
 }
 
@@ -78,9 +81,13 @@ const CLEAR: ProxyHandler<Real> = {
   },
 };
 
-const WITH_CALLBACKS = Object.entries({
+const TIMEOUT = routed((run, [act, ms, ...args]: unknown[]) =>
+  timer(run, delayOf(run, ms), act, args)
+);
+
+const WITH_CALLBACKS = Object.entries<ProxyHandler<Real>>({
   setTimeout: {
-    ...routed((run, [act, ms, ...args]: unknown[]) => timer(run, delayOf(ms), act, args)),
+    apply: (real, self, args) => undiciTimer(args) ?? TIMEOUT.apply?.(real, self, args),
     ...promisified("setTimeout"),
   },
   setImmediate: {
@@ -88,7 +95,7 @@ const WITH_CALLBACKS = Object.entries({
     ...promisified("setImmediate"),
   },
   setInterval: routed((run, [act, ms, ...args]: unknown[]) =>
-    timer(run, delayOf(ms), act, args, true)
+    timer(run, delayOf(run, ms), act, args, true)
   ),
   clearTimeout: CLEAR,
   clearImmediate: CLEAR,
@@ -98,14 +105,14 @@ const WITH_CALLBACKS = Object.entries({
 type Paused = [ms: unknown, value: unknown, options?: TimerOptions];
 
 const WITH_PROMISES = Object.entries({
-  setTimeout: routed((run, [ms, ...rest]: Paused) => pause(run, delayOf(ms), ...rest)),
-  setInterval: routed((run, [ms, ...rest]: Paused) => ticks(run, delayOf(ms), ...rest)),
+  setTimeout: routed((run, [ms, ...rest]: Paused) => pause(run, delayOf(run, ms), ...rest)),
+  setInterval: routed((run, [ms, ...rest]: Paused) => ticks(run, delayOf(run, ms), ...rest)),
   setImmediate: routed((run, args: [unknown, TimerOptions?]) =>
     pause(run, IMMEDIATE_MS, args[0], args[1])
   ),
 });
 const WAIT = routed((run, [ms, options]: [unknown, TimerOptions?]) =>
-  pause(run, delayOf(ms), undefined, options)
+  pause(run, delayOf(run, ms), undefined, options)
 );
 const YIELD = routed((run) => pause(run, IMMEDIATE_MS, undefined));
 

@@ -1,7 +1,7 @@
 /** What `setTimeout`, `setInterval` and `setImmediate` return in a run: a handle like those of Node.js. */
-import { AsyncResource } from "node:async_hooks";
 import type { Wait } from "../../lib/own_code/live_run.ts";
 import type { Surroundings } from "../../lib/own_code/surroundings.ts";
+import { scopeIn } from "./routing.ts";
 
 /** Far from the numbers of real and fake timers. */
 const FIRST_NUMBER = 2 ** 50;
@@ -23,15 +23,10 @@ export class VirtualTimer {
     this.#run = run;
     this.#ms = ms;
     this.#briefDueUs = !repeats && ms === 1 ? run.readClockUs() + 1_000 : -1;
-    // The callback has the application's own async contexts too.
-    const context = new AsyncResource("VirtualTimer");
+    const scope = scopeIn(run);
     this.#fire = () => {
       if (repeats) this.refresh();
-      try {
-        context.runInAsyncScope(act, this);
-      } catch (error) {
-        run.fail(error);
-      }
+      scope(act);
     };
     this.#wait = run.after(ms, this.#fire);
   }
@@ -54,7 +49,8 @@ export class VirtualTimer {
 
   unref(): this {
     this.#wait?.keep(this.#hasRef = false);
-    this.#run.tidiedAtUs = Math.max(this.#run.tidiedAtUs, this.#briefDueUs);
+    const { main } = this.#run;
+    main.tidiedAtUs = Math.max(main.tidiedAtUs, this.#briefDueUs);
     return this;
   }
 

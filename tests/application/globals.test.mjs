@@ -196,3 +196,20 @@ test("state in a module is warned of, with the first request that differs", asyn
   assert.match(warning, /^Seed 1 .*\nRequest 2 .*\n.*order 1.*\n.*order 2.*\n.*state in a module/);
   assert.deepEqual(others, []);
 });
+
+test("time that runs backwards for an earlier object is warned of", async () => {
+  const warningsOf = async (run) => (await simulate(ONE, run)).warnings.join();
+  const dueMs = Date.now();
+  assert.match(
+    await warningsOf(() => pause(dueMs - Date.now())),
+    /timer of \d+ days, which overflows/,
+  );
+  assert.equal(await warningsOf(() => Date.now()), "");
+  class Window {
+    startMs = Date.now();
+    isOver = () => Date.now() > this.startMs + 1_000;
+  }
+  const early = new Window();
+  assert.match(await warningsOf(() => early.isOver()), /backwards for .*globals\.test\.mjs/);
+  assert.equal(await warningsOf(() => new Window().isOver()), "");
+});

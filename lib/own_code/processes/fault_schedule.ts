@@ -1,0 +1,89 @@
+/** Begins and ends the faults of one process at their times. */
+import { DURATION_MS_MAX, type Fault } from "../../simulation/faults/faults.ts";
+import { US_PER_MS, usOf } from "../../simulation/faults/link_rules.ts";
+import type { LiveRun, Wait } from "../live_run.ts";
+import { durationOf } from "./process_faults.ts";
+
+type Partition = Extract<Fault, { kind: "partition" }>;
+
+export const isCrash = ({ kind }: Fault): boolean => kind === "crash" || kind === "restart";
+
+export class FaultSchedule {
+  readonly begun: Fault[] = [];
+  /** Each with the timer that begins it, or that ends it. */
+  private readonly pending = new Map<Fault, Wait>();
+  private readonly active = new Map<Fault, Wait | null>();
+
+  constructor(private readonly live: LiveRun, private readonly onChange: () => void) {}
+
+  get isDown(): boolean {
+    return [...this.active.keys()].some(isCrash);
+  }
+
+  get isPaused(): boolean {
+    return [...this.active.keys()].some(({ kind }) => kind === "pause");
+  }
+
+  get clockOffsetMs(): number {
+    return [...this.active.keys()].reduce((sum, each) => sum + ("byMs" in each ? each.byMs : 0), 0);
+  }
+
+  cutFrom(node: string): Partition | undefined {
+    return [...this.active.keys()].find((fault): fault is Partition =>
+      fault.kind === "partition" && fault.groups.slice(1).flat().includes(node)
+    );
+  }
+
+  add(fault: Fault): void {
+    this.pending.set(fault, this.at(fault.atMs, () => this.beginDue()));
+  }
+
+  /**
+   * The process calls this whenever it is about to act. So a fault precedes all else of its microsecond,
+   * whether it was listed from the start or has just been drawn.
+   */
+  beginDue(untilUs: number = this.live.world.now): void {
+    for (const [fault, timer] of this.pending) {
+      if (usOf(fault.atMs) > untilUs) continue;
+      timer.cancel();
+      this.pending.delete(fault);
+      this.begun.push(fault);
+      const lastsMs = durationOf(fault);
+      const lift = (): void => {
+        this.active.delete(fault);
+        this.onChange();
+      };
+      this.active.set(
+        fault,
+        lastsMs < DURATION_MS_MAX ? this.at(fault.atMs + lastsMs, lift) : null,
+      );
+      if (isCrash(fault)) this.end(({ kind }) => kind === "pause");
+      else this.onChange();
+    }
+  }
+
+  /** Takes the fault back. False if it has begun. */
+  cancel(fault: Fault): boolean {
+    this.pending.get(fault)?.cancel();
+    return this.pending.delete(fault);
+  }
+
+  /** Ends active faults early. */
+  end(isMeant: (fault: Fault) => boolean): void {
+    const { world, shortened } = this.live;
+    for (const [fault, timer] of this.active) {
+      if (!isMeant(fault)) continue;
+      timer?.cancel();
+      this.active.delete(fault);
+      const lastedMs = Math.max(0, world.now / US_PER_MS - fault.atMs);
+      shortened.set(fault, { ...fault, ["forMs" in fault ? "forMs" : "downMs"]: lastedMs });
+    }
+    this.onChange();
+  }
+
+  private at(atMs: number, act: () => void): Wait {
+    const timer = this.live.after((usOf(atMs) - this.live.world.now) / US_PER_MS, act);
+    timer.keep(false);
+    return timer;
+  }
+}

@@ -1,0 +1,54 @@
+/** A simulated node's answer with all that HTTP adds, the same for `fetch` and for a socket. */
+import type { NodeRequest } from "../../lib/client/http.ts";
+import { BATCH_TYPE } from "../../lib/node_api/batch_limits.ts";
+import { CACHE_CONTROL } from "../../lib/node_api/http/answers.ts";
+import { indented, isPretty } from "../../lib/node_api/http/pretty.ts";
+import type { Surroundings } from "../../lib/own_code/surroundings.ts";
+
+type Fields = Record<string, string>;
+
+export interface Receiver {
+  whole(status: number, headers: Fields, bytes: Uint8Array<ArrayBuffer> | undefined): void;
+  /** The answer to a batch begins with its first lines, and can still fail after them. */
+  lines(headers: Fields, piece: Uint8Array): void;
+  endOfLines(): void;
+  fail(code: "ECONNREFUSED" | "ECONNRESET" | "ETIMEDOUT", message: string): void;
+}
+
+/** So long does the `fetch` of Node.js wait for an answer. */
+const TIMEOUT_MS = 300_000;
+const LINES_HEADERS = { "content-type": BATCH_TYPE, "cache-control": CACHE_CONTROL };
+
+/** Rejects if the address is that of no node. */
+export async function askNode(
+  run: Surroundings,
+  request: Pick<NodeRequest, "url" | "headers" | "body" | "signal"> & { readonly method: string },
+  receiver: Receiver,
+): Promise<void> {
+  const id = { "x-request-id": request.headers?.["x-request-id"] ?? "simulated" };
+  let hasLines = false;
+  const onLines = (piece: Uint8Array): void => {
+    hasLines = true;
+    receiver.lines({ ...LINES_HEADERS, ...id }, piece);
+  };
+  const answer = await run.send({ ...request, timeoutMs: TIMEOUT_MS, onLines } as NodeRequest);
+  if ("error" in answer) {
+    const { error: { code, message }, definite } = answer;
+    return receiver.fail(
+      code === "timed-out" ? "ETIMEDOUT" : definite ? "ECONNREFUSED" : "ECONNRESET",
+      message,
+    );
+  }
+  if (hasLines) return receiver.endOfLines();
+  const { status, bytes: plain, headers: { all } } = answer.reply;
+  if (status === 304) return receiver.whole(status, { ...all, ...id }, undefined);
+  const hasBody = request.method !== "HEAD";
+  const pretty = hasBody && isPretty(request.url) &&
+    await indented(new Response(plain, { headers: all }));
+  const bytes = pretty ? new Uint8Array(await pretty.arrayBuffer()) : plain;
+  receiver.whole(
+    status,
+    { ...all, ...id, "content-length": `${bytes.length}` },
+    hasBody ? bytes : undefined,
+  );
+}

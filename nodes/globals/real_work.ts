@@ -1,0 +1,87 @@
+/**
+ * Work that takes real time, as hashing a password does. Virtual time waits for it, or it would race ahead
+ * to the next timeout.
+ */
+import dns from "node:dns";
+import type { Transform } from "node:stream";
+import zlib from "node:zlib";
+import type { Surroundings } from "../../lib/own_code/surroundings.ts";
+import { nodeCrypto } from "./builtins.ts";
+import { type InRun, liveRun, type Real, routed, wrap } from "./routing.ts";
+import { isLoopback } from "./sockets/addresses.ts";
+
+const SUBTLE = "decrypt deriveBits deriveKey digest encrypt exportKey generateKey importKey sign " +
+  "unwrapKey verify wrapKey";
+
+const compiling = new Set<Promise<unknown>>();
+
+const heldPromise: InRun = (run, args: unknown[], real) =>
+  run.hold(real(...args) as Promise<unknown>);
+
+const heldCallback: InRun = (run, args: unknown[], real) => {
+  const callback = args.at(-1);
+  if (typeof callback !== "function") return real(...args);
+  let finish: (results: unknown[]) => void;
+  const work = new Promise<unknown[]>((resolve) => finish = resolve);
+  real(...args.slice(0, -1), (...results: unknown[]) => finish(results));
+  return void run.hold(work).then((results) => callback(...results));
+};
+
+/** Fastify asks for the addresses of localhost before it listens. */
+const LOOKUP = routed(heldCallback, ([host]) => isLoopback(host as string) ? liveRun() : undefined);
+
+/** undici 6 begins to compile its parser when it is loaded, so that may still go on when a run starts. */
+const COMPILE: ProxyHandler<Real> = {
+  apply(real, self, args) {
+    const work = (Reflect.apply(real, self, args) as Promise<unknown>).finally(() =>
+      compiling.delete(work)
+    );
+    compiling.add(work);
+    return work;
+  },
+};
+
+export function holdForCompilers(run: Surroundings): void {
+  const compiled = async (): Promise<void> => {
+    while (compiling.size > 0) await Promise.allSettled(compiling);
+  };
+  if (compiling.size > 0) run.hold(compiled());
+}
+
+/** A chunk's output is passed on as a whole, so zlib never waits for a reader that needs virtual time. */
+const COMPRESS: ProxyHandler<Real> = {
+  apply(real, stream: Transform, [chunk, encoding, done]) {
+    const run = liveRun();
+    if (run === undefined) return Reflect.apply(real, stream, [chunk, encoding, done]);
+    const { push } = stream;
+    const output: unknown[] = [];
+    stream.push = (piece) => output.push(piece) > 0;
+    const work = new Promise((resolve) => {
+      // After an error there is no callback.
+      const finish = (): void => resolve(stream.off("close", finish));
+      Reflect.apply(real, stream.on("close", finish), [chunk, encoding, finish]);
+    });
+    return void run.hold(work).then(() => {
+      stream.push = push;
+      for (const piece of output) stream.push(piece);
+      done();
+    });
+  },
+};
+
+export function routeRealWork(): void {
+  // They differ under jsdom.
+  for (const each of [globalThis.crypto, nodeCrypto.webcrypto]) {
+    for (const name of SUBTLE.split(" ")) wrap(each?.subtle, name, routed(heldPromise));
+  }
+  for (const name of ["scrypt", "pbkdf2"]) wrap(nodeCrypto, name, routed(heldCallback));
+  for (const name of ["compile", "instantiate"]) wrap(globalThis.WebAssembly, name, COMPILE);
+  for (
+    const name
+      of "Gzip Gunzip Deflate Inflate DeflateRaw InflateRaw Unzip BrotliCompress BrotliDecompress"
+        .split(" ")
+  ) {
+    wrap(Reflect.get(zlib, name).prototype, "_transform", COMPRESS);
+  }
+  wrap(dns, "lookup", LOOKUP);
+}

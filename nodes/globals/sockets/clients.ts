@@ -1,0 +1,200 @@
+/**
+ * Decides where a socket connects to: a simulated node, a server of the run, or the real network. All
+ * clients on `node:http` and undici come here, with their own pools, timeouts and retries.
+ */
+import { AsyncLocalStorage } from "node:async_hooks";
+import { Buffer } from "node:buffer";
+import http from "node:http";
+import net from "node:net";
+import tls from "node:tls";
+import type { Surroundings } from "../../../lib/own_code/surroundings.ts";
+import { isWrapper, type Real, runs, wrap } from "../routing.ts";
+import { type Address, infoOf, readArguments, textOf } from "./addresses.ts";
+import { handleOf, type InnerSocket, MemoryHandle, systemError } from "./memory_handle.ts";
+import { acceptAtNode } from "./node_server.ts";
+import { refusalOf } from "./real_sockets.ts";
+import { listenerAt } from "./servers.ts";
+import { noteConnection } from "./undici.ts";
+
+interface Chunk {
+  readonly chunk: string | Uint8Array;
+  readonly encoding: BufferEncoding;
+}
+
+/** One way, between a client and a server of the run. Each connection draws its own. */
+const LATENCY_MS = { least: 0.1, spread: 0.4 };
+const CLIENT_PORTS = { first: 32_768, count: 28_000 };
+const POOL = Symbol("pool");
+
+/** A real connection may be opened before a run, and used in it. */
+const realAddresses = new WeakMap<net.Socket, string>();
+const pools = new WeakMap<Surroundings, number>();
+let poolCount = 0;
+/** The error for a connection that no mock has taken. */
+const unmocked = new AsyncLocalStorage<Error>();
+
+function originOf({ host, port }: Address): string {
+  return `http://${host?.toLowerCase()}${Number(port) === 80 ? "" : `:${port}`}`;
+}
+
+function isInRun(run: Surroundings, address: Address): boolean {
+  return (listenerAt(run, address) ?? run.nodeAt(`${originOf(address)}/`)) !== undefined;
+}
+
+/** The address must be that of a node, or of a server of the run. */
+export function connectInRun(run: Surroundings, given: net.Socket, address: Address): net.Socket {
+  const socket = given as InnerSocket;
+  const origin = originOf(address);
+  const node = run.nodeAt(`${origin}/`);
+  const { timeout = 0 } = socket;
+  if (socket.destroyed) Reflect.get(socket, "_undestroy").call(socket);
+  // `net.connect` has started a real timer.
+  socket.setTimeout(0);
+  const handle = new MemoryHandle(socket, run, {
+    local: infoOf({ port: CLIENT_PORTS.first + run.network.uint32() % CLIENT_PORTS.count }),
+    remote: infoOf(address),
+    latencyMs: node === undefined
+      ? LATENCY_MS.least + LATENCY_MS.spread * run.network.float()
+      : null,
+  });
+  socket.setTimeout(timeout);
+  socket.connecting = true;
+  noteConnection(handle);
+  handle.afterTravel(() => {
+    if (handleOf(socket) !== handle) return;
+    const isAccepted = node === undefined
+      ? listenerAt(run, address)?.accept(handle)
+      : acceptAtNode(node, origin, handle);
+    if (isAccepted) return handle.notify(() => connected(socket));
+    const error = Object.assign(
+      systemError("connect", "ECONNREFUSED", textOf(address)),
+      infoOf(address),
+    );
+    // It takes time, or a loop that tries at once would never see the node return.
+    run.main.after(1, () => handle.notify(() => socket.destroy(error)));
+  });
+  return socket;
+}
+
+function connected(socket: InnerSocket): void {
+  socket.connecting = false;
+  socket.emit("connect");
+  socket.emit("ready");
+}
+
+/** From version 15, nock mocks `fetch` only at its socket. Null if no such mock takes the request. */
+export async function toMocksOnly<T>(request: () => Promise<T>): Promise<T | null> {
+  if (isWrapper(net.Socket.prototype.connect)) return null;
+  const refusal = new Error("no mock has taken the connection");
+  return await unmocked.run(refusal, request).catch((error) => {
+    if (error?.cause === refusal) return null;
+    throw error;
+  });
+}
+
+const CONNECT: ProxyHandler<Real> = {
+  apply(real, socket: InnerSocket, args) {
+    const [address, callback] = readArguments(args);
+    const run = runs.getStore();
+    realAddresses.set(socket, textOf(address));
+    // nock has taken over its writes, and connects another socket for what it lets through.
+    const isMock = Object.hasOwn(socket, "_writeGeneric");
+    if (run === undefined || isMock) return Reflect.apply(real, socket, args);
+    if (!(socket instanceof tls.TLSSocket) && isInRun(run, address)) {
+      if (callback !== null) socket.once("connect", callback);
+      return connectInRun(run, socket, address);
+    }
+    const refusal = unmocked.getStore() ?? refusalOf(textOf(address));
+    if (refusal === null) return Reflect.apply(real, socket, args);
+    socket.connecting = true;
+    Promise.resolve().then(() => socket.destroy(refusal));
+    return socket;
+  },
+};
+
+const WRITE: ProxyHandler<Real> = {
+  apply(real, socket: InnerSocket, args) {
+    const [isMany, data, encoding, done] = args;
+    // The runtime calls again when it is connected.
+    if (socket.connecting || runs.getStore() === undefined && !handleOf(socket)) {
+      return Reflect.apply(real, socket, args);
+    }
+    const handle = handleOf(socket);
+    if (handle === undefined) {
+      const address = realAddressOf(socket);
+      const refusal = address === undefined ? null : refusalOf(address);
+      return refusal === null ? Reflect.apply(real, socket, args) : done(refusal);
+    }
+    const chunks: Chunk[] = isMany ? data : [{ chunk: data, encoding }];
+    Object.assign(socket, { _pendingData: null });
+    handle.touch(socket);
+    handle.write(
+      chunks.map(({ chunk, encoding }) =>
+        typeof chunk === "string" ? Buffer.from(chunk, encoding) : chunk
+      ),
+      done,
+    );
+  },
+};
+
+/** None for the standard streams, and for the answers of a real server. */
+function realAddressOf(socket: InnerSocket): string | undefined {
+  if (!socket._handle || Reflect.get(socket, "server")) return undefined;
+  const { remoteAddress: host, remotePort: port } = socket;
+  return realAddresses.get(socket) ?? (host && port ? textOf({ host, port }) : undefined);
+}
+
+const SET_TIMEOUT: ProxyHandler<Real> = {
+  apply(real, socket: InnerSocket, [ms, callback]) {
+    Reflect.apply(real, socket, [ms, callback]);
+    const handle = handleOf(socket);
+    if (handle === undefined) return socket;
+    Reflect.apply(real, socket, [0]);
+    socket.timeout = ms;
+    handle.touch(socket);
+    return socket;
+  },
+};
+
+const RESET: ProxyHandler<Real> = {
+  apply(real, socket: InnerSocket, args) {
+    const handle = handleOf(socket);
+    handle?.resetPeer();
+    return handle === undefined ? Reflect.apply(real, socket, args) : socket.destroy();
+  },
+};
+
+/** The runtime would abort on a handle that is not its own. */
+const START_TLS: ProxyHandler<Real> = {
+  apply(real, socket, args) {
+    if (!args[0] || !handleOf(args[0])) return Reflect.apply(real, socket, args);
+    throw new Error(
+      "A connection within a run cannot carry TLS: let its server listen before the run",
+    );
+  },
+};
+
+/** An `http.Agent` pools connections by a name. These two keep those of each run and process apart. */
+const ADD_REQUEST: ProxyHandler<Real> = {
+  apply(real, agent, [request, options, ...rest]) {
+    const run = runs.getStore();
+    if (run !== undefined && isInRun(run, { ...options, path: options.socketPath })) {
+      if (!pools.has(run)) pools.set(run, ++poolCount);
+      options = { ...options, [POOL]: `:${pools.get(run)}` };
+    }
+    return Reflect.apply(real, agent, [request, options, ...rest]);
+  },
+};
+const POOL_NAME: ProxyHandler<Real> = {
+  apply: (real, agent, args) => Reflect.apply(real, agent, args) + (args[0]?.[POOL] ?? ""),
+};
+
+export function routeClients(): void {
+  wrap(net.Socket.prototype, "connect", CONNECT);
+  wrap(net.Socket.prototype, "_writeGeneric", WRITE);
+  wrap(net.Socket.prototype, "setTimeout", SET_TIMEOUT);
+  wrap(net.Socket.prototype, "resetAndDestroy", RESET);
+  wrap(tls.TLSSocket.prototype, "_wrapHandle", START_TLS);
+  wrap(http.Agent.prototype, "addRequest", ADD_REQUEST);
+  wrap(http.Agent.prototype, "getName", POOL_NAME);
+}

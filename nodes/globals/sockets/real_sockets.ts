@@ -1,0 +1,57 @@
+/** Nothing leaves a run in silence: a real socket gives a warning, or with `realSockets: "fail"` a failure. */
+import dgram from "node:dgram";
+import { liveRun, type Real, wrap } from "../routing.ts";
+import { textOf } from "./addresses.ts";
+
+/** Reports that the calling code uses the address. Returns an error if it must not. */
+export function refusalOf(address: string): Error | null {
+  const run = liveRun();
+  if (run === undefined) return null;
+  const { scenario: { seed }, warnings } = run.live;
+  const advice =
+    "If that is your server, let it listen inside the function, without TLS or HTTP/2. " +
+    "If it is another service, mock it";
+  if (run.main.allowsRealSockets && !run.hasEnded) {
+    warnings.add(
+      `socket ${address}`,
+      `Seed ${seed} has used a real socket to ${address}. What happens there is real: it has no virtual ` +
+        `time and no faults, and its own calls go out. ${advice}. realSockets: "fail" forbids such sockets`,
+    );
+    return null;
+  }
+  const error = new Error(`A real socket to ${address} is forbidden by realSockets. ${advice}`);
+  // The application may catch it.
+  run.fail(error);
+  return error;
+}
+
+function watched(addressOf: (args: never, self: never) => string): ProxyHandler<Real> {
+  const check = (args: unknown[], self?: unknown): void => {
+    const refusal = liveRun() && refusalOf(addressOf(args as never, self as never));
+    if (refusal) throw refusal;
+  };
+  return {
+    apply: (real, self, args) => (check(args, self), Reflect.apply(real, self, args)),
+    construct: (real, args, derived) => (check(args), Reflect.construct(real, args, derived)),
+  };
+}
+
+/** The numbers among the arguments are an offset with a length, a port, or all three. */
+function datagramAddress([, ...args]: unknown[], socket: dgram.Socket): string {
+  const numbers = args.filter((each) => /^\d+$/.test(String(each))).map(Number);
+  const { address, port } = numbers.length % 2 === 0
+    ? socket.remoteAddress()
+    : { address: args[numbers.length], port: numbers.at(-1) as number };
+  return `${textOf({ host: typeof address === "string" ? address : null, port })} (UDP)`;
+}
+
+/** Those that do not go through `net.Socket`. */
+export function watchOtherSockets(): void {
+  wrap(dgram.Socket.prototype, "send", watched(datagramAddress));
+  if (!("Deno" in globalThis)) return;
+  const ofDeno = watched(([options]: [Deno.ConnectOptions]) =>
+    textOf({ ...options, host: options.hostname ?? null })
+  );
+  for (const name of ["connect", "connectTls"]) wrap(Deno, name, ofDeno);
+  wrap(globalThis, "WebSocket", watched(([url]: [string]) => new URL(url).host));
+}

@@ -1,0 +1,104 @@
+/** `fetch` for a server of the run, or for a mock. That of Deno is native, so it cannot use a connection in memory. */
+import http from "node:http";
+import net from "node:net";
+import { pipeline, Readable, type Transform } from "node:stream";
+import tls from "node:tls";
+import zlib from "node:zlib";
+import type { Surroundings } from "../../../lib/own_code/surroundings.ts";
+import { addressOf } from "./addresses.ts";
+import { connectInRun, toMocksOnly } from "./clients.ts";
+import { listenerAt } from "./servers.ts";
+
+/** Taken at the start: a mocking library has seen the call of `fetch` already. */
+const { ClientRequest } = http;
+const WITHOUT_BODY = [204, 205, 304];
+const REDIRECTS = [301, 302, 303, 307, 308];
+const DECODERS = new Map<unknown, () => Transform>([
+  ["gzip", zlib.createUnzip],
+  ["deflate", zlib.createUnzip],
+  ["br", zlib.createBrotliDecompress],
+]);
+
+/** Null if nothing serves the address. */
+export function fetchFromServer(
+  run: Surroundings,
+  request: Request,
+  body: Uint8Array | undefined,
+): Promise<Response | null> {
+  const url = new URL(request.url);
+  const address = addressOf(url);
+  if (url.protocol === "http:" && listenerAt(run, address)) {
+    return exchange(run, request, body, () => connectInRun(run, new net.Socket(), address));
+  }
+  if (!/^https?:$/.test(url.protocol)) return Promise.resolve(null);
+  const connect = (): net.Socket =>
+    url.protocol === "http:" ? net.connect(address) : tls.connect(address);
+  return toMocksOnly(() => exchange(run, request, body, connect));
+}
+
+function exchange(
+  run: Surroundings,
+  { url, method, headers, signal }: Request,
+  body: Uint8Array | undefined,
+  createConnection: () => net.Socket,
+): Promise<Response> {
+  const target = new URL(url);
+  return new Promise((resolve, reject) => {
+    signal.throwIfAborted();
+    const request = new ClientRequest({
+      method,
+      path: target.pathname + target.search,
+      headers: {
+        accept: "*/*",
+        ...Object.fromEntries(headers),
+        ...body && { "content-length": body.length },
+        host: target.host,
+      },
+      createConnection,
+    });
+    let answer: http.IncomingMessage | undefined;
+    signal.addEventListener(
+      "abort",
+      () => run.deliver(() => (answer ?? request).destroy(signal.reason)),
+    );
+    request.on(
+      "error",
+      (cause) => reject(signal.aborted ? signal.reason : new TypeError("fetch failed", { cause })),
+    );
+    request.on("response", (message) => resolve(responseOf(answer = message, method)));
+    request.end(body);
+  });
+}
+
+function responseOf(message: http.IncomingMessage, method: string): Response {
+  const { statusCode: status = 0, statusMessage: statusText = "", rawHeaders } = message;
+  const headers = rawHeaders.flatMap((name, i): [string, string][] =>
+    i % 2 === 0 ? [[name, rawHeaders[i + 1] as string]] : []
+  );
+  if (method === "HEAD" || WITHOUT_BODY.includes(status)) {
+    message.resume();
+    return new Response(null, { status, statusText, headers });
+  }
+  const decoder = DECODERS.get(message.headers["content-encoding"]);
+  const content = decoder === undefined ? message : pipeline(message, decoder(), () => {});
+  return new Response(Readable.toWeb(content) as ReadableStream, { status, statusText, headers });
+}
+
+/** The request that follows a redirect, by the Fetch Standard; null if none does. */
+export function redirectOf(
+  request: Request,
+  body: Uint8Array<ArrayBuffer> | undefined,
+  { status, headers: answered }: Response,
+): Request | null {
+  const { method, signal, redirect } = request;
+  const location = answered.get("location");
+  if (!REDIRECTS.includes(status) || location === null || redirect === "manual") return null;
+  const [url, headers] = [new URL(location, request.url), new Headers(request.headers)];
+  if (url.origin !== new URL(request.url).origin) {
+    for (const name of ["authorization", "cookie"]) headers.delete(name);
+  }
+  const becomesGet = status === 303 ? method !== "HEAD" : status < 303 && method === "POST";
+  if (!becomesGet) return new Request(url, { method, headers, signal, body: body ?? null });
+  for (const name of ["content-type", "content-length"]) headers.delete(name);
+  return new Request(url, { headers, signal });
+}

@@ -1,0 +1,103 @@
+// Three bugs that need a fault of the application itself. `SEEDS` sets how long the right versions run.
+import "dynamo-simulator/globals";
+import assert from "node:assert/strict";
+import process from "node:process";
+import { test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
+import { fuzz, simulate } from "dynamo-simulator/simulation";
+
+/** Strict quorums overlap, so the nodes' faults alone break none of the programs. */
+const STORE = { nodes: 3, config: { sloppy: false } };
+
+async function surely(call) {
+  for (;; await sleep(500)) {
+    const result = await call();
+    if (result.outcome === "ok") return result;
+  }
+}
+
+const survives = (work) => work.then(() => true, (error) => assert.equal(error.code, "crashed"));
+
+const outbox = (isRight) => async (cluster) => {
+  const shop = cluster.process("shop", () => cluster.client());
+  await survives(shop.run(async (client) => {
+    for (const key of isRight ? ["outbox", "order"] : ["order", "outbox"]) {
+      await surely(() => client.put(key, "7"));
+    }
+  }));
+  await cluster.settle();
+  const has = async (key) => (await cluster.client().get(key)).found;
+  assert.ok(!await has("order") || await has("outbox"), "no outbox entry");
+};
+
+/** The right version counts on from what it has read. */
+const newestWins = (isRight) => async (cluster) => {
+  const resolve = (all) => all.toSorted((a, b) => b.json().at - a.json().at)[0];
+  for (const name of ["old", "new"]) {
+    const server = cluster.process(name, () => cluster.client({ resolve }));
+    const isSaved = await survives(server.run(async (client) => {
+      const read = await surely(() => client.get("profile"));
+      const at = isRight ? (read.found ? read.json().at : 0) + 1 : Date.now();
+      await surely(() => client.put("profile", { json: { name, at } }));
+    }));
+    if (!isSaved) return;
+    await sleep(200);
+  }
+  await cluster.settle();
+  const read = await cluster.client({ resolve }).get("profile");
+  assert.equal(read.json().name, "new", "the older write has won");
+};
+
+/** A lock service grants the lease. Its holder checks it, but can be paused after the check. */
+const lease = (isRight) => async (cluster) => {
+  let expiresMs = -1;
+  const acquire = () => cluster.nowMs > expiresMs ? expiresMs = cluster.nowMs + 10_000 : 0;
+  const work = (name) => async (client) => {
+    for (;; await sleep(2_000)) {
+      const untilMs = acquire();
+      if (untilMs === 0) continue;
+      const read = await client.get("payout");
+      if (read.found) return;
+      if (read.outcome !== "ok" || cluster.nowMs > untilMs - 5_000) continue;
+      const paid = await client.put("payout", isRight ? "for job 7" : `by ${name}`);
+      if (paid.outcome === "ok") return;
+    }
+  };
+  const workers = ["a", "b"].map((name) =>
+    cluster.process(name, () => cluster.client()).run(work(name))
+  );
+  await Promise.all(workers.map(survives));
+  await cluster.settle();
+  const { siblings = [] } = await cluster.client().get("payout");
+  assert.ok(new Set(siblings.map((each) => each.text())).size <= 1, "paid twice");
+};
+
+for (
+  const [program, message] of [
+    [
+      outbox,
+      /^no outbox entry\n[^]* 1 drawn fault:\n.*process shop (crashes|restarts)[^]*\[shop\] n\d put order/,
+    ],
+    [
+      newestWins,
+      /^the older write has won\n[^]* 1 drawn fault:\n.*clock of process (old is .* ahead|new is .* behind)/,
+    ],
+    [lease, /^paid twice\n[^]* 1 drawn fault:\n.*process a is paused/],
+  ]
+) {
+  test(`${program.name}: the bug is found, and simulate repeats it with the error's faults`, async () => {
+    const error = await fuzz(STORE, program(false)).then(assert.fail, (error) => error);
+    assert.match(error.message, message);
+    const { seed, faults } = error;
+    const again = await simulate(
+      { ...STORE, seed, faults },
+      (cluster) => program(false)(cluster).catch(({ name }) => name),
+    );
+    assert.deepEqual([again.value, again.history], ["AssertionError", error.history]);
+  });
+
+  test(`${program.name}: the right version passes`, async () => {
+    const seeds = Number(process.env.SEEDS ?? 100);
+    assert.deepEqual((await fuzz({ ...STORE, seeds }, program(true))).warnings, []);
+  });
+}
