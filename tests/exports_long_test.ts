@@ -334,9 +334,14 @@ function checksTypes(project: string): void {
   ) assert.deepEqual(errorsOf(both, { ...strict, ...options }), [], Kind[options.module]);
 }
 
-/** In place of `@types/node`: the little that the examples use. */
+/** In place of `@types/node` and the libraries' types: the little that the examples use. */
 const NODE_TYPES = `
   declare module "node:fs" { export function readFileSync(path: string, as: "utf8"): string; }
+  declare module "axios";
+  declare module "supertest";
+  declare module "express" {
+    export default function (): { post(path: string, serve: (request: any, response: any) => unknown): any };
+  }
   declare module "node:test" {
     export function test(name: string, run: (t: { after(run: () => unknown): void }) => unknown): void;
   }

@@ -2,11 +2,18 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { type Installed, outputOf } from "./installed_package.ts";
+import { EXAMPLES_NEED } from "./installed_testing.ts";
 import { runTask } from "./new_machine.ts";
 import { PROJECT } from "./sources.ts";
 import { examplesOf } from "./user_project.ts";
 
 const LIBRARIES = [
+  "fastify@5.12.10",
+  "got@14.6.6",
+  "msw@2.15.0",
+  "nock@14.0.17",
+  "node-fetch@3.3.2",
+  "undici@7.30.5",
   "hono@4.13.28",
   "p-limit@7.3.3",
   "p-retry@6.2.1",
@@ -29,7 +36,15 @@ export async function testsApplication(t: Deno.TestContext, user: Installed): Pr
   }
   write("package.json", "{}");
   write("preload.mjs", 'import "dynamo-simulator/globals";');
-  await outputOf(cwd, "npm", "install", "--no-audit", "--ignore-scripts", ...LIBRARIES);
+  await outputOf(
+    cwd,
+    "npm",
+    "install",
+    "--no-audit",
+    "--ignore-scripts",
+    ...LIBRARIES,
+    ...EXAMPLES_NEED,
+  );
   await Deno.symlink(user.files, join(cwd, "node_modules", "dynamo-simulator"));
   const passes = async (program: string, ...args: string[]) => {
     const task = runTask(program, { args, cwd, env: { NO_COLOR: "1", TMPDIR: cwd } });
@@ -37,7 +52,7 @@ export async function testsApplication(t: Deno.TestContext, user: Installed): Pr
     return task.stdout();
   };
 
-  for (const name of ["globals", "answers", "shop"]) {
+  for (const name of ["globals", "answers", "shop", "sockets", "classic_bugs", "mocks"]) {
     await t.step(
       `${name} in Node.js`,
       async () => void await passes("node", "--test", `${name}.test.mjs`),

@@ -10,6 +10,7 @@ import { PROJECT } from "./sources.ts";
 import { type Example, examplesOf } from "./user_project.ts";
 
 const IMPORT = 'import { startCluster } from "dynamo-simulator/testing";';
+export const EXAMPLES_NEED = ["axios@1.23.0", "express@5.3.0", "supertest@7.3.2"];
 const NODE = ["node"];
 /** The project's own `deno.json` is broken on purpose. */
 const DENO = [Deno.execPath(), "run", "-A", "--no-config", "--node-modules-dir=manual"];
@@ -148,8 +149,17 @@ async function runsManual(user: Installed, folder: string, TMPDIR: string): Prom
   await assertPrint(user, [...others, ...await examplesOf(page("scenarios.md"))], TMPDIR);
 }
 
-export function runsExamples(user: Installed): Promise<void> {
+export async function runsExamples(user: Installed): Promise<void> {
   assert.deepEqual(examplesIn(user.files), examplesIn(PROJECT));
+  // Above the project, so that npm leaves the installed package alone.
+  await outputOf(
+    join(user.cwd, ".."),
+    "npm",
+    "install",
+    "--prefix=.",
+    "--no-audit",
+    ...EXAMPLES_NEED,
+  );
   // For the files of failing runs.
   return withDirectory((TMPDIR) => runsManual(user, user.files, TMPDIR));
 }
