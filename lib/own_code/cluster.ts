@@ -114,6 +114,8 @@ const IN_DOUBT = "ranges are in doubt";
 const LOOK_MS = [5, 1_000] as const;
 /** So long do `restart` and `settle` wait for a process's `start`, which may be a worker's endless loop. */
 const START_MS = 10_000;
+/** Within this time, clients have heard that a process has closed their connections. */
+const CLOSE_MS = 2;
 
 export function clusterOf(
   main: Surroundings,
@@ -169,11 +171,11 @@ export function clusterOf(
       await sleep(history.size === requestsBefore ? pauseMs : pauseMs * looks.float());
     }
   };
-  const untilStarted = async (starting: readonly ApplicationProcess[]): Promise<void> => {
+  const untilStarted = async (process: ApplicationProcess): Promise<void> => {
     const endMs = cluster.nowMs + START_MS;
-    for (let pauseMs: number = LOOK_MS[0]; cluster.nowMs < endMs; pauseMs *= 2) {
-      if (starting.every(({ isUp }) => isUp)) return;
+    for (let pauseMs: number = CLOSE_MS; cluster.nowMs < endMs; pauseMs *= 2) {
       await sleep(Math.min(LOOK_MS[1], pauseMs));
+      if (process.isUp) return;
     }
   };
 
@@ -260,7 +262,7 @@ export function clusterOf(
       if (process !== undefined) {
         begin({ kind: "restart", node: processId(id) });
         process.faults.end(isCrash);
-        return untilStarted([process]);
+        return untilStarted(process);
       }
       if (machineOf(id).isGone) throw new Error(`Cannot restart ${id}: it has left the cluster`);
       const ended = live.end((fault) => "downMs" in fault && "node" in fault && fault.node === id);
@@ -295,13 +297,17 @@ export function clusterOf(
       live.end(() => true);
       const underWay = new Set(world.waiting.filter(isMoving));
       const startedByMs = cluster.nowMs + Math.min(START_MS, convergeWithinMs / 2);
+      let calmAtMs = processes.declared.length > 0 ? cluster.nowMs + CLOSE_MS : 0;
       return until("settle()", () => {
         // The scenario may list faults that begin meanwhile.
         if ([...world.faults.active.values()].some(({ kind }) => kind !== "leave")) {
           live.end(() => true);
         }
         processes.heal(() => true);
-        if (processes.declared.some(({ isBehind }) => isBehind)) return "a process catches up";
+        if (processes.declared.some(({ isBehind }) => isBehind)) {
+          calmAtMs = cluster.nowMs + CLOSE_MS;
+        }
+        if (cluster.nowMs < calmAtMs) return "a process catches up";
         const isStarting = processes.declared.some(({ isUp }) => !isUp);
         if (isStarting && cluster.nowMs < startedByMs) return "a process is starting";
         const why = whyUnsettled(live, underWay);

@@ -33,7 +33,7 @@ export interface FuzzResult {
   readonly seeds: number;
   /** The seeds in which no write was acknowledged, so that they show little. */
   readonly unproven: number;
-  /** The seeds in which no fault was in effect during any request of the function. */
+  /** The seeds in which no fault met a process or a request of the function. */
   readonly unfaulted: number;
   /** What may make this result mean little. It was also printed with `console.warn`. */
   readonly warnings: readonly string[];
@@ -74,7 +74,7 @@ export async function fuzzOn(
   run: Program<unknown>,
 ): Promise<FuzzResult> {
   const fields = fieldsOf(options, run);
-  const limitMs = fields.has("timeLimitMs")
+  const limitMs = fields.has("timeLimitMs") && options.timeLimitMs !== Infinity
     ? fields.number("timeLimitMs", 0, Number.MAX_SAFE_INTEGER)
     : Infinity;
   const wanted = fields.integer("seeds", 1, SEEDS_MAX, limitMs === Infinity ? 100 : SEEDS_MAX);
@@ -92,10 +92,27 @@ export async function fuzzOn(
   const endMs = platform.nowMs() + limitMs;
   const isStopped = (): boolean => signal?.aborted === true || platform.nowMs() >= endMs;
   const { warnings } = common;
-  // Without the import nothing is promised, and a program may count its runs.
-  const repeated = routerOf() === undefined
-    ? []
-    : [0, wanted >> 1, wanted - 1].map((i) => from + i);
+  const passed = async (seed: number): Promise<Trial<unknown>> => {
+    const setting = { ...common, scenario: { ...common.scenario, seed } };
+    const trial = await runTrial({ ...setting, signal }, run, drawing(seed, kinds));
+    const { ending } = trial;
+    const isAborted = signal?.aborted && "error" in ending && ending.error === signal.reason;
+    if (failureOf(trial) !== null && !isAborted) {
+      throw await errorOf(trial, setting, run, isStopped);
+    }
+    if (signal?.aborted) throw signal.reason;
+    return trial;
+  };
+  const repeat = async (trial: Trial<unknown>): Promise<void> => {
+    // Without the import nothing is promised, and a program may count its runs.
+    if (routerOf() === undefined) return;
+    const { seed } = trial.scenario;
+    const again = await passed(seed);
+    if (firstDifference(trial, again) === null) return;
+    const said = `Seed ${seed} went otherwise in a second run, so a failure may not repeat.`;
+    warnings.add("repeat", [said, ...whyNotRepeated(trial, again)].join("\n"));
+  };
+  let first: Trial<unknown> | undefined;
   const operations = { total: 0, ok: 0, failed: 0, indeterminate: 0 };
   /** By process, whether any seed had a message of it. */
   const isUsed = new Map<string, boolean>();
@@ -103,23 +120,9 @@ export async function fuzzOn(
   if (signal?.aborted) throw signal.reason;
   do {
     const seed = from + seeds++;
-    const setting = { ...common, scenario: { ...common.scenario, seed } };
-    const passed = async (): Promise<Trial<unknown>> => {
-      const trial = await runTrial({ ...setting, signal }, run, drawing(seed, kinds));
-      const isAborted = signal?.aborted && "error" in trial.ending &&
-        trial.ending.error === signal.reason;
-      if (failureOf(trial) !== null && !isAborted) {
-        throw await errorOf(trial, setting, run, isStopped);
-      }
-      if (signal?.aborted) throw signal.reason;
-      return trial;
-    };
-    const trial = await passed();
-    const again = repeated.includes(seed) ? await passed() : null;
-    if (again !== null && firstDifference(trial, again) !== null) {
-      const said = `Seed ${seed} went otherwise in a second run, so a failure may not repeat.`;
-      warnings.add("repeat", [said, ...whyNotRepeated(trial, again)].join("\n"));
-    }
+    const trial = await passed(seed);
+    first ??= trial;
+    if (seed === from || seed === from + Math.floor(wanted / 2)) await repeat(trial);
     if ("value" in trial.ending && trial.ending.value === false) {
       warnings.add(
         "false",
@@ -136,6 +139,8 @@ export async function fuzzOn(
     if (!hasWritten(trial)) unproven++;
     if (!isFaulted(trial)) unfaulted++;
   } while (seeds < wanted && !isStopped());
+  // State may take many runs to show, as that of a limiter does.
+  if (seeds > 2) await repeat(first);
   if (seeds < wanted && fields.has("seeds")) {
     const share = `${formatCount(seeds)} of ${formatCount(wanted)}`;
     warnings.add("time", `Only ${share} seeds ran within timeLimitMs`);
@@ -167,10 +172,12 @@ function hasWritten({ operations, setupRequests }: Trial<unknown>): boolean {
   return (own.length > 0 ? own : writes).some(({ outcome }) => outcome === "ok");
 }
 
-/** Whether a fault was in effect while a request of the function was under way. */
-function isFaulted({ operations, setupRequests, faults }: Trial<unknown>): boolean {
+/** Whether a fault has met a process, or was in effect while a request of the function was under way. */
+function isFaulted(
+  { operations, setupRequests, scenario, hasProcessFaults }: Trial<unknown>,
+): boolean {
   const requests = operations.slice(setupRequests);
-  return faults.some((fault) => {
+  return hasProcessFaults || scenario.faults.some((fault) => {
     const [fromUs, untilUs] = [usOf(fault.atMs), usOf(fault.atMs + durationOf(fault))];
     return requests.some(({ startedAt, endedAt }) => startedAt <= untilUs && fromUs <= endedAt);
   });

@@ -18,7 +18,8 @@ import { entriesOf } from "./simulate.ts";
 import { type Program, runTrial, type Trial } from "./trial.ts";
 
 const NAME_LENGTH_MAX = 100;
-const EARLIER_OCCASIONS_MAX = 30;
+/** By how many messages a fault is moved at most, for each other fault that this may save. */
+const MOVES_PER_FAULT = 10;
 const UNLIKE_THE_WORLD =
   "If it passes outside a run: here the year is 2025, and a timeout overtakes real I/O " +
   "such as files and import().";
@@ -97,15 +98,21 @@ async function shrunk(
     if (size > 1 || best === before) size >>= 1;
   }
   for (const hung of first.drawn.values()) if (best.drawn.size > 1) await stillFails([hung]);
-  // The others may only cause retries, without which a process's fault would hang on an earlier message.
-  for (const { fault, request: last } of hungOf(best)) {
-    if (processOf(fault) === undefined) continue;
-    for (
-      let request = 1;
-      request < Math.min(last, EARLIER_OCCASIONS_MAX) && best.drawn.size > 1;
-      request++
-    ) {
-      await stillFails([{ fault, request }]);
+  // The others may only add retries or end work early, which moves the decisive message of a process. So
+  // its latest faults are tried alone, at the messages nearest to their own.
+  const latest = hungOf(best).filter(({ fault }) => processOf(fault) !== undefined).reverse();
+  const kindOf = ({ fault }: Hung): string => `${fault.kind} ${processOf(fault)}`;
+  const candidates = latest.filter((hung) =>
+    hung.fault.kind !== "clock-skew" &&
+    hung === latest.find((each) => kindOf(each) === kindOf(hung))
+  );
+  for (let by = 0; by <= MOVES_PER_FAULT * (best.drawn.size - 1); by++) {
+    for (const { fault, request: drawnAt } of candidates) {
+      for (const request of new Set([drawnAt - by, drawnAt + by])) {
+        if (request > 0 && best.drawn.size > 1) {
+          await stillFails([{ fault: { ...fault, atMs: 0 }, request }]);
+        }
+      }
     }
   }
   return best;

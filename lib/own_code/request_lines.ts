@@ -7,7 +7,7 @@ import type { Trial } from "./trial.ts";
 
 type Requests = Pick<Trial<unknown>, "operations" | "scenario" | "aborted" | "senders">;
 
-/** Requests for one key that follow each other and read the same, at whichever node. */
+/** One process's equal requests with equal answers, between which nothing else happened to their key. */
 interface Fold {
   readonly words: string;
   readonly first: Operation;
@@ -55,15 +55,15 @@ export function requestLines(trial: Requests, message: string): string[] {
 
 function folded(trial: Requests): Fold[] {
   const folds: Fold[] = [];
-  const latest = new Map<string, Fold>();
+  /** By key, the folds that can still grow. */
+  const open = new Map<string, Fold[]>();
   for (const each of trial.operations) {
-    // That two processes have written the same may be just the fault.
-    const writer = isWrite(each) ? trial.senders.get(each.id) : undefined;
-    const words = `${writer} ${wordsOf(each, trial, Infinity)}`;
-    let fold = latest.get(each.key);
-    if (fold?.words !== words) {
+    const [words, sender] = [wordsOf(each, trial, Infinity), trial.senders.get(each.id)];
+    const alike = open.get(each.key)?.filter((fold) => fold.words === words) ?? [];
+    let fold = alike.find(({ first }) => trial.senders.get(first.id) === sender);
+    if (fold === undefined) {
       folds.push(fold = { words, first: each, last: each, count: 0 });
-      latest.set(each.key, fold);
+      open.set(each.key, [...alike, fold]);
     }
     fold.last = each;
     fold.count++;
@@ -71,7 +71,7 @@ function folded(trial: Requests): Fold[] {
   return folds;
 }
 
-/** The first request in which two runs differ; null if there is none. */
+/** The first request in which two runs differ, or else their lengths; null if they are alike. */
 export function firstDifference(first: Requests, second: Requests): string[] | null {
   const lineAt = (trial: Requests, i: number, lengthMax: number): string =>
     trial.operations[i] === undefined
@@ -88,7 +88,8 @@ export function firstDifference(first: Requests, second: Requests): string[] | n
       ...[first, second].map((trial) => `  ${lineAt(trial, i, 2 * TEXT_LENGTH_MAX)}`),
     ];
   }
-  return null;
+  const ends = [first, second].map(({ scenario }) => scenario.durationMs);
+  return ends[0] === ends[1] ? null : [`The runs took ${ends.join(" ms and ")} ms.`];
 }
 
 function timeOf({ startedAt }: Operation): string {

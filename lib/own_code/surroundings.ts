@@ -32,6 +32,8 @@ export class Surroundings implements AmbientRun {
   readonly bytes: SeededRandom;
   readonly network: SeededRandom;
   allowsRealSockets = true;
+  /** The names of the processes that have never been up, so that their ports are not known yet. */
+  readonly starting = new Set<string>();
   /** The first error of the program, be it in background work. */
   failure: { readonly error: unknown } | null = null;
   /** Resolves when the real work has ended that virtual time waits for; null if there is none. */

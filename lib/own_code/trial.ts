@@ -29,8 +29,7 @@ export interface Trial<T> {
   /** Repeats the run without the program. */
   readonly scenario: Scenario;
   readonly processes: readonly { readonly name: string; readonly hasMessages: boolean }[];
-  /** All faults of nodes and processes that have begun, each as long as it lasted. */
-  readonly faults: readonly Fault[];
+  readonly hasProcessFaults: boolean;
   /** The drawn faults that have begun. */
   readonly drawn: ReadonlyMap<Fault, Hung>;
   /** For those that the program has ended, how long they lasted. */
@@ -96,8 +95,6 @@ export async function runTrial<T>(
       `\`faults\` names process ${name}, which was never declared`,
     );
   }
-  const ofProcesses = processes.declared.flatMap(({ faults }) => faults.begun)
-    .map((fault) => live.shortened.get(fault) ?? fault);
   return {
     ending: surroundings.failure ?? returned as { readonly value: T },
     result,
@@ -107,7 +104,7 @@ export async function runTrial<T>(
     setupRequests,
     scenario: live.scenario,
     processes: processes.declared,
-    faults: [...live.scenario.faults, ...ofProcesses],
+    hasProcessFaults: processes.declared.some(({ faults }) => faults.begun.length > 0),
     drawn: drawn.timed,
     shortened: live.shortened,
   };
@@ -122,7 +119,8 @@ async function takeTurns(
   check: () => void = () => {},
 ): Promise<void> {
   const isOver = (): boolean => surroundings.failure !== null || isDone();
-  const hasReturned = (): boolean => isOver() || !live.isIdle || surroundings.held !== null;
+  const hasReturned = (): boolean =>
+    isOver() || !live.isIdle || surroundings.held !== null || signal?.aborted === true;
   for (await platform.nextTurn();; await platform.nextTurn()) {
     routerOf()?.refresh();
     if (surroundings.failure === null && surroundings.held !== null) await surroundings.held;

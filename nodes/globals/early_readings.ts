@@ -12,7 +12,8 @@ export type Clock = "date" | "uptime";
 
 interface Reading {
   readonly file: string;
-  readonly place: string;
+  /** Of the reading, and of its caller if that is in the same file. */
+  readonly lines: readonly number[];
   readonly isInConstructor: boolean;
   readonly isLoading: boolean;
 }
@@ -26,8 +27,8 @@ const CONSTRUCTOR_FRAMES = 3;
 
 /** By clock and file, with the time that was read. */
 const early = new Map<string, Reading & { readonly ms: number }>();
-/** They call `fuzz` or `simulate`, and may time it. */
-const testFiles = new Set<string>();
+/** By file, the line that has last called `fuzz` or `simulate`. */
+const testLines = new Map<string, number>();
 /** The keys of `early` whose objects the current run has made again. */
 const remade = new Set<string>();
 const looks = { outside: 0, inside: 0 };
@@ -49,22 +50,30 @@ function readingOf(frames: readonly NodeJS.CallSite[]): Reading {
   const file = frames[0]?.getFileName() ?? "";
   return {
     file,
-    place: `${file}:${frames[0]?.getLineNumber()}`,
+    lines: frames.slice(0, 2).filter((frame) => frame.getFileName() === file)
+      .map((frame) => frame.getLineNumber() ?? 0),
     isInConstructor: frames.slice(0, CONSTRUCTOR_FRAMES).some((frame) =>
       frame.isConstructor() && frame.getFileName()
     ),
-    // The code of a module is a function that begins in its first line.
-    isLoading: frames.some((frame) =>
-      !frame.getFunctionName() && frame.getEnclosingLineNumber?.() === 1
-    ),
+    isLoading: frames.some((frame) => isOfModule(frame, frame === frames.at(-1))),
   };
+}
+
+/** The code of a module is a function without a name that begins in its first line. Deno tells no such line. */
+function isOfModule(frame: NodeJS.CallSite, isOutermost: boolean): boolean {
+  const [name, line] = [frame.getFunctionName() ?? "", frame.getEnclosingLineNumber?.()];
+  if (name.endsWith("_compile")) return true;
+  return ["", "Object.<anonymous>"].includes(name) &&
+    (line === undefined ? isOutermost : line === 1);
 }
 
 export function beginReadings(): void {
   looks.outside = looks.inside = 0;
   remade.clear();
   if (early.size === 0) return;
-  for (const frame of framesBelow(beginReadings)) testFiles.add(frame.getFileName() ?? "");
+  for (const frame of framesBelow(beginReadings)) {
+    testLines.set(frame.getFileName() ?? "", frame.getLineNumber() ?? 0);
+  }
 }
 
 /** `trap`: the function that the reader has called. */
@@ -74,28 +83,41 @@ export function noteReading(
   ms: number,
   trap: (...args: never[]) => unknown,
 ): void {
-  if (
-    run === undefined ? looks.outside++ > LOOKS_MAX : early.size === 0 || looks.inside++ > LOOKS_MAX
-  ) return;
-  const reading = readingOf(framesBelow(trap));
-  const { file, place, isInConstructor, isLoading } = reading;
-  const key = `${clock} ${file}`;
-  const first = early.get(key);
   if (run === undefined) {
-    const isKept = isInConstructor || (isLoading && !file.includes("node_modules"));
-    if (isKept && !first?.isInConstructor && !/^(node:|ext:|$)/.test(file)) {
-      early.set(key, { ...reading, ms });
-    }
-  } else if (first?.isInConstructor ? isInConstructor : place === first?.place) {
-    remade.add(key);
-  } else if (
-    first && ms < first.ms && !remade.has(key) && (first.isInConstructor || !testFiles.has(file))
-  ) {
-    run.live.warnings.add(
-      "backwards",
-      `Time has run backwards for ${file}, which read the real clock before the run, and an earlier time in it. ${ADVICE}`,
-    );
+    if (looks.outside++ < LOOKS_MAX) remember(clock, ms, readingOf(framesBelow(trap)));
+    return;
   }
+  if (early.size === 0 || looks.inside++ >= LOOKS_MAX) return;
+  const reading = readingOf(framesBelow(trap));
+  const key = `${clock} ${reading.file}`;
+  const first = early.get(key);
+  if (first === undefined || ms >= first.ms) return;
+  if (first.isInConstructor ? reading.isInConstructor : `${reading.lines}` === `${first.lines}`) {
+    remade.add(key);
+  }
+  if (remade.has(key) || isStopwatch(first, reading)) return;
+  run.live.warnings.add(
+    "backwards",
+    `Time has run backwards for ${first.file}, which has read the real clock outside the run, and an ` +
+      `earlier time in it. ${ADVICE}`,
+  );
+}
+
+function remember(clock: Clock, ms: number, reading: Reading): void {
+  const { file, isInConstructor, isLoading } = reading;
+  const key = `${clock} ${file}`;
+  const isKept = isInConstructor ||
+    (isLoading && !file.includes("node_modules") && !early.has(key));
+  if (isKept && !/^(node:|ext:|$)/.test(file)) early.set(key, { ...reading, ms });
+}
+
+/** A test may time itself. What it keeps for its application is read by code between there and its run. */
+function isStopwatch(
+  { file, lines: [kept = 0], isInConstructor }: Reading,
+  { lines: [read = 0] }: Reading,
+): boolean {
+  const called = testLines.get(file);
+  return called !== undefined && !isInConstructor && !(kept < read && read < called);
 }
 
 /** Whatever waits for a real date waits for years, and Node.js takes such a delay for 1 ms. */

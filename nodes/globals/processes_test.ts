@@ -166,3 +166,24 @@ Deno.test("process: a slip gets an error with its cause", async () => {
     await assert.rejects(valueOf(run, { durationMs: 1_000 }), cause);
   }
 });
+
+Deno.test("process: the report folds each one's polls apart", async () => {
+  const { message } = await fuzz({ nodes: 1, kinds: [] }, async (cluster) => {
+    const [a, b] = ["a", "b"].map((name) => cluster.process(name, () => cluster.client()));
+    for (const each of [a, b, a, b, a]) await each.run((client) => client.get("lease"));
+    assert.fail("both");
+  }).catch((error) => error);
+  assert.match(
+    message,
+    /\[a\] n1 get lease → absent \(3 times.*\n.*\[b\] n1 get lease → absent \(2 times/,
+  );
+});
+
+Deno.test("fuzz: state that takes many seeds to show is warned of", async () => {
+  let calls = 0;
+  const limited = (cluster) => ++calls > 3 || cluster.client().put("k", "v");
+  const { warnings } = await fuzz({ seeds: 10, nodes: 1, kinds: [] }, limited);
+  assert.match(warnings.join(), /^Seed 1 went otherwise[^]*a limiter/);
+  const slower = await fuzz({ seeds: 1, nodes: 1, kinds: [] }, () => sleep(++calls));
+  assert.match(slower.warnings.join(), /The runs took/);
+});

@@ -15,6 +15,7 @@ import {
 import { promisify } from "node:util";
 import { DynamoClient } from "dynamo-simulator/client";
 import { fuzz, simulate } from "dynamo-simulator/simulation";
+import { isOpen } from "./limiter.cjs";
 
 const ONE = { nodes: 1 };
 const valueOf = async (run, seed = 1) => (await simulate({ ...ONE, seed }, run)).value;
@@ -205,6 +206,7 @@ test("time that runs backwards for an earlier object is warned of", async () => 
     /timer of \d+ days, which overflows/,
   );
   assert.equal(await warningsOf(() => Date.now()), "");
+  assert.match(await warningsOf(isOpen), /backwards for .*limiter\.cjs/);
   class Window {
     startMs = Date.now();
     isOver = () => Date.now() > this.startMs + 1_000;

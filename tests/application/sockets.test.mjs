@@ -4,6 +4,7 @@ import { Buffer } from "node:buffer";
 import dgram from "node:dgram";
 import { once } from "node:events";
 import http from "node:http";
+import http2 from "node:http2";
 import net from "node:net";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -220,4 +221,74 @@ test("a real socket gives one warning, or fails and sends nothing, also if it is
     new RegExp(`:${port} .UDP`),
   )
     .finally(() => udp.close());
+});
+
+test("requests that wait in the pool of a process die with it", async () => {
+  const pools = [
+    (httpAgent = new http.Agent({ maxSockets: 1 })) => (path) => axios(APP + path, { httpAgent }),
+    (pool = new undici.Pool(APP, { connections: 1 })) => (path) =>
+      pool.request({ path, method: "GET" }),
+  ];
+  for (const start of pools) {
+    await simulate(ONE, async (cluster) => {
+      const seen = [];
+      http.createServer(({ url }, response) => {
+        seen.push(url);
+        setTimeout(() => response.end(), 100);
+      }).listen(3000);
+      await cluster.process("shop", start).run((get) => {
+        for (const path of ["/x", "/y", "/z"]) get(path).finally(() => seen.push("dead code"));
+      });
+      await sleep(50);
+      cluster.crash("shop");
+      await sleep(1_000);
+      assert.deepEqual(seen, ["/x"]);
+    });
+  }
+});
+
+test("a request waits for a process that is starting, and finds it after a restart or a pause", async () => {
+  for (const ask of Object.values(CLIENTS)) {
+    await simulate(ONE, async (cluster) => {
+      cluster.process(
+        "shop",
+        () => sleep(300).then(() => fastify().get("/", () => "up").listen({ port: 3000 })),
+      );
+      assert.equal(await ask(APP, 3_000), "up");
+      cluster.process(
+        "quick",
+        () => http.createServer((_, response) => response.end("up")).listen(3001),
+      );
+      const paused = () => (cluster.pause("quick"), sleep(9_000).then(cluster.settle));
+      for (const act of [() => {}, () => cluster.restart("quick"), paused]) {
+        await act();
+        assert.equal(await ask("http://localhost:3001", 3_000), "up");
+      }
+      cluster.process("stuck", () => new Promise(() => {}));
+      await assert.rejects(ask("http://localhost:3002", 30_000), hasCode(/ECONNREFUSED/));
+    });
+  }
+});
+
+test("an HTTP/2 session that is open already does not leave a run in silence", async () => {
+  const server = http2.createServer((_, response) => response.end());
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const address = `127.0.0.1:${server.address().port}`;
+  const session = http2.connect(`http://${address}`);
+  const call = () => session.request().toArray();
+  await call();
+  await assert.rejects(simulate(ONE, call), new RegExp(address))
+    .finally(() => (session.destroy(), server.close()));
+});
+
+test("a body that breaks off is a TypeError for fetch", async () => {
+  await simulate(ONE, async (cluster) => {
+    cluster.process(
+      "shop",
+      () => http.createServer((_, response) => response.write("half")).listen(3000),
+    );
+    const response = await fetch(APP);
+    cluster.crash("shop");
+    await assert.rejects(response.text(), { name: "TypeError", message: "terminated" });
+  });
 });

@@ -10,6 +10,9 @@ interface Call {
   readonly crash: () => void;
 }
 
+/** A `start` may return without awaiting its server, which Fastify opens some turns later. */
+const LISTEN_MS = 5;
+
 export class ApplicationProcess {
   readonly faults: FaultSchedule;
   hasMessages = false;
@@ -45,6 +48,7 @@ export class ApplicationProcess {
   declare(start: () => unknown): void {
     this.faults.beginDue();
     this.start = start;
+    this.main.starting.add(this.name);
     this.main.onEnd(() => this.surroundings?.end());
     this.followFaults();
   }
@@ -58,7 +62,10 @@ export class ApplicationProcess {
     if (typeof work !== "function") throw new TypeError("run needs a function");
     const { live, current: caller } = this.main;
     // Made here, so that its stack shows the call.
-    const crashed = new Error(`Process ${this.name} has crashed before the work of run() ended`);
+    const crashed = new Error(
+      `Process ${this.name} has crashed before the work of run() ended. ` +
+        'Under fuzz, expect that and catch the code "crashed"',
+    );
     return new Promise((resolve, reject) => {
       const end = (settle: () => void): void => {
         if (!this.calls.delete(call)) return;
@@ -107,6 +114,7 @@ export class ApplicationProcess {
         const value = typeof Object(result).then === "function" ? await result : result;
         if (surroundings.hasEnded) return;
         this.started = { value };
+        surroundings.after(LISTEN_MS, () => this.main.starting.delete(this.name));
         for (const call of [...this.calls]) call.begin();
       } catch (error) {
         surroundings.fail(error);

@@ -18,6 +18,8 @@ const LONGEST_MS = [10, 400, 5_000, 30_000];
 const LONGEST_PAUSES_MS = [2_000, 30_000, 120_000, 120_000];
 /** The chance of a fault at the first write, and after how many messages it has fallen to a half. */
 const PACES = [[0.6, 3], [0.3, 8], [0.15, 20], [0.04, 100]] as const;
+/** Of that chance, the share at a read. Some processes crash at none, so that they live to make their writes. */
+const AT_READS = 0.5;
 const WRONG_CLOCKS = 0.4;
 /** A process has one of these sets, as one kind hides another: a crash ends what a pause has held up. */
 const MIXES: readonly (readonly FaultKind[])[] = [
@@ -37,6 +39,7 @@ export function drawingFor(name: string, seed: number, kinds: readonly FaultKind
   );
   const chosen = mixes.length === 0 ? [] : pick(random, mixes);
   const [first, half] = pick(random, PACES);
+  const atReads = chosen.includes("crash") ? pick(random, [0, AT_READS]) : AT_READS;
   // Apart, so that polls do not use up the faults of the writes that follow.
   let [writes, reads] = [0, 0];
   const upTo = (longest: readonly number[]): number => integer(random, 1, pick(random, longest));
@@ -47,7 +50,7 @@ export function drawingFor(name: string, seed: number, kinds: readonly FaultKind
       const byMs = upTo(LONGEST_MS) * (occasion === "new" ? pick(random, [-1, 1]) : 1);
       return { kind: "clock-skew", atMs: 0, forMs: DURATION_MS_MAX, node, byMs };
     }
-    const share = occasion.isWrite ? half / (half + writes++) : half / (half + reads++) / 2;
+    const share = occasion.isWrite ? half / (half + writes++) : half / (half + reads++) * atReads;
     if (chosen.length === 0 || !chance(random, first * share)) return null;
     // A microsecond after an answer, the process has decided by it, and has sent nothing yet.
     const nearUs = occasion.isLeaving ? 0 : pick(random, [0, 1]);

@@ -14,6 +14,7 @@ import { handleOf, type InnerSocket, MemoryHandle, systemError } from "./memory_
 import { acceptAtNode } from "./node_server.ts";
 import { refusalOf } from "./real_sockets.ts";
 import { listenerAt } from "./servers.ts";
+import { mayListenSoon, untilKnown } from "./starting_servers.ts";
 import { noteConnection } from "./undici.ts";
 
 interface Chunk {
@@ -38,10 +39,11 @@ function originOf({ host, port }: Address): string {
 }
 
 function isInRun(run: Surroundings, address: Address): boolean {
-  return (listenerAt(run, address) ?? run.nodeAt(`${originOf(address)}/`)) !== undefined;
+  return (listenerAt(run, address) ?? run.nodeAt(`${originOf(address)}/`)) !== undefined ||
+    mayListenSoon(run, address);
 }
 
-/** The address must be that of a node, or of a server of the run. */
+/** The connection is refused unless a node or a server of the run has the address. */
 export function connectInRun(run: Surroundings, given: net.Socket, address: Address): net.Socket {
   const socket = given as InnerSocket;
   const origin = originOf(address);
@@ -66,8 +68,12 @@ export function connectInRun(run: Surroundings, given: net.Socket, address: Addr
       ? listenerAt(run, address)?.accept(handle)
       : acceptAtNode(node, origin, handle);
     if (isAccepted) return handle.notify(() => connected(socket));
+    const isUnknown = node === undefined && mayListenSoon(run, address);
+    const why = isUnknown
+      ? `: the start of ${[...run.main.starting].join(", ")} has not returned`
+      : "";
     const error = Object.assign(
-      systemError("connect", "ECONNREFUSED", textOf(address)),
+      systemError("connect", "ECONNREFUSED", textOf(address) + why),
       infoOf(address),
     );
     // It takes time, or a loop that tries at once would never see the node return.
@@ -100,14 +106,20 @@ const CONNECT: ProxyHandler<Real> = {
     // nock has taken over its writes, and connects another socket for what it lets through.
     const isMock = Object.hasOwn(socket, "_writeGeneric");
     if (run === undefined || isMock) return Reflect.apply(real, socket, args);
-    if (!(socket instanceof tls.TLSSocket) && isInRun(run, address)) {
-      if (callback !== null) socket.once("connect", callback);
-      return connectInRun(run, socket, address);
-    }
-    const refusal = unmocked.getStore() ?? refusalOf(textOf(address));
-    if (refusal === null) return Reflect.apply(real, socket, args);
+    const connect = (isInside: boolean): unknown => {
+      if (isInside) {
+        return connectInRun(run, callback ? socket.once("connect", callback) : socket, address);
+      }
+      const refusal = unmocked.getStore() ?? refusalOf(textOf(address));
+      if (refusal === null) return Reflect.apply(real, socket, args);
+      socket.connecting = true;
+      Promise.resolve().then(() => run.deliver(() => socket.destroy(refusal)));
+      return socket;
+    };
+    if (socket instanceof tls.TLSSocket) return connect(false);
+    if (!mayListenSoon(run, address)) return connect(isInRun(run, address));
     socket.connecting = true;
-    Promise.resolve().then(() => socket.destroy(refusal));
+    untilKnown(run, address).then((isInside) => socket.destroyed || connect(isInside));
     return socket;
   },
 };
@@ -180,7 +192,12 @@ const ADD_REQUEST: ProxyHandler<Real> = {
     const run = runs.getStore();
     if (run !== undefined && isInRun(run, { ...options, path: options.socketPath })) {
       if (!pools.has(run)) pools.set(run, ++poolCount);
-      options = { ...options, [POOL]: `:${pools.get(run)}` };
+      const pool = `:pool ${pools.get(run)}:`;
+      options = { ...options, [POOL]: pool };
+      const forget = run.onEnd(() => {
+        for (const name in agent.requests) if (name.includes(pool)) delete agent.requests[name];
+      });
+      request.once("socket", forget);
     }
     return Reflect.apply(real, agent, [request, options, ...rest]);
   },

@@ -20,7 +20,7 @@ export interface InnerSocket extends Socket {
   parser?: { remove?(): void; close(): void } | null;
 }
 
-export interface Route {
+interface Route {
   readonly local: AddressInfo;
   readonly remote: AddressInfo;
   /** Null for a node, whose requests get their latencies and faults from the simulator. */
@@ -209,9 +209,11 @@ export class MemoryHandle {
 
   /** The operating system closes what a dead process has left open. */
   #abandon(): void {
+    if (!this.#owner.hasEnded) return;
     this.#isClosed = true;
     this.#sendEnd();
-    scopeIn(this.#owner.main)(() => {
+    // In the dead owner, so that whatever a pool starts next is dead too.
+    this.#scope(() => {
       for (const socket of new Set([this.#front, this.#socket])) this.onAbandoned(socket);
       nextTick(() => this.#onClosed?.());
     });

@@ -1,7 +1,16 @@
 /** Nothing leaves a run in silence: a real socket gives a warning, or with `realSockets: "fail"` a failure. */
 import dgram from "node:dgram";
+import http2 from "node:http2";
+import type { AddressInfo, Server } from "node:net";
 import { liveRun, type Real, wrap } from "../routing.ts";
-import { textOf } from "./addresses.ts";
+import { addressOf, textOf } from "./addresses.ts";
+
+/** A real server that each run starts anew has another port each time, and is warned of once. */
+const ownPorts = new Set<string>();
+
+export function noteRealServer(server: Server): void {
+  server.once("listening", () => ownPorts.add(`${(server.address() as AddressInfo)?.port}`));
+}
 
 /** Reports that the calling code uses the address. Returns an error if it must not. */
 export function refusalOf(address: string): Error | null {
@@ -13,7 +22,9 @@ export function refusalOf(address: string): Error | null {
     "If it is another service, mock it";
   if (run.main.allowsRealSockets && !run.hasEnded) {
     warnings.add(
-      `socket ${address}`,
+      ownPorts.has(address.replace(/^(localhost|127\.0\.0\.1|\[::1\]):/, ""))
+        ? "own server"
+        : `socket ${address}`,
       `Seed ${seed} has used a real socket to ${address}. What happens there is real: it has no virtual ` +
         `time and no faults, and its own calls go out. ${advice}. realSockets: "fail" forbids such sockets`,
     );
@@ -25,9 +36,9 @@ export function refusalOf(address: string): Error | null {
   return error;
 }
 
-function watched(addressOf: (args: never, self: never) => string): ProxyHandler<Real> {
+function watched(targetOf: (args: never, self: never) => string): ProxyHandler<Real> {
   const check = (args: unknown[], self?: unknown): void => {
-    const refusal = liveRun() && refusalOf(addressOf(args as never, self as never));
+    const refusal = liveRun() && refusalOf(targetOf(args as never, self as never));
     if (refusal) throw refusal;
   };
   return {
@@ -45,9 +56,22 @@ function datagramAddress([, ...args]: unknown[], socket: dgram.Socket): string {
   return `${textOf({ host: typeof address === "string" ? address : null, port })} (UDP)`;
 }
 
+/** A session writes past its socket, and may be opened before a run. */
+const CONNECT_HTTP2: ProxyHandler<Real> = {
+  apply(real, self, args) {
+    const session = Reflect.apply(real, self, args) as object;
+    const [authority] = args;
+    const target = () =>
+      textOf(URL.canParse(authority) ? addressOf(new URL(authority)) : authority);
+    wrap(session, "request", watched(target));
+    return session;
+  },
+};
+
 /** Those that do not go through `net.Socket`. */
 export function watchOtherSockets(): void {
   wrap(dgram.Socket.prototype, "send", watched(datagramAddress));
+  wrap(http2, "connect", CONNECT_HTTP2);
   if (!("Deno" in globalThis)) return;
   const ofDeno = watched(([options]: [Deno.ConnectOptions]) =>
     textOf({ ...options, host: options.hostname ?? null })

@@ -1,13 +1,13 @@
 /** `fetch` for a server of the run, or for a mock. That of Deno is native, so it cannot use a connection in memory. */
 import http from "node:http";
 import net from "node:net";
-import { pipeline, Readable, type Transform } from "node:stream";
+import { pipeline, type Transform } from "node:stream";
 import tls from "node:tls";
 import zlib from "node:zlib";
 import type { Surroundings } from "../../../lib/own_code/surroundings.ts";
 import { addressOf } from "./addresses.ts";
 import { connectInRun, toMocksOnly } from "./clients.ts";
-import { listenerAt } from "./servers.ts";
+import { untilKnown } from "./starting_servers.ts";
 
 /** Taken at the start: a mocking library has seen the call of `fetch` already. */
 const { ClientRequest } = http;
@@ -20,17 +20,17 @@ const DECODERS = new Map<unknown, () => Transform>([
 ]);
 
 /** Null if nothing serves the address. */
-export function fetchFromServer(
+export async function fetchFromServer(
   run: Surroundings,
   request: Request,
   body: Uint8Array | undefined,
 ): Promise<Response | null> {
   const url = new URL(request.url);
   const address = addressOf(url);
-  if (url.protocol === "http:" && listenerAt(run, address)) {
+  if (url.protocol === "http:" && await untilKnown(run, address)) {
     return exchange(run, request, body, () => connectInRun(run, new net.Socket(), address));
   }
-  if (!/^https?:$/.test(url.protocol)) return Promise.resolve(null);
+  if (!/^https?:$/.test(url.protocol)) return null;
   const connect = (): net.Socket =>
     url.protocol === "http:" ? net.connect(address) : tls.connect(address);
   return toMocksOnly(() => exchange(run, request, body, connect));
@@ -49,7 +49,9 @@ function exchange(
       method,
       path: target.pathname + target.search,
       headers: {
-        accept: "*/*",
+        "accept": "*/*",
+        "accept-encoding": "gzip, deflate",
+        "user-agent": "node",
         ...Object.fromEntries(headers),
         ...body && { "content-length": body.length },
         host: target.host,
@@ -65,12 +67,12 @@ function exchange(
       "error",
       (cause) => reject(signal.aborted ? signal.reason : new TypeError("fetch failed", { cause })),
     );
-    request.on("response", (message) => resolve(responseOf(answer = message, method)));
+    request.on("response", (message) => resolve(responseOf(answer = message, method, signal)));
     request.end(body);
   });
 }
 
-function responseOf(message: http.IncomingMessage, method: string): Response {
+function responseOf(message: http.IncomingMessage, method: string, signal: AbortSignal): Response {
   const { statusCode: status = 0, statusMessage: statusText = "", rawHeaders } = message;
   const headers = rawHeaders.flatMap((name, i): [string, string][] =>
     i % 2 === 0 ? [[name, rawHeaders[i + 1] as string]] : []
@@ -81,7 +83,17 @@ function responseOf(message: http.IncomingMessage, method: string): Response {
   }
   const decoder = DECODERS.get(message.headers["content-encoding"]);
   const content = decoder === undefined ? message : pipeline(message, decoder(), () => {});
-  return new Response(Readable.toWeb(content) as ReadableStream, { status, statusText, headers });
+  const chunks = content[Symbol.asyncIterator]();
+  const body = new ReadableStream({
+    pull: (stream) =>
+      chunks.next().then(
+        ({ done, value }) => done ? stream.close() : stream.enqueue(new Uint8Array(value)),
+        (cause) =>
+          stream.error(signal.aborted ? signal.reason : new TypeError("terminated", { cause })),
+      ),
+    cancel: () => void message.destroy(),
+  });
+  return new Response(body, { status, statusText, headers });
 }
 
 /** The request that follows a redirect, by the Fetch Standard; null if none does. */

@@ -6,6 +6,7 @@ import type { Surroundings } from "../../../lib/own_code/surroundings.ts";
 import { liveRun, type Real, wrap } from "../routing.ts";
 import { type Address, infoOf, keyOf, readArguments, textOf } from "./addresses.ts";
 import { type InnerSocket, type MemoryHandle, systemError } from "./memory_handle.ts";
+import { noteRealServer } from "./real_sockets.ts";
 
 interface InnerServer extends net.Server {
   _handle: unknown;
@@ -108,7 +109,9 @@ function portsOf({ main }: Surroundings): Ports {
 /** What listens at the address in this run, or has done so. */
 export function listenerAt(run: Surroundings, address: Address): Listener | undefined {
   const [{ listeners }, key] = [portsOf(run), keyOf(address)];
-  if (!listeners.has(key) && !run.isOver) leftOpen.get(key)?.openIn(run.main);
+  // A process that is starting may be about to take the port from a server of an earlier run.
+  const isSettled = [...run.main.starting].every((name) => name === run.processName);
+  if (!listeners.has(key) && isSettled && !run.isOver) leftOpen.get(key)?.openIn(run.main);
   return listeners.get(key);
 }
 
@@ -154,6 +157,7 @@ const LISTEN: ProxyHandler<Real> = {
     }
     leftOpen.get(keyOf(asked))?.discard();
     if (run === undefined || !canBeSimulated(server, asked)) {
+      if (run !== undefined) noteRealServer(server);
       return Reflect.apply(real, server, args);
     }
     if (run.hasEnded) return server;

@@ -70,8 +70,11 @@ function pooled(handle: MemoryHandle): void {
 
 /** Called for each new connection within a run. */
 export function noteConnection(handle: MemoryHandle): void {
-  if (isConnecting) pooled(handle);
+  if (!isConnecting) return;
   isConnecting = false;
+  pooled(handle);
+  // It replaces that of a dead process, for a request that may be another's.
+  if (handle.owner.hasEnded) handle.belongTo(handle.owner.main);
 }
 
 /** The pool and the timer fail a request from outside its process, which may be paused or dead. */
