@@ -56,6 +56,7 @@ export interface FuzzError extends Error {
 }
 
 const SEEDS_MAX = 2 ** 32;
+const NO_REQUEST = "No request has reached the cluster: give your application cluster.urls";
 
 /**
  * Runs the function for each seed under drawn faults. Rejects with a {@link FuzzError} at the first
@@ -155,6 +156,8 @@ export async function fuzzOn(
   }
   if (kinds.length > 0 && unfaulted > seeds / 2) {
     warnings.add("unfaulted", whyUnfaulted(unfaulted, seeds, operations.total));
+  } else if (kinds.length > 0 && operations.total === 0) {
+    warnings.add("unused cluster", NO_REQUEST);
   }
   if (kinds.length > 0 && unproven === seeds && operations.total > 0) {
     warnings.add(
@@ -185,7 +188,7 @@ function isFaulted(
 
 function whyUnfaulted(unfaulted: number, seeds: number, requests: number): string {
   const why = requests === 0
-    ? "No request has reached the cluster: give your application cluster.urls"
+    ? NO_REQUEST
     : "Faults begin with your requests, and settle() and heal() end them for good: write a fixture in `setup`";
   const share = `${unfaulted} of ${plural(seeds, "seed")}`;
   return `In ${share} no fault met a request of your function (unfaulted). ${why}`;

@@ -69,9 +69,10 @@ export async function errorOf(
   return annotated(error, lines.join("\n"), { seed, faults, history, scenario: text, file });
 }
 
-/** In the order in which they were drawn. */
+/** In the order in which they were drawn. At one request, a split comes first. */
 function hungOf({ drawn }: Trial<unknown>): Hung[] {
-  return [...drawn.values()].sort((a, b) => a.request - b.request);
+  const rankOf = ({ until }: Hung): number => until === undefined ? 1 : 0;
+  return [...drawn.values()].sort((a, b) => a.request - b.request || rankOf(a) - rankOf(b));
 }
 
 /**

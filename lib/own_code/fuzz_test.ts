@@ -265,3 +265,13 @@ Deno.test("fuzz: bad options are refused with their cause", async () => {
   ];
   for (const [options, cause] of cases) await assert.rejects(fuzz(options, () => {}), cause);
 });
+
+Deno.test("fuzz: a failure repeats although a split and another fault hang on one request", async () => {
+  for (let from = 60; from < 70; from++) {
+    const { message } = await failureOf({ from, timeLimitMs: 0 }, async (cluster) => {
+      for (let i = 0; i < 12; i++) await cluster.client().put(`k${i}`, "v", { timeoutMs: 50 });
+      assert.fail("always");
+    });
+    assert.doesNotMatch(message, /did not repeat/);
+  }
+});

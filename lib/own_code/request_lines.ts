@@ -5,7 +5,7 @@ import { operationsOf } from "../simulation/scenario/script.ts";
 import { formatBytes, formatCount, formatSpan, plural, shorten } from "../text/format.ts";
 import type { Trial } from "./trial.ts";
 
-type Requests = Pick<Trial<unknown>, "operations" | "scenario" | "aborted" | "senders">;
+type Requests = Pick<Trial<unknown>, "operations" | "scenario" | "aborted" | "senders" | "tookMs">;
 
 /** One process's equal requests with equal answers, between which nothing else happened to their key. */
 interface Fold {
@@ -19,6 +19,8 @@ const LINES_MAX = 12;
 /** Of these, so many are kept for the last acknowledged writes of different keys. */
 const LAST_WRITES_MAX = 5;
 const TEXT_LENGTH_MAX = 100;
+/** A library that sets itself up in the first run takes a few turns more. A limiter delays by far more. */
+const JITTER_MS = 10;
 
 /** Of many requests, those that most likely explain an error with this message. */
 export function requestLines(trial: Requests, message: string): string[] {
@@ -88,8 +90,8 @@ export function firstDifference(first: Requests, second: Requests): string[] | n
       ...[first, second].map((trial) => `  ${lineAt(trial, i, 2 * TEXT_LENGTH_MAX)}`),
     ];
   }
-  const ends = [first, second].map(({ scenario }) => scenario.durationMs);
-  return ends[0] === ends[1] ? null : [`The runs took ${ends.join(" ms and ")} ms.`];
+  if (Math.abs(first.tookMs - second.tookMs) < JITTER_MS) return null;
+  return [`The runs took ${first.tookMs} ms and ${second.tookMs} ms.`];
 }
 
 function timeOf({ startedAt }: Operation): string {

@@ -18,6 +18,8 @@ export type Program<T, Fixture = never> = (cluster: Cluster, fixture: Fixture) =
 
 export interface Trial<T> {
   readonly ending: { readonly value: T } | { readonly error: unknown };
+  /** The virtual time until the function returned or threw. */
+  readonly tookMs: number;
   readonly result: RunResult;
   readonly operations: readonly Operation[];
   /** The ids of those that their callers have aborted. */
@@ -55,7 +57,7 @@ export async function runTrial<T>(
   for (const fault of setting.processFaults) processes.schedule(fault);
   const drawn = new DrawnFaults(live, processes, draw);
   const cluster = clusterOf(surroundings, processes, () => drawn.stop());
-  let setupRequests = 0;
+  let [setupRequests, tookMs] = [0, 0];
   let returned: { readonly value: T } | undefined;
   const main = async (): Promise<void> => {
     const fixture = await setup?.(cluster);
@@ -78,6 +80,7 @@ export async function runTrial<T>(
       () => returned !== undefined,
       () => requireWithin(limit, live, processes),
     );
+    tookMs = cluster.nowMs;
     if (live.openWaits > 0) await runOn(live, surroundings, setting);
     const { tidiedAtUs } = surroundings;
     while (live.nextTimerUs <= tidiedAtUs) if (live.wakeNext()) await setting.platform.nextTurn();
@@ -97,6 +100,7 @@ export async function runTrial<T>(
   }
   return {
     ending: surroundings.failure ?? returned as { readonly value: T },
+    tookMs,
     result,
     operations: live.run.driver.history.operations.filter(({ healing }) => !healing),
     aborted: exchanged.aborted,

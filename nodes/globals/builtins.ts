@@ -10,7 +10,7 @@ export const timers: typeof import("node:timers") = require("node:timers");
 export const promises: typeof import("node:timers/promises") = require("node:timers/promises");
 export const nodeCrypto: typeof import("node:crypto") = require("node:crypto");
 
-const WRAPPED = /^(?:node:)?(timers|timers\/promises|crypto)$/;
+const WRAPPED = /^(?:node:)?(timers|timers\/promises|crypto|http2)$/;
 
 export function renewNamedImports(): void {
   module.syncBuiltinESMExports();

@@ -18,7 +18,7 @@ interface Reading {
   readonly isLoading: boolean;
 }
 
-const ADVICE = "A limiter or a cache then goes wrong: create it inside the function";
+const ADVICE = "If that is a limiter or a cache, it goes wrong: create it inside the function";
 /** A stack costs microseconds, so only so many readings are looked at, in each run and between runs. */
 const LOOKS_MAX = 500;
 const FRAMES = 8;
@@ -111,13 +111,14 @@ function remember(clock: Clock, ms: number, reading: Reading): void {
   if (isKept && !/^(node:|ext:|$)/.test(file)) early.set(key, { ...reading, ms });
 }
 
-/** A test may time itself. What it keeps for its application is read by code between there and its run. */
+/** A test may time itself. What it keeps for its application is read by a helper between there and its run. */
 function isStopwatch(
   { file, lines: [kept = 0], isInConstructor }: Reading,
-  { lines: [read = 0] }: Reading,
+  { lines: [read = 0, caller] }: Reading,
 ): boolean {
   const called = testLines.get(file);
-  return called !== undefined && !isInConstructor && !(kept < read && read < called);
+  return called !== undefined && !isInConstructor &&
+    !(kept < read && read < called && caller !== undefined);
 }
 
 /** Whatever waits for a real date waits for years, and Node.js takes such a delay for 1 ms. */

@@ -184,6 +184,6 @@ Deno.test("fuzz: state that takes many seeds to show is warned of", async () => 
   const limited = (cluster) => ++calls > 3 || cluster.client().put("k", "v");
   const { warnings } = await fuzz({ seeds: 10, nodes: 1, kinds: [] }, limited);
   assert.match(warnings.join(), /^Seed 1 went otherwise[^]*a limiter/);
-  const slower = await fuzz({ seeds: 1, nodes: 1, kinds: [] }, () => sleep(++calls));
+  const slower = await fuzz({ seeds: 1, nodes: 1, kinds: [] }, () => sleep(100 * ++calls));
   assert.match(slower.warnings.join(), /The runs took/);
 });

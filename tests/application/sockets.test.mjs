@@ -292,3 +292,36 @@ test("a body that breaks off is a TypeError for fetch", async () => {
     await assert.rejects(response.text(), { name: "TypeError", message: "terminated" });
   });
 });
+
+test("a wait for a start obeys timeouts and crashes, and also a process that is declared later is found", async () => {
+  const pool = new undici.Pool(APP, { connections: 1 });
+  await simulate(ONE, async (cluster) => {
+    const early = cluster.process("early", () => CLIENTS.fetch(APP, 9_000));
+    cluster.process(
+      "late",
+      () =>
+        sleep(3_000).then(() =>
+          http.createServer((_, response) => response.end("up")).listen(3000)
+        ),
+    );
+    cluster.process("dies", () => void pool.request({ path: "/", method: "GET" }));
+    await assert.rejects(CLIENTS.fetch(APP, 200), { name: "TimeoutError" });
+    await once(net.connect({ port: 3000, timeout: 200 }), "timeout");
+    assert.equal(cluster.nowMs, 400);
+    cluster.crash("dies");
+    assert.equal(await early.run((text) => text), "up");
+    assert.equal((await pool.request({ path: "/", method: "GET" })).statusCode, 200);
+  });
+});
+
+test("a start that never returns hides no server of the test, and a real server ends with its process", async () => {
+  const mock = http.createServer((_, response) => response.end("mock"));
+  await once(mock.listen(0, "127.0.0.1"), "listening");
+  const { value: server } = await simulate({ nodes: 1 }, async (cluster) => {
+    cluster.process("worker", () => new Promise(() => {}));
+    assert.equal(await CLIENTS.axios(`http://127.0.0.1:${mock.address().port}`, 0), "mock");
+    return cluster.process("shop", () => http2.createServer().listen(0, "127.0.0.1").unref())
+      .run((server) => once(server, "listening").then(() => server));
+  }).finally(() => mock.close().closeAllConnections());
+  assert.equal(server.listening, false);
+});

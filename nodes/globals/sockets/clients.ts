@@ -14,7 +14,7 @@ import { handleOf, type InnerSocket, MemoryHandle, systemError } from "./memory_
 import { acceptAtNode } from "./node_server.ts";
 import { refusalOf } from "./real_sockets.ts";
 import { listenerAt } from "./servers.ts";
-import { mayListenSoon, untilKnown } from "./starting_servers.ts";
+import { mayBeInRun, untilKnown } from "./starting_servers.ts";
 import { noteConnection } from "./undici.ts";
 
 interface Chunk {
@@ -31,20 +31,24 @@ const POOL = Symbol("pool");
 const realAddresses = new WeakMap<net.Socket, string>();
 const pools = new WeakMap<Surroundings, number>();
 let poolCount = 0;
-/** The error for a connection that no mock has taken. */
-const unmocked = new AsyncLocalStorage<Error>();
+/** Within it, a connection that would leave the run fails with this error, and is not reported. */
+export const confined = new AsyncLocalStorage<Error>();
 
 function originOf({ host, port }: Address): string {
   return `http://${host?.toLowerCase()}${Number(port) === 80 ? "" : `:${port}`}`;
 }
 
 function isInRun(run: Surroundings, address: Address): boolean {
-  return (listenerAt(run, address) ?? run.nodeAt(`${originOf(address)}/`)) !== undefined ||
-    mayListenSoon(run, address);
+  return mayBeInRun(run, address) || run.nodeAt(`${originOf(address)}/`) !== undefined;
 }
 
-/** The connection is refused unless a node or a server of the run has the address. */
-export function connectInRun(run: Surroundings, given: net.Socket, address: Address): net.Socket {
+/** Calls `leave` if the address turns out to be neither a node's nor that of a server of the run. */
+function connectInRun(
+  run: Surroundings,
+  given: net.Socket,
+  address: Address,
+  leave: () => void,
+): net.Socket {
   const socket = given as InnerSocket;
   const origin = originOf(address);
   const node = run.nodeAt(`${origin}/`);
@@ -62,23 +66,22 @@ export function connectInRun(run: Surroundings, given: net.Socket, address: Addr
   socket.setTimeout(timeout);
   socket.connecting = true;
   noteConnection(handle);
-  handle.afterTravel(() => {
+  const arrive = (late: readonly string[]): void => {
     if (handleOf(socket) !== handle) return;
-    const isAccepted = node === undefined
-      ? listenerAt(run, address)?.accept(handle)
-      : acceptAtNode(node, origin, handle);
-    if (isAccepted) return handle.notify(() => connected(socket));
-    const isUnknown = node === undefined && mayListenSoon(run, address);
-    const why = isUnknown
-      ? `: the start of ${[...run.main.starting].join(", ")} has not returned`
-      : "";
-    const error = Object.assign(
-      systemError("connect", "ECONNREFUSED", textOf(address) + why),
-      infoOf(address),
-    );
-    // It takes time, or a loop that tries at once would never see the node return.
-    run.main.after(1, () => handle.notify(() => socket.destroy(error)));
-  });
+    const listener = listenerAt(run, address);
+    if (node === undefined ? listener?.accept(handle) : acceptAtNode(node, origin, handle)) {
+      handle.notify(() => connected(socket));
+    } else if (node === undefined && listener === undefined && late.length === 0) {
+      handle.notify(() => (handle.release(), leave()));
+    } else {
+      const why = late.length > 0 ? `: the start of ${late.join(", ")} has not returned` : "";
+      const error = systemError("connect", "ECONNREFUSED", textOf(address) + why);
+      const refuse = (): unknown => socket.destroy(Object.assign(error, infoOf(address)));
+      // It takes time, or a loop that tries at once would never see the node return.
+      run.main.after(1, () => handle.notify(refuse));
+    }
+  };
+  handle.afterTravel(() => node === undefined ? untilKnown(run, address, arrive) : arrive([]));
   return socket;
 }
 
@@ -88,14 +91,9 @@ function connected(socket: InnerSocket): void {
   socket.emit("ready");
 }
 
-/** From version 15, nock mocks `fetch` only at its socket. Null if no such mock takes the request. */
-export async function toMocksOnly<T>(request: () => Promise<T>): Promise<T | null> {
-  if (isWrapper(net.Socket.prototype.connect)) return null;
-  const refusal = new Error("no mock has taken the connection");
-  return await unmocked.run(refusal, request).catch((error) => {
-    if (error?.cause === refusal) return null;
-    throw error;
-  });
+/** Whether a library has put itself in front of all connections, as nock does from version 15. */
+export function areSocketsMocked(): boolean {
+  return !isWrapper(net.Socket.prototype.connect);
 }
 
 const CONNECT: ProxyHandler<Real> = {
@@ -106,21 +104,17 @@ const CONNECT: ProxyHandler<Real> = {
     // nock has taken over its writes, and connects another socket for what it lets through.
     const isMock = Object.hasOwn(socket, "_writeGeneric");
     if (run === undefined || isMock) return Reflect.apply(real, socket, args);
-    const connect = (isInside: boolean): unknown => {
-      if (isInside) {
-        return connectInRun(run, callback ? socket.once("connect", callback) : socket, address);
-      }
-      const refusal = unmocked.getStore() ?? refusalOf(textOf(address));
-      if (refusal === null) return Reflect.apply(real, socket, args);
+    const leave = (): unknown => {
+      const refusal = confined.getStore() ?? refusalOf(textOf(address));
+      if (refusal === null) return Reflect.apply(real, socket, [address]);
       socket.connecting = true;
       Promise.resolve().then(() => run.deliver(() => socket.destroy(refusal)));
       return socket;
     };
-    if (socket instanceof tls.TLSSocket) return connect(false);
-    if (!mayListenSoon(run, address)) return connect(isInRun(run, address));
-    socket.connecting = true;
-    untilKnown(run, address).then((isInside) => socket.destroyed || connect(isInside));
-    return socket;
+    if (callback) socket.once("connect", callback);
+    return socket instanceof tls.TLSSocket || !isInRun(run, address)
+      ? leave()
+      : connectInRun(run, socket, address, leave);
   },
 };
 

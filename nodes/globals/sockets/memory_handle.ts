@@ -82,6 +82,14 @@ export class MemoryHandle {
     this.#disown = owner.onEnd(() => void Promise.resolve().then(() => this.#abandon()));
   }
 
+  /** Gives a socket that is not connected yet back to the runtime. */
+  release(): void {
+    this.#idleTimer?.cancel();
+    this.#disown?.();
+    this.#socket._handle = null;
+    this.#socket.setTimeout(this.#socket.timeout ?? 0);
+  }
+
   /** Makes the socket the other end of this connection. */
   pairWith(socket: InnerSocket, owner: Surroundings): MemoryHandle {
     const { local, remote, latencyMs } = this.#route;

@@ -2,14 +2,31 @@
 import dgram from "node:dgram";
 import http2 from "node:http2";
 import type { AddressInfo, Server } from "node:net";
+import type { Surroundings } from "../../../lib/own_code/surroundings.ts";
 import { liveRun, type Real, wrap } from "../routing.ts";
-import { addressOf, textOf } from "./addresses.ts";
+import { type Address, addressOf, textOf } from "./addresses.ts";
 
-/** A real server that each run starts anew has another port each time, and is warned of once. */
-const ownPorts = new Set<string>();
+/** The ports of this program's real servers, each with whether a run has started it. */
+const realPorts = new Map<number, boolean>();
 
-export function noteRealServer(server: Server): void {
-  server.once("listening", () => ownPorts.add(`${(server.address() as AddressInfo)?.port}`));
+export function isRealPort({ port }: Address): boolean {
+  return realPorts.has(Number(port));
+}
+
+export function noteRealServer(
+  server: Server & { closeAllConnections?(): void },
+  run: Surroundings | undefined,
+): void {
+  server.prependOnceListener("listening", () => {
+    const port = (server.address() as AddressInfo)?.port;
+    realPorts.set(port, run !== undefined);
+    server.once("close", () => realPorts.delete(port));
+  });
+  if (run?.processName === undefined) return;
+  run.onEnd(() => {
+    server.close();
+    server.closeAllConnections?.();
+  });
 }
 
 /** Reports that the calling code uses the address. Returns an error if it must not. */
@@ -18,13 +35,13 @@ export function refusalOf(address: string): Error | null {
   if (run === undefined) return null;
   const { scenario: { seed }, warnings } = run.live;
   const advice =
-    "If that is your server, let it listen inside the function, without TLS or HTTP/2. " +
-    "If it is another service, mock it";
+    "If that is your server, let it listen inside the function, without TLS or HTTP/2, " +
+    "and await that. If it is another service, mock it";
   if (run.main.allowsRealSockets && !run.hasEnded) {
+    // A server that each run starts anew has another port each time.
+    const isOwn = realPorts.get(Number(address.replace(/^(localhost|127\.0\.0\.1|\[::1\]):/, "")));
     warnings.add(
-      ownPorts.has(address.replace(/^(localhost|127\.0\.0\.1|\[::1\]):/, ""))
-        ? "own server"
-        : `socket ${address}`,
+      isOwn ? "own server" : `socket ${address}`,
       `Seed ${seed} has used a real socket to ${address}. What happens there is real: it has no virtual ` +
         `time and no faults, and its own calls go out. ${advice}. realSockets: "fail" forbids such sockets`,
     );

@@ -6,8 +6,8 @@ import tls from "node:tls";
 import zlib from "node:zlib";
 import type { Surroundings } from "../../../lib/own_code/surroundings.ts";
 import { addressOf } from "./addresses.ts";
-import { connectInRun, toMocksOnly } from "./clients.ts";
-import { untilKnown } from "./starting_servers.ts";
+import { areSocketsMocked, confined } from "./clients.ts";
+import { mayBeInRun } from "./starting_servers.ts";
 
 /** Taken at the start: a mocking library has seen the call of `fetch` already. */
 const { ClientRequest } = http;
@@ -27,13 +27,17 @@ export async function fetchFromServer(
 ): Promise<Response | null> {
   const url = new URL(request.url);
   const address = addressOf(url);
-  if (url.protocol === "http:" && await untilKnown(run, address)) {
-    return exchange(run, request, body, () => connectInRun(run, new net.Socket(), address));
-  }
-  if (!/^https?:$/.test(url.protocol)) return null;
-  const connect = (): net.Socket =>
-    url.protocol === "http:" ? net.connect(address) : tls.connect(address);
-  return toMocksOnly(() => exchange(run, request, body, connect));
+  const isPlain = url.protocol === "http:";
+  const mayBeServed = areSocketsMocked()
+    ? /^https?:$/.test(url.protocol)
+    : isPlain && mayBeInRun(run, address);
+  if (!mayBeServed) return null;
+  const connect = (): net.Socket => isPlain ? net.connect(address) : tls.connect(address);
+  const refusal = new Error("nothing in the run serves this address");
+  return await confined.run(refusal, () => exchange(run, request, body, connect)).catch((error) => {
+    if (error?.cause === refusal) return null;
+    throw error;
+  });
 }
 
 function exchange(
@@ -82,7 +86,9 @@ function responseOf(message: http.IncomingMessage, method: string, signal: Abort
     return new Response(null, { status, statusText, headers });
   }
   const decoder = DECODERS.get(message.headers["content-encoding"]);
-  const content = decoder === undefined ? message : pipeline(message, decoder(), () => {});
+  const content = decoder === undefined || message.headers["content-length"] === "0"
+    ? message
+    : pipeline(message, decoder(), () => {});
   const chunks = content[Symbol.asyncIterator]();
   const body = new ReadableStream({
     pull: (stream) =>

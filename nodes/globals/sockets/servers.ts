@@ -35,13 +35,16 @@ const leftOpen = new Map<string, Listener>();
 class Listener {
   /** Without it, a server's address is its path. */
   readonly getsockname: ((into: object) => void) | undefined;
+  /** From an earlier run. It yields its port to a new server. */
+  isInherited = false;
   readonly #server: InnerServer;
   readonly #key: string;
   /** Null while it accepts nothing. */
   #owner: Surroundings | null = null;
   #disown: (() => void) | undefined;
 
-  constructor(server: InnerServer, address: Address) {
+  /** `hasFreePort`: the run has chosen the port, so no other server is going to ask for it. */
+  constructor(server: InnerServer, address: Address, readonly hasFreePort: boolean) {
     this.#server = server;
     this.#key = keyOf(address);
     server._handle = this;
@@ -55,7 +58,7 @@ class Listener {
 
   openIn(owner: Surroundings): void {
     this.#owner = owner;
-    leftOpen.delete(this.#key);
+    this.isInherited = leftOpen.delete(this.#key);
     portsOf(owner).listeners.set(this.#key, this);
     this.#disown = owner.onEnd(() => {
       this.#owner = null;
@@ -77,8 +80,8 @@ class Listener {
    * keeps its address: supertest would start one without an address again, outside its process.
    */
   discard(): void {
-    // The sockets must be discarded first, or an HTTP server would close the idle ones aloud.
     this.close();
+    // The sockets are discarded in the next microtask. That must come first, or idle ones would close aloud.
     Promise.resolve().then(() => {}).then(() => {
       const server = this.#server;
       if (server._handle !== this) return;
@@ -108,11 +111,11 @@ function portsOf({ main }: Surroundings): Ports {
 
 /** What listens at the address in this run, or has done so. */
 export function listenerAt(run: Surroundings, address: Address): Listener | undefined {
-  const [{ listeners }, key] = [portsOf(run), keyOf(address)];
-  // A process that is starting may be about to take the port from a server of an earlier run.
-  const isSettled = [...run.main.starting].every((name) => name === run.processName);
-  if (!listeners.has(key) && isSettled && !run.isOver) leftOpen.get(key)?.openIn(run.main);
-  return listeners.get(key);
+  return portsOf(run).listeners.get(keyOf(address));
+}
+
+export function leftOpenAt(address: Address): Listener | undefined {
+  return leftOpen.get(keyOf(address));
 }
 
 /** Gives the server the other end of the client's connection, and returns that. */
@@ -157,7 +160,7 @@ const LISTEN: ProxyHandler<Real> = {
     }
     leftOpen.get(keyOf(asked))?.discard();
     if (run === undefined || !canBeSimulated(server, asked)) {
-      if (run !== undefined) noteRealServer(server);
+      noteRealServer(server, run);
       return Reflect.apply(real, server, args);
     }
     if (run.hasEnded) return server;
@@ -165,12 +168,14 @@ const LISTEN: ProxyHandler<Real> = {
       ? asked
       : { host: asked.host || "::", port: Number(asked.port) || freePort(run) };
     if (callback !== null) server.once("listening", callback);
-    if (listenerAt(run, address)?.isOpen) {
+    const other = listenerAt(run, address);
+    if (other?.isInherited) other.discard();
+    if (other?.isOpen) {
       const why = `${textOf(address)}: all processes of a run share its ports`;
       nextTick(() => server.emit("error", systemError("listen", "EADDRINUSE", why)));
       return server;
     }
-    const listener = new Listener(server, address);
+    const listener = new Listener(server, address, !asked.path && !Number(asked.port));
     listener.openIn(run);
     asked.signal?.addEventListener("abort", () => server.close());
     nextTick(() => listener.isOpen && server.emit("listening"));
