@@ -98,7 +98,7 @@ export function evidenceOf(
       if (siblings) record.committed(nodes.indexOf(node), key, { key, siblings }, 0);
     }
   }
-  excuseWiped(record, run);
+  excuseWiped(record, run, final);
   return {
     scenario,
     history,
@@ -136,11 +136,16 @@ class AssumedDurable extends RunRecord {
 /**
  * Excuses writes that may be lost because every disk that acknowledged them was wiped later. Once ranges
  * have moved, it is unknown which disks had the write. Then as many wiped disks as acknowledgements are
- * enough.
+ * enough. If no owner has such a put in the end, the reads after those wipes may miss it too.
  */
-function excuseWiped(record: RunRecord, { history, wipes, hasMoved }: LiveRun): void {
+function excuseWiped(
+  record: RunRecord,
+  { history, wipes, hasMoved }: LiveRun,
+  final: Evidence["final"],
+): void {
   if (wipes.length === 0) return;
-  for (const { id, kind, outcome, acks, startedAt, endedAt } of history.operations) {
+  for (const write of history.operations) {
+    const { id, kind, key, value, outcome, acks, startedAt, endedAt } = write;
     if (kind === "get" || outcome !== "ok") continue;
     const later = wipes.filter(({ at, since = 0 }) => at >= startedAt && since <= endedAt);
     const wiped = new Set(later.map(({ node }) => node));
@@ -148,7 +153,16 @@ function excuseWiped(record: RunRecord, { history, wipes, hasMoved }: LiveRun): 
       (hasMoved && wiped.size >= new Set(acks).size);
     if (!isGone) continue;
     record.copies.vanished.add(id);
-    record.copies.excused.set(id, later.map(({ node, at }) => ({ node, at, how: "wiped" })));
+    const copies = later.map(({ node, at }) => ({ node, at, how: "wiped" as const }));
+    record.copies.excused.set(id, copies);
+    const isKept = final.get(key)?.some(({ siblings }) =>
+      siblings?.some((each) => each.value === value)
+    );
+    if (kind !== "put" || isKept) continue;
+    record.copies.assumeDestroyed(
+      write,
+      copies.filter(({ node }) => hasMoved || acks.includes(node)),
+    );
   }
 }
 

@@ -162,3 +162,12 @@ Deno.test("live run: REST answers become the outcomes that the simulator's clien
   deepEqual(ends("put"), writes);
   deepEqual(ends("delete"), writes);
 });
+
+Deno.test("live run: a read may miss a lost write, but only once its last disk is wiped", () => {
+  const { history, put } = acknowledged();
+  history.end(begin(history, "get").id, { endedAt: 15, outcome: "ok", acks: ["n1", "n2"] });
+  const wipes = (at: number) => [{ node: "n1", at: 6 }, { node: "n2", at }];
+  deepEqual(found({ history, wipes: wipes(7) }, null).names, []);
+  deepEqual(found({ history, wipes: wipes(20) }, null).names, ["quorum-reads"]);
+  deepEqual(found({ history, wipes: wipes(7) }, put.value).names, ["quorum-reads"]);
+});

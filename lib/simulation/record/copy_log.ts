@@ -149,6 +149,21 @@ export class CopyLog {
     if (how !== "wiped") this.everywhere.delete(key);
   }
 
+  /** For real disks, which nobody watches: these copies of the write were destroyed, and never repaired. */
+  assumeDestroyed({ id, key, options }: Operation, copies: readonly DestroyedCopy[]): void {
+    const lasting = {
+      to: Infinity,
+      writes: new Map([[id, options.w]]),
+      tombstones: [],
+      isUniform: false,
+    };
+    const wounds = copies.map(({ node, how, at }) => ({ ...lasting, node, how, from: at }));
+    this.wounds.set(
+      key,
+      [...this.wounds.get(key) ?? [], ...wounds].sort((a, b) => a.from - b.from),
+    );
+  }
+
   private onVanished(write: number, w: number, change: CopyChange): void {
     const destroyed = this.missing(write, change);
     this.vanished.add(write);
