@@ -44,7 +44,7 @@ spec:
         seccompProfile: { type: RuntimeDefault }
       containers:
         - name: sweep
-          image: dynamo-simulator:0.5.0
+          image: dynamo-simulator:0.6.0
           args:
             - experiment
             - run
