@@ -9,7 +9,7 @@ import { faultsFor } from "../lib/simulation/scenario/swarm.ts";
 import { withDirectory } from "./live_cluster.ts";
 import { CERT, KEY, OTHER_CERT } from "../nodes/rpc/testing/certificates.ts";
 import { launchBrowser } from "./browser.ts";
-import { RELEASES, withRelease } from "./released.ts";
+import { releasesFrom, withRelease } from "./released.ts";
 import { PROJECT } from "./sources.ts";
 import { type Example, examplesOf, installExports, runIn, RUNTIMES } from "./user_project.ts";
 
@@ -54,15 +54,16 @@ Deno.test("exports", async (t) => {
     await t.step("the example of a listing runs", () => runsPlain(project, listing));
     await t.step("the example of sets and counters runs", () => runsPlain(project, merging));
     await t.step("the client takes a token and a CA", () => runsSecure(project, secure));
-    for (const release of ["e82594cd", "650abf37", "56d213ac"] as const) {
+    for (const release of releasesFrom("e82594cd")) {
       await t.step(
         `the client's examples of ${release} run`,
         () =>
           withRelease(release, async (old) => {
-            const [plain, secure, merging] = await examplesOf(join(old, "docs", "client.md"));
+            const [plain, secure, ...others] = await examplesOf(join(old, "docs", "client.md"));
             await runsPlain(project, plain);
             await runsSecure(project, secure);
-            await runsPlain(project, merging);
+            assert.notDeepEqual(others, []);
+            for (const example of others) await runsPlain(project, example);
           }),
       );
     }
@@ -365,7 +366,7 @@ async function compilesExamples(project: string): Promise<void> {
   };
   await addManual("current", PROJECT);
   // Earlier manuals had no TypeScript.
-  for (const release of RELEASES.slice(RELEASES.indexOf("650abf37"))) {
+  for (const release of releasesFrom("650abf37")) {
     await withRelease(release, (old) => addManual(release, old));
   }
   assert.deepEqual(errorsOf(writeFiles(project, texts), { module: ts.ModuleKind.NodeNext }), []);

@@ -5,7 +5,7 @@ import { type Installed, outputOf } from "./installed_package.ts";
 import { isAlive, withDirectory } from "./live_cluster.ts";
 import { until } from "./until.ts";
 import { runTask, type Task } from "./new_machine.ts";
-import { withRelease } from "./released.ts";
+import { releasesFrom, withRelease } from "./released.ts";
 import { PROJECT } from "./sources.ts";
 import { type Example, examplesOf } from "./user_project.ts";
 
@@ -175,6 +175,8 @@ export function runsReleasedExamples(user: Installed): Promise<void> {
       await runsPage(old, "testing.md");
       await runsFiles(user, old, TMPDIR);
     });
-    await withRelease("56d213ac", (old) => runsManual(user, old, TMPDIR));
+    for (const release of releasesFrom("56d213ac")) {
+      await withRelease(release, (old) => runsManual(user, old, TMPDIR));
+    }
   });
 }

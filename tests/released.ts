@@ -3,8 +3,18 @@ import { join } from "node:path";
 import { PROJECT } from "./sources.ts";
 
 /** The commits that were released, the oldest first. */
-export const RELEASES = ["036b341", "04a3087", "e82594cd", "650abf37", "56d213ac"] as const;
+export const RELEASES = [
+  "036b341",
+  "04a3087",
+  "e82594cd",
+  "650abf37",
+  "56d213ac",
+  "86f67dd0",
+] as const;
 export type Release = typeof RELEASES[number];
+
+/** That release and all later ones. */
+export const releasesFrom = (first: Release): Release[] => RELEASES.slice(RELEASES.indexOf(first));
 
 /** Deno compiles a release anew for each directory, so the tests of a file share one. */
 const checkouts = new Map<Release, Promise<string>>();

@@ -12,6 +12,7 @@ import { readResult } from "../lib/experiments/report/result.ts";
 import { runPoint } from "../lib/experiments/runner.ts";
 import { withDirectory } from "./live_cluster.ts";
 import { pageOf } from "./markdown.ts";
+import { releasesFrom } from "./released.ts";
 import { readJson } from "./released_fixtures.ts";
 import { PROJECT } from "./sources.ts";
 import { FIXTURES, releases } from "./survey/released_names.ts";
@@ -66,11 +67,14 @@ for (const release of recorded) {
 
 Deno.test("the own experiment of each release's manual runs", async () => {
   // A set, because several manuals show the same file. The first release had no own experiments.
-  const definitions = new Set(["04a3087", "e82594cd", "650abf37", "56d213ac"].map((release) => {
-    const path = `${release}:docs/experiments.md`;
-    const text = execFileSync("git", ["show", path], { cwd: PROJECT, encoding: "utf8" });
-    return pageOf(path, text).blocks.find(({ language }) => language === "json").code;
-  }));
+  const definitions = new Set(
+    releasesFrom("04a3087").map((release) => {
+      const page = releasesFrom("86f67dd0").includes(release) ? "questions.md" : "experiments.md";
+      const path = `${release}:docs/${page}`;
+      const text = execFileSync("git", ["show", path], { cwd: PROJECT, encoding: "utf8" });
+      return pageOf(path, text).blocks.find(({ language }) => language === "json").code;
+    }),
+  );
   for (const definition of definitions) {
     const prepared = preparePlan({
       experiment: JSON.parse(definition).name,

@@ -16,7 +16,7 @@ import { withSite } from "../nodes/process/site_under_test.ts";
 import { statusOf, withDirectory } from "./live_cluster.ts";
 import { until } from "./until.ts";
 import { operatorOf } from "./operator.ts";
-import { withRelease } from "./released.ts";
+import { type Release, releasesFrom, withRelease } from "./released.ts";
 import { put } from "./rest_calls.ts";
 
 const CLIENTS = 4;
@@ -24,23 +24,26 @@ const TOKEN = { DYNAMO_KV_TOKEN: "the-token-of-the-clients" };
 const SETTLE_MS = 60_000;
 
 /** The releases to which the tests also go back, and which then import an export of this version. */
-const PREVIOUS = ["e82594cd", "650abf37", "56d213ac"] as const;
+const PREVIOUS = releasesFrom("e82594cd");
+/** These list keys, as this version does. */
+const LISTING = releasesFrom("86f67dd0");
 
 for (const release of ["04a3087", ...PREVIOUS] as const) {
-  const goesBack = PREVIOUS.some((each) => each === release);
+  const goesBack = PREVIOUS.includes(release);
   Deno.test(`upgrade: three nodes of ${release} are upgraded one by one, and lose no write`, async (t) => {
     await withRelease(release, async (project) => {
       const released = join(project, "cli", "node.ts");
       await t.step(
         goesBack ? "the founder first, and all go back" : "the founder first",
-        () => upgrade(released, ["n1", "n2", "n3"], goesBack ? ["n1", "n4", "n2", "n3"] : []),
+        () =>
+          upgrade(release, released, ["n1", "n2", "n3"], goesBack ? ["n1", "n4", "n2", "n3"] : []),
       );
-      await t.step("the founder last", () => upgrade(released, ["n3", "n2", "n1"], []));
+      await t.step("the founder last", () => upgrade(release, released, ["n3", "n2", "n1"], []));
     });
   });
 }
 
-for (const release of ["e82594cd", "56d213ac"] as const) {
+for (const release of ["e82594cd", ...releasesFrom("56d213ac")] as const) {
   Deno.test(`upgrade: hints pass between ${release} and this version, in both directions`, async () => {
     await withRelease(release, async (project) => {
       const current = await nodeProgram();
@@ -207,7 +210,12 @@ Deno.test("upgrade: a new cluster with N = 4 fills zones in rounds, and refuses 
 });
 
 /** After the upgrade, the nodes of `back` return to the release. n4 has joined as this version. */
-async function upgrade(released: string, order: string[], back: string[]): Promise<void> {
+async function upgrade(
+  release: Release,
+  released: string,
+  order: string[],
+  back: string[],
+): Promise<void> {
   const current = await nodeProgram();
   const output: string[] = [];
   const cluster = await HandStartedCluster.start({
@@ -224,7 +232,8 @@ async function upgrade(released: string, order: string[], back: string[]): Promi
         await restartAs(current, id, cluster, ledger);
         await assertAllServe(cluster, `after ${id}`);
         await assertMultiplexWorks(cluster, id);
-        await assertListsOrSaysWhy(cluster, id, order.length - 1 - upgraded);
+        const oldNodes = order.length - 1 - upgraded;
+        await assertListsOrSaysWhy(cluster, id, LISTING.includes(release) ? 0 : oldNodes);
         assert.equal((await operatorOf(cluster).json(0, "status")).lostRanges, 0);
         if (upgraded > 0) continue;
         // The founder admits the new node: it is new in one order, and old in the other.
@@ -277,7 +286,7 @@ function assertImports(admin: string, cluster: HandStartedCluster, exported: str
   });
 }
 
-/** A released node refuses the batch, and gets its calls one by one. */
+/** A node of 0.4.0 or earlier refuses the batch, and gets its calls one by one. */
 async function assertMultiplexWorks({ nodes }: HandStartedCluster, step: string): Promise<void> {
   for (const { id, url } of nodes) {
     const client = new DynamoClient({ nodes: [url], multiplex: true });
@@ -349,8 +358,8 @@ async function assertAllServe(cluster: HandStartedCluster, when: string): Promis
   }
 }
 
-/** An upgrade exposes no key. The secret lists them once R owners of each range are new. */
-async function assertListsOrSaysWhy(cluster: HandStartedCluster, id: string, oldNodes: number) {
+/** An upgrade exposes no key. The secret lists them once R owners of each range can list. */
+async function assertListsOrSaysWhy(cluster: HandStartedCluster, id: string, unableNodes: number) {
   const { url } = cluster.member(id);
   assert.equal(await statusOf(`${url}/kv`), 403);
   const client = new DynamoClient({
@@ -358,7 +367,7 @@ async function assertListsOrSaysWhy(cluster: HandStartedCluster, id: string, old
     token: await Deno.readTextFile(cluster.secretFile),
   });
   const listing = Array.fromAsync(client.keys({ prefix: `after ${id},` }));
-  if (oldNodes > 1) await assert.rejects(listing, /earlier release.*finish the upgrade/);
+  if (unableNodes > 1) await assert.rejects(listing, /earlier release.*finish the upgrade/);
   else assert.equal((await listing).length, cluster.nodes.length);
 }
 

@@ -4,14 +4,14 @@ import { join } from "node:path";
 import { ClusterView } from "../cluster/client/cluster_view.ts";
 import { nodeProgram } from "../cluster/launcher/node_program.ts";
 import { HandStartedCluster } from "../cluster/soak/hand_started_cluster.ts";
-import { RELEASES, withRelease } from "./released.ts";
+import { releasesFrom, withRelease } from "./released.ts";
 import { get, put } from "./rest_calls.ts";
 import { until } from "./until.ts";
 
 const IDS = ["n1", "n2", "n3"];
 const KEYS = Array.from({ length: 20 }, (_, i) => `k${i}`);
 
-for (const release of RELEASES.slice(RELEASES.indexOf("650abf37"))) {
+for (const release of releasesFrom("650abf37")) {
   Deno.test(`the way back: ${release} goes on with stores that are in doubt or half filled, and back again`, () =>
     withRelease(release, async (project) => {
       const [released, current] = [join(project, "cli", "node.ts"), await nodeProgram()];
