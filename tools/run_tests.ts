@@ -6,7 +6,8 @@
  *
  * Types are not checked. Without arguments, batches of files run side by side in lanes. Each lane
  * has ports and a temporary directory of its own. Batches that only compute run at a lower priority, so
- * that they take the time that clusters and browsers leave. The last line is `N passed, N failed`.
+ * that they take the time that clusters and browsers leave. Each batch's output ends with its wall and
+ * CPU time, and the run's with the ten slowest batches. The last line is `N passed, N failed`.
  */
 import { existsSync } from "node:fs";
 import { constants, getPriority, setPriority } from "node:os";
@@ -16,6 +17,7 @@ import { HEAP_GROWTH_FLAG } from "../cluster/launcher/node_runtime.ts";
 import { plural } from "../lib/text/format.ts";
 import { bypassProxyForLoopback } from "../nodes/http/loopback_proxy.ts";
 import { TEST_SEED } from "../tests/seed.ts";
+import { codeToSaveCpuTime, takeCpuMs } from "./batch_cpu_time.ts";
 import { claimPortShare } from "./port_shares.ts";
 import { terminateTree } from "./process_tree.ts";
 import {
@@ -41,6 +43,7 @@ import {
   projectFiles,
   suiteOf,
 } from "./test_plan.ts";
+import { type BatchTime, slowestLines, timeLine } from "./test_times.ts";
 
 const TEST = ["test", "-A", "--no-check", "--cached-only", DEVELOPMENT_LOCK];
 const SANITIZERS = ["--sanitize-ops", "--sanitize-resources"];
@@ -57,8 +60,7 @@ const EXIT_STOPPED = 130;
 const REASON_LINES = 40;
 const SEED_NOTE = `The seed was TEST_SEED=${TEST_SEED}.`;
 
-interface Result extends Counts {
-  readonly batch: Batch;
+interface Result extends Counts, BatchTime {
   readonly output: string;
 }
 
@@ -87,18 +89,20 @@ async function runLane(queue: Batch[], isComputing: boolean): Promise<Result[]> 
   using ports = isComputing ? null : await claimPortShare(() => queue.length > 0 && !isStopped);
   const TMPDIR = await Deno.makeTempDir({ prefix: "t-" });
   const env = { TMPDIR, ...ports?.env };
-  const module = join(TMPDIR, "batch.js");
+  const [module, cpuFile] = [join(TMPDIR, "batch.js"), join(TMPDIR, "batch.stat")];
   for (let batch = queue.shift(); batch !== undefined && !isStopped; batch = queue.shift()) {
     const pipes = { stdin: "null", stdout: "piped", stderr: "piped" } as const;
     const heap = isComputing ? [LARGE_YOUNG_GENERATION] : [];
-    await Deno.writeTextFile(module, joined(batch));
+    await Deno.writeTextFile(module, joined(batch) + codeToSaveCpuTime(cpuFile));
+    const startMs = performance.now();
     const child = startTests([...heap, "--config=deno.json", module], { env, ...pipes });
     if (isComputing) lowerPriority(child.pid);
     const { success, stdout, stderr } = await child.output();
+    const time = { batch, wallMs: performance.now() - startMs, cpuMs: takeCpuMs(cpuFile) };
     const output = [stdout, stderr].map((bytes) => new TextDecoder().decode(bytes)).join("")
       .replaceAll(relative(PROJECT, module), nameOf(batch));
-    console.log(output.trimEnd());
-    results.push({ batch, output, ...countsOf(stripVTControlCharacters(output), success) });
+    console.log(`${output.trimEnd()}\n${timeLine(time)}`);
+    results.push({ ...time, output, ...countsOf(stripVTControlCharacters(output), success) });
   }
   await Deno.remove(TMPDIR, { recursive: true });
   return results;
@@ -106,12 +110,14 @@ async function runLane(queue: Batch[], isComputing: boolean): Promise<Result[]> 
 
 /** Resolves with the exit code. */
 async function runLanes(files: readonly string[]): Promise<number> {
+  const startMs = performance.now();
   const { waiting, computing } = planOf(files);
   const compute = () => runLane(computing, true);
   const waitThenCompute = async () => [...await runLane(waiting, false), ...await compute()];
   const lanes = [compute(), ...Array.from({ length: LANES }, waitThenCompute)];
   const results = (await Promise.all(lanes)).flat();
   if (isStopped) return EXIT_STOPPED;
+  console.log(`\n${slowestLines(results, performance.now() - startMs).join("\n")}`);
   for (const { batch, output } of results.filter(({ failed }) => failed > 0)) {
     const lines = stripVTControlCharacters(output).split("\n");
     const [errors, names] = [lines.indexOf(" ERRORS "), lines.indexOf(" FAILURES ")];
