@@ -29,6 +29,7 @@ const ROOMS: Readonly<Record<string, readonly string[]>> = {
   "lib/dynamo": ["lib/dynamo"],
   "lib/random": ["lib/random", "lib/dynamo", "lib/whole_numbers.ts"],
   "lib/text": ["lib/text"],
+  "lib/stats": ["lib/stats"],
   "lib/config": ["lib/config", "lib/text", "lib/random", "lib/dynamo"],
   "lib/autoscale": ["lib/autoscale", "lib/text", "lib/dynamo/types"],
   "lib/health": ["lib/health", "lib/text", "lib/dynamo"],

@@ -6,7 +6,7 @@
  * a server that does nothing, a request takes the generator 9 µs of CPU time either way.
  */
 import { Buffer } from "node:buffer";
-import type { RecorderSnapshot } from "../../lib/experiments/stats/histogram.ts";
+import type { RecorderSnapshot } from "../../lib/stats/histogram.ts";
 import { inOrder, uniform } from "../../lib/random/keys.ts";
 import { COUNT_MAX } from "../../lib/experiments/workload/load.ts";
 import type { Tally } from "../../lib/experiments/workload/tally.ts";

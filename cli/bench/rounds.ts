@@ -2,7 +2,7 @@
  * Measures in rounds. In each round, every system gets every load in turn, so that other activity
  * on the machine affects all of them equally.
  */
-import { LatencyRecorder } from "../../lib/experiments/stats/histogram.ts";
+import { LatencyRecorder } from "../../lib/stats/histogram.ts";
 import { childUrl } from "../../nodes/system/installation.ts";
 import type { BenchLoad, BenchOperation, Contexts, LoadOutcome } from "./load.ts";
 import type { LoadMessage } from "./load_worker.ts";

@@ -14,7 +14,7 @@ import {
   withDeprecatedFields,
 } from "../../lib/deprecated_names.ts";
 import type { Counters } from "../../lib/dynamo/counters.ts";
-import type { Durations } from "../../lib/experiments/stats/latency_counts.ts";
+import type { Durations } from "../../lib/stats/latency_counts.ts";
 import { WARNING_CODES } from "../../lib/health/warnings.ts";
 import { VERSION } from "../system/version.ts";
 import { ownLosses } from "./loss.ts";

@@ -12,7 +12,7 @@ import {
   type Durations,
   type LatencyCounts,
   latencyCounts,
-} from "../../lib/experiments/stats/latency_counts.ts";
+} from "../../lib/stats/latency_counts.ts";
 import type { Shape } from "../../lib/node_api/routes.ts";
 
 /** The upper bounds of Prometheus' buckets, ms: some of {@link BOUNDS_MS}. */

@@ -16,7 +16,7 @@ import type { Position } from "../../lib/dynamo/ring/position.ts";
 import type { Boot, DiskCondition, DiskState } from "../../lib/dynamo/types/boot.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { HintChange, KeyPlace, StoredRecord } from "../../lib/dynamo/types/records.ts";
-import type { Durations } from "../../lib/experiments/stats/latency_counts.ts";
+import type { Durations } from "../../lib/stats/latency_counts.ts";
 import type { EncodedSiblings } from "../codec/encoded_siblings.ts";
 
 /** The part of a boot that comes from the disk, and the random values of this opening. */

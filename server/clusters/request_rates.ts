@@ -11,7 +11,7 @@ import {
   latencyCounts,
   quantileMs,
   totalOf,
-} from "../../lib/experiments/stats/latency_counts.ts";
+} from "../../lib/stats/latency_counts.ts";
 
 const TIMEOUT_MS = 900;
 

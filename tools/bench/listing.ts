@@ -11,7 +11,7 @@ import { usageOf } from "../../cli/bench/process_usage.ts";
 import { formatQuartiles, quartilesOf } from "../../cli/bench/quartiles.ts";
 import { launchCluster } from "../../cluster/launcher/launcher.ts";
 import { DynamoClient } from "../../lib/client/client.ts";
-import { LatencyRecorder } from "../../lib/experiments/stats/histogram.ts";
+import { LatencyRecorder } from "../../lib/stats/histogram.ts";
 import { formatBytes, formatSeconds } from "../../lib/text/format.ts";
 
 const TURN_MS = 2_000;

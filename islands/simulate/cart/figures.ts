@@ -1,5 +1,5 @@
 /** What the clients of a run have met up to an instant, each with the latest example. */
-import { quantileOf } from "../../../lib/experiments/stats/intervals.ts";
+import { quantileOf } from "../../../lib/stats/intervals.ts";
 import type { Mark, MarkKind } from "../../../lib/simulation/timeline/marks.ts";
 import { formatCount, formatMs } from "../../../lib/text/format.ts";
 import type { OperationView, RunView } from "../timeline/protocol.ts";

@@ -20,7 +20,7 @@ import {
   quorumsOf,
   requireNodes,
 } from "../parameters.ts";
-import { tVisibilityMs } from "../stats/staleness.ts";
+import { tVisibilityMs } from "../figures/staleness.ts";
 import { kFreshness } from "../wars/quorum_formulas.ts";
 import { latestReplyShare, shareWithin, type TimedReads } from "../workload/timed_reads.ts";
 

@@ -11,7 +11,7 @@ import type { SeededRandom } from "../../random/seeded.ts";
 import { SimulatedCluster, type Steps } from "../engines/simulated_cluster.ts";
 import { type PointContext, rounded, type Row } from "../experiment.ts";
 import type { Quorums } from "../parameters.ts";
-import { LatencyRecorder } from "../stats/histogram.ts";
+import { LatencyRecorder } from "../../stats/histogram.ts";
 import { hotSet, uniform } from "../../random/keys.ts";
 import { poissonArrivals } from "../workload/load.ts";
 

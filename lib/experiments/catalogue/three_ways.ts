@@ -25,8 +25,8 @@ import {
   requireNodes,
   type Values,
 } from "../parameters.ts";
-import type { LatencyRecorder } from "../stats/histogram.ts";
-import { tVisibilityMs } from "../stats/staleness.ts";
+import type { LatencyRecorder } from "../../stats/histogram.ts";
+import { tVisibilityMs } from "../figures/staleness.ts";
 import { scaledLegs } from "../wars/scaled_legs.ts";
 import type { WarsTally } from "../wars/wars.ts";
 import { shareWithin, type TimedReads } from "../workload/timed_reads.ts";

@@ -22,7 +22,7 @@ import {
   quorums,
   quorumsOf,
 } from "../parameters.ts";
-import { type Judged, pLatestByAge, shareWithin } from "../stats/staleness.ts";
+import { type Judged, pLatestByAge, shareWithin } from "../figures/staleness.ts";
 import { NOTICED_MS, RESILIENT } from "../engines/simulated_outage.ts";
 import { crashes, GETS_AND_PUTS, measureLoad } from "../engines/scenario_load.ts";
 import type { Figure } from "../figures/figures.ts";

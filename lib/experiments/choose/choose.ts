@@ -18,7 +18,7 @@ import { figuresOf, LIVE, type Trial, trialOf } from "./trial.ts";
 import { answerFor, nameOf, phaseOf } from "./words.ts";
 import { parseLegs } from "../../random/latency.ts";
 import { outcomeOf } from "../engines/scenario_outcome.ts";
-import type { Estimate } from "../stats/intervals.ts";
+import type { Estimate } from "../../stats/intervals.ts";
 import { stepsPerSecondOf } from "./load.ts";
 
 /** The model's queues are rough. Its intervals cover a load that is off by this share, and so many steps. */

@@ -8,7 +8,7 @@ import { runPoint } from "../runner.ts";
 import { adviceFor } from "./advice.ts";
 import { CHOOSE } from "./choose.ts";
 import { predictor } from "./forwarded_wars.ts";
-import { latencyOfRun, quantileOf, shareOf } from "../stats/intervals.ts";
+import { latencyOfRun, quantileOf, shareOf } from "../../stats/intervals.ts";
 import { readQuestion } from "./question.ts";
 import { trialOf } from "./trial.ts";
 import { answerFor, commandFor, nameOf, partsFor } from "./words.ts";

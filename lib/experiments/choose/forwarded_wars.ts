@@ -8,7 +8,7 @@ import { legDelayMs, type Legs, type MessageLeg } from "../../random/latency.ts"
 import { SeededRandom } from "../../random/seeded.ts";
 import type { Quorum } from "../wars/wars.ts";
 import { type Failure, isLost, type Question } from "./question.ts";
-import { type Estimate, latencyOfSamples, shareOf, SURE } from "../stats/intervals.ts";
+import { type Estimate, latencyOfSamples, shareOf, SURE } from "../../stats/intervals.ts";
 
 export const TRIALS = 20_000;
 /** More than the rounding of a sum of delays. */

@@ -6,7 +6,7 @@ import type { Operation } from "../../simulation/workload/history.ts";
 import type { Engine } from "../experiment.ts";
 import type { ScenarioOutcome } from "../engines/live_scenario.ts";
 import { type Advice, p99Of, type Shape } from "./advice.ts";
-import { type Estimate, latencyOfRun, shareOf, SURE } from "../stats/intervals.ts";
+import { type Estimate, latencyOfRun, shareOf, SURE } from "../../stats/intervals.ts";
 import { stepsPerSecondOf } from "./load.ts";
 import { isLost, type Question } from "./question.ts";
 import { nameOf, zonesOf } from "./words.ts";

@@ -10,7 +10,7 @@ import {
   type Span,
 } from "../figures/measured_run.ts";
 import { figuresOf, newPools, type Pools } from "../figures/pool.ts";
-import { roundStep } from "../stats/histogram.ts";
+import { roundStep } from "../../stats/histogram.ts";
 import type { OwnPlot } from "./plots.ts";
 import type { Point } from "./varied.ts";
 

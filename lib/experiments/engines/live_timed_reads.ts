@@ -5,7 +5,7 @@
 import type { ClusterConfig } from "../../dynamo/types/config.ts";
 import type { PointContext } from "../experiment.ts";
 import type { Quorums } from "../parameters.ts";
-import { StalenessHistory } from "../stats/staleness.ts";
+import { StalenessHistory } from "../figures/staleness.ts";
 import { type AtTime, repliesOf, TimedReads } from "../workload/timed_reads.ts";
 import type { LiveCluster } from "./live_cluster.ts";
 import { type LiveDone, livePut, liveRead, primariesOf } from "./live_requests.ts";

@@ -6,7 +6,7 @@ import type { History, Operation } from "../../simulation/workload/history.ts";
 import type { ScenarioOutcome } from "../engines/live_scenario.ts";
 import { Tally } from "../workload/tally.ts";
 import { workBetween } from "./work.ts";
-import { quantileOf } from "../stats/intervals.ts";
+import { quantileOf } from "../../stats/intervals.ts";
 
 export const KINDS = ["get", "put", "delete"] as const;
 export const ALL_KINDS = [...KINDS, "all"] as const;

@@ -4,7 +4,7 @@
  * refuses at once must not look fast. So each figure is the higher of two: that of all operations, and
  * that of the successful ones.
  */
-import { LatencyRecorder, type LatencySummary, RECORDED_MS_MAX } from "../stats/histogram.ts";
+import { LatencyRecorder, type LatencySummary, RECORDED_MS_MAX } from "../../stats/histogram.ts";
 import { type LoadFigures, type RequestOutcome, Tally } from "../workload/tally.ts";
 
 /** Null if nothing succeeded. */

@@ -9,7 +9,7 @@
  * one.
  */
 import type { FloatSource } from "../../random/seeded.ts";
-import type { QuantileSketch } from "../stats/quantile_sketch.ts";
+import type { QuantileSketch } from "../../stats/quantile_sketch.ts";
 
 interface CrossingOptions {
   /** The share of consistent reads to reach; below 1. */

@@ -6,7 +6,7 @@ import {
   BUCKETS_MAX,
   LatencyRecorder,
   type LatencySummary,
-} from "../stats/histogram.ts";
+} from "../../stats/histogram.ts";
 import type { Operation } from "./mixes.ts";
 
 /**

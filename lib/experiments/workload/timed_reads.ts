@@ -8,8 +8,8 @@
  * trials.
  */
 import type { ReplicaTrace } from "../../dynamo/types/client_messages.ts";
-import { LatencyRecorder } from "../stats/histogram.ts";
-import type { Judged, Replies } from "../stats/staleness.ts";
+import { LatencyRecorder } from "../../stats/histogram.ts";
+import type { Judged, Replies } from "../figures/staleness.ts";
 
 /** The reads at one t. */
 export interface AtTime {

@@ -13,11 +13,7 @@
  */
 import type { NodeId } from "../../../lib/dynamo/types/ids.ts";
 import { assert, InvariantError } from "../../../lib/dynamo/util/assert.ts";
-import {
-  addDuration,
-  type Durations,
-  latencyCounts,
-} from "../../../lib/experiments/stats/latency_counts.ts";
+import { addDuration, type Durations, latencyCounts } from "../../../lib/stats/latency_counts.ts";
 import type { DiskSpace } from "../disk/disk_space.ts";
 import { storageErrorOf } from "./kv_errors.ts";
 import { type Change, CHANGE_BYTES, type KvTable } from "./kv_table.ts";
