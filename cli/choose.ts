@@ -21,7 +21,7 @@ import {
   partsFor,
 } from "../lib/experiments/choose/words.ts";
 import type { Engine } from "../lib/experiments/experiment.ts";
-import { ParameterError } from "../lib/experiments/parameters.ts";
+import { ParameterError } from "../lib/config/parameters.ts";
 import {
   type PointResult,
   type Result,

@@ -4,7 +4,7 @@ import type { FileFields } from "../lib/experiments/files/file_fields.ts";
 import { FILE_FIELDS, type FileField, type Files } from "../lib/experiments/files/named_files.ts";
 import { LineError } from "../lib/experiments/wars/samples/measurements.ts";
 import type { CurveOptions } from "../lib/experiments/workload/curve_csv.ts";
-import { Fields } from "../lib/simulation/scenario/fields.ts";
+import { Fields } from "../lib/config/fields.ts";
 import { readUserFile } from "../nodes/system/user_file.ts";
 import { writeAll } from "./options.ts";
 import { refuseTable } from "./table_flags.ts";

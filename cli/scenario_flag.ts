@@ -2,7 +2,7 @@
 import type { Command, Option } from "commander";
 import { ConfigError } from "../lib/dynamo/types/config.ts";
 import type { CurveOptions } from "../lib/experiments/workload/curve_csv.ts";
-import { ScenarioError } from "../lib/simulation/scenario/fields.ts";
+import { ScenarioError } from "../lib/config/fields.ts";
 import { parseJsonText } from "../lib/simulation/scenario/json_text.ts";
 import { releaseNote } from "../lib/simulation/scenario/release.ts";
 import { parseScenario, type Scenario } from "../lib/simulation/scenario/scenario.ts";

@@ -14,7 +14,7 @@ import {
   type TraceFormat,
 } from "../lib/simulation/report/trace_export.ts";
 import { Run, type RunResult } from "../lib/simulation/run.ts";
-import { ScenarioError } from "../lib/simulation/scenario/fields.ts";
+import { ScenarioError } from "../lib/config/fields.ts";
 import {
   formatScenario,
   parseScenario,

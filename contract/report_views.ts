@@ -2,7 +2,7 @@
 import { formatSeconds } from "../lib/text/format.ts";
 import type { ComparisonView, PlotView, ReportView, TableView } from "./run_api.ts";
 import type { Experiment, Row } from "../lib/experiments/experiment.ts";
-import { formatValue } from "../lib/experiments/parameters.ts";
+import { formatValue } from "../lib/config/parameters.ts";
 import { headsOf } from "../lib/experiments/report/column_heads.ts";
 import { columnsOf } from "../lib/experiments/report/csv.ts";
 import { differencesOf, parameterDifferences } from "../lib/experiments/report/differences.ts";

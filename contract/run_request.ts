@@ -2,11 +2,7 @@
 import { experimentNamed } from "../lib/experiments/catalogue/catalogue.ts";
 import { customExperiment } from "../lib/experiments/custom/custom_experiment.ts";
 import type { Engine } from "../lib/experiments/experiment.ts";
-import {
-  formatValue,
-  type ParameterError,
-  type ParameterValue,
-} from "../lib/experiments/parameters.ts";
+import { formatValue, type ParameterError, type ParameterValue } from "../lib/config/parameters.ts";
 import type { RunPlan } from "../lib/experiments/run_plan.ts";
 
 interface PlanRequest {

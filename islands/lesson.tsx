@@ -2,7 +2,7 @@
 import { useSignal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
 import { QuietButton } from "../components/buttons.tsx";
-import { ScenarioError } from "../lib/simulation/scenario/fields.ts";
+import { ScenarioError } from "../lib/config/fields.ts";
 import { parseJsonText } from "../lib/simulation/scenario/json_text.ts";
 import { parseScenario } from "../lib/simulation/scenario/scenario.ts";
 import { describeUnused, unusedSettings } from "../lib/simulation/scenario/unused_settings.ts";

@@ -21,7 +21,8 @@ function violations(
   );
 }
 
-const CORE = (source: Source) => !source.isTest && /^lib\/(dynamo|simulation)\//.test(source.path);
+const CORE = (source: Source) =>
+  !source.isTest && /^lib\/(dynamo|config|simulation)\//.test(source.path);
 const LIB = (source: Source) => !source.isTest && source.path.startsWith("lib/");
 
 Deno.test("house: the only dependency of the core is a hash", async () => {

@@ -35,6 +35,7 @@ const ROOMS: Readonly<Record<string, readonly string[]>> = {
   "lib/health": ["lib/health", "lib/text", "lib/dynamo"],
   "lib/simulation": [
     "lib/simulation",
+    "lib/config",
     "lib/health",
     "lib/text",
     "lib/random",
@@ -53,6 +54,7 @@ const ROOMS: Readonly<Record<string, readonly string[]>> = {
   "lib/own_code": [
     "lib/own_code",
     "lib/simulation",
+    "lib/config",
     "lib/client",
     "lib/node_api",
     "lib/random",

@@ -1,7 +1,7 @@
 /** The file of an own experiment: the one that a user gives, and the one that repeats a run. */
 import { join } from "node:path";
 import { definitionWarnings, readDefinition } from "../../lib/experiments/custom/definition.ts";
-import { ParameterError } from "../../lib/experiments/parameters.ts";
+import { ParameterError } from "../../lib/config/parameters.ts";
 import { ownFileName } from "../../lib/experiments/report/result.ts";
 import type { RunPlan } from "../../lib/experiments/run_plan.ts";
 import type { CurveOptions } from "../../lib/experiments/workload/curve_csv.ts";

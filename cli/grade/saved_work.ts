@@ -2,7 +2,7 @@
 import { WORK_FORMAT } from "../../islands/lesson/progress.ts";
 import { readCsv } from "../../lib/experiments/report/csv.ts";
 import { fileText } from "../../lib/file_text.ts";
-import { Fields } from "../../lib/simulation/scenario/fields.ts";
+import { Fields } from "../../lib/config/fields.ts";
 import { parseJsonText } from "../../lib/simulation/scenario/json_text.ts";
 
 /** An answer, or an attempt at a task. The fields besides `lesson` are checked when it is judged. */

@@ -19,7 +19,7 @@ import {
   partsFor,
 } from "../../lib/experiments/choose/words.ts";
 import type { SummaryPart } from "../../lib/experiments/experiment.ts";
-import { ParameterError } from "../../lib/experiments/parameters.ts";
+import { ParameterError } from "../../lib/config/parameters.ts";
 import { commandLine, quoted } from "../../lib/text/command.ts";
 
 export type ChoiceView =

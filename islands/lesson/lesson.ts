@@ -3,7 +3,7 @@
  * happened. It is a JSON file, so a teacher can write one. An exercise "find the bug" is a lesson
  * whose nodes have a deliberate bug.
  */
-import { Fields, ScenarioError } from "../../lib/simulation/scenario/fields.ts";
+import { Fields, ScenarioError } from "../../lib/config/fields.ts";
 import { parseScenario, type ScenarioInput } from "../../lib/simulation/scenario/scenario.ts";
 import { MARK_KINDS } from "../../lib/simulation/timeline/marks.ts";
 import { type Choice, choiceOf, isGiven, LONG, MS_MAX, sentenceOf, textsOf } from "./parts.ts";

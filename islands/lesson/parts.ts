@@ -1,5 +1,5 @@
 /** Readers of the fields that a lesson and its task have in common. */
-import type { Fields } from "../../lib/simulation/scenario/fields.ts";
+import type { Fields } from "../../lib/config/fields.ts";
 
 export const LONG = /^.{0,2000}$/s;
 const SENTENCE = /^.{1,400}$/s;

@@ -2,7 +2,7 @@
  * The "Now you" of a lesson, and its verdict. A task is a change of the run that must reach a goal, or
  * a question that is answered by looking at the run.
  */
-import type { Fields } from "../../lib/simulation/scenario/fields.ts";
+import type { Fields } from "../../lib/config/fields.ts";
 import { parseScenario } from "../../lib/simulation/scenario/scenario.ts";
 import { operationsOf } from "../../lib/simulation/scenario/script.ts";
 import { MARK_KINDS } from "../../lib/simulation/timeline/marks.ts";

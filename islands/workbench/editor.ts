@@ -2,7 +2,7 @@
 import { batch, computed, signal } from "@preact/signals";
 import type { RunView } from "../../contract/run_api.ts";
 import type { Value } from "../../lib/experiments/custom/varied.ts";
-import { Fields, ScenarioError } from "../../lib/simulation/scenario/fields.ts";
+import { Fields, ScenarioError } from "../../lib/config/fields.ts";
 import { parseJsonText } from "../../lib/simulation/scenario/json_text.ts";
 import type { Bench } from "./bench.ts";
 import { type Control, controlsOf } from "./controls.ts";

@@ -8,8 +8,8 @@
 import type { SeededRandom } from "../random/seeded.ts";
 import type { ScenarioRunner } from "./engines/live_scenario.ts";
 import type { ClusterLauncher } from "./engines/live_cluster.ts";
-import type { Parameters, ParameterValue, Values } from "./parameters.ts";
-import { readParameters } from "./parameters.ts";
+import type { Parameters, ParameterValue, Values } from "../config/parameters.ts";
+import { readParameters } from "../config/parameters.ts";
 import { whySpoiled } from "./figures/lag.ts";
 
 /** A closed form or Monte Carlo; the protocol in virtual time; or real processes. */

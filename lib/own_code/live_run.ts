@@ -7,7 +7,7 @@ import { EventQueue } from "../dynamo/util/event_queue.ts";
 import { type Fault, FAULTS_MAX, readFault } from "../simulation/faults/faults.ts";
 import { US_PER_MS, usOf } from "../simulation/faults/link_rules.ts";
 import { Run, type RunResult } from "../simulation/run.ts";
-import { Fields } from "../simulation/scenario/fields.ts";
+import { Fields } from "../config/fields.ts";
 import type { Scenario } from "../simulation/scenario/scenario.ts";
 import type { Operation } from "../simulation/workload/history.ts";
 import { readScripted, type ScriptedOperation } from "../simulation/workload/workload_plan.ts";

@@ -2,7 +2,7 @@
 import { routerOf } from "../client/ambient.ts";
 import { clusterConfig } from "../dynamo/types/config.ts";
 import { DURATION_MS_MAX, type Fault } from "../simulation/faults/faults.ts";
-import { Fields } from "../simulation/scenario/fields.ts";
+import { Fields } from "../config/fields.ts";
 import { BACKGROUND_OFF, parseScenario, type Scenario } from "../simulation/scenario/scenario.ts";
 import { OPERATIONS_MAX } from "../simulation/workload/workload_plan.ts";
 import type { Cluster } from "./cluster.ts";

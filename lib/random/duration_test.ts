@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { pbsState, questionOf } from "../../islands/pbs/pbs_model.ts";
 import { launchBodyOf } from "../../contract/forms/launch_fields.ts";
-import { decimal, decimals, readParameters } from "../experiments/parameters.ts";
+import { decimal, decimals, readParameters } from "../config/parameters.ts";
 import { durationMs } from "./duration.ts";
 import { parseLegs } from "./latency.ts";
 

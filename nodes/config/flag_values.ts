@@ -8,8 +8,8 @@ import { withoutUnit } from "../../lib/random/duration.ts";
 import { parseLegs, SpecError } from "../../lib/random/latency.ts";
 import { wholeNumberIn } from "../../lib/whole_numbers.ts";
 import type { ZoneSpecs } from "../../lib/random/zone_latency.ts";
-import { Fields } from "../../lib/simulation/scenario/fields.ts";
-import { readZones } from "../../lib/simulation/scenario/zones.ts";
+import { Fields } from "../../lib/config/fields.ts";
+import { readZones } from "../../lib/config/zones.ts";
 
 /** Parses a flag's value as a whole number within bounds. */
 export function integer(min: number, max: number): (text: string) => number {

@@ -12,7 +12,7 @@ import { ConfigError, requireOneOf } from "../../lib/dynamo/types/config.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { NodeApi, Shape } from "../../lib/node_api/routes.ts";
 import { parseLegs, SpecError } from "../../lib/random/latency.ts";
-import { ScenarioError } from "../../lib/simulation/scenario/fields.ts";
+import { ScenarioError } from "../../lib/config/fields.ts";
 import { readLinkFaults } from "./link_faults.ts";
 
 export type FaultSettings = Omit<Shape<"Faults">, "injected">;

@@ -10,7 +10,7 @@ import { parseDistribution, parseLegs } from "../../lib/random/latency.ts";
 import type { SeededRandom } from "../../lib/random/seeded.ts";
 import { LINK_KINDS, type LinkFault, readFault } from "../../lib/simulation/faults/faults.ts";
 import { type InTransit, ruleOf } from "../../lib/simulation/faults/link_rules.ts";
-import { Fields, ScenarioError } from "../../lib/simulation/scenario/fields.ts";
+import { Fields, ScenarioError } from "../../lib/config/fields.ts";
 import { Network, type NetworkCounters } from "../../lib/simulation/world/network.ts";
 
 const LINK_FAULTS_MAX = 64;

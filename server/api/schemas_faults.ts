@@ -5,7 +5,7 @@ import { DIRECTIONS, DISK_FAULTS, LINK_FAULTS } from "../../contract/api.ts";
 import { DISK_SLOW_MS_MAX } from "../../lib/node_api/limits.ts";
 import { type FaultName, kindsNamed } from "../../lib/simulation/faults/fault_aliases.ts";
 import { FAULT_KINDS, FAULTS, LINK_KINDS, readFault } from "../../lib/simulation/faults/faults.ts";
-import { Fields, ScenarioError } from "../../lib/simulation/scenario/fields.ts";
+import { Fields, ScenarioError } from "../../lib/config/fields.ts";
 import { suggestion } from "../../lib/text/suggestion.ts";
 import { ClusterParams, formatValue, mustBe, numberFrom, oneOf, text } from "./schemas.ts";
 

@@ -8,7 +8,7 @@ import type { KnownAnswer } from "../../islands/experiments/run_form_model.ts";
 import type { WorkbenchProps } from "../../islands/workbench.tsx";
 import type { RunPageProps } from "../../islands/run.tsx";
 import type { Engine } from "../../lib/experiments/experiment.ts";
-import { ScenarioError } from "../../lib/simulation/scenario/fields.ts";
+import { ScenarioError } from "../../lib/config/fields.ts";
 import { parseJsonText } from "../../lib/simulation/scenario/json_text.ts";
 import { ProblemError } from "../../nodes/http/problems.ts";
 import { parse } from "../api/input.ts";

@@ -19,7 +19,7 @@ import pictures from "../../lib/experiments/data/pictures.json" with { type: "js
 import { CATALOGUE, CHAPTERS, LEADING } from "../../lib/experiments/catalogue/catalogue.ts";
 import { describeExperiment } from "../../lib/experiments/catalogue/description.ts";
 import { type Engine, ENGINES } from "../../lib/experiments/experiment.ts";
-import { ParameterError } from "../../lib/experiments/parameters.ts";
+import { ParameterError } from "../../lib/config/parameters.ts";
 import type { RunStore } from "./run_store.ts";
 import { ProblemError } from "../../nodes/http/problems.ts";
 import type { RunBody } from "../api/schemas_runs.ts";

@@ -7,7 +7,7 @@ import type { RunOutlook, RunView } from "../../contract/run_api.ts";
 import { experimentOf, preparePlan } from "../../lib/experiments/prepare.ts";
 import { estimateMs } from "../../lib/experiments/estimate.ts";
 import type { Experiment, Prepared } from "../../lib/experiments/experiment.ts";
-import { ParameterError } from "../../lib/experiments/parameters.ts";
+import { ParameterError } from "../../lib/config/parameters.ts";
 import {
   type PointResult,
   readPoint,

@@ -4,7 +4,7 @@
  */
 import { estimateMs } from "../../../lib/experiments/estimate.ts";
 import type { Prepared } from "../../../lib/experiments/experiment.ts";
-import { ParameterError } from "../../../lib/experiments/parameters.ts";
+import { ParameterError } from "../../../lib/config/parameters.ts";
 import { experimentOf, preparePlan } from "../../../lib/experiments/prepare.ts";
 import { fileText } from "../../../lib/experiments/report/report_files.ts";
 import {

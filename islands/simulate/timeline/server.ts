@@ -5,7 +5,7 @@ import { mutantNamed } from "../../../lib/simulation/mutants/mutants.ts";
 import { TraceMemory } from "../../../lib/simulation/report/trace.ts";
 import { exportTrace } from "../../../lib/simulation/report/trace_export.ts";
 import { runScenario } from "../../../lib/simulation/run.ts";
-import { ScenarioError } from "../../../lib/simulation/scenario/fields.ts";
+import { ScenarioError } from "../../../lib/config/fields.ts";
 import {
   parseScenario,
   parseScenarioText,

@@ -8,11 +8,11 @@ import {
 import { splitSeed } from "../../../lib/experiments/custom/plan_file.ts";
 import { plottedFigures } from "../../../lib/experiments/custom/summary.ts";
 import { estimateMs } from "../../../lib/experiments/estimate.ts";
-import { ParameterError } from "../../../lib/experiments/parameters.ts";
+import { ParameterError } from "../../../lib/config/parameters.ts";
 import type { RunPlan } from "../../../lib/experiments/run_plan.ts";
-import { ScenarioError } from "../../../lib/simulation/scenario/fields.ts";
+import { ScenarioError } from "../../../lib/config/fields.ts";
 import type { Scenario } from "../../../lib/simulation/scenario/scenario.ts";
-import { zoneNames } from "../../../lib/simulation/scenario/zones.ts";
+import { zoneNames } from "../../../lib/config/zones.ts";
 import { plainPath, type Question, without } from "../question.ts";
 import { plural } from "../../../lib/text/format.ts";
 

@@ -9,7 +9,7 @@ import type { CurveOptions } from "../../../lib/experiments/workload/curve_csv.t
 import { readChosenFile } from "../../../lib/file_text.ts";
 import type { NamedFile } from "../named_files.ts";
 import type { ZoneSpecs } from "../../../lib/random/zone_latency.ts";
-import { zoneNames } from "../../../lib/simulation/scenario/zones.ts";
+import { zoneNames } from "../../../lib/config/zones.ts";
 import { listed, plural } from "../../../lib/text/format.ts";
 import { without } from "../question.ts";
 

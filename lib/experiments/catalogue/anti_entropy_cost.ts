@@ -14,7 +14,7 @@ import {
   rounded,
   type Row,
 } from "../experiment.ts";
-import { integer, integers, requireAtMost } from "../parameters.ts";
+import { integer, integers, requireAtMost } from "../../config/parameters.ts";
 
 const INTERVAL_MS = 200;
 const GIVE_UP_MS = 600_000;

@@ -22,7 +22,7 @@ import {
   quorumsOf,
   requireAtMost,
   requireNodes,
-} from "../parameters.ts";
+} from "../../config/parameters.ts";
 import { choose } from "../wars/order_statistics.ts";
 import { uniform } from "../../random/keys.ts";
 import { getsAndPuts } from "../workload/mixes.ts";

@@ -1,6 +1,6 @@
 /** The catalogue of all experiments. Only these can be run. */
 import { type Engine, type Experiment, type Prepared } from "../experiment.ts";
-import { ParameterError } from "../parameters.ts";
+import { ParameterError } from "../../config/parameters.ts";
 import { ANTI_ENTROPY_COST } from "./anti_entropy_cost.ts";
 import { AVAILABILITY } from "./availability.ts";
 import { COORDINATION } from "./coordination.ts";

@@ -11,7 +11,7 @@ import {
   rounded,
   type Row,
 } from "../experiment.ts";
-import { integer, latency } from "../parameters.ts";
+import { integer, latency } from "../../config/parameters.ts";
 import { uniform } from "../../random/keys.ts";
 import { getsAndPuts } from "../workload/mixes.ts";
 

@@ -19,7 +19,7 @@ import {
   quorums,
   quorumsOf,
   requireNodes,
-} from "../parameters.ts";
+} from "../../config/parameters.ts";
 import { tVisibilityMs } from "../figures/staleness.ts";
 import { kFreshness } from "../wars/quorum_formulas.ts";
 import { latestReplyShare, shareWithin, type TimedReads } from "../workload/timed_reads.ts";

@@ -1,7 +1,7 @@
 /** The catalogue as data, for `experiment list --json`, the API and forms. */
 import type { Engine, Experiment } from "../experiment.ts";
 import type { ParameterInput } from "../../config/parameter_input.ts";
-import { formatValue } from "../parameters.ts";
+import { formatValue } from "../../config/parameters.ts";
 
 export interface ExperimentDescription {
   readonly name: string;

@@ -11,7 +11,7 @@ import {
   rounded,
   type Row,
 } from "../experiment.ts";
-import { decimal, integer, latency, requireAtMost } from "../parameters.ts";
+import { decimal, integer, latency, requireAtMost } from "../../config/parameters.ts";
 
 const VERSIONS_SHOWN = 4;
 

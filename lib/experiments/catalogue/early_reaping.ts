@@ -17,7 +17,7 @@ import {
   numberIn,
   type Row,
 } from "../experiment.ts";
-import { decimals, integer } from "../parameters.ts";
+import { decimals, integer } from "../../config/parameters.ts";
 
 const RULES = ["by-the-clock", "by-everybody's-word"] as const;
 const SETTLE_MS = 120_000;

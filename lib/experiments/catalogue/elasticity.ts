@@ -12,7 +12,7 @@ import {
   type Row,
   type SummaryPart,
 } from "../experiment.ts";
-import { ParameterError, requireAtMost, type Values } from "../parameters.ts";
+import { ParameterError, requireAtMost, type Values } from "../../config/parameters.ts";
 import {
   HOURS,
   PARAMETERS,

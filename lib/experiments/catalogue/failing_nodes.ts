@@ -1,7 +1,7 @@
 /** The original's Figure 5: gets and puts with 0 to 5 of 8 nodes down. */
 import { ONE_LEG } from "../engines/workload_engines.ts";
 import { checkAtLeast, defineExperiment, numberIn, rounded, type Row } from "../experiment.ts";
-import { bucketMs, integer, integers, latency, requireAtMost } from "../parameters.ts";
+import { bucketMs, integer, integers, latency, requireAtMost } from "../../config/parameters.ts";
 import { DURATION_MS_MAX } from "../../simulation/faults/faults.ts";
 import { NOTICED_MS, RESILIENT } from "../engines/simulated_outage.ts";
 import { shuffled } from "../../dynamo/types/random.ts";

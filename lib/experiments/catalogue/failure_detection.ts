@@ -12,7 +12,7 @@ import {
   rounded,
   type Row,
 } from "../experiment.ts";
-import { decimal, decimals, flag, integer, integers } from "../parameters.ts";
+import { decimal, decimals, flag, integer, integers } from "../../config/parameters.ts";
 
 const KINDS = ["fixed", "adaptive"] as const;
 

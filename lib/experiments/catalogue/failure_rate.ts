@@ -7,7 +7,7 @@ import {
   rounded,
   type Row,
 } from "../experiment.ts";
-import { decimal, decimals, integer, latency, requireAtMost } from "../parameters.ts";
+import { decimal, decimals, integer, latency, requireAtMost } from "../../config/parameters.ts";
 import { NOTICED_MS, RESILIENT } from "../engines/simulated_outage.ts";
 import { withOccurrences } from "../../simulation/faults/recurrence.ts";
 import { crashes, measureLoad, PUTS } from "../engines/scenario_load.ts";

@@ -16,7 +16,7 @@ import {
   rounded,
   type Row,
 } from "../experiment.ts";
-import { flag, integer, integers } from "../parameters.ts";
+import { flag, integer, integers } from "../../config/parameters.ts";
 
 /** Rounds of push-pull, up to a constant (Doerr and Kostrygin, ICALP 2017). */
 const pushPull = (n: number) =>

@@ -16,7 +16,7 @@ import {
   rounded,
   type Row,
 } from "../experiment.ts";
-import { decimal, integer, integers } from "../parameters.ts";
+import { decimal, integer, integers } from "../../config/parameters.ts";
 import { among, inOrder } from "../../random/keys.ts";
 import { getsAndPuts } from "../workload/mixes.ts";
 

@@ -9,7 +9,7 @@ import {
   quorumsOf,
   requireAtMost,
   requireNodes,
-} from "../parameters.ts";
+} from "../../config/parameters.ts";
 import { DURATION_MS_MAX } from "../../simulation/faults/faults.ts";
 import type { KeyPattern } from "../../random/keys.ts";
 import { GETS_AND_PUTS, measureLoad, nodeIds } from "../engines/scenario_load.ts";

@@ -13,7 +13,7 @@ import {
   quorums,
   quorumsOf,
   requireNodes,
-} from "../parameters.ts";
+} from "../../config/parameters.ts";
 import { latestReplyShare, shareWithin } from "../workload/timed_reads.ts";
 import { trendChecks } from "./trend.ts";
 

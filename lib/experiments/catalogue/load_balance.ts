@@ -14,7 +14,7 @@ import { Ring } from "../../dynamo/ring/ring.ts";
 import type { Partitioning, RingMember, RingState } from "../../dynamo/ring/ring_state.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
 import { checkAtMost, defineExperiment, numberIn, rounded, type Row } from "../experiment.ts";
-import { choices, integer, integers, requireAtMost } from "../parameters.ts";
+import { choices, integer, integers, requireAtMost } from "../../config/parameters.ts";
 
 const STRATEGIES = [
   "random-tokens",

@@ -12,7 +12,14 @@ import {
   rounded,
   type Row,
 } from "../experiment.ts";
-import { choice, choices, curve, decimal, integer, requireAtMost } from "../parameters.ts";
+import {
+  choice,
+  choices,
+  curve,
+  decimal,
+  integer,
+  requireAtMost,
+} from "../../config/parameters.ts";
 import { type KeySource, uniform, zipfian } from "../../random/keys.ts";
 import { COUNT_MAX } from "../workload/load.ts";
 import { getsAndPuts } from "../workload/mixes.ts";

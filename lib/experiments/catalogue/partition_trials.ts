@@ -15,7 +15,7 @@ import {
   rounded,
   type Row,
 } from "../experiment.ts";
-import { choices, decimal, integer } from "../parameters.ts";
+import { choices, decimal, integer } from "../../config/parameters.ts";
 
 const NODES = 5;
 const HEAL_MS = 60_000;

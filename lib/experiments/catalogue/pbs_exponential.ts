@@ -9,7 +9,7 @@ import {
   rounded,
   type Row,
 } from "../experiment.ts";
-import { decimals, integer, requireAtMost } from "../parameters.ts";
+import { decimals, integer, requireAtMost } from "../../config/parameters.ts";
 import { tellingTimes } from "../wars/report.ts";
 import { WARS_N_MAX } from "../wars/wars.ts";
 import { trendChecks } from "./trend.ts";

@@ -10,7 +10,7 @@ import {
   rounded,
   type Row,
 } from "../experiment.ts";
-import { choice, integer, latencies } from "../parameters.ts";
+import { choice, integer, latencies } from "../../config/parameters.ts";
 import { compare } from "../report/result.ts";
 import { tellingTimes, warsReport } from "../wars/report.ts";
 import { allQuorums, WARS_COORDINATORS, WARS_N_MAX } from "../wars/wars.ts";

@@ -13,7 +13,14 @@ import {
   type Row,
 } from "../experiment.ts";
 import { modelWorkload } from "../engines/modelled_workload.ts";
-import { bucketMs, integer, latency, quorums, quorumsOf, requireNodes } from "../parameters.ts";
+import {
+  bucketMs,
+  integer,
+  latency,
+  quorums,
+  quorumsOf,
+  requireNodes,
+} from "../../config/parameters.ts";
 import { BUCKETS_MAX } from "../../stats/histogram.ts";
 import { PUTS_THEN_GETS, WORKLOAD_PARAMETERS, workloadOf } from "../workload/workload_plan.ts";
 

@@ -11,7 +11,7 @@ import {
   type Row,
   type SummaryPart,
 } from "../experiment.ts";
-import { choices, decimal, integer, latency, requireAtMost } from "../parameters.ts";
+import { choices, decimal, integer, latency, requireAtMost } from "../../config/parameters.ts";
 import { CHOOSERS, RoutingTrial, SITUATIONS, type Variant } from "./routing_trial.ts";
 
 const NAMES = {

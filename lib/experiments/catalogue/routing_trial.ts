@@ -10,7 +10,7 @@ import { parseLegs } from "../../random/latency.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
 import { SimulatedCluster, type Steps } from "../engines/simulated_cluster.ts";
 import { type PointContext, rounded, type Row } from "../experiment.ts";
-import type { Quorums } from "../parameters.ts";
+import type { Quorums } from "../../config/parameters.ts";
 import { LatencyRecorder } from "../../stats/histogram.ts";
 import { hotSet, uniform } from "../../random/keys.ts";
 import { poissonArrivals } from "../workload/load.ts";

@@ -24,7 +24,7 @@ import {
   quorums,
   quorumsOf,
   requireNodes,
-} from "../parameters.ts";
+} from "../../config/parameters.ts";
 import { missProbability, monotonicReads } from "../wars/quorum_formulas.ts";
 import { percentRange, rankedBy } from "./sentences.ts";
 

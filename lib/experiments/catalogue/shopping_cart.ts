@@ -15,7 +15,7 @@ import {
   numberIn,
   type Row,
 } from "../experiment.ts";
-import { integer } from "../parameters.ts";
+import { integer } from "../../config/parameters.ts";
 
 type Shopper =
   & Pick<SetWriter, "read">

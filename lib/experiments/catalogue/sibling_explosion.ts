@@ -13,7 +13,7 @@ import {
   numberIn,
   type Row,
 } from "../experiment.ts";
-import { choices, integer } from "../parameters.ts";
+import { choices, integer } from "../../config/parameters.ts";
 
 const KEY = "cart";
 

@@ -13,7 +13,14 @@ import {
   rounded,
   type Row,
 } from "../experiment.ts";
-import { decimal, integer, latency, quorums, quorumsOf, requireNodes } from "../parameters.ts";
+import {
+  decimal,
+  integer,
+  latency,
+  quorums,
+  quorumsOf,
+  requireNodes,
+} from "../../config/parameters.ts";
 import { scaledLegs } from "../wars/scaled_legs.ts";
 import type { WorkloadPlan } from "../workload/workload_plan.ts";
 import { rankedBy } from "./sentences.ts";

@@ -24,7 +24,7 @@ import {
   quorumsOf,
   requireNodes,
   type Values,
-} from "../parameters.ts";
+} from "../../config/parameters.ts";
 import type { LatencyRecorder } from "../../stats/histogram.ts";
 import { tVisibilityMs } from "../figures/staleness.ts";
 import { scaledLegs } from "../wars/scaled_legs.ts";

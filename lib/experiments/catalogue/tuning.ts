@@ -21,7 +21,7 @@ import {
   ParameterError,
   quorums,
   quorumsOf,
-} from "../parameters.ts";
+} from "../../config/parameters.ts";
 import { type Judged, pLatestByAge, shareWithin } from "../figures/staleness.ts";
 import { NOTICED_MS, RESILIENT } from "../engines/simulated_outage.ts";
 import { crashes, GETS_AND_PUTS, measureLoad } from "../engines/scenario_load.ts";

@@ -2,7 +2,7 @@
 import { DURABILITIES } from "../../dynamo/types/config.ts";
 import { parseLegs } from "../../random/latency.ts";
 import { checkAtLeast, defineExperiment, numberIn, rounded, type Row } from "../experiment.ts";
-import { integer, latency, requireAtMost } from "../parameters.ts";
+import { integer, latency, requireAtMost } from "../../config/parameters.ts";
 import { measureLoad, PUTS } from "../engines/scenario_load.ts";
 
 export const WRITE_BUFFER = defineExperiment({

@@ -13,7 +13,14 @@ import {
   type Row,
   type SummaryPart,
 } from "../experiment.ts";
-import { choices, integer, latency, quorums, quorumsOf, requireNodes } from "../parameters.ts";
+import {
+  choices,
+  integer,
+  latency,
+  quorums,
+  quorumsOf,
+  requireNodes,
+} from "../../config/parameters.ts";
 import { percentRange, rankedBy } from "./sentences.ts";
 import {
   PLACEMENTS,

@@ -2,7 +2,7 @@
 import type { SeededRandom } from "../../random/seeded.ts";
 import { SimulatedCluster, type Steps } from "../engines/simulated_cluster.ts";
 import { rounded, type Row } from "../experiment.ts";
-import { quorumsOf } from "../parameters.ts";
+import { quorumsOf } from "../../config/parameters.ts";
 
 export const ZONES = 3;
 /** What precedes the loss: nothing, a node of another zone is down, or the zone is cut off. */

@@ -8,7 +8,7 @@ import {
   ParameterError,
   readParameters,
   type Values,
-} from "../parameters.ts";
+} from "../../config/parameters.ts";
 
 /** From the mildest to the worst. */
 export const FAILURES = ["none", "node", "zone"] as const;

@@ -1,5 +1,5 @@
 /** The `checks` of an experiment's file: bounds that its figures must meet. */
-import type { Fields } from "../../simulation/scenario/fields.ts";
+import type { Fields } from "../../config/fields.ts";
 import { type Check, type NotChecked, type Row, type Series, spoiledByLag } from "../experiment.ts";
 import { type Figure, FIGURE_NAMES } from "../figures/figures.ts";
 import { type Spoilable, whySpoiled } from "../figures/lag.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import example from "../data/partition.json" with { type: "json" };
-import { ParameterError } from "../parameters.ts";
+import { ParameterError } from "../../config/parameters.ts";
 import { runPoint } from "../runner.ts";
 import { customExperiment } from "./custom_experiment.ts";
 

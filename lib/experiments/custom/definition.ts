@@ -5,7 +5,7 @@
  * docs/questions.md has an example and explains the fields. Every error names the field.
  */
 import { ConfigError } from "../../dynamo/types/config.ts";
-import { Fields, ScenarioError } from "../../simulation/scenario/fields.ts";
+import { Fields, ScenarioError } from "../../config/fields.ts";
 import { parseScenario, type Scenario } from "../../simulation/scenario/scenario.ts";
 import { operationsOf } from "../../simulation/scenario/script.ts";
 import {
@@ -14,7 +14,7 @@ import {
   unusedSettings,
 } from "../../simulation/scenario/unused_settings.ts";
 import { FILE_FIELDS, type Files, readFiles, withFiles } from "../files/named_files.ts";
-import { ParameterError, quorumsOf } from "../parameters.ts";
+import { ParameterError, quorumsOf } from "../../config/parameters.ts";
 import { type Bound, readBound } from "./bounds.ts";
 import { type OwnPlot, readPlots } from "./plots.ts";
 import {

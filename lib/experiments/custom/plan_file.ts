@@ -1,5 +1,5 @@
 /** An experiment's file may name its seed and engine, which a run's plan keeps beside the definition. */
-import { Fields } from "../../simulation/scenario/fields.ts";
+import { Fields } from "../../config/fields.ts";
 import type { RunPlan } from "../run_plan.ts";
 
 export const SEED_DEFAULT = "1";

@@ -1,5 +1,5 @@
 /** Reads the `plots` of an experiment's file, and chooses what they leave open. */
-import { Fields } from "../../simulation/scenario/fields.ts";
+import { Fields } from "../../config/fields.ts";
 import type { PlotSpec } from "../experiment.ts";
 import { FIGURE_NAMES, FIGURES, isFigure } from "../figures/figures.ts";
 import { ALL_KINDS, type Kind } from "../figures/measured_run.ts";

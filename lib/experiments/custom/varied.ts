@@ -1,5 +1,5 @@
 /** What differs from point to point in an experiment's file: its field `vary`. */
-import { type Fields, ScenarioError } from "../../simulation/scenario/fields.ts";
+import { type Fields, ScenarioError } from "../../config/fields.ts";
 import { isFigure } from "../figures/figures.ts";
 
 const VARIED_MAX = 4;

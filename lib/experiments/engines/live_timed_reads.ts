@@ -4,7 +4,7 @@
  */
 import type { ClusterConfig } from "../../dynamo/types/config.ts";
 import type { PointContext } from "../experiment.ts";
-import type { Quorums } from "../parameters.ts";
+import type { Quorums } from "../../config/parameters.ts";
 import { StalenessHistory } from "../figures/staleness.ts";
 import { type AtTime, repliesOf, TimedReads } from "../workload/timed_reads.ts";
 import type { LiveCluster } from "./live_cluster.ts";

@@ -5,7 +5,7 @@
 import type { ClusterConfig } from "../../dynamo/types/config.ts";
 import type { CausalContext } from "../../dynamo/versions/versions.ts";
 import { SeededRandom } from "../../random/seeded.ts";
-import type { Quorums } from "../parameters.ts";
+import type { Quorums } from "../../config/parameters.ts";
 import { StalenessHistory } from "../figures/staleness.ts";
 import { type AtTime, repliesOf, TimedReads } from "../workload/timed_reads.ts";
 import { SimulatedCluster, type Steps, type WriteDone } from "./simulated_cluster.ts";

@@ -10,7 +10,7 @@ import { plainText } from "../wars/samples/table.ts";
 import type { CurveOptions } from "../workload/curve_csv.ts";
 import { type FileFields, leftOut, someOf } from "./file_fields.ts";
 import { isEmpty, type Pair, refuseUnknown, zoneName, zoneTable } from "./zone_table.ts";
-import { ID, ID_RULE } from "../../simulation/scenario/fields.ts";
+import { ID, ID_RULE } from "../../config/fields.ts";
 
 type Kind = "round-trips" | "one-way";
 

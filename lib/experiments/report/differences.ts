@@ -1,7 +1,7 @@
 /** What differs between two results of the same experiment. */
 import type { Cell, Experiment, Row } from "../experiment.ts";
-import type { ParameterValue } from "../parameters.ts";
-import { formatValue } from "../parameters.ts";
+import type { ParameterValue } from "../../config/parameters.ts";
+import { formatValue } from "../../config/parameters.ts";
 import { columnsOf } from "./csv.ts";
 import type { Result } from "./result.ts";
 import { withoutQualifiers } from "./estimates.ts";

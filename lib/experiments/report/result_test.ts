@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { RELEASE } from "../../simulation/scenario/release.ts";
 import { checkAtLeast, checkAtMost, checkThat, defineExperiment, numberIn } from "../experiment.ts";
-import { integers } from "../parameters.ts";
+import { integers } from "../../config/parameters.ts";
 import { pointsOf, runPoint, runPoints } from "../runner.ts";
 import { publishedRows } from "./published.ts";
 import { reportHtml } from "./report_html.ts";

@@ -3,7 +3,7 @@
  * Three engines run the same plan and return the same kind of tallies: `modelled_workload.ts`,
  * `simulated_workload.ts` and `live_workload.ts`.
  */
-import { choice, decimal, integer, type Quorums, type Values } from "../parameters.ts";
+import { choice, decimal, integer, type Quorums, type Values } from "../../config/parameters.ts";
 import { inOrder, KEY_PATTERNS, keyChooser, type KeyPattern } from "../../random/keys.ts";
 import type { Arrivals, LoadOptions } from "./load.ts";
 import { type Mix, type Operation, YCSB, ycsb } from "./mixes.ts";

@@ -4,7 +4,7 @@
  * repeats the requests without the application.
  */
 import { type Fault, readFault } from "../../simulation/faults/faults.ts";
-import { Fields } from "../../simulation/scenario/fields.ts";
+import { Fields } from "../../config/fields.ts";
 import { faultSentence } from "../../simulation/timeline/fault_sentence.ts";
 import { formatSpan, listed } from "../../text/format.ts";
 

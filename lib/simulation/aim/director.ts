@@ -7,7 +7,7 @@ import type { SeededRandom } from "../../random/seeded.ts";
 import { type Fault, readFault } from "../faults/faults.ts";
 import { US_PER_MS } from "../faults/link_rules.ts";
 import { Run, type RunOptions } from "../run.ts";
-import { Fields } from "../scenario/fields.ts";
+import { Fields } from "../../config/fields.ts";
 import type { Scenario } from "../scenario/scenario.ts";
 import type { ScriptedOperation } from "../workload/workload_plan.ts";
 import { faultsAt, type Habits, listsAt, requestsAt, type Span } from "./acts.ts";

@@ -7,7 +7,7 @@
  */
 import { NAME_PATTERN, NAME_RULE } from "../../dynamo/types/config.ts";
 import { MESSAGE_LEGS, type MessageLeg } from "../../random/latency.ts";
-import { Fields, ScenarioError } from "../scenario/fields.ts";
+import { Fields, ScenarioError } from "../../config/fields.ts";
 
 /** What happens to a message that meets a partition. */
 export type CutMode =

@@ -6,7 +6,7 @@
  */
 import { pick } from "../../dynamo/types/random.ts";
 import { SeededRandom } from "../../random/seeded.ts";
-import { type Fields, ScenarioError } from "../scenario/fields.ts";
+import { type Fields, ScenarioError } from "../../config/fields.ts";
 import {
   ANY_NODE,
   DURATION_MS_MAX,

@@ -1,5 +1,5 @@
 /** Parses JSON that people write by hand. An error says where the text stops being JSON. */
-import { ScenarioError } from "./fields.ts";
+import { ScenarioError } from "../../config/fields.ts";
 import { jsonEndsAt, placeOf } from "./json_place.ts";
 
 const EXCERPT_CHARACTERS = 30;

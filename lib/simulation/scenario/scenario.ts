@@ -20,10 +20,10 @@ import { readWorkload, type WorkloadPlan } from "../workload/workload_plan.ts";
 import type { Capacity } from "../world/capacity.ts";
 import type { Deviation } from "../world/event_order.ts";
 import { DEVIATIONS_MAX, readDeviation } from "./deviations.ts";
-import { Fields, ID, ID_RULE, ScenarioError, ZONE_RULE } from "./fields.ts";
+import { Fields, ID, ID_RULE, ScenarioError, ZONE_RULE } from "../../config/fields.ts";
 import { parseJsonText } from "./json_text.ts";
 import { RELEASE } from "./release.ts";
-import { readZones, zoneNames, zonesInUse } from "./zones.ts";
+import { readZones, zoneNames, zonesInUse } from "../../config/zones.ts";
 import type { ZoneSpecs } from "../../random/zone_latency.ts";
 import { readScenarioFault, refuseRecurring } from "../faults/recurrence.ts";
 

@@ -5,7 +5,7 @@
  */
 import { ConfigError } from "../../dynamo/types/config.ts";
 import { CLIENTS, endOf, type Fault, FAULTS } from "../faults/faults.ts";
-import { ScenarioError } from "../scenario/fields.ts";
+import { ScenarioError } from "../../config/fields.ts";
 import { parseScenario, type Scenario } from "../scenario/scenario.ts";
 import { operationsOf } from "../scenario/script.ts";
 import type { Operation } from "../workload/history.ts";

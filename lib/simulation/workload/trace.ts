@@ -1,5 +1,5 @@
 /** A recorded load in a scenario. `lib/experiments/files/trace.ts` makes one of a user's file. */
-import { type Fields, ScenarioError } from "../scenario/fields.ts";
+import { type Fields, ScenarioError } from "../../config/fields.ts";
 
 /**
  * Each line has a time in µs, an operation and a key, as in "1500 get cart". It is one text, because a

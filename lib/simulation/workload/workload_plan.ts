@@ -10,7 +10,7 @@ import { parseDistribution } from "../../random/latency.ts";
 import { parseCurve } from "../../random/load_curve.ts";
 import { charactersOf } from "../../text/bytes.ts";
 import { DURATION_MS_MAX } from "../faults/faults.ts";
-import { type Fields, ID, ZONE_RULE } from "../scenario/fields.ts";
+import { type Fields, ID, ZONE_RULE } from "../../config/fields.ts";
 import { defaultsOf, KEY_PATTERNS, type KeyPattern } from "../../random/keys.ts";
 import { operationsIn, readTraceField, type Trace } from "./trace.ts";
 

@@ -2,7 +2,7 @@
  * Reads untrusted JSON field by field, so that an error names the field, its value and what is allowed.
  * People write scenarios by hand, so an unknown field is an error too.
  */
-import { parseDistribution, parseLegs, SpecError } from "../../random/latency.ts";
+import { parseDistribution, parseLegs, SpecError } from "../random/latency.ts";
 
 /** The name of a node or a zone. */
 export const ID = /^[A-Za-z0-9][A-Za-z0-9_-]{0,31}$/;

@@ -1,6 +1,6 @@
 /** Reads `network.zones`, and checks that it has a latency for every link of the scenario. */
-import type { RingMember } from "../../dynamo/ring/ring_state.ts";
-import { ZoneLatency, type ZoneSpecs } from "../../random/zone_latency.ts";
+import type { RingMember } from "../dynamo/ring/ring_state.ts";
+import { ZoneLatency, type ZoneSpecs } from "../random/zone_latency.ts";
 import { type Fields, ID, ID_RULE, ScenarioError } from "./fields.ts";
 
 export function readZones(network: Fields): ZoneSpecs | undefined {

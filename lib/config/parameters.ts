@@ -3,7 +3,7 @@
  * `--set name=value` and the dashboard's forms supply text. An error names the parameter, its value
  * and what is allowed.
  */
-import type { ParameterInput } from "../config/parameter_input.ts";
+import type { ParameterInput } from "./parameter_input.ts";
 import { N_MAX } from "../dynamo/types/config.ts";
 import { withoutUnit } from "../random/duration.ts";
 import { parseLegs, SpecError } from "../random/latency.ts";
