@@ -1,6 +1,6 @@
 /** The flag `--faults` of the commands that simulate. */
-import { FAULT_NAMES, kindsNamed } from "../lib/simulation/faults/fault_aliases.ts";
-import { FAULT_KINDS, type FaultKind } from "../lib/simulation/faults/faults.ts";
+import { FAULT_NAMES, kindsNamed } from "../lib/faults/fault_aliases.ts";
+import { FAULT_KINDS, type FaultKind } from "../lib/faults/faults.ts";
 import { suggestion } from "../lib/text/suggestion.ts";
 import { EXIT_REFUSED, fail, items } from "./options.ts";
 

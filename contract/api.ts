@@ -16,7 +16,7 @@ import type { ClusterConfig } from "../lib/dynamo/types/config.ts";
 import type { NodeId } from "../lib/dynamo/types/ids.ts";
 import type { Observation } from "../lib/dynamo/types/observations.ts";
 import type { NodeStatus as StatusAnswer, Shape } from "../lib/node_api/routes.ts";
-import type { LinkFault } from "../lib/simulation/faults/faults.ts";
+import type { LinkFault } from "../lib/faults/faults.ts";
 
 export type ClusterState = "starting" | "running" | "failed" | "ending";
 

@@ -22,7 +22,7 @@ function violations(
 }
 
 const CORE = (source: Source) =>
-  !source.isTest && /^lib\/(dynamo|config|simulation)\//.test(source.path);
+  !source.isTest && /^lib\/(dynamo\/|config\/|faults\/|simulation\/|copy_fields)/.test(source.path);
 const LIB = (source: Source) => !source.isTest && source.path.startsWith("lib/");
 
 Deno.test("house: the only dependency of the core is a hash", async () => {

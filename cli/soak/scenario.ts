@@ -4,7 +4,7 @@
  */
 import { ConfigError } from "../../lib/dynamo/types/config.ts";
 import { describeFault } from "../../lib/simulation/faults/fault_driver.ts";
-import { type Fault, FAULTS } from "../../lib/simulation/faults/faults.ts";
+import { type Fault, FAULTS } from "../../lib/faults/faults.ts";
 import type { Scenario } from "../../lib/simulation/scenario/scenario.ts";
 import {
   type LiveRunOptions,

@@ -8,18 +8,14 @@ import {
   type FaultKind,
   isMembershipFault,
   type MembershipFault,
-} from "../../lib/simulation/faults/faults.ts";
+} from "../../lib/faults/faults.ts";
 import type { Scenario } from "../../lib/simulation/scenario/scenario.ts";
 import type { LinkFaults } from "../../nodes/faults/link_faults.ts";
 import type { NodeChange, RunningCluster } from "../launcher/launcher.ts";
 import { FaultApplier } from "./fault_applier.ts";
 import { linksIn, type ProcessFault } from "./fault_request.ts";
 import { type ActKind, ScenarioOrders } from "./membership_orders.ts";
-import {
-  type Recurrence,
-  recurrencesOf,
-  singleFaults,
-} from "../../lib/simulation/faults/recurrence.ts";
+import { type Recurrence, recurrencesOf, singleFaults } from "../../lib/faults/recurrence.ts";
 
 export interface Wipe {
   readonly node: NodeId;

@@ -1,6 +1,6 @@
 /** A scenario's faults on real processes: which are possible, which nodes get them, how they combine. */
 import { deepEqual, equal, match, throws } from "node:assert/strict";
-import { FAULT_KINDS, type MachineFault } from "../../lib/simulation/faults/faults.ts";
+import { FAULT_KINDS, type MachineFault } from "../../lib/faults/faults.ts";
 import { parseScenario } from "../../lib/simulation/scenario/scenario.ts";
 import { betweenNodes, diskUnder } from "./fault_request.ts";
 import { requireRunnable, unsupportedFaults, withoutFaults } from "./support.ts";

@@ -1,6 +1,6 @@
 /** Which scenarios can run on real processes of one machine, and why others cannot. */
 import { ConfigError } from "../../lib/dynamo/types/config.ts";
-import type { Fault, FaultKind } from "../../lib/simulation/faults/faults.ts";
+import type { Fault, FaultKind } from "../../lib/faults/faults.ts";
 import type { Scenario } from "../../lib/simulation/scenario/scenario.ts";
 import { NODES_MAX } from "../../nodes/config/cluster_config_file.ts";
 

@@ -14,7 +14,7 @@ import {
 import { History, type Operation } from "../../lib/simulation/workload/history.ts";
 import { outcomeOf, type RequestKind, type RequestSender, type SeenContext } from "./requests.ts";
 import { bytesOf } from "../../lib/simulation/workload/workload_plan.ts";
-import { DURATION_MS_MAX } from "../../lib/simulation/faults/faults.ts";
+import { DURATION_MS_MAX } from "../../lib/faults/faults.ts";
 
 /** The last context that a client has seen of a key. */
 interface Seen {

@@ -7,7 +7,7 @@ import type { RequestOptions } from "../../lib/dynamo/types/client_messages.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import { parseDistribution } from "../../lib/random/latency.ts";
 import type { SeededRandom } from "../../lib/random/seeded.ts";
-import { CLIENTS } from "../../lib/simulation/faults/faults.ts";
+import { CLIENTS } from "../../lib/faults/faults.ts";
 import type { History, Operation, OperationEnd } from "../../lib/simulation/workload/history.ts";
 import type { NodeProcess } from "../launcher/supervised_node.ts";
 import type { LinkFaults } from "../../nodes/faults/link_faults.ts";

@@ -13,11 +13,7 @@ import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import { SeededRandom } from "../../lib/random/seeded.ts";
 import type { CheckResult, Violation } from "../../lib/simulation/checkers/mod.ts";
 import { whyUnproven } from "../../lib/simulation/checkers/unproven.ts";
-import {
-  type Fault,
-  type FaultKind,
-  isMembershipFault,
-} from "../../lib/simulation/faults/faults.ts";
+import { type Fault, type FaultKind, isMembershipFault } from "../../lib/faults/faults.ts";
 import type { OutcomeCounts, RunResult } from "../../lib/simulation/run.ts";
 import type { Scenario } from "../../lib/simulation/scenario/scenario.ts";
 import type { History, HistoryListener } from "../../lib/simulation/workload/history.ts";
@@ -39,7 +35,7 @@ import {
   withoutFaults,
 } from "../faults/support.ts";
 import { healsItself } from "../../lib/simulation/unfinished.ts";
-import { withOccurrences } from "../../lib/simulation/faults/recurrence.ts";
+import { withOccurrences } from "../../lib/faults/recurrence.ts";
 
 export interface StartedRun {
   readonly cluster: RunningCluster;

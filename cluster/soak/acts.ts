@@ -1,5 +1,5 @@
 /** What can happen to the nodes of a soak: its own acts, and the scenario's kinds of faults. */
-import { FAULT_NAMES, type FaultName } from "../../lib/simulation/faults/fault_aliases.ts";
+import { FAULT_NAMES, type FaultName } from "../../lib/faults/fault_aliases.ts";
 import { UNSUPPORTED } from "../faults/support.ts";
 
 /** Faults, which hit the nodes of a launched cluster. */

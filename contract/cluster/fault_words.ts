@@ -1,5 +1,5 @@
 /** Faults in words, for the list of active faults, the marks on the plots, and messages. */
-import type { Fault } from "../../lib/simulation/faults/faults.ts";
+import type { Fault } from "../../lib/faults/faults.ts";
 import { faultSentence } from "../../lib/simulation/timeline/fault_sentence.ts";
 import { listed, wordFor } from "../../lib/text/format.ts";
 import type { FaultOrder } from "../api.ts";

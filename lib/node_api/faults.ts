@@ -6,7 +6,7 @@ import {
   DURATION_MS_MAX,
   type LinkFault as TimedLinkFault,
   PRIORITY_CHANGES_MAX,
-} from "../simulation/faults/faults.ts";
+} from "../faults/faults.ts";
 import {
   checkedByHandler,
   type FieldsOf,

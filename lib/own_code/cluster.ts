@@ -3,7 +3,7 @@ import { routerOf } from "../client/ambient.ts";
 import { clientOn, type ClientOptions, type DynamoClient } from "../client/client.ts";
 import { type Counters, newCounters } from "../dynamo/counters.ts";
 import { SeededRandom } from "../random/seeded.ts";
-import { DURATION_MS_MAX, type Fault } from "../simulation/faults/faults.ts";
+import { DURATION_MS_MAX, type Fault } from "../faults/faults.ts";
 import { divergentKeys, hintsHeld } from "../simulation/healing.ts";
 import { hasRequests, unsettled } from "../simulation/unfinished.ts";
 import type { Machine } from "../simulation/world/machine.ts";

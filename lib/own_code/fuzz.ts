@@ -1,7 +1,7 @@
 /** `fuzz`: a user's function under drawn faults, for many seeds. */
 import { routerOf } from "../client/ambient.ts";
-import type { Fault, FaultKind } from "../simulation/faults/faults.ts";
-import { usOf } from "../simulation/faults/link_rules.ts";
+import type { Fault, FaultKind } from "../faults/faults.ts";
+import { usOf } from "../faults/link_rules.ts";
 import { isWrite } from "../simulation/workload/history.ts";
 import { formatCount, plural } from "../text/format.ts";
 import type { Cluster } from "./cluster.ts";

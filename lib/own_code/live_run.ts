@@ -4,8 +4,8 @@
  */
 import { routerOf } from "../client/ambient.ts";
 import { EventQueue } from "../dynamo/util/event_queue.ts";
-import { type Fault, FAULTS_MAX, readFault } from "../simulation/faults/faults.ts";
-import { US_PER_MS, usOf } from "../simulation/faults/link_rules.ts";
+import { type Fault, FAULTS_MAX, readFault } from "../faults/faults.ts";
+import { US_PER_MS, usOf } from "../faults/link_rules.ts";
 import { Run, type RunResult } from "../simulation/run.ts";
 import { Fields } from "../config/fields.ts";
 import type { Scenario } from "../simulation/scenario/scenario.ts";

@@ -1,5 +1,5 @@
 /** The requests of a run in words, with their values and outcomes. */
-import { US_PER_MS } from "../simulation/faults/link_rules.ts";
+import { US_PER_MS } from "../faults/link_rules.ts";
 import { isWrite, type Operation } from "../simulation/workload/history.ts";
 import { operationsOf } from "../simulation/scenario/script.ts";
 import { formatBytes, formatCount, formatSpan, plural, shorten } from "../text/format.ts";

@@ -1,7 +1,7 @@
 /** Reads the options that `simulate` and `fuzz` share. */
 import { routerOf } from "../client/ambient.ts";
 import { clusterConfig } from "../dynamo/types/config.ts";
-import { DURATION_MS_MAX, type Fault } from "../simulation/faults/faults.ts";
+import { DURATION_MS_MAX, type Fault } from "../faults/faults.ts";
 import { Fields } from "../config/fields.ts";
 import { BACKGROUND_OFF, parseScenario, type Scenario } from "../simulation/scenario/scenario.ts";
 import { OPERATIONS_MAX } from "../simulation/workload/workload_plan.ts";
@@ -9,7 +9,7 @@ import type { Cluster } from "./cluster.ts";
 import type { Platform } from "./platform.ts";
 import { processOf, readProcessFault } from "./processes/process_faults.ts";
 import { Warnings } from "./warnings.ts";
-import { refuseRecurring } from "../simulation/faults/recurrence.ts";
+import { refuseRecurring } from "../faults/recurrence.ts";
 
 export interface Setting {
   readonly scenario: Scenario;

@@ -37,7 +37,7 @@ import {
 import { LIST_PATH, listAnswer, readListRequest } from "../node_api/http/listing.ts";
 import { type Target, TargetError, targetOf } from "../node_api/http/request_target.ts";
 import type { SeededRandom } from "../random/seeded.ts";
-import { DURATION_MS_MAX } from "../simulation/faults/faults.ts";
+import { DURATION_MS_MAX } from "../faults/faults.ts";
 import { ScenarioError } from "../config/fields.ts";
 import type { Operation } from "../simulation/workload/history.ts";
 import type { ScriptedOperation } from "../simulation/workload/workload_plan.ts";

@@ -1,7 +1,7 @@
 /** Runs a user's function once: it gets its turn, then virtual time passes until it is woken. */
 import { routerOf } from "../client/ambient.ts";
-import type { Fault } from "../simulation/faults/faults.ts";
-import { US_PER_MS } from "../simulation/faults/link_rules.ts";
+import type { Fault } from "../faults/faults.ts";
+import { US_PER_MS } from "../faults/link_rules.ts";
 import type { RunResult } from "../simulation/run.ts";
 import type { Scenario } from "../simulation/scenario/scenario.ts";
 import type { Operation } from "../simulation/workload/history.ts";

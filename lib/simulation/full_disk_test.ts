@@ -1,7 +1,7 @@
 /** A node whose disk is full or fails steps aside, and returns to its work when the disk does. */
 import assert from "node:assert/strict";
 import { each, play, scenarioOf } from "../../tests/scripted_run.ts";
-import type { Fault } from "./faults/faults.ts";
+import type { Fault } from "../faults/faults.ts";
 import { fullAndFrozen, oneFullDisk } from "./mutants/availability_mutants.ts";
 import { runScenario } from "./run.ts";
 import type { Scenario } from "./scenario/scenario.ts";

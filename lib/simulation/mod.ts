@@ -1,5 +1,5 @@
 /** `runScenario` of `dynamo-simulator/simulation`. Its types are a promise to users. */
-import type { Fault } from "./faults/faults.ts";
+import type { Fault } from "../faults/faults.ts";
 import { type RunResult, runScenario as run } from "./run.ts";
 import { parseScenario, type ScenarioInput } from "./scenario/scenario.ts";
 

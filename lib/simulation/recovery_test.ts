@@ -4,7 +4,7 @@
  */
 import assert from "node:assert/strict";
 import type { ClusterConfig } from "../dynamo/types/config.ts";
-import type { Fault } from "./faults/faults.ts";
+import type { Fault } from "../faults/faults.ts";
 import { Run, runScenario } from "./run.ts";
 import { parseScenario } from "./scenario/scenario.ts";
 import type { Operation } from "./workload/history.ts";

@@ -5,7 +5,7 @@ import newDisk from "../../tests/scenarios/removed_node_gets_new_disk.json" with
 import notAdmitted from "../../tests/scenarios/removed_node_not_admitted_again.json" with {
   type: "json",
 };
-import type { Fault } from "./faults/faults.ts";
+import type { Fault } from "../faults/faults.ts";
 import { Run } from "./run.ts";
 import { hasLostMember } from "./unfinished.ts";
 import { parseScenario, type Scenario } from "./scenario/scenario.ts";

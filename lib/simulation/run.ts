@@ -18,7 +18,7 @@ import {
 } from "./checkers/mod.ts";
 import { whyUnproven } from "./checkers/unproven.ts";
 import { verdictOn } from "./cluster_view.ts";
-import type { FaultKind } from "./faults/faults.ts";
+import type { FaultKind } from "../faults/faults.ts";
 import { formerMembersIn } from "./former_members.ts";
 import {
   hintsHeld,
@@ -37,13 +37,13 @@ import { operationsOf } from "./scenario/script.ts";
 import { hasLostMember, hasTimeFor, mustReap } from "./unfinished.ts";
 import type { OperationOutcome } from "./workload/history.ts";
 import { worldOf } from "./world/cluster.ts";
-import { copyFields } from "./world/copy_fields.ts";
+import { copyFields } from "../copy_fields.ts";
 import type { FaultHook } from "./world/fault_hook.ts";
 import { activeReplicasOf, runningOf } from "./world/running.ts";
-import type { NetworkCounters } from "./world/network.ts";
+import type { NetworkCounters } from "../faults/network.ts";
 import { Simulation } from "./world/simulation.ts";
 import type { Tracer } from "./world/tracer.ts";
-import { withOccurrences } from "./faults/recurrence.ts";
+import { withOccurrences } from "../faults/recurrence.ts";
 
 export interface RunOptions {
   /** Whether messages and records go through JSON (default). The trace hash is the same without it. */

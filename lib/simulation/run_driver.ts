@@ -10,7 +10,7 @@ import { Ring } from "../dynamo/ring/ring.ts";
 import { IdTable } from "../dynamo/util/id_table.ts";
 import { isRestless } from "./checkers/checker.ts";
 import { acceptLoss } from "./cluster_view.ts";
-import { US_PER_MS, usOf } from "./faults/link_rules.ts";
+import { US_PER_MS, usOf } from "../faults/link_rules.ts";
 import {
   divergentKeys,
   hintsHeld,
@@ -39,9 +39,9 @@ import { switchOffStranded } from "./world/membership_orders.ts";
 import type { ClientOutcome } from "./world/tasks.ts";
 import type { World } from "./world/world.ts";
 import type { Driver } from "./world/world.ts";
-import { copyFields } from "./world/copy_fields.ts";
-import type { Fault } from "./faults/faults.ts";
-import { type Recurrence, recurrencesOf, singleFaults } from "./faults/recurrence.ts";
+import { copyFields } from "../copy_fields.ts";
+import type { Fault } from "../faults/faults.ts";
+import { type Recurrence, recurrencesOf, singleFaults } from "../faults/recurrence.ts";
 
 type Phase = "safety" | "healing" | "liveness" | "done";
 

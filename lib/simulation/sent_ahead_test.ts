@@ -3,7 +3,7 @@
  * rebuilds that replica's copy from the others must not miss the write, as the acknowledgement counts.
  */
 import assert from "node:assert/strict";
-import type { Fault } from "./faults/faults.ts";
+import type { Fault } from "../faults/faults.ts";
 import { Run } from "./run.ts";
 import { parseScenario } from "./scenario/scenario.ts";
 

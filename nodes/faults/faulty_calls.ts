@@ -12,7 +12,7 @@ import type { Member, NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { PeerReply, PeerRequest } from "../../lib/dynamo/types/peer_messages.ts";
 import { legDelayMs, type Legs } from "../../lib/random/latency.ts";
 import type { FloatSource } from "../../lib/random/seeded.ts";
-import type { InTransit } from "../../lib/simulation/faults/link_rules.ts";
+import type { InTransit } from "../../lib/faults/link_rules.ts";
 import type { CallAnswer, PeerCaller } from "../rpc/peer_caller.ts";
 import { DelayLine } from "./delay_line.ts";
 import type { Faults } from "./faults.ts";

@@ -1,5 +1,5 @@
 /**
- * Faults of single links, written as in a scenario (`lib/simulation/faults/faults.ts`). They use the
+ * Faults of single links, written as in a scenario (`lib/faults/faults.ts`). They use the
  * simulator's own rules, so a scenario means the same in virtual time and on real processes.
  *
  * A node judges the calls that it makes and their answers. When every node of a cluster has the same
@@ -8,10 +8,10 @@
 import type { LastingLinkFault } from "../../lib/node_api/faults.ts";
 import { parseDistribution, parseLegs } from "../../lib/random/latency.ts";
 import type { SeededRandom } from "../../lib/random/seeded.ts";
-import { LINK_KINDS, type LinkFault, readFault } from "../../lib/simulation/faults/faults.ts";
-import { type InTransit, ruleOf } from "../../lib/simulation/faults/link_rules.ts";
+import { LINK_KINDS, type LinkFault, readFault } from "../../lib/faults/faults.ts";
+import { type InTransit, ruleOf } from "../../lib/faults/link_rules.ts";
 import { Fields, ScenarioError } from "../../lib/config/fields.ts";
-import { Network, type NetworkCounters } from "../../lib/simulation/world/network.ts";
+import { Network, type NetworkCounters } from "../../lib/faults/network.ts";
 
 const LINK_FAULTS_MAX = 64;
 

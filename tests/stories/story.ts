@@ -1,6 +1,6 @@
 /** What a story of the golden transcripts is; `transcripts_test.ts` tells them. */
 import type { ClientRequest } from "../../lib/dynamo/types/client_messages.ts";
-import type { Fault } from "../../lib/simulation/faults/faults.ts";
+import type { Fault } from "../../lib/faults/faults.ts";
 import type { ScenarioInput } from "../../lib/simulation/scenario/scenario.ts";
 
 /** One request of a story. It can use the context of an earlier answer, by the name of its request. */

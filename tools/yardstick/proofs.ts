@@ -1,6 +1,6 @@
 /** Proofs: short scenarios in which a bug breaks a guarantee, written on shared defaults. */
 import type { ClusterConfig } from "../../lib/dynamo/types/config.ts";
-import type { Fault } from "../../lib/simulation/faults/faults.ts";
+import type { Fault } from "../../lib/faults/faults.ts";
 import type { ScenarioInput } from "../../lib/simulation/scenario/scenario.ts";
 import type { Act } from "../../lib/simulation/workload/workload_plan.ts";
 

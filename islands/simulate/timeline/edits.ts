@@ -4,7 +4,7 @@
  * the run makes the run longer.
  */
 import type { MessageLeg } from "../../../lib/random/latency.ts";
-import type { Fault } from "../../../lib/simulation/faults/faults.ts";
+import type { Fault } from "../../../lib/faults/faults.ts";
 import type { Scenario } from "../../../lib/simulation/scenario/scenario.ts";
 import { operationsOf } from "../../../lib/simulation/scenario/script.ts";
 import { withRoomFor } from "../../../lib/simulation/timeline/room.ts";

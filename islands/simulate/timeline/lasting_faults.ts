@@ -1,11 +1,6 @@
 /** The acts of a node's menu and of the split's button, as faults that last until an act undoes them. */
 import type { NodeAct } from "../../../components/stage/node_acts.ts";
-import {
-  DURATION_MS_MAX,
-  endOf,
-  type Fault,
-  isStopped,
-} from "../../../lib/simulation/faults/faults.ts";
+import { DURATION_MS_MAX, endOf, type Fault, isStopped } from "../../../lib/faults/faults.ts";
 
 const WIPED_DOWN_MS = 200;
 

@@ -3,7 +3,7 @@
  * added by hand, the instant, and the trace hash: who opens the link sees the same run, or is told
  * that another version of this program made it.
  */
-import type { Fault } from "../../../lib/simulation/faults/faults.ts";
+import type { Fault } from "../../../lib/faults/faults.ts";
 import type { ScriptedOperation } from "../../../lib/simulation/workload/workload_plan.ts";
 
 export interface LinkedRun {

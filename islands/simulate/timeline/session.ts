@@ -3,7 +3,7 @@
  * The worker executes runs; this decides what to ask it for.
  */
 import { batch, computed, type Signal, signal } from "@preact/signals";
-import type { Fault } from "../../../lib/simulation/faults/faults.ts";
+import type { Fault } from "../../../lib/faults/faults.ts";
 import type { ExportFormat } from "../../../lib/simulation/report/trace_export.ts";
 import { parseJsonText } from "../../../lib/simulation/scenario/json_text.ts";
 import { releaseNote } from "../../../lib/simulation/scenario/release.ts";

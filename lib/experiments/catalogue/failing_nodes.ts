@@ -2,7 +2,7 @@
 import { ONE_LEG } from "../engines/workload_engines.ts";
 import { checkAtLeast, defineExperiment, numberIn, rounded, type Row } from "../experiment.ts";
 import { bucketMs, integer, integers, latency, requireAtMost } from "../../config/parameters.ts";
-import { DURATION_MS_MAX } from "../../simulation/faults/faults.ts";
+import { DURATION_MS_MAX } from "../../faults/faults.ts";
 import { NOTICED_MS, RESILIENT } from "../engines/simulated_outage.ts";
 import { shuffled } from "../../dynamo/types/random.ts";
 import { GETS_AND_PUTS, measureLoad, nodeIds } from "../engines/scenario_load.ts";

@@ -9,7 +9,7 @@ import {
 } from "../experiment.ts";
 import { decimal, decimals, integer, latency, requireAtMost } from "../../config/parameters.ts";
 import { NOTICED_MS, RESILIENT } from "../engines/simulated_outage.ts";
-import { withOccurrences } from "../../simulation/faults/recurrence.ts";
+import { withOccurrences } from "../../faults/recurrence.ts";
 import { crashes, measureLoad, PUTS } from "../engines/scenario_load.ts";
 
 /** Percentiles that differ by less count as equal: the histogram rounds them. */

@@ -10,7 +10,7 @@ import {
   requireAtMost,
   requireNodes,
 } from "../../config/parameters.ts";
-import { DURATION_MS_MAX } from "../../simulation/faults/faults.ts";
+import { DURATION_MS_MAX } from "../../faults/faults.ts";
 import type { KeyPattern } from "../../random/keys.ts";
 import { GETS_AND_PUTS, measureLoad, nodeIds } from "../engines/scenario_load.ts";
 import { FIGURES } from "../figures/figures.ts";

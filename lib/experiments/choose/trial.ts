@@ -1,6 +1,6 @@
 /** The scenario that takes a cluster through its failure at the asked rate, and the figures of its run. */
 import { clusterConfig } from "../../dynamo/types/config.ts";
-import { US_PER_MS } from "../../simulation/faults/link_rules.ts";
+import { US_PER_MS } from "../../faults/link_rules.ts";
 import { parseScenario, type Scenario } from "../../simulation/scenario/scenario.ts";
 import type { Operation } from "../../simulation/workload/history.ts";
 import type { Engine } from "../experiment.ts";

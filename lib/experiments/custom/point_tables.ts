@@ -1,6 +1,6 @@
 /** Collects the runs of one point, and makes its rows and the series that the plots need. */
-import { endOf } from "../../simulation/faults/faults.ts";
-import { recurs, withOccurrences } from "../../simulation/faults/recurrence.ts";
+import { endOf } from "../../faults/faults.ts";
+import { recurs, withOccurrences } from "../../faults/recurrence.ts";
 import { type Findings, rounded, type Row } from "../experiment.ts";
 import {
   ALL_KINDS,

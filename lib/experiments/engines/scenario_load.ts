@@ -1,5 +1,5 @@
 /** For the experiments of the catalogue that are a scenario: runs its load, and pools the figures. */
-import { ANY_NODE, DURATION_MS_MAX, type Fault } from "../../simulation/faults/faults.ts";
+import { ANY_NODE, DURATION_MS_MAX, type Fault } from "../../faults/faults.ts";
 import { parseScenario, type ScenarioInput } from "../../simulation/scenario/scenario.ts";
 import type { PointContext } from "../experiment.ts";
 import { ALL_KINDS, MeasuredRun } from "../figures/measured_run.ts";

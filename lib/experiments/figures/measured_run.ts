@@ -1,7 +1,7 @@
 /** What was measured in a run of a scenario, on either engine. `figures.ts` makes figures of it. */
 import { Causality } from "../../simulation/checkers/causality.ts";
 import { staleReads } from "../../simulation/checkers/quorum_reads.ts";
-import { US_PER_MS } from "../../simulation/faults/link_rules.ts";
+import { US_PER_MS } from "../../faults/link_rules.ts";
 import type { History, Operation } from "../../simulation/workload/history.ts";
 import type { ScenarioOutcome } from "../engines/live_scenario.ts";
 import { Tally } from "../workload/tally.ts";

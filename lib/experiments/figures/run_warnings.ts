@@ -1,7 +1,7 @@
 /** Where a run has not measured what its scenario seems to ask. Only the run itself can tell. */
-import { endOf } from "../../simulation/faults/faults.ts";
-import { US_PER_MS, usOf } from "../../simulation/faults/link_rules.ts";
-import { recurs } from "../../simulation/faults/recurrence.ts";
+import { endOf } from "../../faults/faults.ts";
+import { US_PER_MS, usOf } from "../../faults/link_rules.ts";
+import { recurs } from "../../faults/recurrence.ts";
 import { usualDurationMs } from "../../simulation/scenario/scenario.ts";
 import type { ScenarioOutcome } from "../engines/live_scenario.ts";
 import type { Operation } from "../../simulation/workload/history.ts";

@@ -1,6 +1,6 @@
 /** Begins and ends the faults of one process at their times. */
-import { DURATION_MS_MAX, type Fault } from "../../simulation/faults/faults.ts";
-import { US_PER_MS, usOf } from "../../simulation/faults/link_rules.ts";
+import { DURATION_MS_MAX, type Fault } from "../../faults/faults.ts";
+import { US_PER_MS, usOf } from "../../faults/link_rules.ts";
 import type { LiveRun, Wait } from "../live_run.ts";
 import { durationOf } from "./process_faults.ts";
 

@@ -3,7 +3,7 @@
  * `process shop` in place of a node, so both fit in one list. They are no part of a run's scenario, which
  * repeats the requests without the application.
  */
-import { type Fault, readFault } from "../../simulation/faults/faults.ts";
+import { type Fault, readFault } from "../../faults/faults.ts";
 import { Fields } from "../../config/fields.ts";
 import { faultSentence } from "../../simulation/timeline/fault_sentence.ts";
 import { formatSpan, listed } from "../../text/format.ts";

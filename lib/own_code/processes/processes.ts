@@ -1,7 +1,7 @@
 /** The processes of one run, by their names. */
 import { routerOf } from "../../client/ambient.ts";
-import type { Fault } from "../../simulation/faults/faults.ts";
-import { US_PER_MS } from "../../simulation/faults/link_rules.ts";
+import type { Fault } from "../../faults/faults.ts";
+import { US_PER_MS } from "../../faults/link_rules.ts";
 import type { Untimed } from "../live_run.ts";
 import type { Passage, Surroundings } from "../surroundings.ts";
 import { ApplicationProcess } from "./application_process.ts";

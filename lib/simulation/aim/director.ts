@@ -4,8 +4,8 @@
  */
 import { pick, shuffled } from "../../dynamo/types/random.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
-import { type Fault, readFault } from "../faults/faults.ts";
-import { US_PER_MS } from "../faults/link_rules.ts";
+import { type Fault, readFault } from "../../faults/faults.ts";
+import { US_PER_MS } from "../../faults/link_rules.ts";
 import { Run, type RunOptions } from "../run.ts";
 import { Fields } from "../../config/fields.ts";
 import type { Scenario } from "../scenario/scenario.ts";

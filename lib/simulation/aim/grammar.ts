@@ -10,7 +10,7 @@
  */
 import { pick } from "../../dynamo/types/random.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
-import type { FaultKind } from "../faults/faults.ts";
+import type { FaultKind } from "../../faults/faults.ts";
 import { chance, integer } from "../scenario/swarm_faults.ts";
 import { MOMENTS, type Sign } from "./moments.ts";
 import { type Draft, FORMS, type Harm, type Plot, timed } from "./plot.ts";

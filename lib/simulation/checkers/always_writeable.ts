@@ -21,8 +21,8 @@
  * of the key is damaged: until that record is repaired, the client has to ask another node.
  */
 import { parseDistribution, parseLegs, type Shape } from "../../random/latency.ts";
-import { CLIENTS, endOf, type Fault, type FaultKind } from "../faults/faults.ts";
-import { usOf } from "../faults/link_rules.ts";
+import { CLIENTS, endOf, type Fault, type FaultKind } from "../../faults/faults.ts";
+import { usOf } from "../../faults/link_rules.ts";
 import type { RunRecord } from "../record/run_record.ts";
 import type { Scenario } from "../scenario/scenario.ts";
 import type { Operation } from "../workload/history.ts";

@@ -6,8 +6,8 @@
  * A request is skipped if a fault hit its node or the clients' links meanwhile. A faulty disk is no
  * excuse, since an error needs no disk. `always_writeable.ts` says when a put must also succeed.
  */
-import { CLIENTS, endOf, type Fault, isLinkFault } from "../faults/faults.ts";
-import { usOf } from "../faults/link_rules.ts";
+import { CLIENTS, endOf, type Fault, isLinkFault } from "../../faults/faults.ts";
+import { usOf } from "../../faults/link_rules.ts";
 import type { Operation } from "../workload/history.ts";
 import { always, type Checker, type Finding, labelOf } from "./checker.ts";
 

@@ -15,8 +15,8 @@
  * - The disk was replaced. Peers take the node's heartbeats for old ones until the disk has stored
  *   a new incarnation.
  */
-import { endOf, type Fault } from "../faults/faults.ts";
-import { usOf } from "../faults/link_rules.ts";
+import { endOf, type Fault } from "../../faults/faults.ts";
+import { usOf } from "../../faults/link_rules.ts";
 import type { Scenario } from "../scenario/scenario.ts";
 import { OPERATION_US_MAX } from "../world/disk.ts";
 import type { Suspicion } from "../world/world.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { DownCause } from "../../dynamo/gossip/down_cause.ts";
-import type { Fault } from "../faults/faults.ts";
+import type { Fault } from "../../faults/faults.ts";
 import { parseScenario } from "../scenario/scenario.ts";
 import { calmSuspicions } from "./calm_suspicions.ts";
 import type { Evidence } from "./checker.ts";

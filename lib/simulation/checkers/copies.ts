@@ -11,8 +11,8 @@
 import { positionOf } from "../../dynamo/ring/position.ts";
 import type { NodeId } from "../../dynamo/types/ids.ts";
 import { parseDistribution, parseLegs } from "../../random/latency.ts";
-import { clocksMs, endOf, type Fault } from "../faults/faults.ts";
-import { usOf } from "../faults/link_rules.ts";
+import { clocksMs, endOf, type Fault } from "../../faults/faults.ts";
+import { usOf } from "../../faults/link_rules.ts";
 import type { Gap } from "../record/copy_log.ts";
 import type { Operation } from "../workload/history.ts";
 import { Deleted } from "./causality.ts";

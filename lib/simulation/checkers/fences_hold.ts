@@ -9,7 +9,7 @@
  *
  * A write under a later epoch passes, because the node may own the range again.
  */
-import { usOf } from "../faults/link_rules.ts";
+import { usOf } from "../../faults/link_rules.ts";
 import { always, type Checker, type Finding } from "./checker.ts";
 
 export const fencesHold: Checker = {

@@ -13,8 +13,8 @@
  * know that it lacks something.
  */
 import { positionOf } from "../../dynamo/ring/position.ts";
-import { endOf } from "../faults/faults.ts";
-import { usOf } from "../faults/link_rules.ts";
+import { endOf } from "../../faults/faults.ts";
+import { usOf } from "../../faults/link_rules.ts";
 import type { Operation } from "../workload/history.ts";
 import { type Checker, type Evidence, type Finding, isExact, labelOf } from "./checker.ts";
 import { gapsDuring, steadyOwners } from "./copies.ts";

@@ -12,8 +12,8 @@
  *
  * Time is counted in request timeouts, from the start of the run.
  */
-import { endOf } from "../faults/faults.ts";
-import { US_PER_MS } from "../faults/link_rules.ts";
+import { endOf } from "../../faults/faults.ts";
+import { US_PER_MS } from "../../faults/link_rules.ts";
 import type { Scenario } from "../scenario/scenario.ts";
 import { withScript } from "../scenario/script.ts";
 import type { Operation } from "../workload/history.ts";

@@ -17,8 +17,8 @@
  */
 import { W_MIN } from "../../dynamo/recovery/doubts.ts";
 import type { NodeId } from "../../dynamo/types/ids.ts";
-import { type Fault, FAULTS } from "../faults/faults.ts";
-import { usOf } from "../faults/link_rules.ts";
+import { type Fault, FAULTS } from "../../faults/faults.ts";
+import { usOf } from "../../faults/link_rules.ts";
 import type { Operation } from "../workload/history.ts";
 import type { Snapshot } from "../world/world.ts";
 import { Deleted, endOfEffects } from "./causality.ts";

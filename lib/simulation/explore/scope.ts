@@ -1,5 +1,5 @@
 /** A scope: a small cluster, a few requests, and what may go wrong in it. */
-import type { Fault } from "../faults/faults.ts";
+import type { Fault } from "../../faults/faults.ts";
 import type { ScenarioInput } from "../scenario/scenario.ts";
 
 export interface Scope {

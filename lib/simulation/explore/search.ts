@@ -20,7 +20,7 @@ import type { Checker, Violation } from "../checkers/mod.ts";
 import { oneOwnerList } from "../checkers/one_owner_list.ts";
 import { quorumReads } from "../checkers/quorum_reads.ts";
 import { uniqueDots } from "../checkers/unique_dots.ts";
-import { US_PER_MS } from "../faults/link_rules.ts";
+import { US_PER_MS } from "../../faults/link_rules.ts";
 import { Run } from "../run.ts";
 import { parseScenario, type Scenario } from "../scenario/scenario.ts";
 import { type Deviation, isCallOrReply } from "../world/event_order.ts";

@@ -18,9 +18,9 @@ import {
   type MachineFault,
   type MembershipFault,
   type RestoreFault,
-} from "./faults.ts";
-import { ruleOf, usOf } from "./link_rules.ts";
-import { copyFields } from "../world/copy_fields.ts";
+} from "../../faults/faults.ts";
+import { ruleOf, usOf } from "../../faults/link_rules.ts";
+import { copyFields } from "../../copy_fields.ts";
 
 /** How often a machine is looked at that is to be switched off when its node has left. */
 const LEFT_CHECK_MS = 20;

@@ -1,6 +1,6 @@
 /** Counts the faults that took effect. One that met no message, process or record has tested nothing. */
-import type { FaultKind } from "./faults.ts";
-import { copyFields } from "../world/copy_fields.ts";
+import type { FaultKind } from "../../faults/faults.ts";
+import { copyFields } from "../../copy_fields.ts";
 
 export class FaultTally {
   /** The kinds of the faults that have begun, by their numbers less one. */

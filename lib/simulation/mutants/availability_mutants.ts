@@ -2,7 +2,7 @@
 import type { FailedDisk } from "../../dynamo/requests/failed_disk.ts";
 import { Writes } from "../../dynamo/requests/writes.ts";
 import type { ClusterConfig } from "../../dynamo/types/config.ts";
-import type { Fault } from "../faults/faults.ts";
+import type { Fault } from "../../faults/faults.ts";
 import { parseScenario, type Scenario } from "../scenario/scenario.ts";
 import { alterReplica } from "./patches.ts";
 import { at } from "./scenarios.ts";

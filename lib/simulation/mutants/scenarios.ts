@@ -2,7 +2,7 @@
  * Scenarios for mutants that random faults rarely show. Those in which the owners of ranges change are
  * in `membership_scenarios.ts`.
  */
-import type { Fault } from "../faults/faults.ts";
+import type { Fault } from "../../faults/faults.ts";
 import { SCOPES } from "../explore/scopes.ts";
 import { parseScenario, type Scenario } from "../scenario/scenario.ts";
 import type { Deviation } from "../world/event_order.ts";

@@ -8,7 +8,7 @@ import { type Position, positionOf } from "../../dynamo/ring/position.ts";
 import type { Ring } from "../../dynamo/ring/ring.ts";
 import type { RangeRegister } from "../../dynamo/ring/ring_state.ts";
 import type { NodeId } from "../../dynamo/types/ids.ts";
-import { copyFields } from "../world/copy_fields.ts";
+import { copyFields } from "../../copy_fields.ts";
 
 interface LoggedRegister extends RangeRegister {
   /** The node whose disk had it first, and the virtual µs. */

@@ -22,7 +22,7 @@ import { FaultLog } from "./fault_log.ts";
 import type { History, Operation } from "../workload/history.ts";
 import type { Destroyed } from "../world/disk.ts";
 import type { Forwarding, Snapshot, Suspicion, Witness } from "../world/world.ts";
-import { copyFields } from "../world/copy_fields.ts";
+import { copyFields } from "../../copy_fields.ts";
 
 /** One dot with two different values. */
 interface DotClash {

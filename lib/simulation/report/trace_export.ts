@@ -2,7 +2,7 @@
  * A trace in formats that other tools read: Chrome's trace events, which Perfetto and
  * chrome://tracing show, and logs with vector clocks for ShiViz.
  */
-import { CLIENTS } from "../faults/faults.ts";
+import { CLIENTS } from "../../faults/faults.ts";
 import type { TraceEntry } from "./trace.ts";
 
 export const TRACE_FORMATS = ["lines", "chrome", "shiviz"] as const;

@@ -1,5 +1,5 @@
 /** Reads the deviations of an ordered run. `world/event_order.ts` says what they do. */
-import { readFault } from "../faults/faults.ts";
+import { readFault } from "../../faults/faults.ts";
 import { type Deviation, DEVIATION_KINDS } from "../world/event_order.ts";
 import type { Fields } from "../../config/fields.ts";
 

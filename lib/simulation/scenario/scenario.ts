@@ -15,7 +15,7 @@ import {
   DURATION_MS_MAX,
   type Fault,
   FAULTS_MAX,
-} from "../faults/faults.ts";
+} from "../../faults/faults.ts";
 import { readWorkload, type WorkloadPlan } from "../workload/workload_plan.ts";
 import type { Capacity } from "../world/capacity.ts";
 import type { Deviation } from "../world/event_order.ts";
@@ -25,7 +25,7 @@ import { parseJsonText } from "./json_text.ts";
 import { RELEASE } from "./release.ts";
 import { readZones, zoneNames, zonesInUse } from "../../config/zones.ts";
 import type { ZoneSpecs } from "../../random/zone_latency.ts";
-import { readScenarioFault, refuseRecurring } from "../faults/recurrence.ts";
+import { readScenarioFault, refuseRecurring } from "../../faults/recurrence.ts";
 
 const SCENARIO_FORMAT = "dynamo-scenario";
 const SCENARIO_VERSION = 1;

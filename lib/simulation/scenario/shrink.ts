@@ -6,7 +6,7 @@
  * First the run's operations are converted to a script, so that omitting one does not change the times
  * of the others.
  */
-import type { Fault } from "../faults/faults.ts";
+import type { Fault } from "../../faults/faults.ts";
 import { withScript } from "./script.ts";
 import { Run, type RunOptions, type RunResult } from "../run.ts";
 import type { ScriptedOperation } from "../workload/workload_plan.ts";

@@ -14,7 +14,7 @@ import { parseDistribution, parseLegs } from "../../random/latency.ts";
 import { SeededRandom } from "../../random/seeded.ts";
 import { aimedRun } from "../aim/aimed_run.ts";
 import { CALM_FAULTS, CUTS, OBSTACLES } from "../checkers/always_writeable.ts";
-import { CLIENTS, type Fault, FAULT_KINDS, type FaultKind, FAULTS } from "../faults/faults.ts";
+import { CLIENTS, type Fault, FAULT_KINDS, type FaultKind, FAULTS } from "../../faults/faults.ts";
 import { Run, type RunOptions } from "../run.ts";
 import { type Act, ACTS } from "../workload/workload_plan.ts";
 import { parseScenario, type Scenario } from "./scenario.ts";

@@ -2,7 +2,7 @@
  * A small fixed set of seeds. `deno task fuzz` runs more of them.
  */
 import assert from "node:assert/strict";
-import { FAULT_KINDS } from "../faults/faults.ts";
+import { FAULT_KINDS } from "../../faults/faults.ts";
 import { SOMETIMES_NAMES } from "../report/sometimes.ts";
 import { addOutcome, emptySummary, fuzzSeed } from "./fuzz.ts";
 

@@ -3,7 +3,7 @@
  * (`aim/grammar.ts`) draws in any useful time. So each is written out, and drawn as a whole.
  */
 import { shuffled } from "../../dynamo/types/random.ts";
-import type { Fault } from "../faults/faults.ts";
+import type { Fault } from "../../faults/faults.ts";
 import { type FaultDice, integer } from "./swarm_faults.ts";
 
 /** `members` are the initial ones, in a random order. The story begins at `atMs`. */

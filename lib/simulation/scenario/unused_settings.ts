@@ -3,7 +3,7 @@
  * error. Background work is off in a scenario by default, which makes them easy to write.
  */
 import type { ClusterConfig } from "../../dynamo/types/config.ts";
-import { isMembershipFault } from "../faults/faults.ts";
+import { isMembershipFault } from "../../faults/faults.ts";
 import { parseScenario, type Scenario } from "./scenario.ts";
 import { forgetsForwards, FORWARDS_FORGOTTEN } from "../../random/latency.ts";
 import { Ring } from "../../dynamo/ring/ring.ts";

@@ -4,7 +4,7 @@
  * blamed.
  */
 import { ConfigError } from "../../dynamo/types/config.ts";
-import { CLIENTS, endOf, type Fault, FAULTS } from "../faults/faults.ts";
+import { CLIENTS, endOf, type Fault, FAULTS } from "../../faults/faults.ts";
 import { ScenarioError } from "../../config/fields.ts";
 import { parseScenario, type Scenario } from "../scenario/scenario.ts";
 import { operationsOf } from "../scenario/script.ts";

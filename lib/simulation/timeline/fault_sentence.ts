@@ -7,7 +7,7 @@ import {
   DURATION_MS_MAX,
   type Fault,
   type Links,
-} from "../faults/faults.ts";
+} from "../../faults/faults.ts";
 
 const LEG_NAMES: Readonly<Record<MessageLeg, string>> = {
   W: "writes",

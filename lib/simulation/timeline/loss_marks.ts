@@ -7,7 +7,7 @@ import type { Evidence, Finding } from "../checkers/checker.ts";
 import { noLostWrite } from "../checkers/no_lost_write.ts";
 import type { Operation } from "../workload/history.ts";
 import type { Recorder } from "./recorder.ts";
-import { type FaultKind, FAULTS } from "../faults/faults.ts";
+import { type FaultKind, FAULTS } from "../../faults/faults.ts";
 
 interface Loss extends Finding {
   readonly kind: "lost" | "returned";

@@ -1,7 +1,7 @@
 /** Makes a run long enough to show what an added request or fault does. */
 import { legDelayMs, parseDistribution, parseLegs } from "../../random/latency.ts";
 import { SeededRandom } from "../../random/seeded.ts";
-import { DURATION_MS_MAX, endOf, type Fault } from "../faults/faults.ts";
+import { DURATION_MS_MAX, endOf, type Fault } from "../../faults/faults.ts";
 import type { Scenario } from "../scenario/scenario.ts";
 import type { ScriptedOperation } from "../workload/workload_plan.ts";
 import { ZoneLatency } from "../../random/zone_latency.ts";

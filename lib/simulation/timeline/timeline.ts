@@ -19,7 +19,7 @@ import { type RecordedUntil, Recorder } from "./recorder.ts";
 import { RequestRecords } from "./request_records.ts";
 import { Things } from "./things.ts";
 import type { Ring } from "../../dynamo/ring/ring.ts";
-import { withOccurrences } from "../faults/recurrence.ts";
+import { withOccurrences } from "../../faults/recurrence.ts";
 
 interface Snapshot extends RecordedUntil {
   /** It is cloned, never continued. */

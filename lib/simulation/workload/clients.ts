@@ -5,15 +5,15 @@
 import { mayServeElsewhere } from "../../dynamo/types/errors.ts";
 import { pick } from "../../dynamo/types/random.ts";
 import { SeededRandom } from "../../random/seeded.ts";
-import { isStopped } from "../faults/faults.ts";
-import { US_PER_MS, usOf } from "../faults/link_rules.ts";
+import { isStopped } from "../../faults/faults.ts";
+import { US_PER_MS, usOf } from "../../faults/link_rules.ts";
 import type { Scenario } from "../scenario/scenario.ts";
 import type { World } from "../world/world.ts";
 import type { History, Operation } from "./history.ts";
 import type { Knowledge } from "./requests.ts";
 import type { Act, ScriptedOperation } from "./workload_plan.ts";
 import { ZoneLatency } from "../../random/zone_latency.ts";
-import { type Recurrence, recurrencesOf, singleFaults } from "../faults/recurrence.ts";
+import { type Recurrence, recurrencesOf, singleFaults } from "../../faults/recurrence.ts";
 import { Demand } from "./demand.ts";
 
 /** The next operation of a client. */

@@ -4,8 +4,8 @@ import { type KeyChooser, keyChooser } from "../../random/keys.ts";
 import { type Distribution, parseDistribution } from "../../random/latency.ts";
 import { type LoadCurve, parseCurve } from "../../random/load_curve.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
-import { US_PER_MS, usOf } from "../faults/link_rules.ts";
-import { copyFields } from "../world/copy_fields.ts";
+import { US_PER_MS, usOf } from "../../faults/link_rules.ts";
+import { copyFields } from "../../copy_fields.ts";
 import { operationsIn, rowsOf, type TraceRow } from "./trace.ts";
 import { type Act, ACTS, ACTS_WITH_VALUE, type MixedWorkload } from "./workload_plan.ts";
 

@@ -11,7 +11,7 @@
 import type { RequestOptions } from "../../dynamo/types/client_messages.ts";
 import { VALUE_BYTES_MAX } from "../../dynamo/types/config.ts";
 import type { CartRule, ScriptedOperation } from "./workload_plan.ts";
-import { copyFields } from "../world/copy_fields.ts";
+import { copyFields } from "../../copy_fields.ts";
 import type { ListReply } from "../../dynamo/types/listing.ts";
 import { positionOf } from "../../dynamo/ring/position.ts";
 

@@ -3,7 +3,7 @@ import type { ClientRequest, RequestOptions } from "../../dynamo/types/client_me
 import type { ListRequest } from "../../dynamo/types/listing.ts";
 import type { Dot } from "../../dynamo/versions/clock.ts";
 import { type CausalContext, hasSeen } from "../../dynamo/versions/versions.ts";
-import { usOf } from "../faults/link_rules.ts";
+import { usOf } from "../../faults/link_rules.ts";
 import type { Scenario } from "../scenario/scenario.ts";
 import type { ClientOutcome } from "../world/tasks.ts";
 import type { World } from "../world/world.ts";

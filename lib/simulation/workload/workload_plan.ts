@@ -9,7 +9,7 @@ import { ZERO } from "../../dynamo/ring/span.ts";
 import { parseDistribution } from "../../random/latency.ts";
 import { parseCurve } from "../../random/load_curve.ts";
 import { charactersOf } from "../../text/bytes.ts";
-import { DURATION_MS_MAX } from "../faults/faults.ts";
+import { DURATION_MS_MAX } from "../../faults/faults.ts";
 import { type Fields, ID, ZONE_RULE } from "../../config/fields.ts";
 import { defaultsOf, KEY_PATTERNS, type KeyPattern } from "../../random/keys.ts";
 import { operationsIn, readTraceField, type Trace } from "./trace.ts";

@@ -12,7 +12,7 @@ import type { NodeId } from "../../dynamo/types/ids.ts";
 import type { HintChange, KeyPlace, StoredRecord } from "../../dynamo/types/records.ts";
 import type { Distribution } from "../../random/latency.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
-import { US_PER_MS } from "../faults/link_rules.ts";
+import { US_PER_MS } from "../../faults/link_rules.ts";
 import { type Corruption, damageInScan, DiskDamage } from "./disk_damage.ts";
 import { comparePlaces, pageOf } from "./disk_pages.ts";
 

@@ -6,12 +6,12 @@
  * `n1>n3 replica.put 2` is the second such call that n3 gets from n1. These names are the same in
  * runs that differ elsewhere, so an order survives the removal of what does not matter.
  */
-import type { Fault } from "../faults/faults.ts";
+import type { Fault } from "../../faults/faults.ts";
 import { Dice } from "./dice.ts";
 import type { OrderedQueue } from "./ordered_queue.ts";
 import type { Delivery, Task } from "./tasks.ts";
 import type { World } from "./world.ts";
-import { copyFields } from "./copy_fields.ts";
+import { copyFields } from "../../copy_fields.ts";
 
 interface Before {
   /** The event that would be next. */

@@ -15,7 +15,7 @@ import type { MessageLeg } from "../../random/latency.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
 import type { DiskWatcher, SimulatedDisk } from "./disk.ts";
 import { CALL_IDS_FROM, CountedRandom, type Dice } from "./dice.ts";
-import { copyFields } from "./copy_fields.ts";
+import { copyFields } from "../../copy_fields.ts";
 
 /** Where the answer to a request goes. */
 export type Route =

@@ -9,12 +9,12 @@ import type { AdminReply, AdminRequest } from "../../dynamo/types/admin.ts";
 import type { Member, MemberStatus, NodeId } from "../../dynamo/types/ids.ts";
 import { pick } from "../../dynamo/types/random.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
-import { US_PER_MS } from "../faults/link_rules.ts";
+import { US_PER_MS } from "../../faults/link_rules.ts";
 import type { SimulatedDisk } from "./disk.ts";
 import type { Machine } from "./machine.ts";
 import { runningOf } from "./running.ts";
 import type { Requested, World } from "./world.ts";
-import { copyFields } from "./copy_fields.ts";
+import { copyFields } from "../../copy_fields.ts";
 
 /** The time between two attempts, and the most attempts for one change. */
 const RETRY_MS = 100;

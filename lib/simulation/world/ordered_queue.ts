@@ -7,7 +7,7 @@
  * same state. `explore/` searches such runs, and `event_order.ts` repeats one.
  */
 import { isMoving, type Task } from "./tasks.ts";
-import { copyFields } from "./copy_fields.ts";
+import { copyFields } from "../../copy_fields.ts";
 
 interface Planned {
   readonly at: number;

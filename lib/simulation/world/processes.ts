@@ -5,7 +5,7 @@
 import type { Effect, EffectSink, Event } from "../../dynamo/types/events.ts";
 import type { Observation } from "../../dynamo/types/observations.ts";
 import type { Versioning } from "../../dynamo/versions/versions.ts";
-import type { FaultKind } from "../faults/faults.ts";
+import type { FaultKind } from "../../faults/faults.ts";
 import { stepUsOf, whyQueueFull } from "./capacity.ts";
 import { type DiskOperation, type DiskWatcher, HEALTHY, NO_SPACE } from "./disk.ts";
 import { fencePromised, keyAcknowledged, notYetDurable } from "./durability.ts";

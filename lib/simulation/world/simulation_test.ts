@@ -3,7 +3,7 @@
  */
 import assert from "node:assert/strict";
 import type { ClientRequest } from "../../dynamo/types/client_messages.ts";
-import type { Fault } from "../faults/faults.ts";
+import type { Fault } from "../../faults/faults.ts";
 import { parseScenario, type ScenarioInput } from "../scenario/scenario.ts";
 import { worldOf } from "./cluster.ts";
 import { Simulation } from "./simulation.ts";

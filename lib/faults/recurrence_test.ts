@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { runScenario } from "../run.ts";
-import { parseScenario } from "../scenario/scenario.ts";
+import { runScenario } from "../simulation/run.ts";
+import { parseScenario } from "../simulation/scenario/scenario.ts";
 import { withOccurrences } from "./recurrence.ts";
 
 const CRASHES = { kind: "crash", everyMs: 100, downMs: 100 };

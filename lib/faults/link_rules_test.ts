@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { SeededRandom } from "../../random/seeded.ts";
+import { SeededRandom } from "../random/seeded.ts";
 import { CLIENTS, type LinkFault } from "./faults.ts";
 import { ruleOf, type Verdict } from "./link_rules.ts";
 

@@ -4,10 +4,10 @@
  * Delays follow the four legs of WARS. They are drawn for each message on the caller's side, from the
  * caller's own generator, just as `nodes/` injects them.
  */
-import { type Distribution, legDelayMs, type Legs, type MessageLeg } from "../../random/latency.ts";
-import type { SeededRandom } from "../../random/seeded.ts";
-import { type InTransit, type LinkRule, PASS, usOf, type Verdict } from "../faults/link_rules.ts";
-import type { ZoneLatency } from "../../random/zone_latency.ts";
+import { type Distribution, legDelayMs, type Legs, type MessageLeg } from "../random/latency.ts";
+import type { SeededRandom } from "../random/seeded.ts";
+import { type InTransit, type LinkRule, PASS, usOf, type Verdict } from "./link_rules.ts";
+import type { ZoneLatency } from "../random/zone_latency.ts";
 
 /** Most messages held back at once. Further ones are dropped. */
 const HELD_MAX = 100_000;

@@ -3,10 +3,10 @@
  * (perhaps with a copy), hold until the rule is lifted, drop, or refuse and tell the sender (turmoil-net,
  * `rule.rs`).
  */
-import { type Distribution, type MessageLeg, parseDistribution } from "../../random/latency.ts";
-import type { SeededRandom } from "../../random/seeded.ts";
+import { type Distribution, type MessageLeg, parseDistribution } from "../random/latency.ts";
+import type { SeededRandom } from "../random/seeded.ts";
 import { CLIENTS, type CutMode, type LinkFault, type Links } from "./faults.ts";
-import { copyFields } from "../world/copy_fields.ts";
+import { copyFields } from "../copy_fields.ts";
 
 export const US_PER_MS = 1_000;
 
