@@ -31,8 +31,8 @@ import {
 import { checkLines, verdictOf } from "../lib/experiments/report/verdict.ts";
 import { PointFailure } from "../lib/experiments/runner.ts";
 import { measuredSpec } from "../lib/experiments/wars/measured_spec.ts";
-import { isQuantity } from "../lib/experiments/wars/samples/cells.ts";
-import type { SampleOptions } from "../lib/experiments/wars/samples/measurements.ts";
+import { isQuantity } from "../lib/tables/cells.ts";
+import type { SampleOptions } from "../lib/tables/measurements.ts";
 import { describeSamples } from "../lib/experiments/wars/samples/samples.ts";
 import { formatScenario } from "../lib/simulation/scenario/scenario.ts";
 import { userCommand } from "./dynamo/user_command.ts";

@@ -2,7 +2,7 @@
 import { type Command, Option } from "commander";
 import { existsSync } from "node:fs";
 import { dirname, isAbsolute, join, resolve } from "node:path";
-import { DATE_ORDERS, type LineError } from "../lib/experiments/wars/samples/measurements.ts";
+import { DATE_ORDERS, type LineError } from "../lib/tables/measurements.ts";
 import type { CurveOptions } from "../lib/experiments/workload/curve_csv.ts";
 import { CURVE_FILE, parseCurve } from "../lib/random/load_curve.ts";
 import { readUserFile } from "../nodes/system/user_file.ts";

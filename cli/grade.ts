@@ -6,7 +6,7 @@ import { existsSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { Option } from "commander";
 import { forEachConcurrently } from "../cluster/client/convergence.ts";
-import { toCsv } from "../lib/experiments/report/csv.ts";
+import { toCsv } from "../lib/tables/csv.ts";
 import { plural } from "../lib/text/format.ts";
 import { log, print, printable } from "./admin/output.ts";
 import { userCommand } from "./dynamo/user_command.ts";

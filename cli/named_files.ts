@@ -2,7 +2,7 @@
 import { dirname, resolve } from "node:path";
 import type { FileFields } from "../lib/experiments/files/file_fields.ts";
 import { FILE_FIELDS, type FileField, type Files } from "../lib/experiments/files/named_files.ts";
-import { LineError } from "../lib/experiments/wars/samples/measurements.ts";
+import { LineError } from "../lib/tables/measurements.ts";
 import type { CurveOptions } from "../lib/experiments/workload/curve_csv.ts";
 import { Fields } from "../lib/config/fields.ts";
 import { readUserFile } from "../nodes/system/user_file.ts";

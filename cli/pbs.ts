@@ -13,7 +13,7 @@ import {
   type Target,
 } from "../lib/experiments/wars/quorum_choice.ts";
 import { type WarsReport, warsReport } from "../lib/experiments/wars/report.ts";
-import type { SampleOptions } from "../lib/experiments/wars/samples/measurements.ts";
+import type { SampleOptions } from "../lib/tables/measurements.ts";
 import { describeSamples, type SamplesSummary } from "../lib/experiments/wars/samples/samples.ts";
 import {
   allQuorums,

@@ -1,6 +1,6 @@
 /** Files of measured latencies, and the flags that say how to read them. */
 import { type Command, InvalidArgumentError, Option } from "commander";
-import { type SampleOptions, TIME_SPANS } from "../lib/experiments/wars/samples/measurements.ts";
+import { type SampleOptions, TIME_SPANS } from "../lib/tables/measurements.ts";
 import { readSamples, SamplesError } from "../lib/experiments/wars/samples/samples.ts";
 import { TIME_UNITS, type TimeUnit, timeUnitNamed } from "../lib/random/duration.ts";
 import { readUserFile } from "../nodes/system/user_file.ts";

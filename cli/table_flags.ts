@@ -1,6 +1,6 @@
 /** The flags that say how to read an ambiguous table, of latencies or of loads. */
 import { type Command, Option } from "commander";
-import { DECIMAL_MARKS, type LineError } from "../lib/experiments/wars/samples/measurements.ts";
+import { DECIMAL_MARKS, type LineError } from "../lib/tables/measurements.ts";
 import { EXIT_REFUSED, fail } from "./options.ts";
 
 /** Each flag, with the advice to give it. */

@@ -4,7 +4,7 @@ import type { ComparisonView, PlotView, ReportView, TableView } from "./run_api.
 import type { Experiment, Row } from "../lib/experiments/experiment.ts";
 import { formatValue } from "../lib/config/parameters.ts";
 import { headsOf } from "../lib/experiments/report/column_heads.ts";
-import { columnsOf } from "../lib/experiments/report/csv.ts";
+import { columnsOf } from "../lib/tables/csv.ts";
 import { differencesOf, parameterDifferences } from "../lib/experiments/report/differences.ts";
 import { NARROW, type Overlay, plotSvg } from "../lib/experiments/report/plot_svg.ts";
 import { publishedRows } from "../lib/experiments/report/published.ts";

@@ -5,7 +5,7 @@ import type { Lesson } from "../islands/lesson/lesson.ts";
 import { keepAnswer, keepAttempt, type Work, workFile } from "../islands/lesson/progress.ts";
 import type { Step } from "../islands/lesson/task.ts";
 import { nodeFault } from "../islands/simulate/timeline/edits.ts";
-import { readCsv } from "../lib/experiments/report/csv.ts";
+import { readCsv } from "../lib/tables/csv.ts";
 import { parseScenario } from "../lib/simulation/scenario/scenario.ts";
 import { EXERCISES, LESSONS } from "../server/pages/lessons.ts";
 import { pageOf } from "./markdown.ts";

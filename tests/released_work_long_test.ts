@@ -6,7 +6,7 @@ import { answersCsv, answersIn, isSolved, workFile } from "../islands/lesson/pro
 import { pbsAddress, pbsState } from "../islands/pbs/pbs_model.ts";
 import { staged, timeMachine } from "../islands/simulate/testing/time_machine.ts";
 import { readLink, readLinkedLesson } from "../islands/simulate/timeline/link.ts";
-import { readCsv } from "../lib/experiments/report/csv.ts";
+import { readCsv } from "../lib/tables/csv.ts";
 import { mutantNamed } from "../lib/simulation/mutants/mutants.ts";
 import { runScenario } from "../lib/simulation/run.ts";
 import { parseScenario } from "../lib/simulation/scenario/scenario.ts";

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { Page } from "playwright-core";
 import { preparePlan } from "../lib/experiments/prepare.ts";
-import { rowsToCsv } from "../lib/experiments/report/csv.ts";
+import { rowsToCsv } from "../lib/tables/csv.ts";
 import type { RunPlan } from "../lib/experiments/run_plan.ts";
 import { runPoint } from "../lib/experiments/runner.ts";
 import { launchBrowser } from "./browser.ts";

@@ -30,6 +30,7 @@ const ROOMS: Readonly<Record<string, readonly string[]>> = {
   "lib/random": ["lib/random", "lib/dynamo", "lib/whole_numbers.ts"],
   "lib/text": ["lib/text"],
   "lib/stats": ["lib/stats"],
+  "lib/tables": ["lib/tables", "lib/text", "lib/random"],
   "lib/config": ["lib/config", "lib/text", "lib/random", "lib/dynamo"],
   "lib/autoscale": ["lib/autoscale", "lib/text", "lib/dynamo/types"],
   "lib/health": ["lib/health", "lib/text", "lib/dynamo"],

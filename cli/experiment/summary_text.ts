@@ -1,6 +1,6 @@
 /** A table of an experiment's summary, for a terminal. */
 import type { SummaryPart } from "../../lib/experiments/experiment.ts";
-import { columnsOf } from "../../lib/experiments/report/csv.ts";
+import { columnsOf } from "../../lib/tables/csv.ts";
 import { tableLines } from "../../lib/text/table.ts";
 
 export function partText({ title, text, rows }: SummaryPart): string {

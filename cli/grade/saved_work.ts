@@ -1,6 +1,6 @@
 /** Reads the file that a student saved at `/learn`: the work as JSON, or only the answers as CSV. */
 import { WORK_FORMAT } from "../../islands/lesson/progress.ts";
-import { readCsv } from "../../lib/experiments/report/csv.ts";
+import { readCsv } from "../../lib/tables/csv.ts";
 import { fileText } from "../../lib/file_text.ts";
 import { Fields } from "../../lib/config/fields.ts";
 import { parseJsonText } from "../../lib/simulation/scenario/json_text.ts";

@@ -5,7 +5,7 @@
 import type { ComponentChildren } from "preact";
 import { useRef } from "preact/hooks";
 import { QuietButton } from "../buttons.tsx";
-import { toCsv } from "../../lib/experiments/report/csv.ts";
+import { toCsv } from "../../lib/tables/csv.ts";
 import { DataTable } from "../data_table.tsx";
 import { saveSvg, saveText } from "../save_file.ts";
 

@@ -3,7 +3,7 @@ import type { PlotView, TableView } from "../../contract/run_api.ts";
 import { DataTable } from "../data_table.tsx";
 import { QuietButton } from "../buttons.tsx";
 import { savePng, saveText } from "../save_file.ts";
-import { toCsv } from "../../lib/experiments/report/csv.ts";
+import { toCsv } from "../../lib/tables/csv.ts";
 
 interface PlotFigureProps {
   readonly plot: PlotView;

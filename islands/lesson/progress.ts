@@ -2,7 +2,7 @@
  * What a student answered and did in the lessons. It stays in this browser, and can be saved as a file
  * for a teacher.
  */
-import { toCsv } from "../../lib/experiments/report/csv.ts";
+import { toCsv } from "../../lib/tables/csv.ts";
 import type { LinkedRun } from "../simulate/timeline/link.ts";
 
 /** Work for a teacher's own lesson is marked, so that `grade` never judges it by a built-in one. */

@@ -3,7 +3,7 @@
  * spec, so that the page's address holds them.
  */
 import { useSignal } from "@preact/signals";
-import { DECIMAL_MARKS, TIME_SPANS } from "../../lib/experiments/wars/samples/measurements.ts";
+import { DECIMAL_MARKS, TIME_SPANS } from "../../lib/tables/measurements.ts";
 import { readChosenFile } from "../../lib/file_text.ts";
 import type { FieldValues } from "../../contract/forms/fields.ts";
 import { latencyFromSamples } from "./measured_samples.ts";

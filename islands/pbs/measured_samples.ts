@@ -1,6 +1,6 @@
 /** Measured latencies, as text, as the latency spec that all forms take. */
 import { measuredSpec } from "../../lib/experiments/wars/measured_spec.ts";
-import { DECIMAL_MARKS, TIME_SPANS } from "../../lib/experiments/wars/samples/measurements.ts";
+import { DECIMAL_MARKS, TIME_SPANS } from "../../lib/tables/measurements.ts";
 import {
   describeSamples,
   readSamples,

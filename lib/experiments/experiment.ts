@@ -10,15 +10,15 @@ import type { ScenarioRunner } from "./engines/live_scenario.ts";
 import type { ClusterLauncher } from "./engines/live_cluster.ts";
 import type { Parameters, ParameterValue, Values } from "../config/parameters.ts";
 import { readParameters } from "../config/parameters.ts";
+import type { Cell, Row, SummaryPart } from "../tables/rows.ts";
 import { whySpoiled } from "./figures/lag.ts";
+
+export type { Cell, Row, SummaryPart };
 
 /** A closed form or Monte Carlo; the protocol in virtual time; or real processes. */
 export type Engine = "model" | "simulated" | "live";
 export const ENGINES: readonly Engine[] = ["model", "simulated", "live"];
 
-export type Cell = string | number | boolean | null;
-/** One row of a table, by column. */
-export type Row = { readonly [column: string]: Cell };
 /** Tables behind the plots, by name. */
 export type Series = { readonly [name: string]: readonly Row[] };
 
@@ -117,14 +117,6 @@ export interface NotChecked {
   readonly name: string;
   /** What the check needs and the run lacks. */
   readonly reason: string;
-}
-
-/** A table after a report's first plot. Its columns are named for a reader, with their units. */
-export interface SummaryPart {
-  readonly title: string;
-  /** Computed from the result; may be empty. */
-  readonly text: string;
-  readonly rows: readonly Row[];
 }
 
 /** The results of a point. */

@@ -16,7 +16,7 @@ import { labelOf, placeOf } from "../../../lib/experiments/custom/varied.ts";
 import { ONE_LEG } from "../../../lib/experiments/engines/workload_engines.ts";
 import type { Cell, Experiment, Row } from "../../../lib/experiments/experiment.ts";
 import { FIGURES } from "../../../lib/experiments/figures/figures.ts";
-import { rowsToCsv } from "../../../lib/experiments/report/csv.ts";
+import { rowsToCsv } from "../../../lib/tables/csv.ts";
 import { legendOf, readable } from "../../../lib/experiments/report/estimates.ts";
 import {
   answerOf,

@@ -4,7 +4,7 @@ import type { FileField } from "../../../lib/experiments/files/named_files.ts";
 import { readTrace } from "../../../lib/experiments/files/trace.ts";
 import { readYcsb } from "../../../lib/experiments/files/ycsb.ts";
 import { readZoneMatrix } from "../../../lib/experiments/files/zone_matrix.ts";
-import { DECIMAL_MARKS, LineError } from "../../../lib/experiments/wars/samples/measurements.ts";
+import { DECIMAL_MARKS, LineError } from "../../../lib/tables/measurements.ts";
 import type { CurveOptions } from "../../../lib/experiments/workload/curve_csv.ts";
 import { readChosenFile } from "../../../lib/file_text.ts";
 import type { NamedFile } from "../named_files.ts";

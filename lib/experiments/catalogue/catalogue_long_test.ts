@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import { RELEASE } from "../../simulation/scenario/release.ts";
 import { type Engine, isCheckOf } from "../experiment.ts";
 import { ParameterError } from "../../config/parameters.ts";
-import { columnsOf } from "../report/csv.ts";
+import { columnsOf } from "../../tables/csv.ts";
 import { plotSvg } from "../report/plot_svg.ts";
 import { answerOf, type PointResult, type Result, resultOf } from "../report/result.ts";
 import { runPoint } from "../runner.ts";

@@ -9,8 +9,8 @@ import {
   numberOf,
   quantityOf,
   wordsOf,
-} from "../wars/samples/cells.ts";
-import { LineError } from "../wars/samples/measurements.ts";
+} from "../../tables/cells.ts";
+import { LineError } from "../../tables/measurements.ts";
 import type { CurveOptions } from "../workload/curve_csv.ts";
 import type { TimeCell } from "../workload/curve_times.ts";
 import { type FileFields, leftOut, someOf } from "./file_fields.ts";

@@ -1,8 +1,8 @@
 /** A YCSB core workload as a scenario's workload. The defaults are those of YCSB's CoreWorkload. */
 import { VALUE_BYTES_MAX } from "../../dynamo/types/config.ts";
 import { formatShare, listed, plural } from "../../text/format.ts";
-import { LineError } from "../wars/samples/measurements.ts";
-import { plainText } from "../wars/samples/table.ts";
+import { LineError } from "../../tables/measurements.ts";
+import { plainText } from "../../tables/table.ts";
 import { type FileFields, leftOut } from "./file_fields.ts";
 import { VALUE_BYTES_MIN } from "../../simulation/workload/workload_plan.ts";
 

@@ -4,9 +4,9 @@
  */
 import { inMs, type TimeUnit, timeUnitNamed } from "../../random/duration.ts";
 import { listed, plural } from "../../text/format.ts";
-import { headOf, markOf, numberOf, quantityOf } from "../wars/samples/cells.ts";
-import { LineError } from "../wars/samples/measurements.ts";
-import { plainText } from "../wars/samples/table.ts";
+import { headOf, markOf, numberOf, quantityOf } from "../../tables/cells.ts";
+import { LineError } from "../../tables/measurements.ts";
+import { plainText } from "../../tables/table.ts";
 import type { CurveOptions } from "../workload/curve_csv.ts";
 import { type FileFields, leftOut, someOf } from "./file_fields.ts";
 import { isEmpty, type Pair, refuseUnknown, zoneName, zoneTable } from "./zone_table.ts";

@@ -1,13 +1,7 @@
 /** Finds the cells of a table of latencies between regions: a grid, or one pair a row. */
-import type { CsvLine } from "../report/csv.ts";
-import {
-  hasShortUnit,
-  isMissing,
-  isQuantity,
-  namesLatency,
-  wordsOf,
-} from "../wars/samples/cells.ts";
-import { LineError } from "../wars/samples/measurements.ts";
+import type { CsvLine } from "../../tables/csv.ts";
+import { hasShortUnit, isMissing, isQuantity, namesLatency, wordsOf } from "../../tables/cells.ts";
+import { LineError } from "../../tables/measurements.ts";
 import { someOf } from "./file_fields.ts";
 import { SEPARATORS, trialCells } from "./rows.ts";
 

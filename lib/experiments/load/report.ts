@@ -1,6 +1,6 @@
 /** What is left of a load test: one JSON object, from which tables, plots and the HTML page are made. */
 import type { Cell, Row } from "../experiment.ts";
-import { rowsToCsv } from "../report/csv.ts";
+import { rowsToCsv } from "../../tables/csv.ts";
 import type { LoadFigures } from "../workload/tally.ts";
 import type { LoadFindings } from "./load_run.ts";
 import type { LoadedCluster } from "./loaded_cluster.ts";

@@ -2,7 +2,7 @@
 import type { Cell, Experiment, Row } from "../experiment.ts";
 import type { ParameterValue } from "../../config/parameters.ts";
 import { formatValue } from "../../config/parameters.ts";
-import { columnsOf } from "./csv.ts";
+import { columnsOf } from "../../tables/csv.ts";
 import type { Result } from "./result.ts";
 import { withoutQualifiers } from "./estimates.ts";
 

@@ -6,7 +6,7 @@ import { formatSeconds } from "../../text/format.ts";
 import type { Cell, Experiment, PlotSpec, Row } from "../experiment.ts";
 import { formatValue } from "../../config/parameters.ts";
 import { columnHead } from "./column_heads.ts";
-import { columnsOf } from "./csv.ts";
+import { columnsOf } from "../../tables/csv.ts";
 import type { Drawn } from "./plot_data.ts";
 import { escaped, NARROW, plotSvg } from "./plot_svg.ts";
 import { publishedRows } from "./published.ts";

@@ -11,7 +11,7 @@ import {
   markShownIn,
   numberOf,
   quantityOf,
-} from "../wars/samples/cells.ts";
+} from "../../tables/cells.ts";
 import {
   askedColumn,
   cellOf,
@@ -20,10 +20,10 @@ import {
   lineOf,
   nameOf,
   numbersOf,
-} from "../wars/samples/columns.ts";
+} from "../../tables/columns.ts";
 import { type Format, formatOf } from "../wars/samples/formats.ts";
-import { type DateOrder, LineError, type SampleOptions } from "../wars/samples/measurements.ts";
-import { plainText, readTable, type Table } from "../wars/samples/table.ts";
+import { type DateOrder, LineError, type SampleOptions } from "../../tables/measurements.ts";
+import { plainText, readTable, type Table } from "../../tables/table.ts";
 import { refusalOf } from "../wars/samples/unknown_format.ts";
 import { curveColumns, timeText } from "./curve_columns.ts";
 import { type TimeCell, timesOf } from "./curve_times.ts";

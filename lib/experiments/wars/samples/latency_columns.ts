@@ -1,6 +1,13 @@
 /** The columns of a table that hold latencies, and the one that may label them as percentiles. */
 import { type Leg, LEGS } from "../../../random/latency.ts";
-import { countsUp, hasShortUnit, headOf, namesAllLegs, namesLatency, quantityOf } from "./cells.ts";
+import {
+  countsUp,
+  hasShortUnit,
+  headOf,
+  namesAllLegs,
+  namesLatency,
+  quantityOf,
+} from "../../../tables/cells.ts";
 import {
   askedColumn,
   chooseColumn,
@@ -14,11 +21,11 @@ import {
   numbersOf,
   seriesBy,
   type Subject,
-} from "./columns.ts";
+} from "../../../tables/columns.ts";
 import type { Format } from "./formats.ts";
-import { LineError } from "./measurements.ts";
-import { shareOf, spansTail } from "./percentiles.ts";
-import type { Table } from "./table.ts";
+import { LineError } from "../../../tables/measurements.ts";
+import { shareOf, spansTail } from "../../../tables/percentiles.ts";
+import type { Table } from "../../../tables/table.ts";
 
 const STATISTIC =
   /\b(mean|avg|average|mittelwert|med(ian)?|m(in|ax)(imum)?|std ?(dev)?|stdev|sum|t?p ?\d\d+|\d+th|percentile|quantile)\b/;

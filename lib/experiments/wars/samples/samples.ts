@@ -6,8 +6,8 @@
 import { empiricalDistribution, type Leg, type Legs, legsFrom } from "../../../random/latency.ts";
 import { wordFor } from "../../../text/format.ts";
 import { formatOf } from "./formats.ts";
-import { LineError, type Measurements, type SampleOptions } from "./measurements.ts";
-import { plainText, readTable } from "./table.ts";
+import { LineError, type Measurements, type SampleOptions } from "../../../tables/measurements.ts";
+import { plainText, readTable } from "../../../tables/table.ts";
 import { tableSamples } from "./table_samples.ts";
 import { percentileList } from "./tool_readers.ts";
 import { refusalOf } from "./unknown_format.ts";

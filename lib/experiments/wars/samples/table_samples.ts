@@ -1,13 +1,20 @@
 /** The latencies in a table, in ms. Columns may differ in length: cells may be empty. */
 import { inMs, type TimeUnit, timeUnitNamed } from "../../../random/duration.ts";
 import { LATENCY_MS_MAX } from "../../../random/latency.ts";
-import { hasShortUnit, headOf, markOf, numberOf, quantityOf } from "./cells.ts";
-import { askedColumn, cellOf, type Column, columnsOf, lineOf, nameOf } from "./columns.ts";
+import { hasShortUnit, headOf, markOf, numberOf, quantityOf } from "../../../tables/cells.ts";
+import {
+  askedColumn,
+  cellOf,
+  type Column,
+  columnsOf,
+  lineOf,
+  nameOf,
+} from "../../../tables/columns.ts";
 import type { Format } from "./formats.ts";
 import { labelColumn, latencyColumns } from "./latency_columns.ts";
-import { LineError, type Measurements, type SampleOptions } from "./measurements.ts";
-import { fromPercentiles, shareOf, spansTail } from "./percentiles.ts";
-import type { Table } from "./table.ts";
+import { LineError, type Measurements, type SampleOptions } from "../../../tables/measurements.ts";
+import { fromPercentiles, shareOf, spansTail } from "../../../tables/percentiles.ts";
+import type { Table } from "../../../tables/table.ts";
 
 interface Cell {
   readonly line: number;

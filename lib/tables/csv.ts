@@ -6,7 +6,7 @@
  * apostrophe in front unless it is a number (OWASP, "CSV Injection").
  */
 import papaparse from "papaparse";
-import type { Cell, Row } from "../experiment.ts";
+import type { Cell, Row } from "./rows.ts";
 
 /** The part of Papa Parse used here. `@types/papaparse` would add Node's types to a browser's code. */
 interface PapaParse {

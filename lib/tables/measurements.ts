@@ -1,6 +1,6 @@
 /** What the readers of latency files take and return. */
-import type { TimeUnit } from "../../../random/duration.ts";
-import type { Leg } from "../../../random/latency.ts";
+import type { TimeUnit } from "../random/duration.ts";
+import type { Leg } from "../random/latency.ts";
 
 export const DECIMAL_MARKS = ["point", "comma"] as const;
 export type DecimalMark = typeof DECIMAL_MARKS[number];

@@ -1,6 +1,6 @@
 /** What a single cell says: a number with its unit, or the name and unit of a column. */
-import { type TimeUnit, timeUnitNamed } from "../../../random/duration.ts";
-import { type Leg, LEGS } from "../../../random/latency.ts";
+import { type TimeUnit, timeUnitNamed } from "../random/duration.ts";
+import { type Leg, LEGS } from "../random/latency.ts";
 import { type DecimalMark, LineError } from "./measurements.ts";
 
 interface Quantity {
