@@ -33,7 +33,7 @@ import { PointFailure } from "../lib/experiments/runner.ts";
 import { measuredSpec } from "../lib/experiments/wars/measured_spec.ts";
 import { isQuantity } from "../lib/tables/cells.ts";
 import type { SampleOptions } from "../lib/tables/measurements.ts";
-import { describeSamples } from "../lib/experiments/wars/samples/samples.ts";
+import { describeSamples } from "../lib/readers/latencies/samples.ts";
 import { formatScenario } from "../lib/simulation/scenario/scenario.ts";
 import { userCommand } from "./dynamo/user_command.ts";
 import { EXIT_INTERRUPTED, onInterrupt } from "./interrupts.ts";

@@ -3,7 +3,7 @@ import { type Command, Option } from "commander";
 import { existsSync } from "node:fs";
 import { dirname, isAbsolute, join, resolve } from "node:path";
 import { DATE_ORDERS, type LineError } from "../lib/tables/measurements.ts";
-import type { CurveOptions } from "../lib/experiments/workload/curve_csv.ts";
+import type { CurveOptions } from "../lib/readers/curve_csv.ts";
 import { CURVE_FILE, parseCurve } from "../lib/random/load_curve.ts";
 import { readUserFile } from "../nodes/system/user_file.ts";
 import { writeAll } from "./options.ts";
@@ -29,7 +29,7 @@ export async function curveText(text: string, options: CurveOptions, dir = "."):
   if (!namesCurveFile(text, dir)) return text;
   const path = isAbsolute(text) ? text : join(dir, text);
   // Its library of dates is slow to load, and most runs have no such file.
-  const { readCurveCsv } = await import("../lib/experiments/workload/curve_csv.ts");
+  const { readCurveCsv } = await import("../lib/readers/curve_csv.ts");
   try {
     const { curve, about } = readCurveCsv(readUserFile(path, "table"), path, options);
     writeAll(Deno.stderr, `${about}\n`);

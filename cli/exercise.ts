@@ -12,7 +12,7 @@ import { commandFor, type Exercise, failureOf, firstFailure } from "./exercise/f
 import { describeLadder, LADDER, loadSolution, writeStarters } from "./exercise/ladder.ts";
 import { EXIT_REFUSED, fail, integer, readArguments, writeAll } from "./options.ts";
 import { readScenarioFile } from "./scenario_flag.ts";
-import type { CurveOptions } from "../lib/experiments/workload/curve_csv.ts";
+import type { CurveOptions } from "../lib/readers/curve_csv.ts";
 import { addCurveFlags } from "./curve_file.ts";
 
 interface Flags extends CurveOptions {

@@ -13,7 +13,7 @@ import {
 import { describeExperiment } from "../lib/experiments/catalogue/description.ts";
 import { type Engine, ENGINES, type Prepared } from "../lib/experiments/experiment.ts";
 import { experimentOf, preparePlan } from "../lib/experiments/prepare.ts";
-import type { CurveOptions } from "../lib/experiments/workload/curve_csv.ts";
+import type { CurveOptions } from "../lib/readers/curve_csv.ts";
 import { ScenarioError } from "../lib/config/fields.ts";
 import { formatValue, ParameterError } from "../lib/config/parameters.ts";
 import {

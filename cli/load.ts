@@ -18,7 +18,7 @@ import {
   THRESHOLD_FORMAT,
 } from "../lib/experiments/load/thresholds.ts";
 import { KEY_PATTERNS, type KeyPattern } from "../lib/random/keys.ts";
-import type { CurveOptions } from "../lib/experiments/workload/curve_csv.ts";
+import type { CurveOptions } from "../lib/readers/curve_csv.ts";
 import { CURVE_FORMAT, parseCurve } from "../lib/random/load_curve.ts";
 import { commandLine, quoted } from "../lib/text/command.ts";
 import { addCurveFlags, curveText, namesCurveFile } from "./curve_file.ts";

@@ -1,9 +1,9 @@
 /** Reads the files that a scenario or an experiment names, and says what was taken from each. */
 import { dirname, resolve } from "node:path";
-import type { FileFields } from "../lib/experiments/files/file_fields.ts";
-import { FILE_FIELDS, type FileField, type Files } from "../lib/experiments/files/named_files.ts";
+import type { FileFields } from "../lib/readers/file_fields.ts";
+import { FILE_FIELDS, type FileField, type Files } from "../lib/readers/named_files.ts";
 import { LineError } from "../lib/tables/measurements.ts";
-import type { CurveOptions } from "../lib/experiments/workload/curve_csv.ts";
+import type { CurveOptions } from "../lib/readers/curve_csv.ts";
 import { Fields } from "../lib/config/fields.ts";
 import { readUserFile } from "../nodes/system/user_file.ts";
 import { writeAll } from "./options.ts";
@@ -49,13 +49,13 @@ async function readerOf(
 ): Promise<(text: string) => FileFields> {
   switch (name) {
     case "ycsb":
-      return (await import("../lib/experiments/files/ycsb.ts")).readYcsb;
+      return (await import("../lib/readers/ycsb.ts")).readYcsb;
     case "trace": {
-      const { readTrace } = await import("../lib/experiments/files/trace.ts");
+      const { readTrace } = await import("../lib/readers/trace.ts");
       return (text) => readTrace(text, options);
     }
     case "zones": {
-      const { readZoneMatrix } = await import("../lib/experiments/files/zone_matrix.ts");
+      const { readZoneMatrix } = await import("../lib/readers/zone_matrix.ts");
       const are = section.has("zonesAre")
         ? section.oneOf("zonesAre", ["round-trips", "one-way"])
         : undefined;

@@ -14,7 +14,7 @@ import {
 } from "../lib/experiments/wars/quorum_choice.ts";
 import { type WarsReport, warsReport } from "../lib/experiments/wars/report.ts";
 import type { SampleOptions } from "../lib/tables/measurements.ts";
-import { describeSamples, type SamplesSummary } from "../lib/experiments/wars/samples/samples.ts";
+import { describeSamples, type SamplesSummary } from "../lib/readers/latencies/samples.ts";
 import {
   allQuorums,
   type Quorum,

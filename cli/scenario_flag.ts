@@ -1,7 +1,7 @@
 /** A flag that names a scenario file. Such a file determines a whole run. */
 import type { Command, Option } from "commander";
 import { ConfigError } from "../lib/dynamo/types/config.ts";
-import type { CurveOptions } from "../lib/experiments/workload/curve_csv.ts";
+import type { CurveOptions } from "../lib/readers/curve_csv.ts";
 import { ScenarioError } from "../lib/config/fields.ts";
 import { parseJsonText } from "../lib/simulation/scenario/json_text.ts";
 import { releaseNote } from "../lib/simulation/scenario/release.ts";
@@ -11,7 +11,7 @@ import { readUserFile } from "../nodes/system/user_file.ts";
 import { withCurvePoints } from "./curve_file.ts";
 import { EXIT_REFUSED, fail, writeAll } from "./options.ts";
 import { TABLE_FLAGS } from "./table_flags.ts";
-import { withFiles } from "../lib/experiments/files/named_files.ts";
+import { withFiles } from "../lib/readers/named_files.ts";
 import { readNamedFiles } from "./named_files.ts";
 
 /**

@@ -66,6 +66,15 @@ const ROOMS: Readonly<Record<string, readonly string[]>> = {
     "lib/text",
     "lib/dynamo",
   ],
+  "lib/readers": [
+    "lib/readers",
+    "lib/tables",
+    "lib/simulation/workload/workload_plan.ts",
+    "lib/config",
+    "lib/text",
+    "lib/random",
+    "lib/dynamo",
+  ],
   "lib/experiments": ["lib"],
   // A new folder may import nothing until it has its place in the order.
   "nodes": [],

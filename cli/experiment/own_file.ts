@@ -4,7 +4,7 @@ import { definitionWarnings, readDefinition } from "../../lib/experiments/custom
 import { ParameterError } from "../../lib/config/parameters.ts";
 import { ownFileName } from "../../lib/experiments/report/result.ts";
 import type { RunPlan } from "../../lib/experiments/run_plan.ts";
-import type { CurveOptions } from "../../lib/experiments/workload/curve_csv.ts";
+import type { CurveOptions } from "../../lib/readers/curve_csv.ts";
 import { fileOfPlan, SEED_DEFAULT, splitSeed } from "../../lib/experiments/custom/plan_file.ts";
 import { parseJsonText } from "../../lib/simulation/scenario/json_text.ts";
 import { readUserFile } from "../../nodes/system/user_file.ts";

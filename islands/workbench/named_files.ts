@@ -1,6 +1,6 @@
 /** Puts the files that somebody has dropped into the question, and takes them out again. */
-import type { FileFields } from "../../lib/experiments/files/file_fields.ts";
-import { FILE_FIELDS, type FileField } from "../../lib/experiments/files/named_files.ts";
+import type { FileFields } from "../../lib/readers/file_fields.ts";
+import { FILE_FIELDS, type FileField } from "../../lib/readers/named_files.ts";
 import { withValues } from "./edits.ts";
 import { withFittingPlots } from "./plot_choice.ts";
 import { objectOf, type Question, valuesAt, without, withoutField } from "./question.ts";

@@ -11,8 +11,8 @@ import ycsbB from "../../examples/ycsb-b.properties" with { type: "text" };
 import ycsb from "../../examples/ycsb.json" with { type: "json" };
 import original from "../../lib/experiments/data/original.json" with { type: "json" };
 import partition from "../../lib/experiments/data/partition.json" with { type: "json" };
-import { readYcsb } from "../../lib/experiments/files/ycsb.ts";
-import { readZoneMatrix } from "../../lib/experiments/files/zone_matrix.ts";
+import { readYcsb } from "../../lib/readers/ycsb.ts";
+import { readZoneMatrix } from "../../lib/readers/zone_matrix.ts";
 
 /** The workbench opens with the first. */
 export const STARTING_POINTS = Object.entries({

@@ -1,11 +1,11 @@
 /** Reads a file that was dropped on the page. Its content says what it is. */
-import type { FileFields } from "../../../lib/experiments/files/file_fields.ts";
-import type { FileField } from "../../../lib/experiments/files/named_files.ts";
-import { readTrace } from "../../../lib/experiments/files/trace.ts";
-import { readYcsb } from "../../../lib/experiments/files/ycsb.ts";
-import { readZoneMatrix } from "../../../lib/experiments/files/zone_matrix.ts";
+import type { FileFields } from "../../../lib/readers/file_fields.ts";
+import type { FileField } from "../../../lib/readers/named_files.ts";
+import { readTrace } from "../../../lib/readers/trace.ts";
+import { readYcsb } from "../../../lib/readers/ycsb.ts";
+import { readZoneMatrix } from "../../../lib/readers/zone_matrix.ts";
 import { DECIMAL_MARKS, LineError } from "../../../lib/tables/measurements.ts";
-import type { CurveOptions } from "../../../lib/experiments/workload/curve_csv.ts";
+import type { CurveOptions } from "../../../lib/readers/curve_csv.ts";
 import { readChosenFile } from "../../../lib/file_text.ts";
 import type { NamedFile } from "../named_files.ts";
 import type { ZoneSpecs } from "../../../lib/random/zone_latency.ts";

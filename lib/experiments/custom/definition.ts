@@ -13,7 +13,7 @@ import {
   ignoredSettings,
   unusedSettings,
 } from "../../simulation/scenario/unused_settings.ts";
-import { FILE_FIELDS, type Files, readFiles, withFiles } from "../files/named_files.ts";
+import { FILE_FIELDS, type Files, readFiles, withFiles } from "../../readers/named_files.ts";
 import { ParameterError, quorumsOf } from "../../config/parameters.ts";
 import { type Bound, readBound } from "./bounds.ts";
 import { type OwnPlot, readPlots } from "./plots.ts";

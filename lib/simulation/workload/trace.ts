@@ -1,4 +1,4 @@
-/** A recorded load in a scenario. `lib/experiments/files/trace.ts` makes one of a user's file. */
+/** A recorded load in a scenario. `lib/readers/trace.ts` makes one of a user's file. */
 import { type Fields, ScenarioError } from "../../config/fields.ts";
 
 /**

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { SampleOptions } from "../../../tables/measurements.ts";
+import type { SampleOptions } from "../../tables/measurements.ts";
 import { describeSamples, readSamples } from "./samples.ts";
 
 const told = (text: string, options: SampleOptions = {}) =>

@@ -3,11 +3,11 @@
  * columns W, A, R and S or with one for all of them, or the output of a measuring tool. The reader
  * says what it has read, and refuses a file that it could read in two ways.
  */
-import { empiricalDistribution, type Leg, type Legs, legsFrom } from "../../../random/latency.ts";
-import { wordFor } from "../../../text/format.ts";
+import { empiricalDistribution, type Leg, type Legs, legsFrom } from "../../random/latency.ts";
+import { wordFor } from "../../text/format.ts";
 import { formatOf } from "./formats.ts";
-import { LineError, type Measurements, type SampleOptions } from "../../../tables/measurements.ts";
-import { plainText, readTable } from "../../../tables/table.ts";
+import { LineError, type Measurements, type SampleOptions } from "../../tables/measurements.ts";
+import { plainText, readTable } from "../../tables/table.ts";
 import { tableSamples } from "./table_samples.ts";
 import { percentileList } from "./tool_readers.ts";
 import { refusalOf } from "./unknown_format.ts";

@@ -2,9 +2,9 @@
  * The tools whose output is known by its signature. Each is read as a table whose columns, unit and
  * failed requests are stated here, or refused by name with the way to a file that works.
  */
-import type { TimeUnit } from "../../../random/duration.ts";
-import { LineError } from "../../../tables/measurements.ts";
-import { readTable, type Table } from "../../../tables/table.ts";
+import type { TimeUnit } from "../../random/duration.ts";
+import { LineError } from "../../tables/measurements.ts";
+import { readTable, type Table } from "../../tables/table.ts";
 import * as readers from "./tool_readers.ts";
 
 /** Columns are named as `--column` names them. */

@@ -1,6 +1,6 @@
 /** Dates and times of day in the cells of a table. Chrono knows their spellings. */
 import { de, en, es, fr, it, ja, nl, type ParsedComponents, pt, ru, sv, zh } from "chrono-node";
-import { DATE_ORDERS, type DateOrder, LineError } from "../../tables/measurements.ts";
+import { DATE_ORDERS, type DateOrder, LineError } from "../tables/measurements.ts";
 
 export interface TimeCell {
   readonly line: number;

@@ -2,9 +2,9 @@
  * Text of no known tool is tried as a table. If it is none, the table reader's complaint about a
  * quote or a column misleads. These checks only word a refusal: they never cause one.
  */
-import { isQuantity } from "../../../tables/cells.ts";
-import { LineError } from "../../../tables/measurements.ts";
-import { readTable } from "../../../tables/table.ts";
+import { isQuantity } from "../../tables/cells.ts";
+import { LineError } from "../../tables/measurements.ts";
+import { readTable } from "../../tables/table.ts";
 
 /** Their summaries may pass for tables, but no column holds single latencies. */
 const UNREAD_TOOLS: Readonly<Record<string, RegExp>> = {

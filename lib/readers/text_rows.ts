@@ -2,9 +2,9 @@
  * Splits tables whose cells are names. `readTable` does not fit them: it finds a table by its
  * numbers, and drops rows that begin with "total" or "#", which are valid keys.
  */
-import type { CsvLine } from "../../tables/csv.ts";
-import { LineError } from "../../tables/measurements.ts";
-import { rowsIn } from "../../tables/table.ts";
+import type { CsvLine } from "../tables/csv.ts";
+import { LineError } from "../tables/measurements.ts";
+import { rowsIn } from "../tables/table.ts";
 
 /** Two spaces stand for aligned columns whose names may contain single spaces. */
 export const SEPARATORS: readonly string[] = ["\t", ";", "|", ",", "  ", " "];

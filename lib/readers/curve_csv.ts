@@ -2,16 +2,9 @@
  * A load curve from a table: times and loads, or evenly spaced loads alone. The result is the text of
  * its points, so a report or a scenario holds the curve itself and needs no file.
  */
-import { inMs } from "../../random/duration.ts";
-import { CURVE_POINTS_MAX, parseCurve } from "../../random/load_curve.ts";
-import {
-  headOf,
-  isQuantity,
-  markOf,
-  markShownIn,
-  numberOf,
-  quantityOf,
-} from "../../tables/cells.ts";
+import { inMs } from "../random/duration.ts";
+import { CURVE_POINTS_MAX, parseCurve } from "../random/load_curve.ts";
+import { headOf, isQuantity, markOf, markShownIn, numberOf, quantityOf } from "../tables/cells.ts";
 import {
   askedColumn,
   cellOf,
@@ -20,11 +13,11 @@ import {
   lineOf,
   nameOf,
   numbersOf,
-} from "../../tables/columns.ts";
-import { type Format, formatOf } from "../wars/samples/formats.ts";
-import { type DateOrder, LineError, type SampleOptions } from "../../tables/measurements.ts";
-import { plainText, readTable, type Table } from "../../tables/table.ts";
-import { refusalOf } from "../wars/samples/unknown_format.ts";
+} from "../tables/columns.ts";
+import { type Format, formatOf } from "./latencies/formats.ts";
+import { type DateOrder, LineError, type SampleOptions } from "../tables/measurements.ts";
+import { plainText, readTable, type Table } from "../tables/table.ts";
+import { refusalOf } from "./latencies/unknown_format.ts";
 import { curveColumns, timeText } from "./curve_columns.ts";
 import { type TimeCell, timesOf } from "./curve_times.ts";
 

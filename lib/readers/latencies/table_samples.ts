@@ -1,7 +1,7 @@
 /** The latencies in a table, in ms. Columns may differ in length: cells may be empty. */
-import { inMs, type TimeUnit, timeUnitNamed } from "../../../random/duration.ts";
-import { LATENCY_MS_MAX } from "../../../random/latency.ts";
-import { hasShortUnit, headOf, markOf, numberOf, quantityOf } from "../../../tables/cells.ts";
+import { inMs, type TimeUnit, timeUnitNamed } from "../../random/duration.ts";
+import { LATENCY_MS_MAX } from "../../random/latency.ts";
+import { hasShortUnit, headOf, markOf, numberOf, quantityOf } from "../../tables/cells.ts";
 import {
   askedColumn,
   cellOf,
@@ -9,12 +9,12 @@ import {
   columnsOf,
   lineOf,
   nameOf,
-} from "../../../tables/columns.ts";
+} from "../../tables/columns.ts";
 import type { Format } from "./formats.ts";
 import { labelColumn, latencyColumns } from "./latency_columns.ts";
-import { LineError, type Measurements, type SampleOptions } from "../../../tables/measurements.ts";
-import { fromPercentiles, shareOf, spansTail } from "../../../tables/percentiles.ts";
-import type { Table } from "../../../tables/table.ts";
+import { LineError, type Measurements, type SampleOptions } from "../../tables/measurements.ts";
+import { fromPercentiles, shareOf, spansTail } from "../../tables/percentiles.ts";
+import type { Table } from "../../tables/table.ts";
 
 interface Cell {
   readonly line: number;

@@ -1,5 +1,5 @@
 /** The columns of a table that hold the times and the loads of a curve. */
-import { hasShortUnit, isQuantity, namesLatency } from "../../tables/cells.ts";
+import { hasShortUnit, isQuantity, namesLatency } from "../tables/cells.ts";
 import {
   askedColumn,
   chooseColumn,
@@ -11,8 +11,8 @@ import {
   numbersOf,
   seriesBy,
   type Subject,
-} from "../../tables/columns.ts";
-import type { Table } from "../../tables/table.ts";
+} from "../tables/columns.ts";
+import type { Table } from "../tables/table.ts";
 import { hasClock, hasDate, isTime } from "./curve_times.ts";
 
 /** Names of loads, the surest first. */

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { LEGS } from "../../../random/latency.ts";
-import type { SampleOptions } from "../../../tables/measurements.ts";
+import { LEGS } from "../../random/latency.ts";
+import type { SampleOptions } from "../../tables/measurements.ts";
 import { describeSamples, readSamples } from "./samples.ts";
 
 const told = (text: string, options: SampleOptions = {}) =>

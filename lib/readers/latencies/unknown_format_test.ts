@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { readCurveCsv } from "../../workload/curve_csv.ts";
+import { readCurveCsv } from "../curve_csv.ts";
 import { readSamples } from "./samples.ts";
 
 const LOCUST = "Timestamp,Name,Requests/s,Failures/s,50%,99%\n" +

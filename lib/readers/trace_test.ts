@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { CurveOptions } from "../workload/curve_csv.ts";
+import type { CurveOptions } from "./curve_csv.ts";
 import { readTrace } from "./trace.ts";
 
 const HEAD = "time,key,op\n";

@@ -1,5 +1,5 @@
 /** What a user's file adds to a scenario. */
-import { listed, shorten } from "../../text/format.ts";
+import { listed, shorten } from "../text/format.ts";
 
 export interface FileFields {
   /** What was taken, assumed and left out, in two to four sentences without the file's name. */

@@ -1,9 +1,9 @@
 /** The time column of a trace, which may have a million cells in any order. */
-import { inMs, type TimeUnit } from "../../random/duration.ts";
-import { isQuantity, markOf, numberOf, quantityOf } from "../../tables/cells.ts";
-import { DATE_ORDERS, type DateOrder, LineError } from "../../tables/measurements.ts";
-import type { CurveOptions } from "../workload/curve_csv.ts";
-import { hasDate, type TimeCell, timesOf } from "../workload/curve_times.ts";
+import { inMs, type TimeUnit } from "../random/duration.ts";
+import { isQuantity, markOf, numberOf, quantityOf } from "../tables/cells.ts";
+import { DATE_ORDERS, type DateOrder, LineError } from "../tables/measurements.ts";
+import type { CurveOptions } from "./curve_csv.ts";
+import { hasDate, type TimeCell, timesOf } from "./curve_times.ts";
 
 interface Times {
   /** From any origin. */

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { fileText } from "../../../file_text.ts";
-import { type Leg, LEGS } from "../../../random/latency.ts";
-import type { SampleOptions } from "../../../tables/measurements.ts";
+import { fileText } from "../../file_text.ts";
+import { type Leg, LEGS } from "../../random/latency.ts";
+import type { SampleOptions } from "../../tables/measurements.ts";
 import { describeSamples, readSamples, SamplesError } from "./samples.ts";
 
 function values(text: string, options: SampleOptions = {}, leg: Leg = "W"): number[] {

@@ -1,5 +1,5 @@
 /** The columns of a table that hold latencies, and the one that may label them as percentiles. */
-import { type Leg, LEGS } from "../../../random/latency.ts";
+import { type Leg, LEGS } from "../../random/latency.ts";
 import {
   countsUp,
   hasShortUnit,
@@ -7,7 +7,7 @@ import {
   namesAllLegs,
   namesLatency,
   quantityOf,
-} from "../../../tables/cells.ts";
+} from "../../tables/cells.ts";
 import {
   askedColumn,
   chooseColumn,
@@ -21,11 +21,11 @@ import {
   numbersOf,
   seriesBy,
   type Subject,
-} from "../../../tables/columns.ts";
+} from "../../tables/columns.ts";
 import type { Format } from "./formats.ts";
-import { LineError } from "../../../tables/measurements.ts";
-import { shareOf, spansTail } from "../../../tables/percentiles.ts";
-import type { Table } from "../../../tables/table.ts";
+import { LineError } from "../../tables/measurements.ts";
+import { shareOf, spansTail } from "../../tables/percentiles.ts";
+import type { Table } from "../../tables/table.ts";
 
 const STATISTIC =
   /\b(mean|avg|average|mittelwert|med(ian)?|m(in|ax)(imum)?|std ?(dev)?|stdev|sum|t?p ?\d\d+|\d+th|percentile|quantile)\b/;

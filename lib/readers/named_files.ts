@@ -2,7 +2,7 @@
  * A scenario may name files: a YCSB workload, a trace, and the latencies between zones. A command reads
  * each once. An experiment then carries what they say in `files`, so it can be repeated without them.
  */
-import type { Fields } from "../../config/fields.ts";
+import type { Fields } from "../config/fields.ts";
 import type { FileFields } from "./file_fields.ts";
 
 /** The fields that may hold a path, and the object that each is in. */

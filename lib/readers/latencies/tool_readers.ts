@@ -1,7 +1,7 @@
 /** Small readers that turn a tool's lines into a table. Each returns null if it finds no row. */
-import { headOf } from "../../../tables/cells.ts";
-import { shareOf, spansTail } from "../../../tables/percentiles.ts";
-import { type Table, tableOfRows } from "../../../tables/table.ts";
+import { headOf } from "../../tables/cells.ts";
+import { shareOf, spansTail } from "../../tables/percentiles.ts";
+import { type Table, tableOfRows } from "../../tables/table.ts";
 
 /** wrk's line with the mean, the deviation and the maximum. */
 export const WRK_STATS = /^ *Latency +[\d.]+\w+ +[\d.]+\w+ +([\d.]+\w+) +[\d.]+%/m;

@@ -1,10 +1,10 @@
 /** A YCSB core workload as a scenario's workload. The defaults are those of YCSB's CoreWorkload. */
-import { VALUE_BYTES_MAX } from "../../dynamo/types/config.ts";
-import { formatShare, listed, plural } from "../../text/format.ts";
-import { LineError } from "../../tables/measurements.ts";
-import { plainText } from "../../tables/table.ts";
+import { VALUE_BYTES_MAX } from "../dynamo/types/config.ts";
+import { formatShare, listed, plural } from "../text/format.ts";
+import { LineError } from "../tables/measurements.ts";
+import { plainText } from "../tables/table.ts";
 import { type FileFields, leftOut } from "./file_fields.ts";
-import { VALUE_BYTES_MIN } from "../../simulation/workload/workload_plan.ts";
+import { VALUE_BYTES_MIN } from "../simulation/workload/workload_plan.ts";
 
 const CORE_PROPERTY = /^((record|operation)count|(read|update|insert|scan)proportion)$/;
 const PATTERNS: ReadonlyMap<string, string> = new Map([

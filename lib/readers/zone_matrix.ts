@@ -2,15 +2,15 @@
  * Published latencies between regions, as a scenario's `network.zones`. A round trip that is taken
  * as one way doubles every result, so the file or the user must say which the numbers are.
  */
-import { inMs, type TimeUnit, timeUnitNamed } from "../../random/duration.ts";
-import { listed, plural } from "../../text/format.ts";
-import { headOf, markOf, numberOf, quantityOf } from "../../tables/cells.ts";
-import { LineError } from "../../tables/measurements.ts";
-import { plainText } from "../../tables/table.ts";
-import type { CurveOptions } from "../workload/curve_csv.ts";
+import { inMs, type TimeUnit, timeUnitNamed } from "../random/duration.ts";
+import { listed, plural } from "../text/format.ts";
+import { headOf, markOf, numberOf, quantityOf } from "../tables/cells.ts";
+import { LineError } from "../tables/measurements.ts";
+import { plainText } from "../tables/table.ts";
+import type { CurveOptions } from "./curve_csv.ts";
 import { type FileFields, leftOut, someOf } from "./file_fields.ts";
 import { isEmpty, type Pair, refuseUnknown, zoneName, zoneTable } from "./zone_table.ts";
-import { ID, ID_RULE } from "../../config/fields.ts";
+import { ID, ID_RULE } from "../config/fields.ts";
 
 type Kind = "round-trips" | "one-way";
 

@@ -1,22 +1,15 @@
 /** A recorded workload: a table of time, key and operation, or one of Twitter's cache traces. */
-import { validateKey } from "../../dynamo/requests/request_options.ts";
-import { KEY_BYTES_MAX, VALUE_BYTES_MAX } from "../../dynamo/types/config.ts";
-import { formatCount, formatDuration, formatSpan, listed, plural } from "../../text/format.ts";
-import {
-  headOf,
-  isMissing,
-  isQuantity,
-  numberOf,
-  quantityOf,
-  wordsOf,
-} from "../../tables/cells.ts";
-import { LineError } from "../../tables/measurements.ts";
-import type { CurveOptions } from "../workload/curve_csv.ts";
-import type { TimeCell } from "../workload/curve_times.ts";
+import { validateKey } from "../dynamo/requests/request_options.ts";
+import { KEY_BYTES_MAX, VALUE_BYTES_MAX } from "../dynamo/types/config.ts";
+import { formatCount, formatDuration, formatSpan, listed, plural } from "../text/format.ts";
+import { headOf, isMissing, isQuantity, numberOf, quantityOf, wordsOf } from "../tables/cells.ts";
+import { LineError } from "../tables/measurements.ts";
+import type { CurveOptions } from "./curve_csv.ts";
+import type { TimeCell } from "./curve_times.ts";
 import { type FileFields, leftOut, someOf } from "./file_fields.ts";
-import { rowsOf, SEPARATORS, trialCells, unixText } from "./rows.ts";
+import { rowsOf, SEPARATORS, trialCells, unixText } from "./text_rows.ts";
 import { traceTimes } from "./trace_times.ts";
-import { VALUE_BYTES_MIN } from "../../simulation/workload/workload_plan.ts";
+import { VALUE_BYTES_MIN } from "../simulation/workload/workload_plan.ts";
 
 const ROWS_MAX = 1_000_000;
 /** A run keeps every value that it writes in memory. */
