@@ -1,6 +1,6 @@
 /** Entry of the worker that simulates timed reads for the PBS page, in virtual time. */
 import { simulateTimedReads } from "../lib/experiments/engines/simulated_timed_reads.ts";
-import type { WorkerScope } from "../lib/experiments/wars/pool.ts";
+import type { WorkerScope } from "../lib/wars/pool.ts";
 import { shareWithin } from "../lib/experiments/workload/timed_reads.ts";
 import type { CheckMessage, CheckPlan } from "../islands/pbs/timed_reads_check.ts";
 

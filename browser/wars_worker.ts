@@ -1,4 +1,4 @@
 /** Entry of the worker that runs WARS trials for the PBS page. */
-import { serveWars, type WorkerScope } from "../lib/experiments/wars/pool.ts";
+import { serveWars, type WorkerScope } from "../lib/wars/pool.ts";
 
 serveWars(self as unknown as WorkerScope);

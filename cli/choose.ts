@@ -30,7 +30,7 @@ import {
 } from "../lib/experiments/report/result.ts";
 import { checkLines, verdictOf } from "../lib/experiments/report/verdict.ts";
 import { PointFailure } from "../lib/experiments/runner.ts";
-import { measuredSpec } from "../lib/experiments/wars/measured_spec.ts";
+import { measuredSpec } from "../lib/wars/measured_spec.ts";
 import { isQuantity } from "../lib/tables/cells.ts";
 import type { SampleOptions } from "../lib/tables/measurements.ts";
 import { describeSamples } from "../lib/readers/latencies/samples.ts";

@@ -3,16 +3,16 @@
  * and quorums, by the WARS model of "Probabilistically Bounded Staleness" (VLDB 2012).
  */
 import { Option } from "commander";
-import { caveats, OWN_COORDINATOR, PATHS } from "../lib/experiments/wars/advice.ts";
-import { runWarsOnWorkers, TRIALS_MAX } from "../lib/experiments/wars/pool.ts";
+import { caveats, OWN_COORDINATOR, PATHS } from "../lib/wars/advice.ts";
+import { runWarsOnWorkers, TRIALS_MAX } from "../lib/wars/pool.ts";
 import {
   missedLimits,
   type QuorumFigures,
   rankQuorums,
   suggestedQuorum,
   type Target,
-} from "../lib/experiments/wars/quorum_choice.ts";
-import { type WarsReport, warsReport } from "../lib/experiments/wars/report.ts";
+} from "../lib/wars/quorum_choice.ts";
+import { type WarsReport, warsReport } from "../lib/wars/report.ts";
 import type { SampleOptions } from "../lib/tables/measurements.ts";
 import { describeSamples, type SamplesSummary } from "../lib/readers/latencies/samples.ts";
 import {
@@ -23,7 +23,7 @@ import {
   type WarsCoordinator,
   type WarsModel,
   type WarsTally,
-} from "../lib/experiments/wars/wars.ts";
+} from "../lib/wars/wars.ts";
 import { type Legs, parseLegs, PROFILES, SpecError } from "../lib/random/latency.ts";
 import { tableLines } from "../lib/text/table.ts";
 import { childUrl } from "../nodes/system/installation.ts";

@@ -11,7 +11,7 @@ import { DeclaredFields } from "../components/declared_field.tsx";
 import { PlotFrame } from "../components/plots/plot_frame.tsx";
 import { Fold, Lead } from "../components/runs/result_parts.tsx";
 import { ProgressState } from "../components/states.tsx";
-import { caveats, PATHS } from "../lib/experiments/wars/advice.ts";
+import { caveats, PATHS } from "../lib/wars/advice.ts";
 import { forAllMessages } from "../lib/random/latency.ts";
 import { formatCount, formatMs } from "../lib/text/format.ts";
 import { MeasuredLatencies } from "./pbs/measured_latencies.tsx";

@@ -75,6 +75,14 @@ const ROOMS: Readonly<Record<string, readonly string[]>> = {
     "lib/random",
     "lib/dynamo",
   ],
+  "lib/wars": [
+    "lib/wars",
+    "lib/stats",
+    "lib/whole_numbers.ts",
+    "lib/text",
+    "lib/random",
+    "lib/dynamo",
+  ],
   "lib/experiments": ["lib"],
   // A new folder may import nothing until it has its place in the order.
   "nodes": [],

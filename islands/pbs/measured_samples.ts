@@ -1,5 +1,5 @@
 /** Measured latencies, as text, as the latency spec that all forms take. */
-import { measuredSpec } from "../../lib/experiments/wars/measured_spec.ts";
+import { measuredSpec } from "../../lib/wars/measured_spec.ts";
 import { DECIMAL_MARKS, TIME_SPANS } from "../../lib/tables/measurements.ts";
 import { describeSamples, readSamples, SamplesError } from "../../lib/readers/latencies/samples.ts";
 import { timeUnitNamed } from "../../lib/random/duration.ts";

@@ -3,21 +3,21 @@
  * page's address holds them, so that a link shows the same answer. The server answers with the
  * first trials, the browser refines them.
  */
-import { OWN_COORDINATOR } from "../../lib/experiments/wars/advice.ts";
+import { OWN_COORDINATOR } from "../../lib/wars/advice.ts";
 import {
   missedLimits,
   type QuorumFigures,
   rankQuorums,
   suggestedQuorum,
   type Target,
-} from "../../lib/experiments/wars/quorum_choice.ts";
-import { tellingTimes } from "../../lib/experiments/wars/report.ts";
+} from "../../lib/wars/quorum_choice.ts";
+import { tellingTimes } from "../../lib/wars/report.ts";
 import {
   type Quorum,
   WARS_COORDINATORS,
   type WarsCoordinator,
   type WarsTally,
-} from "../../lib/experiments/wars/wars.ts";
+} from "../../lib/wars/wars.ts";
 import { durationMs } from "../../lib/random/duration.ts";
 import { type Legs, parseLegs, PROFILES, SpecError } from "../../lib/random/latency.ts";
 import {

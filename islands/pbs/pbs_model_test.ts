@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { runWars } from "../../lib/experiments/wars/wars.ts";
+import { runWars } from "../../lib/wars/wars.ts";
 import { SeededRandom } from "../../lib/random/seeded.ts";
 import { latencyFromSamples } from "./measured_samples.ts";
 import {

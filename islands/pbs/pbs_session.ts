@@ -3,8 +3,8 @@
  * refines the answer in the background.
  */
 import { type Signal, signal } from "@preact/signals";
-import { runWarsOnWorkers } from "../../lib/experiments/wars/pool.ts";
-import type { Quorum, WarsTally } from "../../lib/experiments/wars/wars.ts";
+import { runWarsOnWorkers } from "../../lib/wars/pool.ts";
+import type { Quorum, WarsTally } from "../../lib/wars/wars.ts";
 import type { FieldValues } from "../../contract/forms/fields.ts";
 import {
   answerOf,

@@ -1,7 +1,7 @@
 /** All R and W of one N, each with its figures and whether it meets the target. */
 import { Table } from "../../components/table.tsx";
-import type { QuorumFigures } from "../../lib/experiments/wars/quorum_choice.ts";
-import type { Quorum } from "../../lib/experiments/wars/wars.ts";
+import type { QuorumFigures } from "../../lib/wars/quorum_choice.ts";
+import type { Quorum } from "../../lib/wars/wars.ts";
 import { formatMs } from "../../lib/text/format.ts";
 import { type PbsAnswer, percent } from "./pbs_model.ts";
 

@@ -109,7 +109,7 @@ export function legsFrom(
  * not apply. In a running or simulated cluster, two nodes are near when they have the same zone. A
  * cluster without zones has one node in each datacenter, as in the WAN profile: the coordinator's
  * own copy is the local replica and has no legs. The WARS model has no nodes. It draws the near
- * replica for each write, and again for each read (`lib/experiments/wars/wars.ts`).
+ * replica for each write, and again for each read (`lib/wars/wars.ts`).
  */
 export function legDelayMs(
   legs: Legs,

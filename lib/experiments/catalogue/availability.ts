@@ -23,7 +23,7 @@ import {
   requireAtMost,
   requireNodes,
 } from "../../config/parameters.ts";
-import { choose } from "../wars/order_statistics.ts";
+import { choose } from "../../wars/order_statistics.ts";
 import { uniform } from "../../random/keys.ts";
 import { getsAndPuts } from "../workload/mixes.ts";
 import { percentRange, rankedBy } from "./sentences.ts";

@@ -10,7 +10,7 @@ import { Simulation } from "../../simulation/world/simulation.ts";
 import { SimulatedCluster } from "../engines/simulated_cluster.ts";
 import type { Check, Row } from "../experiment.ts";
 import { runPoint } from "../runner.ts";
-import { WarsTally } from "../wars/wars.ts";
+import { WarsTally } from "../../wars/wars.ts";
 import { CATALOGUE, prepare } from "./catalogue.ts";
 
 /** Plants a bug, and returns the function that removes it. */

@@ -21,7 +21,7 @@ import {
   requireNodes,
 } from "../../config/parameters.ts";
 import { tVisibilityMs } from "../figures/staleness.ts";
-import { kFreshness } from "../wars/quorum_formulas.ts";
+import { kFreshness } from "../../wars/quorum_formulas.ts";
 import { latestReplyShare, shareWithin, type TimedReads } from "../workload/timed_reads.ts";
 
 const NORMAL = "normal(50,25)";

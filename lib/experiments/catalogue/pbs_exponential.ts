@@ -10,8 +10,8 @@ import {
   type Row,
 } from "../experiment.ts";
 import { decimals, integer, requireAtMost } from "../../config/parameters.ts";
-import { tellingTimes } from "../wars/report.ts";
-import { WARS_N_MAX } from "../wars/wars.ts";
+import { tellingTimes } from "../../wars/report.ts";
+import { WARS_N_MAX } from "../../wars/wars.ts";
 import { trendChecks } from "./trend.ts";
 import { shareSlack, TRIALS_BOUNDS, warsTrials } from "./wars_trials.ts";
 

@@ -2,7 +2,7 @@
 import { parseLegs } from "../../random/latency.ts";
 import { checkAtLeast, defineExperiment, numberIn, rounded, type Row } from "../experiment.ts";
 import { integer, integers, latencies } from "../../config/parameters.ts";
-import { WARS_N_MAX } from "../wars/wars.ts";
+import { WARS_N_MAX } from "../../wars/wars.ts";
 import { trendChecks } from "./trend.ts";
 import { shareSlack, TRIALS_BOUNDS, warsTrials } from "./wars_trials.ts";
 

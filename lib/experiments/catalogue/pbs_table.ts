@@ -12,8 +12,8 @@ import {
 } from "../experiment.ts";
 import { choice, integer, latencies } from "../../config/parameters.ts";
 import { compare } from "../report/result.ts";
-import { tellingTimes, warsReport } from "../wars/report.ts";
-import { allQuorums, WARS_COORDINATORS, WARS_N_MAX } from "../wars/wars.ts";
+import { tellingTimes, warsReport } from "../../wars/report.ts";
+import { allQuorums, WARS_COORDINATORS, WARS_N_MAX } from "../../wars/wars.ts";
 import { TRIALS_BOUNDS, warsTrials } from "./wars_trials.ts";
 
 const published = pbs["pbs-table"];

@@ -25,7 +25,7 @@ import {
   quorumsOf,
   requireNodes,
 } from "../../config/parameters.ts";
-import { missProbability, monotonicReads } from "../wars/quorum_formulas.ts";
+import { missProbability, monotonicReads } from "../../wars/quorum_formulas.ts";
 import { percentRange, rankedBy } from "./sentences.ts";
 
 const FAILURES = ["none", "crashes", "partitions"] as const;

@@ -21,7 +21,7 @@ import {
   quorumsOf,
   requireNodes,
 } from "../../config/parameters.ts";
-import { scaledLegs } from "../wars/scaled_legs.ts";
+import { scaledLegs } from "../../wars/scaled_legs.ts";
 import type { WorkloadPlan } from "../workload/workload_plan.ts";
 import { rankedBy } from "./sentences.ts";
 import {

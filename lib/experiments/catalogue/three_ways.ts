@@ -27,8 +27,8 @@ import {
 } from "../../config/parameters.ts";
 import type { LatencyRecorder } from "../../stats/histogram.ts";
 import { tVisibilityMs } from "../figures/staleness.ts";
-import { scaledLegs } from "../wars/scaled_legs.ts";
-import type { WarsTally } from "../wars/wars.ts";
+import { scaledLegs } from "../../wars/scaled_legs.ts";
+import type { WarsTally } from "../../wars/wars.ts";
 import { shareWithin, type TimedReads } from "../workload/timed_reads.ts";
 import { warsTrials } from "./wars_trials.ts";
 

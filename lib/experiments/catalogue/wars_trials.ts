@@ -6,7 +6,7 @@ import {
   WarsEngine,
   type WarsModel,
   type WarsTally,
-} from "../wars/wars.ts";
+} from "../../wars/wars.ts";
 
 export const TRIALS_BOUNDS = { least: 1_000, most: 4_000_000_000 } as const;
 

@@ -5,7 +5,7 @@
 import { type ClusterConfig, clusterConfig, TIMEOUT_MS_MAX } from "../../dynamo/types/config.ts";
 import { legDelayMs, type Legs, parseLegs } from "../../random/latency.ts";
 import { SeededRandom } from "../../random/seeded.ts";
-import { allQuorums } from "../wars/wars.ts";
+import { allQuorums } from "../../wars/wars.ts";
 import { type Prediction, predictor, type Situation, TRIALS } from "./forwarded_wars.ts";
 import { type Estimate, quantileOf, shareOf } from "../../stats/intervals.ts";
 import {

@@ -6,7 +6,7 @@
 import { below, pick } from "../../dynamo/types/random.ts";
 import { legDelayMs, type Legs, type MessageLeg } from "../../random/latency.ts";
 import { SeededRandom } from "../../random/seeded.ts";
-import type { Quorum } from "../wars/wars.ts";
+import type { Quorum } from "../../wars/wars.ts";
 import { type Failure, isLost, type Question } from "./question.ts";
 import { type Estimate, latencyOfSamples, shareOf, SURE } from "../../stats/intervals.ts";
 

@@ -11,7 +11,7 @@
  *
  * A table for e and a table of parabolas for f give the value to one in ten million, in 2 to 5 ns.
  */
-import { type Distribution, distributionOf, type Shape } from "../../random/distribution.ts";
+import { type Distribution, distributionOf, type Shape } from "../random/distribution.ts";
 import type { RandomWords } from "./random_words.ts";
 
 /**

@@ -5,7 +5,7 @@
  * The samples are cut at some of their quantiles, and between two cuts all latencies are equally
  * likely. The cuts are closer in the tail, because a quorum waits for the slow replicas.
  */
-import { type Distribution, LEGS, type Legs } from "../../random/latency.ts";
+import { type Distribution, LEGS, type Legs } from "../random/latency.ts";
 
 /** Shares of the samples below each cut. */
 const CUTS: readonly number[] = [

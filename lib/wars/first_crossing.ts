@@ -8,8 +8,8 @@
  * mean of many sweeps. Compare this figure with the published ones; the quantile is the correct
  * one.
  */
-import type { FloatSource } from "../../random/seeded.ts";
-import type { QuantileSketch } from "../../stats/quantile_sketch.ts";
+import type { FloatSource } from "../random/seeded.ts";
+import type { QuantileSketch } from "../stats/quantile_sketch.ts";
 
 interface CrossingOptions {
   /** The share of consistent reads to reach; below 1. */

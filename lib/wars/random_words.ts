@@ -4,7 +4,7 @@
  * for each word; a method call for each word would take several. The generator is seeded from a
  * {@link SeededRandom}, so a run still has one seed.
  */
-import type { FloatSource, SeededRandom } from "../../random/seeded.ts";
+import type { FloatSource, SeededRandom } from "../random/seeded.ts";
 
 const BLOCK = 1_024;
 

@@ -6,7 +6,7 @@
  * binomial with N and F(x). Each trial gives N samples of F. So the percentiles of the k-th answer
  * are several times as accurate as those taken from the k-th answer of each trial.
  */
-import type { QuantileSketch } from "../../stats/quantile_sketch.ts";
+import type { QuantileSketch } from "../stats/quantile_sketch.ts";
 
 /** N replicas, of which one may be nearer than the others. */
 export interface Replicas {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { SeededRandom } from "../../random/seeded.ts";
-import { QuantileSketch } from "../../stats/quantile_sketch.ts";
+import { SeededRandom } from "../random/seeded.ts";
+import { QuantileSketch } from "../stats/quantile_sketch.ts";
 import { firstCrossingMs } from "./first_crossing.ts";
 
 /** Exponential with mean 10 ms. */

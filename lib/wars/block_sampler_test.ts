@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { empiricalDistribution, parseDistribution } from "../../random/latency.ts";
-import { SeededRandom } from "../../random/seeded.ts";
+import { empiricalDistribution, parseDistribution } from "../random/latency.ts";
+import { SeededRandom } from "../random/seeded.ts";
 import { blockSampler } from "./block_sampler.ts";
 import { RandomWords } from "./random_words.ts";
 

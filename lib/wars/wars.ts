@@ -13,11 +13,11 @@
  * follow from the times of single replicas (`order_statistics.ts`), and trials draw from evenly
  * spread words (`strata.ts`). Together these make a million trials as accurate as tens of millions.
  */
-import type { Legs } from "../../random/latency.ts";
-import { LEGS } from "../../random/latency.ts";
-import type { SeededRandom } from "../../random/seeded.ts";
-import { requireWhole } from "../../whole_numbers.ts";
-import { QuantileSketch } from "../../stats/quantile_sketch.ts";
+import type { Legs } from "../random/latency.ts";
+import { LEGS } from "../random/latency.ts";
+import type { SeededRandom } from "../random/seeded.ts";
+import { requireWhole } from "../whole_numbers.ts";
+import { QuantileSketch } from "../stats/quantile_sketch.ts";
 import { type BlockSampler, blockSampler } from "./block_sampler.ts";
 import { kthMean, kthQuantile, type Replicas } from "./order_statistics.ts";
 import { RandomWords } from "./random_words.ts";

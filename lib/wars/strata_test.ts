@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { SeededRandom } from "../../random/seeded.ts";
+import { SeededRandom } from "../random/seeded.ts";
 import { RandomWords } from "./random_words.ts";
 import { Strata, STRATA_BATCH, STRATA_BATCHES } from "./strata.ts";
 

@@ -2,7 +2,7 @@
  * The figures of a WARS run for one quorum, as `deno task pbs --json` prints them and the PBS page
  * shows them.
  */
-import { SeededRandom } from "../../random/seeded.ts";
+import { SeededRandom } from "../random/seeded.ts";
 import { firstCrossingMs } from "./first_crossing.ts";
 import { kFreshness, monotonicReads } from "./quorum_formulas.ts";
 import type { Quorum, WarsTally } from "./wars.ts";

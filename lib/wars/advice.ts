@@ -1,5 +1,5 @@
 /** What the `pbs` command and the PBS page both say beside their figures. */
-import type { Legs } from "../../random/latency.ts";
+import type { Legs } from "../random/latency.ts";
 import type { WarsCoordinator } from "./wars.ts";
 
 /**

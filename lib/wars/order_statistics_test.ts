@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { SeededRandom } from "../../random/seeded.ts";
-import { QuantileSketch } from "../../stats/quantile_sketch.ts";
+import { SeededRandom } from "../random/seeded.ts";
+import { QuantileSketch } from "../stats/quantile_sketch.ts";
 import { kthMean, kthQuantile } from "./order_statistics.ts";
 
 const COUNT = 200_000;

@@ -1,8 +1,8 @@
 /**
  * Latencies multiplied by a factor, so that the delays of the real machine are small in comparison.
  */
-import { type Distribution, distributionOf, type Shape } from "../../random/distribution.ts";
-import { type Legs, legsFrom, parseLegs } from "../../random/latency.ts";
+import { type Distribution, distributionOf, type Shape } from "../random/distribution.ts";
+import { type Legs, legsFrom, parseLegs } from "../random/latency.ts";
 
 /** All legs times `factor`, including the remote part. */
 export function scaledLegs(legs: Legs, factor: number): Legs {

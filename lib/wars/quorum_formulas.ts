@@ -3,7 +3,7 @@
  * formulas draw quorums uniformly and assume that a write never spreads beyond its quorum. A store
  * that goes on replicating is less stale. How long it is stale is the subject of WARS (`wars.ts`).
  */
-import { requireWhole } from "../../whole_numbers.ts";
+import { requireWhole } from "../whole_numbers.ts";
 import { WARS_N_MAX } from "./wars.ts";
 
 /** The probability that a read quorum misses a write quorum: C(N - W, R) / C(N, R) (equation 1). */

@@ -4,10 +4,10 @@
  *
  * Each worker has up to two blocks to run. A run that is stopped keeps its finished blocks.
  */
-import { distributionOf, type Shape } from "../../random/distribution.ts";
-import { LEGS, type Legs, legsFrom } from "../../random/latency.ts";
-import { SeededRandom } from "../../random/seeded.ts";
-import { requireWhole } from "../../whole_numbers.ts";
+import { distributionOf, type Shape } from "../random/distribution.ts";
+import { LEGS, type Legs, legsFrom } from "../random/latency.ts";
+import { SeededRandom } from "../random/seeded.ts";
+import { requireWhole } from "../whole_numbers.ts";
 import { BLOCK_TRIALS, requireModel, WarsEngine, type WarsModel, WarsTally } from "./wars.ts";
 
 interface PoolOptions {

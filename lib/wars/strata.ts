@@ -10,7 +10,7 @@
  * There are two levels, so that shuffling costs two look-ups. The trials of a batch divide up the
  * 256 coarse strata, and the batches of a block divide up the 256 parts of each.
  */
-import { SeededRandom } from "../../random/seeded.ts";
+import { SeededRandom } from "../random/seeded.ts";
 import { RandomWords } from "./random_words.ts";
 
 /** Words of a column that are drawn at once. */

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { legDelayMs, type Legs, parseLegs } from "../../random/latency.ts";
-import { SeededRandom } from "../../random/seeded.ts";
-import published from "../data/pbs.json" with { type: "json" };
+import { legDelayMs, type Legs, parseLegs } from "../random/latency.ts";
+import { SeededRandom } from "../random/seeded.ts";
+import published from "../experiments/data/pbs.json" with { type: "json" };
 import { firstCrossingMs } from "./first_crossing.ts";
 import { rankQuorums } from "./quorum_choice.ts";
 import { kFreshness, missProbability, monotonicReads } from "./quorum_formulas.ts";
