@@ -3,8 +3,8 @@ import { existsSync } from "node:fs";
 import { dirname } from "node:path";
 import { environmentOf } from "../cluster/experiments/environment.ts";
 import { computePoints } from "../cluster/experiments/points.ts";
-import { adviceFor } from "../lib/experiments/choose/advice.ts";
-import { CHOOSE, LIVE_MS_MIN } from "../lib/experiments/choose/choose.ts";
+import { adviceFor } from "../lib/choose/advice.ts";
+import { CHOOSE, LIVE_MS_MIN } from "../lib/experiments/catalogue/choose.ts";
 import {
   flagOf,
   FLAGS,
@@ -12,14 +12,9 @@ import {
   type Question,
   readQuestion,
   withZones,
-} from "../lib/experiments/choose/question.ts";
-import { trialOf } from "../lib/experiments/choose/trial.ts";
-import {
-  answerFor,
-  assumptionsFor,
-  commandFor,
-  partsFor,
-} from "../lib/experiments/choose/words.ts";
+} from "../lib/choose/question.ts";
+import { trialOf } from "../lib/experiments/catalogue/choose_trial.ts";
+import { answerFor, assumptionsFor, commandFor, partsFor } from "../lib/choose/words.ts";
 import type { Engine } from "../lib/experiments/experiment.ts";
 import { ParameterError } from "../lib/config/parameters.ts";
 import {

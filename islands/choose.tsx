@@ -17,7 +17,7 @@ import {
 import { createPageRuns, PageRunView, type RunScripts } from "./experiments/page_runs/page_run.tsx";
 import type { PageRuns } from "./experiments/page_runs/session.ts";
 import { MeasuredLatencies } from "./pbs/measured_latencies.tsx";
-import { withZones } from "../lib/experiments/choose/question.ts";
+import { withZones } from "../lib/choose/question.ts";
 
 export interface ChoosePageProps {
   readonly values: FieldValues;

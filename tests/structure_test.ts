@@ -83,6 +83,16 @@ const ROOMS: Readonly<Record<string, readonly string[]>> = {
     "lib/random",
     "lib/dynamo",
   ],
+  "lib/choose": [
+    "lib/choose",
+    "lib/wars",
+    "lib/stats",
+    "lib/tables",
+    "lib/config",
+    "lib/text",
+    "lib/random",
+    "lib/dynamo",
+  ],
   "lib/experiments": ["lib"],
   // A new folder may import nothing until it has its place in the order.
   "nodes": [],

@@ -4,20 +4,15 @@ import {
   type FieldDeclaration,
   type FieldValues,
 } from "../../contract/forms/fields.ts";
-import { adviceFor } from "../../lib/experiments/choose/advice.ts";
+import { adviceFor } from "../../lib/choose/advice.ts";
 import {
   flagOf,
   QUESTION,
   type Question,
   readQuestion,
   withZones,
-} from "../../lib/experiments/choose/question.ts";
-import {
-  answerFor,
-  assumptionsFor,
-  commandFor,
-  partsFor,
-} from "../../lib/experiments/choose/words.ts";
+} from "../../lib/choose/question.ts";
+import { answerFor, assumptionsFor, commandFor, partsFor } from "../../lib/choose/words.ts";
 import type { SummaryPart } from "../../lib/experiments/experiment.ts";
 import { ParameterError } from "../../lib/config/parameters.ts";
 import { commandLine, quoted } from "../../lib/text/command.ts";

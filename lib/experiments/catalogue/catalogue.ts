@@ -31,7 +31,7 @@ import { THREE_WAYS } from "./three_ways.ts";
 import { TUNING } from "./tuning.ts";
 import { WRITE_BUFFER } from "./write_buffer.ts";
 import { ZONE_LOSS } from "./zone_loss.ts";
-import { CHOOSE } from "../choose/choose.ts";
+import { CHOOSE } from "./choose.ts";
 
 interface Chapter {
   readonly title: string;

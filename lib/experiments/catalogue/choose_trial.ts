@@ -5,11 +5,11 @@ import { parseScenario, type Scenario } from "../../simulation/scenario/scenario
 import type { Operation } from "../../simulation/workload/history.ts";
 import type { Engine } from "../experiment.ts";
 import type { ScenarioOutcome } from "../engines/live_scenario.ts";
-import { type Advice, p99Of, type Shape } from "./advice.ts";
+import { type Advice, p99Of, type Shape } from "../../choose/advice.ts";
 import { type Estimate, latencyOfRun, shareOf, SURE } from "../../stats/intervals.ts";
-import { stepsPerSecondOf } from "./load.ts";
-import { isLost, type Question } from "./question.ts";
-import { nameOf, zonesOf } from "./words.ts";
+import { stepsPerSecondOf } from "../../choose/load.ts";
+import { isLost, type Question } from "../../choose/question.ts";
+import { nameOf, zonesOf } from "../../choose/words.ts";
 
 /** Real processes share one machine, so they get a small cluster and a small load. */
 export const LIVE = { nodes: 12, rate: 200, requests: 4_000, killMs: 500 };

@@ -1,16 +1,16 @@
 import assert from "node:assert/strict";
-import { parseLegs } from "../../random/latency.ts";
-import { givePartitions } from "../../dynamo/ring/rebalance.ts";
-import { Ring } from "../../dynamo/ring/ring.ts";
-import { SeededRandom } from "../../random/seeded.ts";
-import { initialConfigOf } from "../../simulation/world/cluster.ts";
-import { runPoint } from "../runner.ts";
+import { parseLegs } from "../random/latency.ts";
+import { givePartitions } from "../dynamo/ring/rebalance.ts";
+import { Ring } from "../dynamo/ring/ring.ts";
+import { SeededRandom } from "../random/seeded.ts";
+import { initialConfigOf } from "../simulation/world/cluster.ts";
+import { runPoint } from "../experiments/runner.ts";
 import { adviceFor } from "./advice.ts";
-import { CHOOSE } from "./choose.ts";
+import { CHOOSE } from "../experiments/catalogue/choose.ts";
 import { predictor } from "./forwarded_wars.ts";
-import { latencyOfRun, quantileOf, shareOf } from "../../stats/intervals.ts";
+import { latencyOfRun, quantileOf, shareOf } from "../stats/intervals.ts";
 import { readQuestion } from "./question.ts";
-import { trialOf } from "./trial.ts";
+import { trialOf } from "../experiments/catalogue/choose_trial.ts";
 import { answerFor, commandFor, nameOf, partsFor } from "./words.ts";
 
 const advise = (given) => adviceFor(readQuestion({ latency: "10", ...given }));

@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import { Run } from "../../simulation/run.ts";
 import { formatScenario, parseScenarioText } from "../../simulation/scenario/scenario.ts";
 import { runPoint } from "../runner.ts";
-import { adviceFor } from "./advice.ts";
+import { adviceFor } from "../../choose/advice.ts";
 import { CHOOSE } from "./choose.ts";
-import { readQuestion } from "./question.ts";
-import { figuresOf, trialOf } from "./trial.ts";
-import { commandFor } from "./words.ts";
+import { readQuestion } from "../../choose/question.ts";
+import { figuresOf, trialOf } from "./choose_trial.ts";
+import { commandFor } from "../../choose/words.ts";
 
 const advise = (given) => adviceFor(readQuestion(given));
 

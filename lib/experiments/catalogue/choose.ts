@@ -12,14 +12,14 @@ import {
   type Row,
   type SummaryPart,
 } from "../experiment.ts";
-import { type Advice, adviceFor } from "./advice.ts";
-import { type Failure, latencyOf, QUESTION, type Question } from "./question.ts";
-import { figuresOf, LIVE, type Trial, trialOf } from "./trial.ts";
-import { answerFor, nameOf, phaseOf } from "./words.ts";
+import { type Advice, adviceFor } from "../../choose/advice.ts";
+import { type Failure, latencyOf, QUESTION, type Question } from "../../choose/question.ts";
+import { figuresOf, LIVE, type Trial, trialOf } from "./choose_trial.ts";
+import { answerFor, nameOf, phaseOf } from "../../choose/words.ts";
 import { parseLegs } from "../../random/latency.ts";
 import { outcomeOf } from "../engines/scenario_outcome.ts";
 import type { Estimate } from "../../stats/intervals.ts";
-import { stepsPerSecondOf } from "./load.ts";
+import { stepsPerSecondOf } from "../../choose/load.ts";
 
 /** The model's queues are rough. Its intervals cover a load that is off by this share, and so many steps. */
 const LOAD_ERROR = 0.1;

@@ -1,5 +1,5 @@
 /** What `choose` is asked: a network, a load and targets. */
-import { forAllMessages, parseLegs, SpecError } from "../../random/latency.ts";
+import { forAllMessages, parseLegs, SpecError } from "../random/latency.ts";
 import {
   choice,
   decimal,
@@ -8,7 +8,7 @@ import {
   ParameterError,
   readParameters,
   type Values,
-} from "../../config/parameters.ts";
+} from "../config/parameters.ts";
 
 /** From the mildest to the worst. */
 export const FAILURES = ["none", "node", "zone"] as const;

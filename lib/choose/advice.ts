@@ -2,12 +2,12 @@
  * Which cluster answers a question. Its size is arithmetic, what it survives follows from
  * docs/guarantees.md, and its latency and freshness come from the model.
  */
-import { type ClusterConfig, clusterConfig, TIMEOUT_MS_MAX } from "../../dynamo/types/config.ts";
-import { legDelayMs, type Legs, parseLegs } from "../../random/latency.ts";
-import { SeededRandom } from "../../random/seeded.ts";
-import { allQuorums } from "../../wars/wars.ts";
+import { type ClusterConfig, clusterConfig, TIMEOUT_MS_MAX } from "../dynamo/types/config.ts";
+import { legDelayMs, type Legs, parseLegs } from "../random/latency.ts";
+import { SeededRandom } from "../random/seeded.ts";
+import { allQuorums } from "../wars/wars.ts";
 import { type Prediction, predictor, type Situation, TRIALS } from "./forwarded_wars.ts";
-import { type Estimate, quantileOf, shareOf } from "../../stats/intervals.ts";
+import { type Estimate, quantileOf, shareOf } from "../stats/intervals.ts";
 import {
   COPIES_MEASURED,
   hasHeadroom,

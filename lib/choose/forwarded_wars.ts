@@ -3,12 +3,12 @@
  * the request to the first running owner, and the coordinator's own copy takes no message. After a
  * failure, sloppy quorums ask stand-ins in place of the lost owners. Each step waits in its node's queue.
  */
-import { below, pick } from "../../dynamo/types/random.ts";
-import { legDelayMs, type Legs, type MessageLeg } from "../../random/latency.ts";
-import { SeededRandom } from "../../random/seeded.ts";
-import type { Quorum } from "../../wars/wars.ts";
+import { below, pick } from "../dynamo/types/random.ts";
+import { legDelayMs, type Legs, type MessageLeg } from "../random/latency.ts";
+import { SeededRandom } from "../random/seeded.ts";
+import type { Quorum } from "../wars/wars.ts";
 import { type Failure, isLost, type Question } from "./question.ts";
-import { type Estimate, latencyOfSamples, shareOf, SURE } from "../../stats/intervals.ts";
+import { type Estimate, latencyOfSamples, shareOf, SURE } from "../stats/intervals.ts";
 
 export const TRIALS = 20_000;
 /** More than the rounding of a sum of delays. */
