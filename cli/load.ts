@@ -5,18 +5,18 @@
 import process from "node:process";
 import { InvalidArgumentError, Option } from "commander";
 import { ClusterError } from "../cluster/client/cluster_error.ts";
-import type { LoadReport } from "../lib/experiments/load/report.ts";
-import { FillError } from "../lib/experiments/load/load_data.ts";
-import { type LoadFindings, runLoadTest } from "../lib/experiments/load/load_run.ts";
-import type { LoadSettings } from "../lib/experiments/load/settings.ts";
-import { findTarget, type LoadTarget, TargetError } from "../lib/experiments/load/target.ts";
-import { workloadNamed, WORKLOADS } from "../lib/experiments/load/workloads.ts";
+import type { LoadReport } from "../lib/load/report.ts";
+import { FillError } from "../lib/load/load_data.ts";
+import { type LoadFindings, runLoadTest } from "../lib/load/load_run.ts";
+import type { LoadSettings } from "../lib/load/settings.ts";
+import { findTarget, type LoadTarget, TargetError } from "../lib/load/target.ts";
+import { workloadNamed, WORKLOADS } from "../lib/load/workloads.ts";
 import {
   parseThreshold,
   requireOperations,
   type Threshold,
   THRESHOLD_FORMAT,
-} from "../lib/experiments/load/thresholds.ts";
+} from "../lib/load/thresholds.ts";
 import { KEY_PATTERNS, type KeyPattern } from "../lib/random/keys.ts";
 import type { CurveOptions } from "../lib/readers/curve_csv.ts";
 import { CURVE_FORMAT, parseCurve } from "../lib/random/load_curve.ts";

@@ -94,6 +94,7 @@ const ROOMS: Readonly<Record<string, readonly string[]>> = {
     "lib/dynamo",
   ],
   "lib/experiments": ["lib"],
+  "lib/load": ["lib"],
   // A new folder may import nothing until it has its place in the order.
   "nodes": [],
   ...layers("nodes", NODES.split(" "), ["lib", "package.json"]),

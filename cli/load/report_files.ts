@@ -1,7 +1,7 @@
 /** Writes the report of a load test: all its files into a directory, or one file. */
 import { dirname, join } from "node:path";
-import type { LoadReport } from "../../lib/experiments/load/report.ts";
-import { LOAD_FILES } from "../../lib/experiments/load/report_files.ts";
+import type { LoadReport } from "../../lib/load/report.ts";
+import { LOAD_FILES } from "../../lib/load/report_files.ts";
 
 /** What a single file has, by its ending. */
 const SINGLE: Readonly<Record<string, string>> = {

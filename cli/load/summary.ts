@@ -2,16 +2,11 @@
  * The summary of a load test for the terminal: thresholds first, then one line for each figure, with
  * the values below each other.
  */
-import type { LoadReport } from "../../lib/experiments/load/report.ts";
-import type { LoadFindings } from "../../lib/experiments/load/load_run.ts";
-import { describeCluster } from "../../lib/experiments/load/loaded_cluster.ts";
-import { describeSettings, type LoadSettings } from "../../lib/experiments/load/settings.ts";
-import {
-  latencyTexts,
-  measuredText,
-  msText,
-  percentText,
-} from "../../lib/experiments/load/text.ts";
+import type { LoadReport } from "../../lib/load/report.ts";
+import type { LoadFindings } from "../../lib/load/load_run.ts";
+import { describeCluster } from "../../lib/load/loaded_cluster.ts";
+import { describeSettings, type LoadSettings } from "../../lib/load/settings.ts";
+import { latencyTexts, measuredText, msText, percentText } from "../../lib/load/text.ts";
 import type { LoadFigures } from "../../lib/experiments/workload/tally.ts";
 import { formatCount, formatSeconds } from "../../lib/text/format.ts";
 

@@ -11,8 +11,8 @@ import {
   CONFIG_SETTINGS,
   LAUNCH_ABOUT,
 } from "../../lib/config/cluster_settings.ts";
-import { WORKLOADS } from "../../lib/experiments/load/workloads.ts";
-import { THRESHOLD_FORMAT } from "../../lib/experiments/load/thresholds.ts";
+import { WORKLOADS } from "../../lib/load/workloads.ts";
+import { THRESHOLD_FORMAT } from "../../lib/load/thresholds.ts";
 import { LOSS_MAX } from "../../lib/config/cluster_fits.ts";
 
 /** A cluster's name is a path segment and a label in metrics. */

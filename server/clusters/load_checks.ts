@@ -1,12 +1,8 @@
 /** What a requested load means: its defaults, and what depends on the cluster. */
 import type { LoadPlan } from "../../contract/api.ts";
-import type { LoadSettings } from "../../lib/experiments/load/settings.ts";
-import { workloadNamed } from "../../lib/experiments/load/workloads.ts";
-import {
-  parseThreshold,
-  requireOperations,
-  type Threshold,
-} from "../../lib/experiments/load/thresholds.ts";
+import type { LoadSettings } from "../../lib/load/settings.ts";
+import { workloadNamed } from "../../lib/load/workloads.ts";
+import { parseThreshold, requireOperations, type Threshold } from "../../lib/load/thresholds.ts";
 import { ProblemError } from "../../nodes/http/problems.ts";
 import { LOAD_CONCURRENCY_MAX, type LoadBody } from "../api/schemas.ts";
 import type { LiveCluster } from "./live_cluster.ts";

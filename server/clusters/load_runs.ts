@@ -5,10 +5,10 @@
 import type { ClusterDetail, LoadPlan, LoadRunView } from "../../contract/api.ts";
 import { describeFault } from "../../contract/cluster/fault_words.ts";
 import { RUNS_KEPT, withRun } from "../../contract/cluster/load_runs.ts";
-import { type LoadFindings, runLoadTest } from "../../lib/experiments/load/load_run.ts";
-import type { LoadMoment, LoadReport } from "../../lib/experiments/load/report.ts";
-import type { SendOperation } from "../../lib/experiments/load/sender.ts";
-import { commandFor } from "../../lib/experiments/load/settings.ts";
+import { type LoadFindings, runLoadTest } from "../../lib/load/load_run.ts";
+import type { LoadMoment, LoadReport } from "../../lib/load/report.ts";
+import type { SendOperation } from "../../lib/load/sender.ts";
+import { commandFor } from "../../lib/load/settings.ts";
 import { ProblemError } from "../../nodes/http/problems.ts";
 import type { LiveCluster } from "./live_cluster.ts";
 import { settingsOf, thresholdsOf } from "./load_checks.ts";

@@ -1,7 +1,7 @@
 /** Chooses the nodes to which the dashboard sends a load. */
 import type { LoadPlan } from "../../contract/api.ts";
-import type { SendOperation } from "../../lib/experiments/load/sender.ts";
-import { storeSender } from "../../lib/experiments/load/store_sender.ts";
+import type { SendOperation } from "../../lib/load/sender.ts";
+import { storeSender } from "../../lib/load/store_sender.ts";
 import type { LiveCluster } from "./live_cluster.ts";
 
 /** Sends to all running nodes in turn, to replicas of the key, or to one node: see `plan.to`. */

@@ -8,7 +8,7 @@ import {
   SelectField,
 } from "../../../components/fields.tsx";
 import { ProblemNote } from "../../../components/problem_note.tsx";
-import { WORKLOADS } from "../../../lib/experiments/load/workloads.ts";
+import { WORKLOADS } from "../../../lib/load/workloads.ts";
 import { YCSB } from "../../../lib/experiments/workload/mixes.ts";
 import { inMs } from "../../../lib/random/duration.ts";
 import { KEY_CHOICES, type KeyChoice } from "../../../contract/api.ts";

@@ -3,7 +3,7 @@ import { signal } from "@preact/signals";
 import { useMemo } from "preact/hooks";
 import { PlotFigure } from "../../../components/runs/plot_figure.tsx";
 import type { PlotView, TableView } from "../../../contract/run_api.ts";
-import { drawnLoad, loadPlots } from "../../../lib/experiments/load/plots.ts";
+import { drawnLoad, loadPlots } from "../../../lib/load/plots.ts";
 import type { MeasuredLoad } from "./load_tables.ts";
 
 type Library = typeof import("../../../lib/experiments/report/plot_svg.ts");

@@ -4,14 +4,9 @@ import { useEffect, useRef } from "preact/hooks";
 import { SecondaryButton } from "../../../components/buttons.tsx";
 import { DataTable } from "../../../components/data_table.tsx";
 import type { LoadRunView } from "../../../contract/api.ts";
-import {
-  loadAnswer,
-  loadTable,
-  loadWarnings,
-  thresholdText,
-} from "../../../lib/experiments/load/answer.ts";
-import { describeCluster } from "../../../lib/experiments/load/loaded_cluster.ts";
-import { LOAD_READING, mainPlotOf } from "../../../lib/experiments/load/plots.ts";
+import { loadAnswer, loadTable, loadWarnings, thresholdText } from "../../../lib/load/answer.ts";
+import { describeCluster } from "../../../lib/load/loaded_cluster.ts";
+import { LOAD_READING, mainPlotOf } from "../../../lib/load/plots.ts";
 import { formatCount } from "../../../lib/text/format.ts";
 import type { LoadModel } from "./load_model.ts";
 import { LoadPlot } from "./load_plot.tsx";

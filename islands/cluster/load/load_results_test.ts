@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { PlotSpec } from "../../../lib/experiments/experiment.ts";
-import { loadAnswer, loadWarnings } from "../../../lib/experiments/load/answer.ts";
-import { drawnLoad, loadPlots } from "../../../lib/experiments/load/plots.ts";
+import { loadAnswer, loadWarnings } from "../../../lib/load/answer.ts";
+import { drawnLoad, loadPlots } from "../../../lib/load/plots.ts";
 import { plotSvg } from "../../../lib/experiments/report/plot_svg.ts";
 import { runOf } from "../../../tests/page_examples.ts";
 import { type MeasuredLoad, ratioAnswer, ratioTable } from "./load_tables.ts";

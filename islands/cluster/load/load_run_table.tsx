@@ -1,7 +1,7 @@
 /** The last loads. One is shown; another can be drawn beside it. */
 import { QuietButton } from "../../../components/buttons.tsx";
 import { numberColumn, Table } from "../../../components/table.tsx";
-import { describeCluster, describeQuorums } from "../../../lib/experiments/load/loaded_cluster.ts";
+import { describeCluster, describeQuorums } from "../../../lib/load/loaded_cluster.ts";
 import type { LoadRunView } from "../../../contract/api.ts";
 import { formatCount, formatMs } from "../../../lib/text/format.ts";
 import type { LoadModel } from "./load_model.ts";

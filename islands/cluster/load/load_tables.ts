@@ -1,9 +1,9 @@
 /** The settings of loads, and the figures of two loads with their ratios. */
 import type { LoadRunView } from "../../../contract/api.ts";
 import type { Cell } from "../../../lib/experiments/experiment.ts";
-import { errorPercent, type LoadTable, rounded } from "../../../lib/experiments/load/answer.ts";
-import { describeQuorums } from "../../../lib/experiments/load/loaded_cluster.ts";
-import type { LoadFindings } from "../../../lib/experiments/load/load_run.ts";
+import { errorPercent, type LoadTable, rounded } from "../../../lib/load/answer.ts";
+import { describeQuorums } from "../../../lib/load/loaded_cluster.ts";
+import type { LoadFindings } from "../../../lib/load/load_run.ts";
 import { formatCount, formatShare, plural } from "../../../lib/text/format.ts";
 
 export type MeasuredLoad = LoadRunView & { readonly findings: LoadFindings };

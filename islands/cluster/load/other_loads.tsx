@@ -1,6 +1,6 @@
 /** Offers the loads of the dashboard's other clusters, to draw one beside the shown load. */
 import { useEffect } from "preact/hooks";
-import { describeQuorums } from "../../../lib/experiments/load/loaded_cluster.ts";
+import { describeQuorums } from "../../../lib/load/loaded_cluster.ts";
 import type { ModelProps } from "../cluster_model.ts";
 
 export function OtherLoads({ model }: ModelProps) {

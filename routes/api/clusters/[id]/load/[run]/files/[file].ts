@@ -3,7 +3,7 @@ import { type OperationsOf, problemResponses } from "../../../../../../../server
 import { LoadFileParams } from "../../../../../../../server/api/schemas.ts";
 import { clusterOf, define } from "../../../../../../../server/define.ts";
 import { reportFile } from "../../../../../../../server/runs/report_file.ts";
-import { LOAD_FILES } from "../../../../../../../lib/experiments/load/report_files.ts";
+import { LOAD_FILES } from "../../../../../../../lib/load/report_files.ts";
 import { ProblemError } from "../../../../../../../nodes/http/problems.ts";
 
 export const handler = define.handlers({

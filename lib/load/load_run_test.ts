@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { EndedOperation } from "../workload/wall_clock_load.ts";
+import type { EndedOperation } from "../experiments/workload/wall_clock_load.ts";
 import { runLoadTest } from "./load_run.ts";
 import type { SendOperation } from "./sender.ts";
 import type { LoadSettings } from "./settings.ts";

@@ -2,13 +2,13 @@
  * What a load test does, as plain data: the same for the command line, the API and the report, so that
  * a run can be repeated from its report.
  */
-import { parseCurve } from "../../random/load_curve.ts";
-import { SeededRandom } from "../../random/seeded.ts";
-import { commandLine, quoted } from "../../text/command.ts";
-import { plural } from "../../text/format.ts";
-import { inOrder, keyChooser, type KeyPattern } from "../../random/keys.ts";
-import { COUNT_MAX, type LoadOptions } from "../workload/load.ts";
-import { YCSB } from "../workload/mixes.ts";
+import { parseCurve } from "../random/load_curve.ts";
+import { SeededRandom } from "../random/seeded.ts";
+import { commandLine, quoted } from "../text/command.ts";
+import { plural } from "../text/format.ts";
+import { inOrder, keyChooser, type KeyPattern } from "../random/keys.ts";
+import { COUNT_MAX, type LoadOptions } from "../experiments/workload/load.ts";
+import { YCSB } from "../experiments/workload/mixes.ts";
 import { only, workloadNamed } from "./workloads.ts";
 
 export interface LoadSettings {

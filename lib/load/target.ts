@@ -2,9 +2,9 @@
  * Finds out what the URLs of a load test belong to: nodes of this store, a cluster in the dashboard,
  * or any other HTTP server.
  */
-import { attemptHttp, type Fetch } from "../../client/http.ts";
-import { lacksBatches } from "../../client/multiplexer.ts";
-import { BATCH_PATH, BATCH_TYPE } from "../../node_api/batch_limits.ts";
+import { attemptHttp, type Fetch } from "../client/http.ts";
+import { lacksBatches } from "../client/multiplexer.ts";
+import { BATCH_PATH, BATCH_TYPE } from "../node_api/batch_limits.ts";
 import { askCluster } from "./ask_cluster.ts";
 import { httpSender, KEY_PLACE, urlOfKey, withoutRedirects } from "./http_sender.ts";
 import type { LoadedCluster } from "./loaded_cluster.ts";

@@ -2,8 +2,8 @@
  * The data of a load test, before and after the measurement. The fill writes every key and shows that
  * the store keeps values at all. The merge leaves one value a key, so that the next load starts alike.
  */
-import { isLoadValue } from "../workload/values.ts";
-import { endedOf, type EndedOperation, runLoad } from "../workload/wall_clock_load.ts";
+import { isLoadValue } from "../experiments/workload/values.ts";
+import { endedOf, type EndedOperation, runLoad } from "../experiments/workload/wall_clock_load.ts";
 import type { SendOperation, SiblingOperations } from "./sender.ts";
 import { FILLERS, fillingLoad, type LoadSettings } from "./settings.ts";
 import { WrittenKeys } from "./written_keys.ts";

@@ -1,5 +1,5 @@
 /** What a load test can do: the mixes of YCSB, or operations of one kind. */
-import { type Mix, type NamedMix, type Operation, YCSB } from "../workload/mixes.ts";
+import { type Mix, type NamedMix, type Operation, YCSB } from "../experiments/workload/mixes.ts";
 
 export const WORKLOADS: readonly NamedMix[] = [
   ...YCSB,

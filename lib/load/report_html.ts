@@ -1,10 +1,10 @@
 /** The report of a load test: one self-contained HTML page with plots over time and a histogram. */
-import { formatSeconds } from "../../text/format.ts";
-import type { Row } from "../experiment.ts";
-import { columnHead } from "../report/column_heads.ts";
-import { escaped } from "../report/plot_svg.ts";
-import { fold, plotFigures, reportPage, table } from "../report/report_html.ts";
-import { Schedule } from "../workload/load.ts";
+import { formatSeconds } from "../text/format.ts";
+import type { Row } from "../experiments/experiment.ts";
+import { columnHead } from "../experiments/report/column_heads.ts";
+import { escaped } from "../experiments/report/plot_svg.ts";
+import { fold, plotFigures, reportPage, table } from "../experiments/report/report_html.ts";
+import { Schedule } from "../experiments/workload/load.ts";
 import { loadAnswer, loadTable, loadWarnings, thresholdText } from "./answer.ts";
 import { describeCluster } from "./loaded_cluster.ts";
 import type { LoadReport } from "./report.ts";

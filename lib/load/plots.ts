@@ -1,6 +1,6 @@
 /** The plots of a load and their rows, the same on the cluster's page and in the report. */
-import type { PlotSpec, Row } from "../experiment.ts";
-import type { Drawn } from "../report/plot_data.ts";
+import type { PlotSpec, Row } from "../experiments/experiment.ts";
+import type { Drawn } from "../experiments/report/plot_data.ts";
 import type { LoadFindings } from "./load_run.ts";
 import type { LoadMoment } from "./report.ts";
 import type { LoadPoint } from "./timeline.ts";

@@ -1,5 +1,5 @@
 /** The keys of a load whose write was acknowledged. One byte a key, as there may be many millions. */
-import { KEY_PREFIX } from "../../random/keys.ts";
+import { KEY_PREFIX } from "../random/keys.ts";
 
 export class WrittenKeys {
   private isWritten = new Uint8Array(0);

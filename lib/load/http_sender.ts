@@ -1,8 +1,8 @@
 /** Sends the operations of a load to any HTTP server that takes PUT and GET. */
-import { attemptHttp, type Fetch, type NodeRequest } from "../../client/http.ts";
-import { readRefusal } from "../../client/results.ts";
-import { modified, textOfValue } from "../workload/values.ts";
-import type { EndedOperation } from "../workload/wall_clock_load.ts";
+import { attemptHttp, type Fetch, type NodeRequest } from "../client/http.ts";
+import { readRefusal } from "../client/results.ts";
+import { modified, textOfValue } from "../experiments/workload/values.ts";
+import type { EndedOperation } from "../experiments/workload/wall_clock_load.ts";
 import type { SendOperation } from "./sender.ts";
 
 /** Stands for the key in a URL. */

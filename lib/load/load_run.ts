@@ -2,10 +2,10 @@
  * Runs a load test in real time and collects what its report shows: first every key is written once,
  * then the load is measured, and in the end its siblings are merged.
  */
-import type { Load, LoadRequest } from "../workload/load.ts";
-import { isRead, type Operation } from "../workload/mixes.ts";
-import type { LoadFigures, LoadResult } from "../workload/tally.ts";
-import { endedOf, type EndedOperation, runLoad } from "../workload/wall_clock_load.ts";
+import type { Load, LoadRequest } from "../experiments/workload/load.ts";
+import { isRead, type Operation } from "../experiments/workload/mixes.ts";
+import type { LoadFigures, LoadResult } from "../experiments/workload/tally.ts";
+import { endedOf, type EndedOperation, runLoad } from "../experiments/workload/wall_clock_load.ts";
 import { fill, type FillOptions, hasFoundValue, mergeSiblings } from "./load_data.ts";
 import { LoadTally } from "./load_tally.ts";
 import { measuredLoad } from "./settings.ts";

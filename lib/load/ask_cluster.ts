@@ -1,7 +1,7 @@
 /** Asks a node, or a cluster of the dashboard, for the settings that a load's report names. */
 import { z } from "zod";
-import { attemptHttp, type Fetch } from "../../client/http.ts";
-import { Status } from "../../node_api/status.ts";
+import { attemptHttp, type Fetch } from "../client/http.ts";
+import { Status } from "../node_api/status.ts";
 import type { LoadedCluster } from "./loaded_cluster.ts";
 
 /** A node's status lists `members`; the dashboard lists `nodes`. */

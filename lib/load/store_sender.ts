@@ -1,10 +1,10 @@
 /** Sends the operations of a load to this store with the client library, as an application would. */
-import { clientWithoutRetries, type GetResult, type RequestError } from "../../client/client.ts";
-import type { Fetch } from "../../client/http.ts";
-import { baseOfChange } from "../../client/results.ts";
-import type { RequestOutcome } from "../workload/tally.ts";
-import { modified, textOfValue } from "../workload/values.ts";
-import type { EndedOperation } from "../workload/wall_clock_load.ts";
+import { clientWithoutRetries, type GetResult, type RequestError } from "../client/client.ts";
+import type { Fetch } from "../client/http.ts";
+import { baseOfChange } from "../client/results.ts";
+import type { RequestOutcome } from "../experiments/workload/tally.ts";
+import { modified, textOfValue } from "../experiments/workload/values.ts";
+import type { EndedOperation } from "../experiments/workload/wall_clock_load.ts";
 import { withoutRedirects } from "./http_sender.ts";
 import type { SendOperation, SiblingOperations } from "./sender.ts";
 

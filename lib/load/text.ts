@@ -1,5 +1,5 @@
 /** Figures of a load test as text, the same in the terminal and in the report. */
-import type { LatencySummary } from "../../stats/histogram.ts";
+import type { LatencySummary } from "../stats/histogram.ts";
 import type { ThresholdResult } from "./thresholds.ts";
 
 /** Three significant digits, but never fewer than the whole number: "0.84 ms", "12.4 ms", "1240 ms". */

@@ -1,5 +1,8 @@
 /** What a load test needs of the store that it measures. */
-import type { EndedOperation, WallClockLoadOptions } from "../workload/wall_clock_load.ts";
+import type {
+  EndedOperation,
+  WallClockLoadOptions,
+} from "../experiments/workload/wall_clock_load.ts";
 
 /** For a store that keeps concurrent writes side by side. Neither operation is measured. */
 export interface SiblingOperations {

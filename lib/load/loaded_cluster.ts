@@ -1,5 +1,5 @@
 /** The cluster that a load measured, as it was when the load began. */
-import { plural } from "../../text/format.ts";
+import { plural } from "../text/format.ts";
 
 export interface LoadedCluster {
   readonly nodes: number;
