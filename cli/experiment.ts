@@ -49,7 +49,7 @@ import {
 import { EXIT_INTERRUPTED } from "./interrupts.ts";
 import { EXIT_REFUSED, fail, integer, log, print, readArguments } from "./options.ts";
 import { addShardFlags, ShardError, type ShardFlags, shardOf } from "./shards.ts";
-import { SEED_DEFAULT } from "../lib/experiments/custom/plan_file.ts";
+import { SEED_DEFAULT } from "../lib/experiments/questions/plan_file.ts";
 import { sourceOf } from "./experiment/own_file.ts";
 import { partText } from "./experiment/summary_text.ts";
 

@@ -1,11 +1,11 @@
 /** The file of an own experiment: the one that a user gives, and the one that repeats a run. */
 import { join } from "node:path";
-import { definitionWarnings, readDefinition } from "../../lib/experiments/custom/definition.ts";
+import { definitionWarnings, readDefinition } from "../../lib/experiments/questions/definition.ts";
 import { ParameterError } from "../../lib/config/parameters.ts";
 import { ownFileName } from "../../lib/experiments/report/result.ts";
 import type { RunPlan } from "../../lib/experiments/run_plan.ts";
 import type { CurveOptions } from "../../lib/readers/curve_csv.ts";
-import { fileOfPlan, SEED_DEFAULT, splitSeed } from "../../lib/experiments/custom/plan_file.ts";
+import { fileOfPlan, SEED_DEFAULT, splitSeed } from "../../lib/experiments/questions/plan_file.ts";
 import { parseJsonText } from "../../lib/simulation/scenario/json_text.ts";
 import { readUserFile } from "../../nodes/system/user_file.ts";
 import { withCurvePoints } from "../curve_file.ts";

@@ -1,6 +1,6 @@
 /** The workbench's controls. Each shows one field of the question's file. */
 import { CONFIG_SETTINGS } from "../../lib/config/cluster_settings.ts";
-import type { Value } from "../../lib/experiments/custom/varied.ts";
+import type { Value } from "../../lib/experiments/questions/varied.ts";
 import { KEY_PATTERNS } from "../../lib/random/keys.ts";
 import { ROUTINGS } from "../../lib/simulation/workload/workload_plan.ts";
 import { listOf, type Question, variedOf } from "./question.ts";

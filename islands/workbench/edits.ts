@@ -1,5 +1,5 @@
 /** What a control does to the question. */
-import type { Value } from "../../lib/experiments/custom/varied.ts";
+import type { Value } from "../../lib/experiments/questions/varied.ts";
 import { durationMs } from "../../lib/random/duration.ts";
 import { type Control, QUORUMS } from "./controls.ts";
 import { axisOf, withFittingPlots } from "./plot_choice.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { readDefinition } from "../../lib/experiments/custom/definition.ts";
+import { readDefinition } from "../../lib/experiments/questions/definition.ts";
 import original from "../../lib/experiments/data/original.json" with { type: "json" };
 import { STARTING_POINTS } from "../../server/runs/starting_points.ts";
 import { controlsOf, LATENCY } from "./controls.ts";

@@ -1,5 +1,5 @@
 /** The question's `plots` as two choices: which figures, against what. */
-import { labelOf, stepsOf } from "../../lib/experiments/custom/varied.ts";
+import { labelOf, stepsOf } from "../../lib/experiments/questions/varied.ts";
 import original from "../../lib/experiments/data/original.json" with { type: "json" };
 import { FIGURES, isFigure } from "../../lib/experiments/figures/figures.ts";
 import { listed, shorten } from "../../lib/text/format.ts";

@@ -2,7 +2,7 @@
  * A question is the content of an experiment's file, and the workbench's only description of a run. It
  * may be wrong in any way while somebody edits it, so nothing here relies on its form.
  */
-import { stepsOf, type Value, withValue } from "../../lib/experiments/custom/varied.ts";
+import { stepsOf, type Value, withValue } from "../../lib/experiments/questions/varied.ts";
 
 export type Question = Readonly<Record<string, unknown>>;
 

@@ -18,7 +18,7 @@ import type { PageResponse } from "../fresh/fresh.ts";
 import type { Laboratory } from "../runs/laboratory.ts";
 import { islandPage } from "./island_page.ts";
 import { pageRunScripts } from "./page_runs.ts";
-import { splitSeed } from "../../lib/experiments/custom/plan_file.ts";
+import { splitSeed } from "../../lib/experiments/questions/plan_file.ts";
 
 /**
  * An experiment with its form, which `given` fills: a query or a submitted form. Throws a 404

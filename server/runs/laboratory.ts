@@ -28,7 +28,7 @@ import { runFile } from "./run_file.ts";
 import type { RunRecord } from "./run_record.ts";
 import { Runs } from "./runs.ts";
 import { STARTING_POINTS } from "./starting_points.ts";
-import { fileOfPlan } from "../../lib/experiments/custom/plan_file.ts";
+import { fileOfPlan } from "../../lib/experiments/questions/plan_file.ts";
 
 /** From runs with the defaults: see docs/experiments.md. */
 const PICTURES = readPictures(pictures);

@@ -2,7 +2,7 @@
 import type { JSX } from "preact";
 import { useId, useRef } from "preact/hooks";
 import { QuietButton } from "../../../components/buttons.tsx";
-import type { Value } from "../../../lib/experiments/custom/varied.ts";
+import type { Value } from "../../../lib/experiments/questions/varied.ts";
 import type { Control } from "../controls.ts";
 import type { Editor } from "../editor.ts";
 import { pairedValues, triesOf } from "../edits.ts";

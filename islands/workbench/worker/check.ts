@@ -1,12 +1,12 @@
 /** Reads the question as the command line would, and says what its run would be. */
-import { customExperiment } from "../../../lib/experiments/custom/custom_experiment.ts";
+import { customExperiment } from "../../../lib/experiments/questions/custom_experiment.ts";
 import {
   type Definition,
   definitionWarnings,
   readDefinition,
-} from "../../../lib/experiments/custom/definition.ts";
-import { splitSeed } from "../../../lib/experiments/custom/plan_file.ts";
-import { plottedFigures } from "../../../lib/experiments/custom/summary.ts";
+} from "../../../lib/experiments/questions/definition.ts";
+import { splitSeed } from "../../../lib/experiments/questions/plan_file.ts";
+import { plottedFigures } from "../../../lib/experiments/questions/summary.ts";
 import { estimateMs } from "../../../lib/experiments/estimate.ts";
 import { ParameterError } from "../../../lib/config/parameters.ts";
 import type { RunPlan } from "../../../lib/experiments/run_plan.ts";

@@ -5,14 +5,14 @@ import {
   FITTED_PROCESSING_MS,
   ORIGINAL,
 } from "../../../lib/experiments/catalogue/table_1_original.ts";
-import { customExperiment } from "../../../lib/experiments/custom/custom_experiment.ts";
-import { type Definition, readDefinition } from "../../../lib/experiments/custom/definition.ts";
+import { customExperiment } from "../../../lib/experiments/questions/custom_experiment.ts";
+import { type Definition, readDefinition } from "../../../lib/experiments/questions/definition.ts";
 import {
   plottedFigures,
   plottedRows,
   tabledFigures,
-} from "../../../lib/experiments/custom/summary.ts";
-import { labelOf, placeOf } from "../../../lib/experiments/custom/varied.ts";
+} from "../../../lib/experiments/questions/summary.ts";
+import { labelOf, placeOf } from "../../../lib/experiments/questions/varied.ts";
 import { ONE_LEG } from "../../../lib/experiments/engines/workload_engines.ts";
 import type { Cell, Experiment, Row } from "../../../lib/experiments/experiment.ts";
 import { FIGURES } from "../../../lib/experiments/figures/figures.ts";

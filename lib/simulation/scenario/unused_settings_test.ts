@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { definitionWarnings } from "../../experiments/custom/definition.ts";
+import { definitionWarnings } from "../../experiments/questions/definition.ts";
 import { formatScenario, parseScenario, parseScenarioText } from "./scenario.ts";
 import { describeUnused, unusedSettings } from "./unused_settings.ts";
 
