@@ -11,7 +11,7 @@ import { EXERCISES, LESSONS } from "../server/pages/lessons.ts";
 import { pageOf } from "./markdown.ts";
 import { runOwn } from "./programs.ts";
 import { PROJECT } from "./sources.ts";
-import { editable } from "../lib/simulation/timeline/timeline.ts";
+import { editable } from "../lib/simulation/time_machine/timeline.ts";
 
 const PAGE = "docs/teaching-solutions.md";
 

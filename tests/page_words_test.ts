@@ -8,7 +8,7 @@ import { sources } from "./sources.ts";
 /** A word in quotation marks names a released parameter or value. */
 const OTHER_NAME = /(?<![“-])\b(replicas?|primary|primaries|fallbacks?)\b/i;
 const SHOWN =
-  /^(islands|components|routes|contract|server|lib\/(config|load|choose|wars|readers|tables|stats|experiments|health|simulation\/timeline))\//;
+  /^(islands|components|routes|contract|server|lib\/(config|load|choose|wars|readers|tables|stats|experiments|health|simulation\/time_machine))\//;
 /** A field, a class, a value or a path. */
 const IDENTIFIER = /^[a-z./][\w./-]*$/;
 

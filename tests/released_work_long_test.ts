@@ -10,7 +10,7 @@ import { readCsv } from "../lib/tables/csv.ts";
 import { mutantNamed } from "../lib/simulation/mutants/mutants.ts";
 import { runScenario } from "../lib/simulation/run.ts";
 import { parseScenario } from "../lib/simulation/scenario/scenario.ts";
-import { editable } from "../lib/simulation/timeline/timeline.ts";
+import { editable } from "../lib/simulation/time_machine/timeline.ts";
 import { grade, handIn } from "./hand_ins.ts";
 import { withDirectory } from "./live_cluster.ts";
 import { assertKeeps, readJson, testEach } from "./released_fixtures.ts";

@@ -1,6 +1,6 @@
 /** Faults in words, for the list of active faults, the marks on the plots, and messages. */
 import type { Fault } from "../../lib/faults/faults.ts";
-import { faultSentence } from "../../lib/simulation/timeline/fault_sentence.ts";
+import { faultSentence } from "../../lib/simulation/time_machine/fault_sentence.ts";
 import { listed, wordFor } from "../../lib/text/format.ts";
 import type { FaultOrder } from "../api.ts";
 import { ownSide } from "./splits.ts";

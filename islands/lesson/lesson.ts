@@ -5,7 +5,7 @@
  */
 import { Fields, ScenarioError } from "../../lib/config/fields.ts";
 import { parseScenario, type ScenarioInput } from "../../lib/simulation/scenario/scenario.ts";
-import { MARK_KINDS } from "../../lib/simulation/timeline/marks.ts";
+import { MARK_KINDS } from "../../lib/simulation/time_machine/marks.ts";
 import { type Choice, choiceOf, isGiven, LONG, MS_MAX, sentenceOf, textsOf } from "./parts.ts";
 import type { StopPlan } from "./stops.ts";
 import { readTask, type Task } from "./task.ts";

@@ -1,5 +1,5 @@
 /** The moments at which a lesson's run stands still, each with one sentence. */
-import type { Mark, MarkKind } from "../../lib/simulation/timeline/marks.ts";
+import type { Mark, MarkKind } from "../../lib/simulation/time_machine/marks.ts";
 
 export interface Stop {
   /** Virtual µs. */

@@ -5,7 +5,7 @@
 import type { Fields } from "../../lib/config/fields.ts";
 import { parseScenario } from "../../lib/simulation/scenario/scenario.ts";
 import { operationsOf } from "../../lib/simulation/scenario/script.ts";
-import { MARK_KINDS } from "../../lib/simulation/timeline/marks.ts";
+import { MARK_KINDS } from "../../lib/simulation/time_machine/marks.ts";
 import type { Act } from "../../lib/simulation/workload/workload_plan.ts";
 import { TIMED_ACTS } from "../simulate/timeline/edits.ts";
 import type { OperationView, RunView } from "../simulate/timeline/protocol.ts";

@@ -3,7 +3,7 @@ import { useEffect, useMemo } from "preact/hooks";
 import { SecondaryButton } from "../../components/buttons.tsx";
 import { formatMs } from "../../lib/text/format.ts";
 import { AUTOMATIC, type RunProps, SPEEDS, type TimeMachine } from "./timeline/session.ts";
-import type { MarkKind } from "../../lib/simulation/timeline/marks.ts";
+import type { MarkKind } from "../../lib/simulation/time_machine/marks.ts";
 
 /** The sign and the name of each kind of mark. */
 export const MARK_SIGNS: Readonly<Record<MarkKind, readonly [sign: string, name: string]>> = {

@@ -1,6 +1,6 @@
 /** Says below the stage that ranges are lost or in doubt, and offers what an operator can do. */
 import { QuietButton } from "../../components/buttons.tsx";
-import type { Frame } from "../../lib/simulation/timeline/frame.ts";
+import type { Frame } from "../../lib/simulation/time_machine/frame.ts";
 import { listed, plural, wordFor } from "../../lib/text/format.ts";
 
 interface LossNoteProps {

@@ -1,6 +1,6 @@
 /** What a node's menu does to a run that is not the front page's own. Each act edits its scenario. */
 import type { NodeActs } from "../../components/stage/node_acts.ts";
-import { withRoomFor } from "../../lib/simulation/timeline/room.ts";
+import { withRoomFor } from "../../lib/simulation/time_machine/room.ts";
 import { FAULT_MS, nodeFault, TIMED_ACTS } from "./timeline/edits.ts";
 import { LastingFaults } from "./timeline/lasting_faults.ts";
 import type { RunView } from "./timeline/protocol.ts";

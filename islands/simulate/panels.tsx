@@ -4,9 +4,13 @@ import { QuietButton } from "../../components/buttons.tsx";
 import { DataTable } from "../../components/data_table.tsx";
 import { EmptyState } from "../../components/states.tsx";
 import { VersionDrawing } from "../../components/plots/version_drawing.tsx";
-import { type CopyFrame, type KeyFrame, NO_BELIEF } from "../../lib/simulation/timeline/frame.ts";
-import type { Mark, MarkKind } from "../../lib/simulation/timeline/marks.ts";
-import { quotedValues } from "../../lib/simulation/timeline/things.ts";
+import {
+  type CopyFrame,
+  type KeyFrame,
+  NO_BELIEF,
+} from "../../lib/simulation/time_machine/frame.ts";
+import type { Mark, MarkKind } from "../../lib/simulation/time_machine/marks.ts";
+import { quotedValues } from "../../lib/simulation/time_machine/things.ts";
 import { formatMs, plural } from "../../lib/text/format.ts";
 import type { OperationView, RunView } from "./timeline/protocol.ts";
 import { clockOf } from "./timeline/scene.ts";

@@ -3,7 +3,7 @@ import original from "../../lib/experiments/data/original.json" with { type: "js
 import { ONE_LEG } from "../../lib/experiments/engines/workload_engines.ts";
 import { Run } from "../../lib/simulation/run.ts";
 import { parseScenario } from "../../lib/simulation/scenario/scenario.ts";
-import { editable } from "../../lib/simulation/timeline/timeline.ts";
+import { editable } from "../../lib/simulation/time_machine/timeline.ts";
 import { ask } from "../../tests/own_results.ts";
 import { until } from "../../tests/until.ts";
 import { pointsWorker } from "../../tests/worker_on_thread.ts";

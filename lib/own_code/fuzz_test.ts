@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { Run } from "../simulation/run.ts";
 import { parseScenarioText } from "../simulation/scenario/scenario.ts";
-import { Things } from "../simulation/timeline/things.ts";
+import { Things } from "../simulation/time_machine/things.ts";
 import { fuzz, fuzzOn } from "./fuzz.ts";
 import { BROWSER } from "./platform.ts";
 import { simulate } from "./simulate.ts";
-import { faultSentence } from "../simulation/timeline/fault_sentence.ts";
+import { faultSentence } from "../simulation/time_machine/fault_sentence.ts";
 
 /** Takes the store for one that never has siblings. Only a fault shows that. */
 async function trusting(cluster) {

@@ -6,7 +6,7 @@ import { treesOf } from "../../islands/simulate/pictures/trees.ts";
 import { isStillPicture } from "../../islands/lesson/picture.tsx";
 import { played as instantsOf } from "../../tests/picture_runs.ts";
 import { parseScenario } from "../../lib/simulation/scenario/scenario.ts";
-import { editable, Timeline } from "../../lib/simulation/timeline/timeline.ts";
+import { editable, Timeline } from "../../lib/simulation/time_machine/timeline.ts";
 import previews from "../../static/previews.json" with { type: "json" };
 import { CHAPTERS, EXERCISES, LESSONS, WORKED_EXERCISES } from "./lessons.ts";
 import { indexOfAnswer } from "../../islands/lesson/parts.ts";

@@ -3,7 +3,7 @@
  * again; then time passes until all is at rest. The same machine also shows other runs.
  */
 import { batch, computed, signal } from "@preact/signals";
-import type { Mark } from "../../../lib/simulation/timeline/marks.ts";
+import type { Mark } from "../../../lib/simulation/time_machine/marks.ts";
 import { SHOPPERS } from "../timeline/client_names.ts";
 import { paceFollowing, paceOf } from "../timeline/pace.ts";
 import type { OperationView, RunView } from "../timeline/protocol.ts";

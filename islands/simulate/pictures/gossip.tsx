@@ -10,7 +10,7 @@ import {
 import type { NodeActs } from "../../../components/stage/node_acts.ts";
 import type { SceneNode } from "../../../components/stage/scene.ts";
 import { Stage } from "../../../components/stage/stage.tsx";
-import { type Frame, NO_BELIEF } from "../../../lib/simulation/timeline/frame.ts";
+import { type Frame, NO_BELIEF } from "../../../lib/simulation/time_machine/frame.ts";
 import { Scenes } from "../timeline/scene.ts";
 import type { Instant } from "./parts.tsx";
 

@@ -3,8 +3,8 @@ import { type Span, spanOf } from "../../../components/ring/track_geometry.ts";
 import { positionOf } from "../../../lib/dynamo/ring/position.ts";
 import type { Ring } from "../../../lib/dynamo/ring/ring.ts";
 import type { Token } from "../../../lib/dynamo/ring/ring_state.ts";
-import type { Frame } from "../../../lib/simulation/timeline/frame.ts";
-import type { RingChange } from "../../../lib/simulation/timeline/replication.ts";
+import type { Frame } from "../../../lib/simulation/time_machine/frame.ts";
+import type { RingChange } from "../../../lib/simulation/time_machine/replication.ts";
 import type { Cargo, RunView } from "../timeline/protocol.ts";
 import { ringOfTokens } from "./token_ring.tsx";
 

@@ -3,7 +3,7 @@ import type { ComponentChildren } from "preact";
 import { ownerClass } from "../../../components/owner.tsx";
 import type { Point } from "../../../components/ring/ring_geometry.ts";
 import { Arrowhead } from "../../../components/stage/arrowhead.tsx";
-import type { Frame } from "../../../lib/simulation/timeline/frame.ts";
+import type { Frame } from "../../../lib/simulation/time_machine/frame.ts";
 import type { RunView } from "../timeline/protocol.ts";
 
 export interface Instant {

@@ -2,7 +2,7 @@
 import { FAN_OUT, MerkleTree, recordDigest } from "../../../lib/dynamo/repair/merkle.ts";
 import { positionOf } from "../../../lib/dynamo/ring/position.ts";
 import { Ring } from "../../../lib/dynamo/ring/ring.ts";
-import type { Comparison } from "../../../lib/simulation/timeline/comparisons.ts";
+import type { Comparison } from "../../../lib/simulation/time_machine/comparisons.ts";
 import { plural } from "../../../lib/text/format.ts";
 import type { RunView } from "../timeline/protocol.ts";
 import { type Instant, span } from "./parts.tsx";

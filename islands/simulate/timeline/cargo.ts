@@ -1,6 +1,6 @@
 /** What a message is about: its key, its client's request, and the versions in it. */
-import type { RecordedMessage } from "../../../lib/simulation/timeline/recorder.ts";
-import type { Timeline } from "../../../lib/simulation/timeline/timeline.ts";
+import type { RecordedMessage } from "../../../lib/simulation/time_machine/recorder.ts";
+import type { Timeline } from "../../../lib/simulation/time_machine/timeline.ts";
 import type { Cargo } from "./protocol.ts";
 
 /** The fields that requests and replies have in common. A forward wraps another of them. */

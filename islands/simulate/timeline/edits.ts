@@ -7,7 +7,7 @@ import type { MessageLeg } from "../../../lib/random/latency.ts";
 import type { Fault } from "../../../lib/faults/faults.ts";
 import type { Scenario } from "../../../lib/simulation/scenario/scenario.ts";
 import { operationsOf } from "../../../lib/simulation/scenario/script.ts";
-import { withRoomFor } from "../../../lib/simulation/timeline/room.ts";
+import { withRoomFor } from "../../../lib/simulation/time_machine/room.ts";
 import type { ScriptedOperation } from "../../../lib/simulation/workload/workload_plan.ts";
 
 /** The acts on a node that end by themselves, after a time. */

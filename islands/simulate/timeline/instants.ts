@@ -1,8 +1,8 @@
 /** The instants at which anything happens: messages, disk accesses, timers, faults. */
 import { lastIndexWhere } from "../../../lib/dynamo/util/search.ts";
-import { stepSentence } from "../../../lib/simulation/timeline/message_words.ts";
-import type { Recorder } from "../../../lib/simulation/timeline/recorder.ts";
-import type { Things } from "../../../lib/simulation/timeline/things.ts";
+import { stepSentence } from "../../../lib/simulation/time_machine/message_words.ts";
+import type { Recorder } from "../../../lib/simulation/time_machine/recorder.ts";
+import type { Things } from "../../../lib/simulation/time_machine/things.ts";
 
 /** What one instant is told to have in it, at most. */
 const HAPPENED_MAX = 5;

@@ -2,7 +2,7 @@
  * All messages of a run in columns, in the order in which they were sent. A run has up to a million:
  * columns are posted between threads without copying, and searched while the run is played.
  */
-import type { RecordedMessage } from "../../../lib/simulation/timeline/recorder.ts";
+import type { RecordedMessage } from "../../../lib/simulation/time_machine/recorder.ts";
 import { firstFrom } from "./instants.ts";
 
 /** What a message is about, for its colour and its letter. */

@@ -1,11 +1,11 @@
 /** What the time machine's page and its worker say to each other. All of it can be posted. */
 import type { ExportFormat } from "../../../lib/simulation/report/trace_export.ts";
 import type { Scenario } from "../../../lib/simulation/scenario/scenario.ts";
-import type { Frame } from "../../../lib/simulation/timeline/frame.ts";
-import type { Mark } from "../../../lib/simulation/timeline/marks.ts";
-import type { Replication } from "../../../lib/simulation/timeline/replication.ts";
-import type { RequestRecord } from "../../../lib/simulation/timeline/request_records.ts";
-import type { Explanation } from "../../../lib/simulation/timeline/why.ts";
+import type { Frame } from "../../../lib/simulation/time_machine/frame.ts";
+import type { Mark } from "../../../lib/simulation/time_machine/marks.ts";
+import type { Replication } from "../../../lib/simulation/time_machine/replication.ts";
+import type { RequestRecord } from "../../../lib/simulation/time_machine/request_records.ts";
+import type { Explanation } from "../../../lib/simulation/time_machine/why.ts";
 import type { Act, CartRule } from "../../../lib/simulation/workload/workload_plan.ts";
 import type { Instants, Step } from "./instants.ts";
 import type { LinkedRun } from "./link.ts";

@@ -1,7 +1,7 @@
 /** A simulated request's quorum, from its record. */
 import { quorumAt } from "../../../components/stage/quorum.ts";
 import type { Chip, Quorum } from "../../../components/stage/scene.ts";
-import type { RequestRecord } from "../../../lib/simulation/timeline/request_records.ts";
+import type { RequestRecord } from "../../../lib/simulation/time_machine/request_records.ts";
 import type { OperationView } from "./protocol.ts";
 
 /** The request at `at` (virtual µs). It must have a record. */

@@ -1,5 +1,5 @@
 /** The requests of the clients in words, as far as they have come at an instant. */
-import { quotedValues } from "../../../lib/simulation/timeline/things.ts";
+import { quotedValues } from "../../../lib/simulation/time_machine/things.ts";
 import { clientName } from "./client_names.ts";
 import type { OperationView, RunView } from "./protocol.ts";
 

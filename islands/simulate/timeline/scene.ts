@@ -12,7 +12,7 @@ import {
   describeContext,
   describeDot,
 } from "../../../lib/simulation/report/describe.ts";
-import type { CopyFrame, Frame, NodeFrame } from "../../../lib/simulation/timeline/frame.ts";
+import type { CopyFrame, Frame, NodeFrame } from "../../../lib/simulation/time_machine/frame.ts";
 import { plural } from "../../../lib/text/format.ts";
 import { actorNames } from "../../cluster/keys/sibling_clocks.ts";
 import { clientName, shoppersOf } from "./client_names.ts";

@@ -2,7 +2,7 @@
 import { evenSeats, type Seats, seatsAfter } from "../../../components/stage/seats.ts";
 import { Ring } from "../../../lib/dynamo/ring/ring.ts";
 import type { RingState } from "../../../lib/dynamo/ring/ring_state.ts";
-import type { Frame } from "../../../lib/simulation/timeline/frame.ts";
+import type { Frame } from "../../../lib/simulation/time_machine/frame.ts";
 import type { RunView } from "./protocol.ts";
 
 export function seatsOf(

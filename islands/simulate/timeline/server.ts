@@ -18,13 +18,20 @@ import {
   messageSentence,
   pageInWords,
   stepSentence,
-} from "../../../lib/simulation/timeline/message_words.ts";
-import type { RecordedMessage, RecordedStep } from "../../../lib/simulation/timeline/recorder.ts";
-import { replicationOf } from "../../../lib/simulation/timeline/replication.ts";
-import { withRoomFor } from "../../../lib/simulation/timeline/room.ts";
-import type { Things } from "../../../lib/simulation/timeline/things.ts";
-import { editable, Timeline, TimelineError } from "../../../lib/simulation/timeline/timeline.ts";
-import { Why } from "../../../lib/simulation/timeline/why.ts";
+} from "../../../lib/simulation/time_machine/message_words.ts";
+import type {
+  RecordedMessage,
+  RecordedStep,
+} from "../../../lib/simulation/time_machine/recorder.ts";
+import { replicationOf } from "../../../lib/simulation/time_machine/replication.ts";
+import { withRoomFor } from "../../../lib/simulation/time_machine/room.ts";
+import type { Things } from "../../../lib/simulation/time_machine/things.ts";
+import {
+  editable,
+  Timeline,
+  TimelineError,
+} from "../../../lib/simulation/time_machine/timeline.ts";
+import { Why } from "../../../lib/simulation/time_machine/why.ts";
 import type { FaultHook } from "../../../lib/simulation/world/fault_hook.ts";
 import { isWrite, type Operation } from "../../../lib/simulation/workload/history.ts";
 import { cargoOf } from "./cargo.ts";

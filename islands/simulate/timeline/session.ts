@@ -8,9 +8,9 @@ import type { ExportFormat } from "../../../lib/simulation/report/trace_export.t
 import { parseJsonText } from "../../../lib/simulation/scenario/json_text.ts";
 import { releaseNote } from "../../../lib/simulation/scenario/release.ts";
 import type { Scenario } from "../../../lib/simulation/scenario/scenario.ts";
-import type { Frame } from "../../../lib/simulation/timeline/frame.ts";
-import type { Mark } from "../../../lib/simulation/timeline/marks.ts";
-import type { Explanation } from "../../../lib/simulation/timeline/why.ts";
+import type { Frame } from "../../../lib/simulation/time_machine/frame.ts";
+import type { Mark } from "../../../lib/simulation/time_machine/marks.ts";
+import type { Explanation } from "../../../lib/simulation/time_machine/why.ts";
 import type { Act } from "../../../lib/simulation/workload/workload_plan.ts";
 import { withFault, withRequest } from "./edits.ts";
 import { neighbourOf, type Step } from "./instants.ts";

@@ -1,7 +1,7 @@
 /** One sentence for each thing that happens to a key, to stand below the stage. */
-import type { Mark } from "../../../lib/simulation/timeline/marks.ts";
-import { silenceOf } from "../../../lib/simulation/timeline/request_records.ts";
-import { quotedValues } from "../../../lib/simulation/timeline/things.ts";
+import type { Mark } from "../../../lib/simulation/time_machine/marks.ts";
+import { silenceOf } from "../../../lib/simulation/time_machine/request_records.ts";
+import { quotedValues } from "../../../lib/simulation/time_machine/things.ts";
 import { listed } from "../../../lib/text/format.ts";
 import { clientName } from "./client_names.ts";
 import type { OperationView, RunView } from "./protocol.ts";

@@ -5,7 +5,7 @@
  */
 import { type Fault, readFault } from "../../faults/faults.ts";
 import { Fields } from "../../config/fields.ts";
-import { faultSentence } from "../../simulation/timeline/fault_sentence.ts";
+import { faultSentence } from "../../simulation/time_machine/fault_sentence.ts";
 import { formatSpan, listed } from "../../text/format.ts";
 
 const PROCESS_KINDS = ["crash", "restart", "pause", "partition", "clock-skew"] as const;

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { Run } from "../run.ts";
 import { formatScenario, parseScenario, parseScenarioText } from "../scenario/scenario.ts";
 import { unusedSettings } from "../scenario/unused_settings.ts";
-import { editable } from "../timeline/timeline.ts";
+import { editable } from "../time_machine/timeline.ts";
 
 function historyOf(scenario) {
   const run = Run.start(parseScenario(scenario), { json: false });
