@@ -8,10 +8,10 @@ import { prefersStillness } from "../components/motion.ts";
 import { FailureText } from "../components/failure_text.tsx";
 import { EmptyState, LoadingState } from "../components/states.tsx";
 import { commandLine } from "../lib/text/command.ts";
-import { Address } from "./simulate/cart/address.ts";
-import { CartStage } from "./simulate/cart/cart_stage.ts";
-import { CartView } from "./simulate/cart/cart_view.tsx";
-import { FIRST_VIEW, type View, VIEWS } from "./simulate/cart/views.ts";
+import { Address } from "./stage/address.ts";
+import { CartStage } from "./stage/cart_stage.ts";
+import { CartView } from "./stage/cart_view.tsx";
+import { FIRST_VIEW, type View, VIEWS } from "./stage/views.ts";
 import { createMachine, MachineView, useTicks } from "./simulate/machine_view.tsx";
 import { EXAMPLES } from "./simulate/timeline/examples.ts";
 

@@ -1,7 +1,7 @@
 /** The stage does what the solutions of the lab in `docs/teaching.md` say. */
 import assert from "node:assert/strict";
-import { figuresOf } from "../islands/simulate/cart/figures.ts";
-import { staged } from "../islands/simulate/testing/time_machine.ts";
+import { figuresOf } from "../islands/stage/figures.ts";
+import { staged } from "../islands/stage/testing/time_machine.ts";
 
 /** The counts at the end of the traffic. */
 async function counts(knobs: string, acts = ""): Promise<Record<string, number>> {

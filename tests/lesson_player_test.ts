@@ -7,7 +7,7 @@ import { type TimelineScope, TimelineServer } from "../islands/simulate/timeline
 import { type TimelinePort, TimeMachine } from "../islands/simulate/timeline/session.ts";
 import { EXERCISES, LESSONS } from "../server/pages/lessons.ts";
 import { judge } from "../islands/lesson/task.ts";
-import { timeMachine } from "../islands/simulate/testing/time_machine.ts";
+import { timeMachine } from "../islands/stage/testing/time_machine.ts";
 import { nodeFault } from "../islands/simulate/timeline/edits.ts";
 
 const FRAME_MS = 20;

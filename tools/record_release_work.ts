@@ -10,8 +10,8 @@ import { evaluate } from "./record_release_files.ts";
 
 /** The stage's address as it opens, and after every knob was turned and every act was done. */
 const STAGE_PROGRAM = `
-  import { queryOf } from "./islands/simulate/cart/plot.ts";
-  import { staged } from "./islands/simulate/testing/time_machine.ts";
+  import { queryOf } from "./islands/stage/plot.ts";
+  import { staged } from "./islands/stage/testing/time_machine.ts";
   const { stage, machine, settled } = await staged();
   function shown() {
     const refusal = machine.refusal.value ?? stage.notice.value;

@@ -4,7 +4,7 @@ import { h } from "preact";
 import { render } from "preact-render-to-string";
 import { keyOf } from "../../lesson/controls.ts";
 import { Picture } from "../../lesson/picture.tsx";
-import { timeMachine } from "../testing/time_machine.ts";
+import { timeMachine } from "../../stage/testing/time_machine.ts";
 import { CART_SCENARIO } from "./client_names.ts";
 import { messageAt } from "./messages.ts";
 import { requestLines } from "./request_lines.ts";

@@ -9,7 +9,7 @@ import { neighbourOf } from "./instants.ts";
 import { firstSentAfter, messagesWithin } from "./messages.ts";
 import { AS_IT_WAS } from "./origin.ts";
 import { requestLines } from "./request_lines.ts";
-import { timeMachine } from "../testing/time_machine.ts";
+import { timeMachine } from "../../stage/testing/time_machine.ts";
 
 async function opened(id: string) {
   const { machine, settled } = timeMachine();

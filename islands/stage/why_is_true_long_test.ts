@@ -4,16 +4,16 @@
  * made from.
  */
 import assert from "node:assert/strict";
-import { SeededRandom } from "../../../lib/random/seeded.ts";
-import { hadSeen } from "../../../lib/simulation/checkers/causality.ts";
-import { parseScenario } from "../../../lib/simulation/scenario/scenario.ts";
-import { faultSentence } from "../../../lib/simulation/time_machine/fault_sentence.ts";
-import { Timeline } from "../../../lib/simulation/time_machine/timeline.ts";
-import { Why } from "../../../lib/simulation/time_machine/why.ts";
-import { listed } from "../../../lib/text/format.ts";
-import { TEST_SEED } from "../../../tests/seed.ts";
-import { SHOPPERS } from "../timeline/client_names.ts";
-import { quorumOf } from "../timeline/quorum.ts";
+import { SeededRandom } from "../../lib/random/seeded.ts";
+import { hadSeen } from "../../lib/simulation/checkers/causality.ts";
+import { parseScenario } from "../../lib/simulation/scenario/scenario.ts";
+import { faultSentence } from "../../lib/simulation/time_machine/fault_sentence.ts";
+import { Timeline } from "../../lib/simulation/time_machine/timeline.ts";
+import { Why } from "../../lib/simulation/time_machine/why.ts";
+import { listed } from "../../lib/text/format.ts";
+import { TEST_SEED } from "../../tests/seed.ts";
+import { SHOPPERS } from "../simulate/timeline/client_names.ts";
+import { quorumOf } from "../simulate/timeline/quorum.ts";
 import { FIRST_PLOT, type Plot, queryOf, readPlot, turned } from "./plot.ts";
 import { Staging } from "./scenario.ts";
 

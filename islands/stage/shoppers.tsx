@@ -1,12 +1,12 @@
 /** The two shoppers: what each has last written or read, and what each can do. */
 import { useComputed } from "@preact/signals";
 import { useMemo } from "preact/hooks";
-import { QuietButton, SecondaryButton } from "../../../components/buttons.tsx";
-import { InlineChip } from "../../../components/stage/chips.tsx";
-import { SHOPPERS } from "../timeline/client_names.ts";
-import type { RunView } from "../timeline/protocol.ts";
-import { Scenes } from "../timeline/scene.ts";
-import { troubleOf } from "../timeline/story.ts";
+import { QuietButton, SecondaryButton } from "../../components/buttons.tsx";
+import { InlineChip } from "../../components/stage/chips.tsx";
+import { SHOPPERS } from "../simulate/timeline/client_names.ts";
+import type { RunView } from "../simulate/timeline/protocol.ts";
+import { Scenes } from "../simulate/timeline/scene.ts";
+import { troubleOf } from "../simulate/timeline/story.ts";
 import type { CartStage } from "./cart_stage.ts";
 import { CART } from "./scenario.ts";
 

@@ -2,10 +2,10 @@
  * The order in which the cart's walk meets the nodes. A scenario must name the node that each shopper
  * asks before it is run, so this draws the tokens as the nodes will if one change follows another.
  */
-import { diceOf } from "../../../lib/dynamo/membership/membership_plan.ts";
-import { joinRing, makeInitialRing } from "../../../lib/dynamo/ring/initial_ring.ts";
-import { Ring } from "../../../lib/dynamo/ring/ring.ts";
-import { SeededRandom } from "../../../lib/random/seeded.ts";
+import { diceOf } from "../../lib/dynamo/membership/membership_plan.ts";
+import { joinRing, makeInitialRing } from "../../lib/dynamo/ring/initial_ring.ts";
+import { Ring } from "../../lib/dynamo/ring/ring.ts";
+import { SeededRandom } from "../../lib/random/seeded.ts";
 import type { Knobs } from "./plot.ts";
 
 export class CartWalk {

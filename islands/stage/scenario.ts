@@ -1,13 +1,13 @@
 /** The scenario that a plot stands for. The same plot always gives the same run. */
-import type { NodeAct } from "../../../components/stage/node_acts.ts";
-import { SeededRandom } from "../../../lib/random/seeded.ts";
-import type { Fault } from "../../../lib/faults/faults.ts";
-import type { ScenarioInput } from "../../../lib/simulation/scenario/scenario.ts";
-import type { ScriptedOperation } from "../../../lib/simulation/workload/workload_plan.ts";
-import { listed } from "../../../lib/text/format.ts";
-import { CART_SCENARIO, SHOPPERS } from "../timeline/client_names.ts";
-import { LastingFaults } from "../timeline/lasting_faults.ts";
-import type { Happening } from "../timeline/story.ts";
+import type { NodeAct } from "../../components/stage/node_acts.ts";
+import { SeededRandom } from "../../lib/random/seeded.ts";
+import type { Fault } from "../../lib/faults/faults.ts";
+import type { ScenarioInput } from "../../lib/simulation/scenario/scenario.ts";
+import type { ScriptedOperation } from "../../lib/simulation/workload/workload_plan.ts";
+import { listed } from "../../lib/text/format.ts";
+import { CART_SCENARIO, SHOPPERS } from "../simulate/timeline/client_names.ts";
+import { LastingFaults } from "../simulate/timeline/lasting_faults.ts";
+import type { Happening } from "../simulate/timeline/story.ts";
 import { CartWalk } from "./cart_walk.ts";
 import type { Act, Knobs, Plot } from "./plot.ts";
 import { STOCK } from "./stock.ts";

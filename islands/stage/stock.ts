@@ -1,6 +1,6 @@
 /** The keys that the front page stores beside the cart, so that rings and trees have something in them. */
-import { turnOf } from "../../../components/ring/ring_geometry.ts";
-import { positionOf } from "../../../lib/dynamo/ring/position.ts";
+import { turnOf } from "../../components/ring/ring_geometry.ts";
+import { positionOf } from "../../lib/dynamo/ring/position.ts";
 
 /** The width of a key on the ring, in turns. */
 const GAP = 0.023;

@@ -1,11 +1,11 @@
 /** The tabs over the ring, each with its picture, and the panel that a view has beside it. */
 import type { FunctionComponent } from "preact";
 import { useMemo } from "preact/hooks";
-import { Tabs } from "../../../components/tabs.tsx";
-import { TwoTrees } from "../pictures/merkle.tsx";
-import { comparisonsFor, describeTrees, treesOf } from "../pictures/trees.ts";
-import { RunStage } from "../run_stage.tsx";
-import { storyOf } from "../timeline/story.ts";
+import { Tabs } from "../../components/tabs.tsx";
+import { TwoTrees } from "../simulate/pictures/merkle.tsx";
+import { comparisonsFor, describeTrees, treesOf } from "../simulate/pictures/trees.ts";
+import { RunStage } from "../simulate/run_stage.tsx";
+import { storyOf } from "../simulate/timeline/story.ts";
 import { ClocksPanel, ClocksPicture } from "./clocks_view.tsx";
 import { GossipPanel, GossipPicture } from "./gossip_view.tsx";
 import { HashingPanel, HashingPicture } from "./hashing_view.tsx";

@@ -1,12 +1,12 @@
 /** One cart and two shoppers: knobs, the picture, the shoppers, and a drawer with all the rest. */
 import type { ComponentChildren } from "preact";
 import { useRef } from "preact/hooks";
-import { QuietButton } from "../../../components/buttons.tsx";
-import type { NodeActs } from "../../../components/stage/node_acts.ts";
-import { Scrubber, useKeys } from "../controls.tsx";
-import { MachineView } from "../machine_view.tsx";
-import type { RunView } from "../timeline/protocol.ts";
-import { WhyPanel } from "../why_panel.tsx";
+import { QuietButton } from "../../components/buttons.tsx";
+import type { NodeActs } from "../../components/stage/node_acts.ts";
+import { Scrubber, useKeys } from "../simulate/controls.tsx";
+import { MachineView } from "../simulate/machine_view.tsx";
+import type { RunView } from "../simulate/timeline/protocol.ts";
+import { WhyPanel } from "../simulate/why_panel.tsx";
 import type { CartStage } from "./cart_stage.ts";
 import { Counts } from "./counts.tsx";
 import { Knobs, MoreKnobs } from "./knobs.tsx";

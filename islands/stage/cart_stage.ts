@@ -3,11 +3,11 @@
  * again; then time passes until all is at rest. The same machine also shows other runs.
  */
 import { batch, computed, signal } from "@preact/signals";
-import type { Mark } from "../../../lib/simulation/time_machine/marks.ts";
-import { SHOPPERS } from "../timeline/client_names.ts";
-import { paceFollowing, paceOf } from "../timeline/pace.ts";
-import type { OperationView, RunView } from "../timeline/protocol.ts";
-import { type TimeMachine, UNCHANGED } from "../timeline/session.ts";
+import type { Mark } from "../../lib/simulation/time_machine/marks.ts";
+import { SHOPPERS } from "../simulate/timeline/client_names.ts";
+import { paceFollowing, paceOf } from "../simulate/timeline/pace.ts";
+import type { OperationView, RunView } from "../simulate/timeline/protocol.ts";
+import { type TimeMachine, UNCHANGED } from "../simulate/timeline/session.ts";
 import {
   type Act,
   ACTS_MAX,

@@ -1,12 +1,12 @@
 /** The view of consistent hashing: the ring with the run's keys, and beside it the counts. */
 import { useMemo } from "preact/hooks";
-import { QuietButton } from "../../../components/buttons.tsx";
-import { sharesOf } from "../../../components/ring/ring_geometry.ts";
-import { Ring } from "../../../lib/dynamo/ring/ring.ts";
-import { listed, plural, shorten } from "../../../lib/text/format.ts";
-import { hasArrived, isHeld, type KeyMoves, keyMovesOf } from "../pictures/key_moves.ts";
-import { KeyRing } from "../pictures/key_ring.tsx";
-import { type Instant, nodeClass } from "../pictures/parts.tsx";
+import { QuietButton } from "../../components/buttons.tsx";
+import { sharesOf } from "../../components/ring/ring_geometry.ts";
+import { Ring } from "../../lib/dynamo/ring/ring.ts";
+import { listed, plural, shorten } from "../../lib/text/format.ts";
+import { hasArrived, isHeld, type KeyMoves, keyMovesOf } from "../simulate/pictures/key_moves.ts";
+import { KeyRing } from "../simulate/pictures/key_ring.tsx";
+import { type Instant, nodeClass } from "../simulate/pictures/parts.tsx";
 import { CART } from "./scenario.ts";
 import { STOCK } from "./stock.ts";
 import { Caption, type ViewProps } from "./view_parts.tsx";
