@@ -1,5 +1,5 @@
 /** Short runs for the lessons' pictures, and the instant of a run as a picture gets it. */
-import type { Instant } from "../islands/simulate/pictures/parts.tsx";
+import type { Instant } from "../islands/pictures/parts.tsx";
 import type { FromWorker } from "../islands/simulate/timeline/protocol.ts";
 import { type TimelineScope, TimelineServer } from "../islands/simulate/timeline/server.ts";
 

@@ -1,8 +1,8 @@
 /** The view of vector clocks: the cart's versions as a graph, and two of them compared. */
 import { hasSeen } from "../../lib/dynamo/versions/versions.ts";
 import { listed, plural } from "../../lib/text/format.ts";
-import { ClockPair } from "../simulate/pictures/clock_pair.tsx";
-import { type DrawnVersion, VersionGraph, versionsOf } from "../simulate/pictures/versions.tsx";
+import { ClockPair } from "../pictures/clock_pair.tsx";
+import { type DrawnVersion, VersionGraph, versionsOf } from "../pictures/versions.tsx";
 import { clientName } from "../simulate/timeline/client_names.ts";
 import { Caption, type ViewProps } from "./view_parts.tsx";
 

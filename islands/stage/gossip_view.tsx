@@ -1,6 +1,6 @@
 /** The view of gossip: what all believe of one node, and beside it whom each has given up. */
 import { listed } from "../../lib/text/format.ts";
-import { beliefsOf, Gossip } from "../simulate/pictures/gossip.tsx";
+import { beliefsOf, Gossip } from "../pictures/gossip.tsx";
 import { Caption, type ViewProps } from "./view_parts.tsx";
 
 /** The node that was chosen, or else the one that the latest fault has hit. */

@@ -1,7 +1,7 @@
 /** The knobs of the stage, and the acts that are not those of a shopper or a node. */
 import { useComputed } from "@preact/signals";
 import { SecondaryButton } from "../../components/buttons.tsx";
-import { Knob } from "../simulate/pictures/parts.tsx";
+import { Knob } from "../pictures/parts.tsx";
 import type { CartStage } from "./cart_stage.ts";
 import { KNOBS_MAX } from "./plot.ts";
 import { MACHINES_MAX } from "./scenario.ts";

@@ -1,6 +1,6 @@
 /** What the views of the front page share. */
 import type { NodeActs } from "../../components/stage/node_acts.ts";
-import type { Instant } from "../simulate/pictures/parts.tsx";
+import type { Instant } from "../pictures/parts.tsx";
 import type { CartStage } from "./cart_stage.ts";
 
 export interface ViewProps extends Instant {

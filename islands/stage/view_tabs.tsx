@@ -2,8 +2,8 @@
 import type { FunctionComponent } from "preact";
 import { useMemo } from "preact/hooks";
 import { Tabs } from "../../components/tabs.tsx";
-import { TwoTrees } from "../simulate/pictures/merkle.tsx";
-import { comparisonsFor, describeTrees, treesOf } from "../simulate/pictures/trees.ts";
+import { TwoTrees } from "../pictures/merkle.tsx";
+import { comparisonsFor, describeTrees, treesOf } from "../pictures/trees.ts";
 import { RunStage } from "../simulate/run_stage.tsx";
 import { storyOf } from "../simulate/timeline/story.ts";
 import { ClocksPanel, ClocksPicture } from "./clocks_view.tsx";

@@ -1,7 +1,7 @@
 /** The five views of the front page's run: their names, their examples, and the pace of each. */
-import { isTransfer } from "../simulate/pictures/key_moves.ts";
-import { span } from "../simulate/pictures/parts.tsx";
-import { comparisonsFor } from "../simulate/pictures/trees.ts";
+import { isTransfer } from "../pictures/key_moves.ts";
+import { span } from "../pictures/parts.tsx";
+import { comparisonsFor } from "../pictures/trees.ts";
 import { type Pace, paceFollowing, paceThrough } from "../simulate/timeline/pace.ts";
 import type { RunView } from "../simulate/timeline/protocol.ts";
 import { wrong } from "./plot.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { type Lesson, readLesson } from "../../islands/lesson/lesson.ts";
 import { mutantNamed } from "../../lib/simulation/mutants/mutants.ts";
 import { isOfKind } from "../../islands/lesson/stops.ts";
-import { treesOf } from "../../islands/simulate/pictures/trees.ts";
+import { treesOf } from "../../islands/pictures/trees.ts";
 import { isStillPicture } from "../../islands/lesson/picture.tsx";
 import { played as instantsOf } from "../../tests/picture_runs.ts";
 import { parseScenario } from "../../lib/simulation/scenario/scenario.ts";

@@ -1,9 +1,9 @@
 /** The versions of a key as a graph, like Figure 3 of the paper (section 4.4). */
-import { svgButton } from "../../../components/stage/svg_button.ts";
-import { counterOf, mergeClocks } from "../../../lib/dynamo/versions/clock.ts";
-import { sameDot, type Version, versioning } from "../../../lib/dynamo/versions/versions.ts";
-import { listed, shorten } from "../../../lib/text/format.ts";
-import { clockTexts } from "../../cluster/keys/sibling_clocks.ts";
+import { svgButton } from "../../components/stage/svg_button.ts";
+import { counterOf, mergeClocks } from "../../lib/dynamo/versions/clock.ts";
+import { sameDot, type Version, versioning } from "../../lib/dynamo/versions/versions.ts";
+import { listed, shorten } from "../../lib/text/format.ts";
+import { clockTexts } from "../cluster/keys/sibling_clocks.ts";
 import { Arrow, CENTRE, Drawing, type Instant, span } from "./parts.tsx";
 
 const VERSIONS_MAX = 8;

@@ -1,10 +1,10 @@
 /** What the pictures share: the instant they draw, their frame, knobs, nodes and arrows. */
 import type { ComponentChildren } from "preact";
-import { ownerClass } from "../../../components/owner.tsx";
-import type { Point } from "../../../components/ring/ring_geometry.ts";
-import { Arrowhead } from "../../../components/stage/arrowhead.tsx";
-import type { Frame } from "../../../lib/simulation/time_machine/frame.ts";
-import type { RunView } from "../timeline/protocol.ts";
+import { ownerClass } from "../../components/owner.tsx";
+import type { Point } from "../../components/ring/ring_geometry.ts";
+import { Arrowhead } from "../../components/stage/arrowhead.tsx";
+import type { Frame } from "../../lib/simulation/time_machine/frame.ts";
+import type { RunView } from "../simulate/timeline/protocol.ts";
 
 export interface Instant {
   readonly run: RunView;

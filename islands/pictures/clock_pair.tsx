@@ -1,7 +1,7 @@
 /** Two dotted versions side by side: the writes that each includes, and what follows from that. */
-import { counterOf } from "../../../lib/dynamo/versions/clock.ts";
-import { hasSeen, type Version } from "../../../lib/dynamo/versions/versions.ts";
-import { actorNames } from "../../cluster/keys/sibling_clocks.ts";
+import { counterOf } from "../../lib/dynamo/versions/clock.ts";
+import { hasSeen, type Version } from "../../lib/dynamo/versions/versions.ts";
+import { actorNames } from "../cluster/keys/sibling_clocks.ts";
 import { span } from "./parts.tsx";
 import type { DrawnVersion } from "./versions.tsx";
 

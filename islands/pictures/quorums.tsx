@@ -1,7 +1,7 @@
 /** A write and a read as two sets of nodes: in the run, and at worst for any N, R and W (section 4.5). */
 import { useSignal } from "@preact/signals";
-import { explainQuorum } from "../../../components/quorum.ts";
-import { listed } from "../../../lib/text/format.ts";
+import { explainQuorum } from "../../components/quorum.ts";
+import { listed } from "../../lib/text/format.ts";
 import { Drawing, type Instant, Knob, span, WIDTH } from "./parts.tsx";
 import { holdersOf } from "./versions.tsx";
 

@@ -1,10 +1,10 @@
 /** The preference list: the walk from a key to its owners and their stand-ins (section 4.3). */
 import { useSignal } from "@preact/signals";
-import { type Point, pointAt, turnOf } from "../../../components/ring/ring_geometry.ts";
-import { positionOf } from "../../../lib/dynamo/ring/position.ts";
-import { Ring } from "../../../lib/dynamo/ring/ring.ts";
-import type { RingState } from "../../../lib/dynamo/ring/ring_state.ts";
-import { shorten } from "../../../lib/text/format.ts";
+import { type Point, pointAt, turnOf } from "../../components/ring/ring_geometry.ts";
+import { positionOf } from "../../lib/dynamo/ring/position.ts";
+import { Ring } from "../../lib/dynamo/ring/ring.ts";
+import type { RingState } from "../../lib/dynamo/ring/ring_state.ts";
+import { shorten } from "../../lib/text/format.ts";
 import { Arrow, CENTRE, Drawing, type Instant, Knob, span } from "./parts.tsx";
 import { ringOfTokens, TokenRing } from "./token_ring.tsx";
 

@@ -1,8 +1,8 @@
 /** The hash space as a ring, with each node at its tokens (SOSP 2007, Figure 2). */
-import { bandPath, type Point, pointAt, turnOf } from "../../../components/ring/ring_geometry.ts";
-import { spanOf } from "../../../components/ring/track_geometry.ts";
-import { Ring } from "../../../lib/dynamo/ring/ring.ts";
-import type { Token } from "../../../lib/dynamo/ring/ring_state.ts";
+import { bandPath, type Point, pointAt, turnOf } from "../../components/ring/ring_geometry.ts";
+import { spanOf } from "../../components/ring/track_geometry.ts";
+import { Ring } from "../../lib/dynamo/ring/ring.ts";
+import type { Token } from "../../lib/dynamo/ring/ring_state.ts";
 import { CENTRE, Disc, nodeClass, span } from "./parts.tsx";
 
 /** More discs would cover each other. */

@@ -1,12 +1,12 @@
 /** A band around the stage, with the ranges that change an owner. */
 import { useMemo } from "preact/hooks";
-import { ownerClass } from "../../../components/owner.tsx";
-import { bandPath, pointAt } from "../../../components/ring/ring_geometry.ts";
-import { spanOf } from "../../../components/ring/track_geometry.ts";
-import { Ring } from "../../../lib/dynamo/ring/ring.ts";
-import { plural } from "../../../lib/text/format.ts";
-import { CENTRE } from "../../../components/stage/layout.ts";
-import { BAND, Band, degreesOf } from "../../../components/stage/partitions.tsx";
+import { ownerClass } from "../../components/owner.tsx";
+import { bandPath, pointAt } from "../../components/ring/ring_geometry.ts";
+import { spanOf } from "../../components/ring/track_geometry.ts";
+import { Ring } from "../../lib/dynamo/ring/ring.ts";
+import { plural } from "../../lib/text/format.ts";
+import { CENTRE } from "../../components/stage/layout.ts";
+import { BAND, Band, degreesOf } from "../../components/stage/partitions.tsx";
 import type { Instant } from "./parts.tsx";
 
 /** Each range, with the owner that it gains or is about to gain since the cluster was founded. */

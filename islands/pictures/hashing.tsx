@@ -1,10 +1,10 @@
 /** `hash mod n` beside a ring: the keys that move when a node is added (SOSP 2007, section 4.2). */
 import { useSignal } from "@preact/signals";
-import { pointAt, turnOf } from "../../../components/ring/ring_geometry.ts";
-import { joinRing } from "../../../lib/dynamo/ring/initial_ring.ts";
-import { positionOf } from "../../../lib/dynamo/ring/position.ts";
-import { SeededRandom } from "../../../lib/random/seeded.ts";
-import { listed } from "../../../lib/text/format.ts";
+import { pointAt, turnOf } from "../../components/ring/ring_geometry.ts";
+import { joinRing } from "../../lib/dynamo/ring/initial_ring.ts";
+import { positionOf } from "../../lib/dynamo/ring/position.ts";
+import { SeededRandom } from "../../lib/random/seeded.ts";
+import { listed } from "../../lib/text/format.ts";
 import { CENTRE, Disc, Drawing, type Instant, Knob, span, WIDTH } from "./parts.tsx";
 import { Key, ringOfTokens, TokenRing } from "./token_ring.tsx";
 

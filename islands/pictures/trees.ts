@@ -1,10 +1,10 @@
 /** The Merkle trees of a key's range on two owners, and how far their comparison has come. */
-import { FAN_OUT, MerkleTree, recordDigest } from "../../../lib/dynamo/repair/merkle.ts";
-import { positionOf } from "../../../lib/dynamo/ring/position.ts";
-import { Ring } from "../../../lib/dynamo/ring/ring.ts";
-import type { Comparison } from "../../../lib/simulation/time_machine/comparisons.ts";
-import { plural } from "../../../lib/text/format.ts";
-import type { RunView } from "../timeline/protocol.ts";
+import { FAN_OUT, MerkleTree, recordDigest } from "../../lib/dynamo/repair/merkle.ts";
+import { positionOf } from "../../lib/dynamo/ring/position.ts";
+import { Ring } from "../../lib/dynamo/ring/ring.ts";
+import type { Comparison } from "../../lib/simulation/time_machine/comparisons.ts";
+import { plural } from "../../lib/text/format.ts";
+import type { RunView } from "../simulate/timeline/protocol.ts";
 import { type Instant, span } from "./parts.tsx";
 
 /** After the last message of a comparison, a disk has this long to store the key, virtual µs. */

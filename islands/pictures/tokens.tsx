@@ -1,12 +1,12 @@
 /** Virtual nodes: each node's share of the run's ring, and of one with more tokens (section 4.2). */
 import { useSignal } from "@preact/signals";
 import { useMemo } from "preact/hooks";
-import { ownerClass } from "../../../components/owner.tsx";
-import { sharesOf } from "../../../components/ring/ring_geometry.ts";
-import { joinRing, makeInitialRing } from "../../../lib/dynamo/ring/initial_ring.ts";
-import type { Token } from "../../../lib/dynamo/ring/ring_state.ts";
-import { SeededRandom } from "../../../lib/random/seeded.ts";
-import { plural } from "../../../lib/text/format.ts";
+import { ownerClass } from "../../components/owner.tsx";
+import { sharesOf } from "../../components/ring/ring_geometry.ts";
+import { joinRing, makeInitialRing } from "../../lib/dynamo/ring/initial_ring.ts";
+import type { Token } from "../../lib/dynamo/ring/ring_state.ts";
+import { SeededRandom } from "../../lib/random/seeded.ts";
+import { plural } from "../../lib/text/format.ts";
 import { Drawing, type Instant, Knob, span } from "./parts.tsx";
 import { ringOfTokens, TokenRing } from "./token_ring.tsx";
 

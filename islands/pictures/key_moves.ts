@@ -1,11 +1,11 @@
 /** The run's keys on its ring, and the copies that its latest join or leave has given a new owner. */
-import { type Span, spanOf } from "../../../components/ring/track_geometry.ts";
-import { positionOf } from "../../../lib/dynamo/ring/position.ts";
-import type { Ring } from "../../../lib/dynamo/ring/ring.ts";
-import type { Token } from "../../../lib/dynamo/ring/ring_state.ts";
-import type { Frame } from "../../../lib/simulation/time_machine/frame.ts";
-import type { RingChange } from "../../../lib/simulation/time_machine/replication.ts";
-import type { Cargo, RunView } from "../timeline/protocol.ts";
+import { type Span, spanOf } from "../../components/ring/track_geometry.ts";
+import { positionOf } from "../../lib/dynamo/ring/position.ts";
+import type { Ring } from "../../lib/dynamo/ring/ring.ts";
+import type { Token } from "../../lib/dynamo/ring/ring_state.ts";
+import type { Frame } from "../../lib/simulation/time_machine/frame.ts";
+import type { RingChange } from "../../lib/simulation/time_machine/replication.ts";
+import type { Cargo, RunView } from "../simulate/timeline/protocol.ts";
 import { ringOfTokens } from "./token_ring.tsx";
 
 interface KeyMove {

@@ -1,10 +1,10 @@
 /** A run's keys among its tokens: the walk of one key, and the keys that a join or a leave has moved. */
 import { useMemo } from "preact/hooks";
-import { bandPath, type Point, pointAt, turnOf } from "../../../components/ring/ring_geometry.ts";
-import { along, type Way, wayPath } from "../../../components/stage/layout.ts";
-import { positionOf } from "../../../lib/dynamo/ring/position.ts";
-import { listed } from "../../../lib/text/format.ts";
-import { messagesWithin, progressOf } from "../timeline/messages.ts";
+import { bandPath, type Point, pointAt, turnOf } from "../../components/ring/ring_geometry.ts";
+import { along, type Way, wayPath } from "../../components/stage/layout.ts";
+import { positionOf } from "../../lib/dynamo/ring/position.ts";
+import { listed } from "../../lib/text/format.ts";
+import { messagesWithin, progressOf } from "../simulate/timeline/messages.ts";
 import { hasArrived, isHeld, isTransfer, type KeyMoves } from "./key_moves.ts";
 import { Arrow, CENTRE, Drawing, type Instant, nodeClass } from "./parts.tsx";
 import { discsOf, Key, TokenRing } from "./token_ring.tsx";

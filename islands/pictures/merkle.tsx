@@ -1,6 +1,6 @@
 /** The Merkle trees of two owners, and their descent to the leaf that differs (section 4.7). */
-import { FAN_OUT, NOTHING } from "../../../lib/dynamo/repair/merkle.ts";
-import { plural, shorten } from "../../../lib/text/format.ts";
+import { FAN_OUT, NOTHING } from "../../lib/dynamo/repair/merkle.ts";
+import { plural, shorten } from "../../lib/text/format.ts";
 import { Arrow, CENTRE, Disc, Drawing, type Instant } from "./parts.tsx";
 import { describeTrees, type Level, type Trees, treesOf } from "./trees.ts";
 
