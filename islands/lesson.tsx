@@ -10,7 +10,7 @@ import { readChosenFile } from "../lib/file_text.ts";
 import { UnusedSettingsNote } from "../components/unused_settings_note.tsx";
 import { LessonView, type LessonViewProps } from "./lesson/lesson_view.tsx";
 import { type Lesson, readLesson } from "./lesson/lesson.ts";
-import { LinkError, linkLesson, readLinkedLesson } from "./simulate/timeline/link.ts";
+import { LinkError, linkLesson, readLinkedLesson } from "./time_machine/link.ts";
 
 export interface LessonPageProps extends Pick<LessonViewProps, "list" | "next" | "script"> {
   /** Null: a lesson of a teacher's own, from a file or from the page's link. */

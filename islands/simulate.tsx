@@ -12,8 +12,8 @@ import { Address } from "./stage/address.ts";
 import { CartStage } from "./stage/cart_stage.ts";
 import { CartView } from "./stage/cart_view.tsx";
 import { FIRST_VIEW, type View, VIEWS } from "./stage/views.ts";
-import { createMachine, MachineView, useTicks } from "./simulate/machine_view.tsx";
-import { EXAMPLES } from "./simulate/timeline/examples.ts";
+import { createMachine, MachineView, useTicks } from "./time_machine/views/machine_view.tsx";
+import { EXAMPLES } from "./time_machine/examples.ts";
 
 export interface SimulatePageProps {
   /** The address of the worker's script; null without scripts. */

@@ -4,7 +4,7 @@ import * as zip from "@zip.js/zip.js/lib/zip-core-custom.js";
 import type { Lesson } from "../islands/lesson/lesson.ts";
 import { keepAnswer, keepAttempt, type Work, workFile } from "../islands/lesson/progress.ts";
 import type { Step } from "../islands/lesson/task.ts";
-import { nodeFault } from "../islands/simulate/timeline/edits.ts";
+import { nodeFault } from "../islands/time_machine/edits.ts";
 import { readCsv } from "../lib/tables/csv.ts";
 import { parseScenario } from "../lib/simulation/scenario/scenario.ts";
 import { EXERCISES, LESSONS } from "../server/pages/lessons.ts";

@@ -2,13 +2,13 @@
 import assert from "node:assert/strict";
 import type { Lesson } from "../islands/lesson/lesson.ts";
 import { LessonPlayer } from "../islands/lesson/player.ts";
-import type { FromWorker, ToWorker } from "../islands/simulate/timeline/protocol.ts";
-import { type TimelineScope, TimelineServer } from "../islands/simulate/timeline/server.ts";
-import { type TimelinePort, TimeMachine } from "../islands/simulate/timeline/session.ts";
+import type { FromWorker, ToWorker } from "../islands/time_machine/protocol.ts";
+import { type TimelineScope, TimelineServer } from "../islands/time_machine/server.ts";
+import { type TimelinePort, TimeMachine } from "../islands/time_machine/session.ts";
 import { EXERCISES, LESSONS } from "../server/pages/lessons.ts";
 import { judge } from "../islands/lesson/task.ts";
 import { timeMachine } from "../islands/stage/testing/time_machine.ts";
-import { nodeFault } from "../islands/simulate/timeline/edits.ts";
+import { nodeFault } from "../islands/time_machine/edits.ts";
 
 const FRAME_MS = 20;
 /** 200 words a minute. */

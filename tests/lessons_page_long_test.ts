@@ -5,7 +5,7 @@ import type { Page } from "playwright-core";
 import { type Lesson, readLesson } from "../islands/lesson/lesson.ts";
 import type { Step, Task } from "../islands/lesson/task.ts";
 import { MENU_ACTS } from "../components/stage/node_acts.ts";
-import { FAULT_MS } from "../islands/simulate/timeline/edits.ts";
+import { FAULT_MS } from "../islands/time_machine/edits.ts";
 import { EXERCISES, LESSONS, WORKED_EXERCISES } from "../server/pages/lessons.ts";
 import { checkPage, hydrated, testInBrowser } from "./dashboard_session.ts";
 

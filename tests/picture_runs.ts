@@ -1,7 +1,7 @@
 /** Short runs for the lessons' pictures, and the instant of a run as a picture gets it. */
 import type { Instant } from "../islands/pictures/parts.tsx";
-import type { FromWorker } from "../islands/simulate/timeline/protocol.ts";
-import { type TimelineScope, TimelineServer } from "../islands/simulate/timeline/server.ts";
+import type { FromWorker } from "../islands/time_machine/protocol.ts";
+import { type TimelineScope, TimelineServer } from "../islands/time_machine/server.ts";
 
 /** `[5, 0, "put", "n1", "milk"]`: at 5 ms, client 0 puts milk into the cart through n1. */
 type Request = [

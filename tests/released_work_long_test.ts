@@ -5,7 +5,7 @@ import { readLesson } from "../islands/lesson/lesson.ts";
 import { answersCsv, answersIn, isSolved, workFile } from "../islands/lesson/progress.ts";
 import { pbsAddress, pbsState } from "../islands/pbs/pbs_model.ts";
 import { staged, timeMachine } from "../islands/stage/testing/time_machine.ts";
-import { readLink, readLinkedLesson } from "../islands/simulate/timeline/link.ts";
+import { readLink, readLinkedLesson } from "../islands/time_machine/link.ts";
 import { readCsv } from "../lib/tables/csv.ts";
 import { mutantNamed } from "../lib/simulation/mutants/mutants.ts";
 import { runScenario } from "../lib/simulation/run.ts";

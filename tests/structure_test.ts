@@ -113,7 +113,7 @@ const ROOMS: Readonly<Record<string, readonly string[]>> = {
     "cli",
     "server/pages",
     "islands/lesson",
-    "islands/simulate/timeline",
+    "islands/time_machine",
     "nodes",
     "lib",
   ],

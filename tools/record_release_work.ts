@@ -34,8 +34,8 @@ const STAGE_PROGRAM = `
 const LINKS_PROGRAM = `
   import { pbsAddress, pbsState } from "./islands/pbs/pbs_model.ts";
   import { readLesson } from "./islands/lesson/lesson.ts";
-  import { EXAMPLES } from "./islands/simulate/timeline/examples.ts";
-  import { linkLesson, linkTo } from "./islands/simulate/timeline/link.ts";
+  import { EXAMPLES } from "./islands/time_machine/examples.ts";
+  import { linkLesson, linkTo } from "./islands/time_machine/link.ts";
   import { MUTANTS } from "./lib/simulation/mutants/mutants.ts";
   const question = "consistent=99&after=5&read=20&write=30&latency=exp(1)&n=4&coordinator=replica";
   console.log(JSON.stringify({
@@ -79,7 +79,7 @@ const ANSWERS_PROGRAM = `
 
 /** Each lesson as a teacher downloads it to make one of their own, and as a link. */
 const LESSONS_PROGRAM = `
-  import { linkLesson } from "./islands/simulate/timeline/link.ts";
+  import { linkLesson } from "./islands/time_machine/link.ts";
   import { EXERCISES, LESSONS } from "./server/pages/lessons.ts";
   const kept = async (file) => ({ file, link: await linkLesson(file) });
   console.log(JSON.stringify(await Promise.all([...LESSONS, ...EXERCISES].map(kept))));

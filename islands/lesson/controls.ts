@@ -10,7 +10,7 @@ import {
   ITEM_DESCRIPTION,
   type ScriptedOperation,
 } from "../../lib/simulation/workload/workload_plan.ts";
-import { FAULT_MS, nodeFault, TIMED_ACTS } from "../simulate/timeline/edits.ts";
+import { FAULT_MS, nodeFault, TIMED_ACTS } from "../time_machine/edits.ts";
 import { isGiven } from "./parts.ts";
 
 export const ALL_ACTS = [...ACTS, ...TIMED_ACTS];

@@ -6,13 +6,13 @@ import type { Control } from "./controls.ts";
 import type { Lesson } from "./lesson.ts";
 import type { LessonPlayer } from "./player.ts";
 import { TaskPanel } from "./task_panel.tsx";
-import { isForwarded } from "../simulate/timeline/pace.ts";
-import type { RunProps } from "../simulate/timeline/session.ts";
-import { ClientLog } from "../simulate/client_log.tsx";
-import { Instant } from "../simulate/controls.tsx";
-import { MachineView } from "../simulate/machine_view.tsx";
-import { MessageKinds } from "../simulate/message_kinds.tsx";
-import { timedActs } from "../simulate/node_acts.ts";
+import { isForwarded } from "../time_machine/pace.ts";
+import type { RunProps } from "../time_machine/session.ts";
+import { ClientLog } from "../time_machine/views/client_log.tsx";
+import { Instant } from "../time_machine/views/controls.tsx";
+import { MachineView } from "../time_machine/views/machine_view.tsx";
+import { MessageKinds } from "../time_machine/views/message_kinds.tsx";
+import { timedActs } from "../time_machine/views/node_acts.ts";
 import { isStillPicture, Picture } from "./picture.tsx";
 
 /** More would draw the eye away from the ring. */

@@ -7,7 +7,7 @@ import { prefersStillness } from "../../components/motion.ts";
 import type { Lesson } from "./lesson.ts";
 import { LessonPlayer } from "./player.ts";
 import { BROWSER, keepAnswer, type Origin } from "./progress.ts";
-import { createMachine, useTicks } from "../simulate/machine_view.tsx";
+import { createMachine, useTicks } from "../time_machine/views/machine_view.tsx";
 import { Verdict } from "./verdict.tsx";
 import { LessonRun } from "./lesson_run.tsx";
 import { Narration } from "./narration.tsx";

@@ -1,6 +1,6 @@
 /** The instant that a lesson shows beside its question: the scene is set, but nothing is decided. */
-import type { RunView } from "../simulate/timeline/protocol.ts";
-import { keysToShow } from "../simulate/timeline/scene.ts";
+import type { RunView } from "../time_machine/protocol.ts";
+import { keysToShow } from "../time_machine/scene.ts";
 import type { Lesson } from "./lesson.ts";
 
 /** Trees need many keys, and the one that an owner has missed is usually written last. */

@@ -1,9 +1,9 @@
 /** Draws the picture that a lesson names, from the run at the instant that is shown. */
 import { useMemo } from "preact/hooks";
 import type { NodeActs } from "../../components/stage/node_acts.ts";
-import { RunStage } from "../simulate/run_stage.tsx";
-import type { RunView } from "../simulate/timeline/protocol.ts";
-import type { RunProps } from "../simulate/timeline/session.ts";
+import { RunStage } from "../time_machine/views/run_stage.tsx";
+import type { RunView } from "../time_machine/protocol.ts";
+import type { RunProps } from "../time_machine/session.ts";
 import type { Lesson } from "./lesson.ts";
 import { Gossip } from "../pictures/gossip.tsx";
 import { Hashing } from "../pictures/hashing.tsx";

@@ -1,8 +1,8 @@
 /** Where a student is in a lesson, and the playing of its run from stop to stop. */
 import { batch, computed, signal } from "@preact/signals";
-import { paceOf } from "../simulate/timeline/pace.ts";
-import type { RunView } from "../simulate/timeline/protocol.ts";
-import { AUTOMATIC, type TimeMachine, UNCHANGED } from "../simulate/timeline/session.ts";
+import { paceOf } from "../time_machine/pace.ts";
+import type { RunView } from "../time_machine/protocol.ts";
+import { AUTOMATIC, type TimeMachine, UNCHANGED } from "../time_machine/session.ts";
 import type { Lesson } from "./lesson.ts";
 import { openingOf } from "./opening.ts";
 import { type Stop, stopsOf } from "./stops.ts";

@@ -3,7 +3,7 @@
  * for a teacher.
  */
 import { toCsv } from "../../lib/tables/csv.ts";
-import type { LinkedRun } from "../simulate/timeline/link.ts";
+import type { LinkedRun } from "../time_machine/link.ts";
 
 /** Work for a teacher's own lesson is marked, so that `grade` never judges it by a built-in one. */
 export interface Origin {

@@ -3,10 +3,10 @@ import { useSignal } from "@preact/signals";
 import { SecondaryButton } from "../../components/buttons.tsx";
 import { countOptions, SelectField } from "../../components/fields.tsx";
 import { MENU_ACTS } from "../../components/stage/node_acts.ts";
-import { FaultDuration, TimeField } from "../simulate/change_panel.tsx";
-import { timedActs } from "../simulate/node_acts.ts";
-import { FAULT_MS, TIMED_ACTS } from "../simulate/timeline/edits.ts";
-import type { RunProps } from "../simulate/timeline/session.ts";
+import { FaultDuration, TimeField } from "../time_machine/views/change_panel.tsx";
+import { timedActs } from "../time_machine/views/node_acts.ts";
+import { FAULT_MS, TIMED_ACTS } from "../time_machine/edits.ts";
+import type { RunProps } from "../time_machine/session.ts";
 import { ACTS } from "../../lib/simulation/workload/workload_plan.ts";
 import { type Control, keyOf } from "./controls.ts";
 

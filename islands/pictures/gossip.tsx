@@ -11,7 +11,7 @@ import type { NodeActs } from "../../components/stage/node_acts.ts";
 import type { SceneNode } from "../../components/stage/scene.ts";
 import { Stage } from "../../components/stage/stage.tsx";
 import { type Frame, NO_BELIEF } from "../../lib/simulation/time_machine/frame.ts";
-import { Scenes } from "../simulate/timeline/scene.ts";
+import { Scenes } from "../time_machine/scene.ts";
 import type { Instant } from "./parts.tsx";
 
 const ANSWERS = { up: "yes", down: "no", unknown: "?" } as const;

@@ -5,7 +5,7 @@ import type { Ring } from "../../lib/dynamo/ring/ring.ts";
 import type { Token } from "../../lib/dynamo/ring/ring_state.ts";
 import type { Frame } from "../../lib/simulation/time_machine/frame.ts";
 import type { RingChange } from "../../lib/simulation/time_machine/replication.ts";
-import type { Cargo, RunView } from "../simulate/timeline/protocol.ts";
+import type { Cargo, RunView } from "../time_machine/protocol.ts";
 import { ringOfTokens } from "./token_ring.tsx";
 
 interface KeyMove {

@@ -4,7 +4,7 @@ import { bandPath, type Point, pointAt, turnOf } from "../../components/ring/rin
 import { along, type Way, wayPath } from "../../components/stage/layout.ts";
 import { positionOf } from "../../lib/dynamo/ring/position.ts";
 import { listed } from "../../lib/text/format.ts";
-import { messagesWithin, progressOf } from "../simulate/timeline/messages.ts";
+import { messagesWithin, progressOf } from "../time_machine/messages.ts";
 import { hasArrived, isHeld, isTransfer, type KeyMoves } from "./key_moves.ts";
 import { Arrow, CENTRE, Drawing, type Instant, nodeClass } from "./parts.tsx";
 import { discsOf, Key, TokenRing } from "./token_ring.tsx";

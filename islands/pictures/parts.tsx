@@ -4,7 +4,7 @@ import { ownerClass } from "../../components/owner.tsx";
 import type { Point } from "../../components/ring/ring_geometry.ts";
 import { Arrowhead } from "../../components/stage/arrowhead.tsx";
 import type { Frame } from "../../lib/simulation/time_machine/frame.ts";
-import type { RunView } from "../simulate/timeline/protocol.ts";
+import type { RunView } from "../time_machine/protocol.ts";
 
 export interface Instant {
   readonly run: RunView;

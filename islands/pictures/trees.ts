@@ -4,7 +4,7 @@ import { positionOf } from "../../lib/dynamo/ring/position.ts";
 import { Ring } from "../../lib/dynamo/ring/ring.ts";
 import type { Comparison } from "../../lib/simulation/time_machine/comparisons.ts";
 import { plural } from "../../lib/text/format.ts";
-import type { RunView } from "../simulate/timeline/protocol.ts";
+import type { RunView } from "../time_machine/protocol.ts";
 import { type Instant, span } from "./parts.tsx";
 
 /** After the last message of a comparison, a disk has this long to store the key, virtual µs. */

@@ -1,7 +1,7 @@
 /** The page's address says what is on the stage: a plot, an example, or the run of a link. */
 import { signal } from "@preact/signals";
-import { EXAMPLES } from "../simulate/timeline/examples.ts";
-import { LinkError, linkTo, readLink } from "../simulate/timeline/link.ts";
+import { EXAMPLES } from "../time_machine/examples.ts";
+import { LinkError, linkTo, readLink } from "../time_machine/link.ts";
 import type { CartStage } from "./cart_stage.ts";
 import { PlotError, queryOf, readPlot } from "./plot.ts";
 import { FIRST_VIEW, readView } from "./views.ts";

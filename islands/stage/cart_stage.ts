@@ -4,10 +4,10 @@
  */
 import { batch, computed, signal } from "@preact/signals";
 import type { Mark } from "../../lib/simulation/time_machine/marks.ts";
-import { SHOPPERS } from "../simulate/timeline/client_names.ts";
-import { paceFollowing, paceOf } from "../simulate/timeline/pace.ts";
-import type { OperationView, RunView } from "../simulate/timeline/protocol.ts";
-import { type TimeMachine, UNCHANGED } from "../simulate/timeline/session.ts";
+import { SHOPPERS } from "../time_machine/client_names.ts";
+import { paceFollowing, paceOf } from "../time_machine/pace.ts";
+import type { OperationView, RunView } from "../time_machine/protocol.ts";
+import { type TimeMachine, UNCHANGED } from "../time_machine/session.ts";
 import {
   type Act,
   ACTS_MAX,

@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { describeNode } from "../../components/stage/scene.ts";
 import { runScenario } from "../../lib/simulation/run.ts";
 import { staged } from "./testing/time_machine.ts";
-import { EXAMPLES } from "../simulate/timeline/examples.ts";
-import { Scenes } from "../simulate/timeline/scene.ts";
-import { storyOf, troubleOf } from "../simulate/timeline/story.ts";
+import { EXAMPLES } from "../time_machine/examples.ts";
+import { Scenes } from "../time_machine/scene.ts";
+import { storyOf, troubleOf } from "../time_machine/story.ts";
 import { figuresOf } from "./figures.ts";
 import { ACTS_MAX, FIRST_PLOT, PlotError, queryOf, readPlot, turned } from "./plot.ts";
 

@@ -3,7 +3,7 @@ import { hasSeen } from "../../lib/dynamo/versions/versions.ts";
 import { listed, plural } from "../../lib/text/format.ts";
 import { ClockPair } from "../pictures/clock_pair.tsx";
 import { type DrawnVersion, VersionGraph, versionsOf } from "../pictures/versions.tsx";
-import { clientName } from "../simulate/timeline/client_names.ts";
+import { clientName } from "../time_machine/client_names.ts";
 import { Caption, type ViewProps } from "./view_parts.tsx";
 
 /** More rows could not be read on a laptop. */

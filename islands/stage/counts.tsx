@@ -1,7 +1,7 @@
 /** What all clients have met so far, beside what they met with the knobs as they were before. */
 import { useComputed } from "@preact/signals";
 import { QuietButton } from "../../components/buttons.tsx";
-import type { RunView } from "../simulate/timeline/protocol.ts";
+import type { RunView } from "../time_machine/protocol.ts";
 import type { CartStage } from "./cart_stage.ts";
 import { figuresOf } from "./figures.ts";
 import { describeKnobs } from "./plot.ts";

@@ -2,7 +2,7 @@
 import { quantileOf } from "../../lib/stats/intervals.ts";
 import type { Mark, MarkKind } from "../../lib/simulation/time_machine/marks.ts";
 import { formatCount, formatMs } from "../../lib/text/format.ts";
-import type { OperationView, RunView } from "../simulate/timeline/protocol.ts";
+import type { OperationView, RunView } from "../time_machine/protocol.ts";
 
 interface Figure {
   readonly name: string;

@@ -1,6 +1,6 @@
 /** What has been done on the stage: its knobs, and its acts in the order of time. The address holds both. */
 import { plural } from "../../lib/text/format.ts";
-import { SHOPPERS } from "../simulate/timeline/client_names.ts";
+import { SHOPPERS } from "../time_machine/client_names.ts";
 
 export interface Knobs {
   readonly nodes: number;

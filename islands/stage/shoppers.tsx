@@ -3,10 +3,10 @@ import { useComputed } from "@preact/signals";
 import { useMemo } from "preact/hooks";
 import { QuietButton, SecondaryButton } from "../../components/buttons.tsx";
 import { InlineChip } from "../../components/stage/chips.tsx";
-import { SHOPPERS } from "../simulate/timeline/client_names.ts";
-import type { RunView } from "../simulate/timeline/protocol.ts";
-import { Scenes } from "../simulate/timeline/scene.ts";
-import { troubleOf } from "../simulate/timeline/story.ts";
+import { SHOPPERS } from "../time_machine/client_names.ts";
+import type { RunView } from "../time_machine/protocol.ts";
+import { Scenes } from "../time_machine/scene.ts";
+import { troubleOf } from "../time_machine/story.ts";
 import type { CartStage } from "./cart_stage.ts";
 import { CART } from "./scenario.ts";
 

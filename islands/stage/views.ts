@@ -2,8 +2,8 @@
 import { isTransfer } from "../pictures/key_moves.ts";
 import { span } from "../pictures/parts.tsx";
 import { comparisonsFor } from "../pictures/trees.ts";
-import { type Pace, paceFollowing, paceThrough } from "../simulate/timeline/pace.ts";
-import type { RunView } from "../simulate/timeline/protocol.ts";
+import { type Pace, paceFollowing, paceThrough } from "../time_machine/pace.ts";
+import type { RunView } from "../time_machine/protocol.ts";
 import { wrong } from "./plot.ts";
 import { CART, REST_MS, type Staging } from "./scenario.ts";
 

@@ -12,7 +12,7 @@ import { hasArrived, keyMovesOf } from "../pictures/key_moves.ts";
 import { comparisonsFor, treesOf } from "../pictures/trees.ts";
 import { versionsOf } from "../pictures/versions.tsx";
 import { staged } from "./testing/time_machine.ts";
-import { Scenes } from "../simulate/timeline/scene.ts";
+import { Scenes } from "../time_machine/scene.ts";
 import { STOCK } from "./stock.ts";
 import { ViewPanel, ViewTabs } from "./view_tabs.tsx";
 import { readView, VIEWS } from "./views.ts";

@@ -1,7 +1,7 @@
 /** The page's address holds the question, and each edit is a step in the browser's history. */
 import { effect, signal } from "@preact/signals";
 import type { RunView } from "../../contract/run_api.ts";
-import { LinkError, linkQuestion, readLinkedQuestion } from "../simulate/timeline/link.ts";
+import { LinkError, linkQuestion, readLinkedQuestion } from "../time_machine/link.ts";
 import { type Editor, readQuestion } from "./editor.ts";
 import { objectOf, type Question } from "./question.ts";
 

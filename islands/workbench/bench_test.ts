@@ -7,7 +7,7 @@ import { editable } from "../../lib/simulation/time_machine/timeline.ts";
 import { ask } from "../../tests/own_results.ts";
 import { until } from "../../tests/until.ts";
 import { pointsWorker } from "../../tests/worker_on_thread.ts";
-import { readLink } from "../simulate/timeline/link.ts";
+import { readLink } from "../time_machine/link.ts";
 import { Bench } from "./bench.ts";
 import { Editor } from "./editor.ts";
 import { withoutNamedFile } from "./named_files.ts";

@@ -1,16 +1,12 @@
 import assert from "node:assert/strict";
-import type { LinkedRun } from "../../islands/simulate/timeline/link.ts";
+import type { LinkedRun } from "../../islands/time_machine/link.ts";
 import { type Lesson, readLesson } from "../../islands/lesson/lesson.ts";
 import { stopsOf } from "../../islands/lesson/stops.ts";
 import { judge, type Step, type Task } from "../../islands/lesson/task.ts";
-import { FAULT_MS, nodeFault, TIMED_ACTS } from "../../islands/simulate/timeline/edits.ts";
-import type { RunView } from "../../islands/simulate/timeline/protocol.ts";
-import { type TimelineScope, TimelineServer } from "../../islands/simulate/timeline/server.ts";
-import {
-  type TimelinePort,
-  TimeMachine,
-  UNCHANGED,
-} from "../../islands/simulate/timeline/session.ts";
+import { FAULT_MS, nodeFault, TIMED_ACTS } from "../../islands/time_machine/edits.ts";
+import type { RunView } from "../../islands/time_machine/protocol.ts";
+import { type TimelineScope, TimelineServer } from "../../islands/time_machine/server.ts";
+import { type TimelinePort, TimeMachine, UNCHANGED } from "../../islands/time_machine/session.ts";
 import { EXERCISES, LESSONS } from "./lessons.ts";
 
 /** The lesson's run as the page has it, after the steps were taken as the tab Change takes them. */

@@ -26,7 +26,7 @@ import {
 } from "../../../lib/experiments/report/result.ts";
 import { RELEASE } from "../../../lib/simulation/scenario/release.ts";
 import { formatMs } from "../../../lib/text/format.ts";
-import { linkTo } from "../../simulate/timeline/link.ts";
+import { linkTo } from "../../time_machine/link.ts";
 import type { Checked } from "./check.ts";
 
 /** The points of a run in the page, or the result of one on the dashboard. */

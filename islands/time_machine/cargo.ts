@@ -1,0 +1,26 @@
+/** What a message is about: its key, its client's request, and the versions in it. */
+import type { RecordedMessage } from "../../lib/simulation/time_machine/recorder.ts";
+import type { Timeline } from "../../lib/simulation/time_machine/timeline.ts";
+import type { Cargo } from "./protocol.ts";
+
+/** The fields that requests and replies have in common. A forward wraps another of them. */
+interface Content {
+  readonly key?: string;
+  readonly value?: string;
+  readonly siblings?: readonly { readonly value: string | null }[];
+  readonly request?: Content;
+  readonly reply?: Content;
+}
+
+export function cargoOf(message: RecordedMessage, timeline: Timeline): Cargo | null {
+  const { things, requests, operations } = timeline;
+  const outer = message.content as Content;
+  const content = outer.request ?? outer.reply ?? outer;
+  const operation = requests.operationOf(message);
+  if (operations[operation - 1]?.kind === "list") return { key: null, operation, writes: [] };
+  const key = operations[operation - 1]?.key ?? content.key ?? (message.about as Content)?.key;
+  if (key === undefined) return null;
+  const values = content.siblings?.map(({ value }) => value) ??
+    (content.value === undefined ? [] : [content.value]);
+  return { key, operation, writes: values.map((value) => things.writerOf(value)) };
+}

@@ -1,0 +1,14 @@
+/** What the clients of a run are called. */
+import type { Scenario } from "../../lib/simulation/scenario/scenario.ts";
+
+/** The name of the front page's scenario. Its shoppers keep their names in its files and links. */
+export const CART_SCENARIO = "one cart and two shoppers";
+export const SHOPPERS = ["Ann", "Bob"] as const;
+
+export function shoppersOf({ name }: Scenario): readonly string[] {
+  return name === CART_SCENARIO ? SHOPPERS : [];
+}
+
+export function clientName(scenario: Scenario, client: number): string {
+  return shoppersOf(scenario)[client] ?? `Client ${client + 1}`;
+}

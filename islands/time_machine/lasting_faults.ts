@@ -1,0 +1,114 @@
+/** The acts of a node's menu and of the split's button, as faults that last until an act undoes them. */
+import type { NodeAct } from "../../components/stage/node_acts.ts";
+import { DURATION_MS_MAX, endOf, type Fault, isStopped } from "../../lib/faults/faults.ts";
+
+const WIPED_DOWN_MS = 200;
+
+/** A scenario's faults at one instant. Each change returns the new list. */
+export class LastingFaults {
+  /** `ids`: all machines of the scenario, also those that have not joined yet. */
+  constructor(
+    private readonly faults: readonly Fault[],
+    private readonly ids: readonly string[],
+    private readonly atMs: number,
+  ) {}
+
+  /** The machines that have been told to join by now, or never had to be, and not to leave. */
+  get members(): string[] {
+    const isOut = ({ kind, atMs }: Fault) =>
+      kind === "join"
+        ? atMs > this.atMs
+        : ["leave", "remove", "replace"].includes(kind) && atMs <= this.atMs;
+    return this.ids.filter((id) => !this.faults.some((fault) => isOf(id, fault) && isOut(fault)));
+  }
+
+  /** The members that answer. */
+  get running(): string[] {
+    return this.members.filter((id) => !isStopped(this.faults, id, this.atMs));
+  }
+
+  /** The nodes that a split has cut off. */
+  get farSide(): readonly string[] {
+    const split = this.active.findLast((fault) => fault.kind === "partition");
+    return split?.groups.slice(1).flat() ?? [];
+  }
+
+  /** What can be done to the node. `n` is the cluster's N, so many members must stay. */
+  offered(node: string, n: number): NodeAct[] {
+    const has = (isMeant: (fault: Fault) => boolean) =>
+      this.active.some((fault) => isOf(node, fault) && isMeant(fault));
+    const isRemoved = this.faults.some((fault) =>
+      isOf(node, fault) && ["remove", "replace"].includes(fault.kind) && fault.atMs <= this.atMs
+    );
+    if (isRemoved || !this.ids.includes(node)) return [];
+    const [isDown, isPaused] = [has(isOutage), has(({ kind }) => kind === "pause")];
+    const { members } = this;
+    const mayGo = members.filter((id) => id !== node).length >= n &&
+      (members.includes(node) || isDown);
+    return [
+      ...isDown ? ["restart"] as const : ["crash", isPaused ? "resume" : "pause"] as const,
+      ...members.length < 2 ? [] : [this.farSide.length === 0 ? "cut" : "move"] as const,
+      "wipe",
+      ...mayGo ? ["remove"] as const : [],
+    ];
+  }
+
+  after(act: NodeAct, node: string): Fault[] {
+    const { faults, atMs, farSide } = this;
+    const ending = (isMeant: (fault: Fault) => boolean) =>
+      this.endingNow((fault) => isOf(node, fault) && isMeant(fault));
+    const isPause = ({ kind }: Fault) => kind === "pause";
+    switch (act) {
+      case "crash":
+        return [...ending(isPause), { kind: "crash", node, atMs, downMs: DURATION_MS_MAX }];
+      case "restart":
+        return ending(isOutage);
+      case "pause":
+        return [...faults, { kind: "pause", node, atMs, forMs: DURATION_MS_MAX }];
+      case "resume":
+        return ending(isPause);
+      case "wipe":
+        return [...ending(isPause), { kind: "wipe", node, atMs, downMs: WIPED_DOWN_MS }];
+      case "remove":
+        // A node that runs hands its data over. One that does not is given up, with its data.
+        return isStopped(faults, node, atMs)
+          ? [...faults, { kind: "remove", node, atMs, force: true }]
+          : [...faults, { kind: "leave", node, atMs, ends: true }];
+      default:
+        return this.splitOff(
+          farSide.includes(node) ? farSide.filter((id) => id !== node) : [...farSide, node],
+        );
+    }
+  }
+
+  /** With none or all of the members, the network is whole. Nodes that join later are on the near side. */
+  splitOff(far: readonly string[]): Fault[] {
+    const others = this.endingNow(({ kind }) => kind === "partition");
+    if (far.length === 0 || this.members.every((id) => far.includes(id))) return others;
+    const groups = [this.ids.filter((id) => !far.includes(id)), far];
+    const { atMs } = this;
+    return [...others, { kind: "partition", groups, how: "drop", atMs, forMs: DURATION_MS_MAX }];
+  }
+
+  private get active(): Fault[] {
+    return this.faults.filter((fault) => fault.atMs <= this.atMs && this.atMs < endOf(fault));
+  }
+
+  private endingNow(isChosen: (fault: Fault) => boolean): Fault[] {
+    const { atMs, active } = this;
+    return this.faults.flatMap((fault): Fault[] => {
+      if (!isChosen(fault) || !active.includes(fault)) return [fault];
+      const ms = Math.round((atMs - fault.atMs) * 1_000) / 1_000;
+      if (ms === 0) return [];
+      return ["forMs" in fault ? { ...fault, forMs: ms } : { ...fault, downMs: ms } as Fault];
+    });
+  }
+}
+
+function isOf(node: string, fault: Fault): boolean {
+  return "node" in fault && fault.node === node;
+}
+
+function isOutage(fault: Fault): boolean {
+  return "downMs" in fault;
+}

@@ -1,0 +1,123 @@
+/**
+ * A run as a link. The fragment of the page's address holds the scenario as it was opened, what was
+ * added by hand, the instant, and the trace hash: who opens the link sees the same run, or is told
+ * that another version of this program made it.
+ */
+import type { Fault } from "../../lib/faults/faults.ts";
+import type { ScriptedOperation } from "../../lib/simulation/workload/workload_plan.ts";
+
+export interface LinkedRun {
+  /** As it was opened: an object, or the text of a file. */
+  readonly scenario: unknown;
+  readonly faults: readonly Fault[];
+  readonly operations: readonly ScriptedOperation[];
+  /** The bug that the nodes have, by its name in `mutants.ts`; null if they are correct. */
+  readonly mutant: string | null;
+  /** Virtual µs. */
+  readonly at: number;
+  readonly traceHash: string;
+  /** The key of a request that ends `at`. It is followed, and the answer is explained. */
+  readonly key?: string;
+}
+
+/** Browsers and chat programs cut longer links off. */
+export const LINK_CHARACTERS_MAX = 8_192;
+const RUN = "#run=";
+const QUESTION = "#question=";
+const LESSON = "#lesson=";
+/** A small link can unpack to much text. */
+const TEXT_BYTES_MAX = 10 * 2 ** 20;
+
+export class LinkError extends Error {
+  override name = "LinkError";
+}
+
+/** The fragment with its `#`; null if it would be too long. */
+export function linkTo(run: LinkedRun, charactersMax?: number): Promise<string | null> {
+  return packed(RUN, run, charactersMax);
+}
+
+/** The same for a lesson. */
+export function linkLesson(lesson: unknown): Promise<string | null> {
+  return packed(LESSON, lesson);
+}
+
+/** The lesson of a fragment, not yet checked; null if there is none in it. Throws {@link LinkError}. */
+export function readLinkedLesson(fragment: string): Promise<unknown> {
+  return unpacked(LESSON, fragment);
+}
+
+/** The same two for a question of the workbench. */
+export function linkQuestion(question: unknown): Promise<string | null> {
+  return packed(QUESTION, question);
+}
+
+export function readLinkedQuestion(fragment: string): Promise<unknown> {
+  return unpacked(QUESTION, fragment);
+}
+
+/** The run of a fragment; null if there is none in it. Throws {@link LinkError}. */
+export async function readLink(fragment: string): Promise<LinkedRun | null> {
+  const run = await unpacked(RUN, fragment);
+  if (run === null || isLinkedRun(run)) return run;
+  throw new LinkError(
+    "This link was made by another version of this page, which differs too much.",
+  );
+}
+
+async function packed(
+  prefix: string,
+  value: unknown,
+  charactersMax = LINK_CHARACTERS_MAX,
+): Promise<string | null> {
+  const bytes = await through(
+    new TextEncoder().encode(JSON.stringify(value)),
+    new CompressionStream("deflate-raw"),
+  );
+  if (bytes.length > charactersMax) return null;
+  const fragment = prefix + base64url(bytes);
+  return fragment.length <= charactersMax ? fragment : null;
+}
+
+async function unpacked(prefix: string, fragment: string): Promise<unknown> {
+  if (!fragment.startsWith(prefix)) return null;
+  try {
+    const bytes = bytesOf(fragment.slice(prefix.length));
+    const text = await through(bytes, new DecompressionStream("deflate-raw"));
+    return JSON.parse(new TextDecoder().decode(text));
+  } catch {
+    throw new LinkError("This link is incomplete: ask for it again, or for its content as a file.");
+  }
+}
+
+function isLinkedRun(run: unknown): run is LinkedRun {
+  if (typeof run !== "object" || run === null) return false;
+  const { scenario, faults, operations, mutant, at, traceHash } = run as Partial<LinkedRun>;
+  return scenario !== undefined && Array.isArray(faults) && Array.isArray(operations) &&
+    (mutant === null || typeof mutant === "string") && typeof at === "number" &&
+    typeof traceHash === "string";
+}
+
+async function through(
+  bytes: Uint8Array<ArrayBuffer>,
+  stream: CompressionStream | DecompressionStream,
+): Promise<Uint8Array<ArrayBuffer>> {
+  const parts: Uint8Array[] = [];
+  let size = 0;
+  for await (const part of new Blob([bytes]).stream().pipeThrough(stream)) {
+    size += part.length;
+    if (size > TEXT_BYTES_MAX) throw new LinkError("This link unpacks to more than 10 MiB.");
+    parts.push(part);
+  }
+  return new Uint8Array(await new Blob(parts as Uint8Array<ArrayBuffer>[]).arrayBuffer());
+}
+
+function base64url(bytes: Uint8Array): string {
+  const text = Array.from(bytes, (byte) => String.fromCharCode(byte)).join("");
+  return btoa(text).replaceAll("+", "-").replaceAll("/", "_").replace(/=+$/, "");
+}
+
+function bytesOf(text: string): Uint8Array<ArrayBuffer> {
+  const binary = atob(text.replaceAll("-", "+").replaceAll("_", "/"));
+  return Uint8Array.from(binary, (character) => character.charCodeAt(0));
+}

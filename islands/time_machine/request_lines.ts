@@ -1,0 +1,70 @@
+/** The requests of the clients in words, as far as they have come at an instant. */
+import { quotedValues } from "../../lib/simulation/time_machine/things.ts";
+import { clientName } from "./client_names.ts";
+import type { OperationView, RunView } from "./protocol.ts";
+
+const RULES = { latest: "last writer wins", union: "the union", set: "the set" } as const;
+
+interface RequestLine {
+  readonly id: number;
+  readonly key: string | undefined;
+  /** When it was sent, virtual µs. */
+  readonly at: number;
+  readonly request: string;
+  readonly result: string;
+  readonly state: "waiting" | "ok" | "failed";
+}
+
+/** The latest `most` requests that had begun at `at` (virtual µs), and how many came before them. */
+export function requestLines(
+  { operations, scenario }: Pick<RunView, "operations" | "scenario">,
+  at: number,
+  most: number,
+): { readonly lines: readonly RequestLine[]; readonly earlier: number } {
+  const begun = operations.filter(({ startedAt, client }) => startedAt <= at && client >= 0);
+  const lines = begun.slice(-most).map((operation): RequestLine => {
+    const { id, key, startedAt, endedAt, outcome } = operation;
+    const state = endedAt > at ? "waiting" : outcome === "ok" ? "ok" : "failed";
+    const result = state === "waiting" ? "waiting …" : resultOf(operation);
+    return {
+      id,
+      key,
+      at: startedAt,
+      request: requestOf(operation, clientName(scenario, operation.client)),
+      result,
+      state,
+    };
+  });
+  return { lines, earlier: begun.length - lines.length };
+}
+
+function requestOf(
+  { id, kind, key, node, values, listing }: OperationView,
+  client: string,
+): string {
+  if (listing !== undefined) return `#${id} ${client} lists ${listing.asked} via ${node}:`;
+  const what = kind === "put"
+    ? `writes ${quotedValues(values)} to`
+    : kind === "get"
+    ? "reads"
+    : "deletes";
+  return `#${id} ${client} ${what} ${key} via ${node}:`;
+}
+
+function resultOf({ kind, outcome, values, merged, acks, reason, listing }: OperationView): string {
+  if (listing?.page !== undefined) return listing.page;
+  if (reason === "range-lost") {
+    if (kind === "list") return "failed (a range is lost)";
+    return kind === "get"
+      ? "failed (no value was found, but the key’s range is lost)"
+      : "failed (the key’s range is lost or in doubt)";
+  }
+  if (outcome !== "ok") {
+    return `${outcome === "failed" ? "failed" : "outcome unknown"} (${reason ?? "no answer"})`;
+  }
+  const nodes = acks.join(", ");
+  if (kind !== "get") return `confirmed by ${nodes}`;
+  const siblings = values.length > 1 ? `${values.length} siblings, ` : "";
+  if (merged !== undefined) return `${siblings}${RULES[merged.rule]} gives “${merged.value}”`;
+  return `${siblings}${quotedValues(values)} from ${nodes}`;
+}

@@ -1,0 +1,274 @@
+/** A simulated run at one instant, as the stage draws it. */
+import type { Chip, Copy, Flight, Scene, SceneNode } from "../../components/stage/scene.ts";
+import { Ring } from "../../lib/dynamo/ring/ring.ts";
+import {
+  sameSiblings,
+  type Version,
+  versioning,
+  type VersionMode,
+} from "../../lib/dynamo/versions/versions.ts";
+import {
+  describeActor,
+  describeContext,
+  describeDot,
+} from "../../lib/simulation/report/describe.ts";
+import type { CopyFrame, Frame, NodeFrame } from "../../lib/simulation/time_machine/frame.ts";
+import { plural } from "../../lib/text/format.ts";
+import { actorNames } from "../cluster/keys/sibling_clocks.ts";
+import { clientName, shoppersOf } from "./client_names.ts";
+import { asDrawn, messagesWithin, progressOf } from "./messages.ts";
+import type { OperationView, RunView } from "./protocol.ts";
+import { quorumOf } from "./quorum.ts";
+import { seatsOf } from "./seating.ts";
+
+const KEYS_MAX = 200;
+/** More at once would be a cloud. */
+const FLIGHTS_MAX = 120;
+const QUORUMS_MAX = 2;
+const TOMBSTONE: Chip = { mark: 0, text: "(deleted)", parents: [], writer: "" };
+
+/** The keys that can be looked at. The first one is shown unless another is chosen. */
+export function keysToShow({ marks, operations, scenario }: RunView): string[] {
+  const first = marks.find(({ kind }) => kind === "hint") ??
+    marks.find(({ key }) => key !== undefined);
+  const shopping = operations.find(({ client }) => client in shoppersOf(scenario));
+  const keys = [(first ?? shopping)?.key ?? [], operations.flatMap(({ key }) => key ?? [])].flat();
+  return [...new Set(keys)].slice(0, KEYS_MAX);
+}
+
+interface SceneOptions {
+  /** The requests whose quorums are drawn, in place of the latest ones. */
+  readonly requests?: readonly number[] | undefined;
+  /** Leaves out the messages of all else. */
+  readonly areAlone?: boolean;
+  /** Leaves out the messages that are about no key and no request, such as gossip. */
+  readonly isQuiet?: boolean;
+  /** Nodes to mark, because they differ from those of another run. */
+  readonly differing?: ReadonlySet<string>;
+}
+
+/** The scenes of one run, seen from one key. */
+export class Scenes {
+  private readonly requests: readonly OperationView[];
+  private readonly chips = new Map<number, Chip>();
+  private readonly shoppers: readonly string[];
+  private walk = { version: "", owners: [] as readonly string[], list: [] as readonly string[] };
+
+  constructor(private readonly run: RunView, private readonly key: string | null) {
+    this.requests = run.operations.filter((each) => each.key === key && each.client >= 0);
+    this.shoppers = shoppersOf(run.scenario);
+    for (const { id, kind, values, parents, client } of this.requests) {
+      if (kind !== "put") continue;
+      this.chips.set(id, {
+        mark: this.chips.size + 1,
+        text: values.join(),
+        parents: parents.map((parent) => this.chipOf(parent).mark),
+        writer: clientName(run.scenario, client),
+      });
+    }
+  }
+
+  chipOf(write: number): Chip {
+    return this.chips.get(write) ?? TOMBSTONE;
+  }
+
+  /** `at` is in virtual µs, and may be a little ahead of the frame. */
+  sceneOf(frame: Frame, at: number, options: SceneOptions = {}): Scene {
+    const shown = this.shownRequests(at, options.requests);
+    const seats = seatsOf(this.run, frame, this.key);
+    return {
+      key: this.key,
+      nodes: this.nodesOf(frame, at, shown, options.differing)
+        .toSorted((a, b) => (seats.get(a.id) ?? 0) - (seats.get(b.id) ?? 0)),
+      seats,
+      clients: this.shoppers.length > 0 ? this.shoppers : ["clients"],
+      sides: frame.groups,
+      quorums: shown.map((each) =>
+        quorumOf(each, at, this.clientOf(each), (id) => this.chipOf(id))
+      ),
+      flights: this.flightsAt(at, options),
+    };
+  }
+
+  /** Beside the shoppers, other clients have no place on the stage. */
+  private clientOf({ client }: Pick<OperationView, "client">): number | null {
+    if (this.shoppers.length === 0) return 0;
+    return client >= 0 && client < this.shoppers.length ? client : null;
+  }
+
+  /** The latest request of each of the last two clients that have reached a coordinator. */
+  private shownRequests(at: number, only: readonly number[] | undefined): OperationView[] {
+    const begun = this.requests.filter(({ id, startedAt }) =>
+      startedAt <= at && (only?.includes(id) ?? true)
+    );
+    const latest = only !== undefined
+      ? begun
+      : [...new Map(begun.map((each) => [each.client, each])).values()];
+    const shown = latest.filter(({ record }) => record !== null && record.begunAt <= at)
+      .toSorted((a, b) => a.id - b.id).slice(-QUORUMS_MAX);
+    // An ended request stays only where its client is to be seen beside it.
+    const mayStay = only !== undefined || this.shoppers.length > 0;
+    return shown.filter(({ endedAt }, i) => mayStay || i === shown.length - 1 || at < endedAt);
+  }
+
+  private nodesOf(
+    frame: Frame,
+    at: number,
+    shown: readonly OperationView[],
+    differing: ReadonlySet<string> = new Set(),
+  ): SceneNode[] {
+    const { owners, list } = this.walkIn(frame);
+    const copies = frame.keys.find(({ key }) => key === this.key)?.copies;
+    // A frame of very many keys lists only some.
+    const isKnown = copies !== undefined || frame.keyCount === frame.keys.length;
+    const standIns = shown.flatMap(({ record }) => record?.replicas ?? [])
+      .filter(({ isOwner, askedAt }) => !isOwner && askedAt <= at).map(({ node }) => node);
+    const repairs = this.readRepairsAt(at);
+    return frame.nodes.filter(({ state }) => state !== "spare").map((node) => {
+      const { id, state, hints } = node;
+      const held = copies?.find((copy) => copy.node === id);
+      const isOwner = owners.includes(id) && state !== "gone";
+      const standsIn = standIns.includes(id) || (held?.hintFor.length ?? 0) > 0;
+      const otherHints = hints.reduce((sum, { count }) => sum + count, 0) -
+        (held?.hintFor.length ?? 0);
+      return {
+        id,
+        state: this.stateOf(node, frame.at, list),
+        isRunning: state === "up",
+        role: isOwner ? "owner" : standsIn ? "stand-in" : null,
+        copy: held !== undefined || (isOwner && isKnown)
+          ? this.copyOf(held, copies, isOwner)
+          : null,
+        hintsFor: held?.hintFor ?? [],
+        repairedBy: repairs.find(({ to }) => to === id)?.from,
+        notes: [
+          ...otherHints > 0 ? [`keeps ${plural(otherHints, "hint")} of other keys`] : [],
+          ...differing.has(id) ? ["differs from the other run"] : [],
+        ],
+        isMarked: differing.has(id),
+      };
+    });
+  }
+
+  /** They stay in sight until the next read or fault. */
+  private readRepairsAt(at: number): RunView["replication"]["readRepairs"] {
+    const since = Math.max(
+      this.requests.findLast(({ kind, startedAt }) => kind === "get" && startedAt <= at)
+        ?.startedAt ?? 0,
+      ...this.run.scenario.faults.map(({ atMs }) => atMs * 1_000).filter((each) => each <= at),
+    );
+    return this.run.replication.readRepairs.filter((each) =>
+      each.key === this.key && each.at <= at && since <= each.at
+    );
+  }
+
+  /** Frames come many times a second, and the ring hardly ever changes. */
+  private walkIn({ ring: { version, state, n } }: Frame): Scenes["walk"] {
+    if (this.key === null || version === this.walk.version) return this.walk;
+    const ring = new Ring(state, n);
+    const range = ring.rangeOfKey(this.key);
+    return this.walk = { version, owners: ring.primaries(range), list: ring.preferenceList(range) };
+  }
+
+  /** A node that was told to leave may not have heard of it, so the scenario is asked. */
+  private stateOf(node: NodeFrame, at: number, list: readonly string[]): string {
+    if (node.state !== "up") return node.state;
+    const told = this.run.scenario.faults.findLast((fault) =>
+      (fault.kind === "leave" || fault.kind === "join") && fault.node === node.id &&
+      fault.atMs * 1_000 <= at
+    );
+    if (told?.kind === "leave") return node.memberStatus === "left" ? "left" : "leaving";
+    return told !== undefined && this.key !== null && !list.includes(node.id) ? "joining" : "up";
+  }
+
+  private copyOf(
+    held: CopyFrame | undefined,
+    all: readonly CopyFrame[] = [],
+    isOwner: boolean,
+  ): Copy {
+    const { mode } = this.run.scenario.config;
+    const own = held?.siblings ?? [];
+    const isAhead = ({ siblings }: CopyFrame) =>
+      siblings !== null && !sameSiblings(siblings, own) &&
+      sameSiblings(versioning(mode).merge(own, siblings), siblings);
+    return {
+      versions: own.map((version, i) => ({
+        ...this.chipOf(held?.writes[i] ?? 0),
+        text: held?.values[i] ?? TOMBSTONE.text,
+        clock: clockOf(version, this.run, this.key),
+      })),
+      isStale: isOwner && held?.siblings !== null && all.some(isAhead),
+      isUnreadable: held?.siblings === null,
+      hintFor: held?.hintFor ?? [],
+    };
+  }
+
+  private flightsAt(at: number, { requests, areAlone, isQuiet }: SceneOptions): Flight[] {
+    const { messages, cargo, typicalUs, processes, operations } = this.run;
+    return messagesWithin(messages, at - typicalUs, at, 4 * FLIGHTS_MAX)
+      .map((message) => asDrawn(message, typicalUs)).filter(({ endedAt }) => endedAt > at)
+      .flatMap((message): Flight[] => {
+        const { index, from, to, kind, isReply, isLost } = message;
+        const { key = null, operation = 0, writes = [] } = cargo[index] ?? {};
+        const client = this.clientOf(operations[operation - 1] ?? { client: 0 });
+        const endOf = (process: number) => process === 0 ? client : processes[process] as string;
+        const [sender, receiver] = [endOf(from), endOf(to)];
+        const isShown = areAlone
+          ? requests?.includes(operation)
+          : key !== null || operation > 0 || !isQuiet;
+        if (!isShown || sender === null || receiver === null) return [];
+        return [{
+          id: index,
+          from: sender,
+          to: receiver,
+          share: progressOf(message, at),
+          kind,
+          isReply,
+          isLost,
+          chips: key === this.key ? writes.map((write) => this.chipOf(write)) : [],
+          isFaint: key !== null && key !== this.key,
+        }];
+      }).slice(0, FLIGHTS_MAX);
+  }
+}
+
+/** Nodes that are in another state, or hold other data, in two runs. */
+export function differingNodes(one: Frame | null, other: Frame | null): ReadonlySet<string> {
+  if (one === null || other === null || one.at !== other.at) return new Set();
+  // Values are compared by name, because their bytes and stamps follow the numbers of the requests.
+  const held = (frame: Frame, node: string) =>
+    JSON.stringify([
+      frame.nodes.find(({ id }) => id === node)?.state,
+      frame.keys.flatMap(({ key, copies }) =>
+        copies.filter((copy) => copy.node === node).map(({ values }) => [key, values])
+      ).sort(),
+    ]);
+  return new Set(one.nodes.map(({ id }) => id).filter((id) => held(one, id) !== held(other, id)));
+}
+
+/**
+ * A node counts under another actor for each key. Beside the shoppers' stock, the full names would be
+ * long from the start, so they get the short names of the versions' graph.
+ */
+export function clockOf(
+  version: Version,
+  { scenario, replication }: RunView,
+  key: string | null,
+): string {
+  const text = describeClock(version, scenario.config.mode);
+  if (shoppersOf(scenario).length === 0) return text;
+  const made = replication.versions.filter((each) => each.key === key);
+  const names = actorNames(made.map(({ version }) => ({ dot: version.dot, seen: version })));
+  const short = new Map([...names].map(([actor, name]) => [describeActor(actor), name]));
+  return text.replace(/[\w/.]+(?=:)/g, (actor) => short.get(actor) ?? actor);
+}
+
+function describeClock(version: Version, mode: VersionMode): string {
+  if (mode === "lww") {
+    return `stamped ${new Date(version.stampUs / 1_000).toISOString().slice(11, -1)}`;
+  }
+  if (mode === "vector-clock") return describeContext(version);
+  const isFirst = version.clock.length === 0 && version.dots === undefined;
+  const seen = isFirst ? "nothing" : describeContext(version).replace(/^\{\} \+ /, "");
+  return `${describeDot(version.dot)}, saw ${seen}`;
+}

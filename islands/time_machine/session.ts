@@ -1,0 +1,446 @@
+/**
+ * The time machine's state in the page: the run, the instant that is shown, and what is selected.
+ * The worker executes runs; this decides what to ask it for.
+ */
+import { batch, computed, type Signal, signal } from "@preact/signals";
+import type { Fault } from "../../lib/faults/faults.ts";
+import type { ExportFormat } from "../../lib/simulation/report/trace_export.ts";
+import { parseJsonText } from "../../lib/simulation/scenario/json_text.ts";
+import { releaseNote } from "../../lib/simulation/scenario/release.ts";
+import type { Scenario } from "../../lib/simulation/scenario/scenario.ts";
+import type { Frame } from "../../lib/simulation/time_machine/frame.ts";
+import type { Mark } from "../../lib/simulation/time_machine/marks.ts";
+import type { Explanation } from "../../lib/simulation/time_machine/why.ts";
+import type { Act } from "../../lib/simulation/workload/workload_plan.ts";
+import { withFault, withRequest } from "./edits.ts";
+import { neighbourOf, type Step } from "./instants.ts";
+import type { LinkedRun } from "./link.ts";
+import { AS_IT_WAS, BY_HAND, EARLIER, isFile, linkedPartsOf, type Origin } from "./origin.ts";
+import { advanced, type Pace } from "./pace.ts";
+import type {
+  FromWorker,
+  MessageStory,
+  OperationView,
+  RunView,
+  Side,
+  ToWorker,
+} from "./protocol.ts";
+import { answerAt } from "./messages.ts";
+
+/** Virtual seconds in a real second. */
+export const SPEEDS: readonly number[] = [
+  0.001,
+  0.002,
+  0.005,
+  0.01,
+  0.02,
+  0.05,
+  0.1,
+  0.2,
+  0.5,
+  1,
+  2,
+  5,
+  10,
+  100,
+  1_000,
+];
+/** In place of a speed: the run is played at its pace. */
+export const AUTOMATIC = 0;
+const US_PER_MS = 1_000;
+export const UNCHANGED = {
+  faults: [],
+  operations: [],
+  at: 0,
+  traceHash: "",
+  mutant: null,
+} as const;
+const QUESTIONS: Partial<Record<Mark["kind"], string>> = {
+  stale: "Why is this read stale?",
+  siblings: "Why are there siblings?",
+  refused: "Why did this request fail?",
+  lost: "Why is this write lost?",
+};
+const NOT_ASKED = { request: 0, at: -1, isOpen: false };
+/** A longer pause of the page does not make the run jump. */
+const TICK_MS_MAX = 100;
+
+interface Selected {
+  readonly request: number;
+  readonly message: number;
+  /** Null until the worker has described it. */
+  readonly story: MessageStory | null;
+}
+
+interface Asked {
+  readonly request: number;
+  readonly title: string;
+  /** When it happened, virtual µs. */
+  readonly at: number;
+  /** Null until the worker has answered. */
+  readonly explanation: Explanation | null;
+}
+
+type FrameMessage = Extract<FromWorker, { kind: "frame" }>;
+
+/** The part of a worker that is used here. */
+export interface TimelinePort {
+  onmessage: ((event: MessageEvent<FromWorker>) => void) | null;
+  postMessage(message: ToWorker): void;
+}
+
+/** What most parts of the page are given: the time machine, and the run that they show. */
+export interface RunProps {
+  readonly machine: TimeMachine;
+  readonly run: RunView;
+}
+
+export class TimeMachine {
+  readonly main = signal<RunView | null>(null);
+  /** After a fork: the run without the latest changes. */
+  readonly other = signal<RunView | null>(null);
+  readonly frames: Readonly<Record<Side, Signal<Frame | null>>> = {
+    main: signal(null),
+    other: signal(null),
+  };
+  /** The instant that is shown, virtual µs. */
+  readonly at = signal(0);
+  /** What happened at the instant of the main frame, in words. */
+  readonly happened = signal<readonly string[]>([]);
+  readonly speed = signal(AUTOMATIC);
+  /** Null where no automatic speed is offered. */
+  readonly pace = signal<Pace | null>(null);
+  /** Playing ends here, virtual µs. */
+  haltAt = Infinity;
+  /** Is told of each run that is ready, and whether a change, its undoing or a file has made it. */
+  onRun: ((run: RunView, isByHand: boolean) => void) | null = null;
+  onExplained: (() => void) | null = null;
+  readonly playing = signal(false);
+  /** How far a run has come that is being executed, virtual µs; null if none is. */
+  readonly progress = signal<number | null>(null);
+  readonly refusal = signal<string | null>(null);
+  readonly node = signal<string | null>(null);
+  /** The key whose copies the ring shows; null leaves the choice to the ring. */
+  readonly key = signal<string | null>(null);
+  readonly message = signal<Selected | null>(null);
+  readonly why = signal<Asked | null>(null);
+  readonly titles = signal<Readonly<Record<Side, string>>>({ main: AS_IT_WAS, other: AS_IT_WAS });
+  /** That of the main run. */
+  private readonly origin = signal<Origin>({
+    source: null,
+    link: UNCHANGED,
+    title: AS_IT_WAS,
+    past: [],
+  });
+  /** That of the run that is being executed, or else of the main one. */
+  private readonly wanted = signal(this.origin.value);
+  readonly past = computed(() => this.wanted.value.past);
+  /** Whether the next change keeps the run so far, to compare the two. */
+  readonly forking = signal(false);
+  /** Whether the link's run had another trace hash: another version of this program made it. */
+  readonly differs = signal(false);
+  /** Says that another release saved the file that was opened; otherwise null. */
+  readonly releaseNote = signal<string | null>(null);
+  /** Who waits for a trace, by request. */
+  private readonly traces = new Map<number, (text: string) => void>();
+  private runs = 0;
+  private requests = 0;
+  private asked = { main: { ...NOT_ASKED }, other: { ...NOT_ASKED } };
+  private readonly arrived: FrameMessage[] = [];
+  /** Where to go when the run that is being opened is ready. */
+  private goal: number | null = null;
+
+  constructor(private readonly port: TimelinePort) {
+    port.onmessage = ({ data }) => this.onMessage(data);
+  }
+
+  // Runs ------------------------------------------------------------------------------------------
+
+  /**
+   * Opens a scenario: its file's text, or the object itself. A link also has what was added by hand,
+   * the instant to show (virtual µs), and the trace hash to expect.
+   */
+  open(scenario: unknown, link: Omit<LinkedRun, "scenario"> = UNCHANGED): void {
+    const { faults, operations, mutant, key } = link;
+    this.key.value = typeof key === "string" ? key : null;
+    this.start(
+      { kind: "open", run: ++this.runs, scenario, faults, operations, mutant },
+      { source: scenario, link, title: AS_IT_WAS, past: [] },
+    );
+  }
+
+  /** Whether the main run, or the one that is being executed, is this scenario without changes. */
+  isOf(scenario: unknown): boolean {
+    return [this.origin.value, this.wanted.value]
+      .some(({ source, past }) => source === scenario && past.length === 0);
+  }
+
+  /** The run as it can be linked to; null while there is none. */
+  get linked(): LinkedRun | null {
+    const run = this.main.value;
+    if (run === null) return null;
+    const at = Math.round(this.at.value);
+    return { ...linkedPartsOf(run.scenario, this.origin.value), at, traceHash: run.traceHash };
+  }
+
+  addFault(fault: Fault): void {
+    this.edit((scenario) => withFault(scenario, fault));
+  }
+
+  /** Sends a request at the instant that is shown. */
+  addRequest(act: Act, key: string, node: string, item = "", options = {}): void {
+    const atUs = Math.round(this.at.value) + 1;
+    this.edit((scenario) =>
+      withRequest(scenario, { act, key, node, atUs, options, ...(item === "" ? {} : { item }) })
+    );
+  }
+
+  /** The run's trace as a file for other tools. */
+  trace(format: ExportFormat): Promise<string> {
+    const request = ++this.requests;
+    this.port.postMessage({ kind: "trace", request, format });
+    return new Promise((resolve) => this.traces.set(request, resolve));
+  }
+
+  /** Shows the run that has confirmed the explanation beside this one. */
+  showRemedy(): void {
+    const asked = this.why.value;
+    const remedy = asked?.explanation?.remedy;
+    if (!remedy) return;
+    this.playing.value = false;
+    this.goTo(asked.at);
+    this.forking.value = true;
+    this.edit(() => remedy.scenario, `The run ${remedy.text}`);
+  }
+
+  undo(): void {
+    const origin = this.origin.value;
+    const last = origin.past.at(-1);
+    if (last === undefined || this.goal !== null) return;
+    if (last.scenario === this.other.value?.scenario) this.join();
+    this.start(
+      { kind: "edit", run: ++this.runs, scenario: last.scenario, fork: false },
+      { ...origin, title: last.title, past: origin.past.slice(0, -1) },
+    );
+  }
+
+  /** Stops comparing. */
+  join(): void {
+    this.other.value = null;
+    this.frames.other.value = null;
+    this.port.postMessage({ kind: "join" });
+  }
+
+  /** Changes the scenario. The change can be undone. A run that is being opened takes none. */
+  edit(change: (scenario: Scenario) => Scenario, title?: string): void {
+    const [origin, run, fork] = [this.origin.value, this.main.value, this.forking.value];
+    if (run === null || this.goal !== null) return;
+    // Without a comparison, changes by hand are what has happened.
+    const isPlain = !fork && this.other.value === null && origin.title === AS_IT_WAS;
+    this.start({ kind: "edit", run: ++this.runs, scenario: change(run.scenario), fork }, {
+      ...origin,
+      title: title ?? (isPlain ? AS_IT_WAS : BY_HAND),
+      past: [...origin.past, { scenario: run.scenario, title: origin.title }],
+    });
+  }
+
+  private start(message: ToWorker, origin: Origin): void {
+    this.wanted.value = origin;
+    this.goal = message.kind === "open" ? origin.link.at : null;
+    this.refusal.value = null;
+    this.progress.value = 0;
+    this.message.value = null;
+    this.why.value = null;
+    this.port.postMessage(message);
+  }
+
+  private onMessage(message: FromWorker): void {
+    if ("run" in message && message.run !== this.runs) return;
+    switch (message.kind) {
+      case "progress":
+        this.progress.value = message.at;
+        break;
+      case "refused":
+        this.progress.value = null;
+        this.refusal.value = message.reason;
+        this.wanted.value = this.origin.value;
+        this.goal = null;
+        break;
+      case "ready": {
+        const isByHand = this.goal === null || isFile(this.wanted.value);
+        batch(() => this.onReady(message.view, message.fork));
+        this.goTo(this.goal ?? this.at.value);
+        this.goal = null;
+        this.onRun?.(message.view, isByHand);
+        break;
+      }
+      case "frame":
+        this.onFrame(message);
+        break;
+      case "traced":
+        this.traces.get(message.request)?.(message.text);
+        this.traces.delete(message.request);
+        break;
+      case "explained": {
+        const asked = this.why.value;
+        if (asked?.request !== message.request) return;
+        this.why.value = { ...asked, explanation: message.explanation };
+        this.onExplained?.();
+        break;
+      }
+      case "described": {
+        const selected = this.message.value;
+        if (selected?.request !== message.request) return;
+        this.message.value = { ...selected, story: message.story };
+      }
+    }
+  }
+
+  private onReady(view: RunView, fork: boolean): void {
+    const origin = this.origin.value = this.wanted.value;
+    const { source, link, title, past } = origin;
+    const titles = this.titles.value;
+    if (this.goal !== null) this.join();
+    // A title changes together with its picture, so frames that are still to come do not count.
+    if (fork) {
+      this.other.value = this.main.value;
+      this.frames.other.value = this.frames.main.value;
+      this.forking.value = false;
+    }
+    const isNewFile = this.goal !== null && typeof source === "string";
+    if (fork || isNewFile || title !== titles.main) this.frames.main.value = null;
+    const kept = titles.main === AS_IT_WAS ? AS_IT_WAS : EARLIER;
+    this.titles.value = { main: title, other: fork ? kept : titles.other };
+    this.asked = { main: { ...NOT_ASKED }, other: { ...NOT_ASKED } };
+    this.progress.value = null;
+    if (past.length === 0) {
+      this.differs.value = link.traceHash !== "" && link.traceHash !== view.traceHash;
+      // A link has the trace hash, which tells for certain.
+      this.releaseNote.value = isFile(origin)
+        ? releaseNote(parseJsonText(`${source}`, "the scenario file"))
+        : null;
+    }
+    this.main.value = view;
+    if (link.key && past.length === 0) this.selectMessage(answerAt(view.messages, link.at));
+  }
+
+  // Time ------------------------------------------------------------------------------------------
+
+  goTo(at: number): void {
+    if (this.goal !== null) this.goal = at;
+    const end = this.main.value?.shownUntil ?? 0;
+    this.at.value = Math.min(end, Math.max(0, at));
+    if (this.at.value === end) this.playing.value = false;
+    this.look();
+  }
+
+  /** Plays or pauses. At the end, it plays from the beginning. */
+  toggle(): void {
+    if (this.at.value === this.main.value?.shownUntil && this.haltAt === Infinity) this.goTo(0);
+    this.playing.value = !this.playing.value;
+  }
+
+  /** Lets `ms` of real time pass. */
+  tick(ms: number): void {
+    batch(() => {
+      for (const message of this.arrived.splice(0)) this.showFrame(message);
+      // Time waits for a changed run, so that none of the change's effect is missed.
+      if (!this.playing.value || this.progress.value !== null) return;
+      const [at, speed, passed] = [this.at.value, this.speed.value, Math.min(ms, TICK_MS_MAX)];
+      const next = speed === AUTOMATIC
+        ? advanced(this.pace.value ?? [], at, passed)
+        : at + passed * US_PER_MS * speed;
+      if (next >= this.haltAt) this.playing.value = false;
+      this.goTo(Math.min(next, this.haltAt));
+    });
+  }
+
+  /** To the next instant with a message or with any event, or back to the last one. */
+  step(direction: 1 | -1, by: Step = "message"): void {
+    const run = this.main.value;
+    if (run === null) return;
+    this.playing.value = false;
+    const at = neighbourOf(run.instants[by], this.at.value, direction);
+    if (at !== null) this.goTo(at);
+  }
+
+  /** To the next or the last mark. */
+  leap(direction: 1 | -1): void {
+    const marks = this.main.value?.marks ?? [];
+    const at = this.at.value;
+    const mark = direction === 1
+      ? marks.find((each) => each.at > at)
+      : marks.findLast((each) => each.at < at);
+    if (mark !== undefined) this.goTo(mark.at);
+  }
+
+  /** Asks for the state at the shown instant, one question at a time. */
+  private look(): void {
+    for (const side of ["main", "other"] as const) {
+      const asked = this.asked[side];
+      const hasRun = (side === "main" ? this.main : this.other).value !== null;
+      const at = Math.round(this.at.value);
+      if (!hasRun || asked.isOpen || asked.at === at) continue;
+      Object.assign(asked, { request: ++this.requests, at, isOpen: true });
+      this.port.postMessage({ kind: "frame", request: asked.request, side, at });
+    }
+  }
+
+  /** While time passes, a frame waits for the next tick: then the page is drawn once, not twice. */
+  private onFrame(message: FrameMessage): void {
+    if (this.playing.value) this.arrived.push(message);
+    else this.showFrame(message);
+  }
+
+  private showFrame({ request, frame, happened }: FrameMessage): void {
+    for (const side of ["main", "other"] as const) {
+      const asked = this.asked[side];
+      if (asked.request !== request) continue;
+      asked.isOpen = false;
+      this.frames[side].value = frame;
+      if (side === "main") this.happened.value = happened;
+    }
+    this.look();
+  }
+
+  // Selecting -------------------------------------------------------------------------------------
+
+  /** Goes to the mark and asks why it happened. */
+  askWhy(mark: Mark | null): void {
+    const index = mark === null ? -1 : this.main.value?.marks.indexOf(mark) ?? -1;
+    if (mark === null || index === -1) {
+      this.why.value = null;
+      return;
+    }
+    const request = this.ask(QUESTIONS[mark.kind] ?? `Why? ${mark.text}`, mark.at, mark.key);
+    this.port.postMessage({ kind: "explain", request, mark: index });
+  }
+
+  /** Goes to the end of a request that was served, and asks what took the time. */
+  askWhyServed({ id, key, kind, endedAt }: OperationView): void {
+    const request = this.ask(
+      `Why did this ${kind === "get" ? "read" : kind === "list" ? "listing" : "write"} succeed?`,
+      endedAt,
+      key,
+    );
+    this.port.postMessage({ kind: "explain-served", request, operation: id });
+  }
+
+  private ask(title: string, at: number, key: string | undefined): number {
+    this.playing.value = false;
+    if (key !== undefined) this.key.value = key;
+    this.goTo(at);
+    this.why.value = { request: ++this.requests, title, at, explanation: null };
+    return this.requests;
+  }
+
+  selectMessage(message: number | null): void {
+    if (message === null) {
+      this.message.value = null;
+      return;
+    }
+    const request = ++this.requests;
+    this.message.value = { request, message, story: null };
+    this.port.postMessage({ kind: "describe", request, message });
+  }
+}

@@ -1,0 +1,129 @@
+/** One sentence for each thing that happens to a key, to stand below the stage. */
+import type { Mark } from "../../lib/simulation/time_machine/marks.ts";
+import { silenceOf } from "../../lib/simulation/time_machine/request_records.ts";
+import { quotedValues } from "../../lib/simulation/time_machine/things.ts";
+import { listed } from "../../lib/text/format.ts";
+import { clientName } from "./client_names.ts";
+import type { OperationView, RunView } from "./protocol.ts";
+
+export interface Happening {
+  /** Virtual µs. */
+  readonly at: number;
+  readonly text: string;
+}
+
+const FAULTS = ["fault", "change"];
+const ROUTINE = ["handoff", "repair"];
+const LOSSES = ["lost", "returned"];
+
+/** In the order of time. `acts` are told in place of the run's faults. */
+export function storyOf(
+  run: RunView,
+  key: string | null,
+  acts?: readonly Happening[],
+): Happening[] {
+  // Repairs that name no key are told unless clients keep other keys changing.
+  const isAlone = run.operations.every((each) => each.key === key || each.act !== "update");
+  const marks = run.marks.filter((mark) =>
+    FAULTS.includes(mark.kind) ? acts === undefined : [...ROUTINE, ...LOSSES].includes(mark.kind) &&
+      (mark.key === key || (mark.key === undefined && isAlone))
+  ).map((mark) => ({ at: mark.at, text: `${lossOf(mark, run) ?? mark.text}.`, kind: mark.kind }));
+  const requests = run.operations.filter((each) => each.key === key && each.client >= 0);
+  // Routine would sound like good news after a loss, until the key is written again.
+  const isAfterLoss = (at: number) =>
+    marks.some((loss) =>
+      LOSSES.includes(loss.kind) && loss.at <= at &&
+      !requests.some(({ kind, startedAt }) =>
+        kind !== "get" && loss.at < startedAt && startedAt <= at
+      )
+    );
+  const news = marks.filter(({ kind, at }) => !ROUTINE.includes(kind) || !isAfterLoss(at));
+  return [...acts ?? [], ...news, ...requests.flatMap((each) => toldOf(each, run))]
+    .toSorted((a, b) => a.at - b.at);
+}
+
+function lossOf({ kind, operations: [id = 0] }: Mark, run: RunView): string | null {
+  const write = run.operations[id - 1];
+  if (kind !== "lost" || write === undefined) return null;
+  const name = clientName(run.scenario, write.client);
+  return `${name}’s write of ${quotedValues(write.values)} is lost: no node has it any more`;
+}
+
+/** What a client would want to know of an ended request by `at`; null if all is as it should be. */
+export function troubleOf(
+  { id, outcome, returned }: OperationView,
+  { marks }: RunView,
+  at: number = Infinity,
+) {
+  const kind = outcome !== "ok" ? "refused" : returned.length > 1 ? "siblings" : null;
+  const markOf = (wanted: string | null) =>
+    marks.find((mark) => mark.kind === wanted && mark.operations[0] === id && mark.at <= at);
+  return markOf("lost") ?? markOf("stale") ?? markOf(kind) ?? null;
+}
+
+function toldOf(operation: OperationView, run: RunView): Happening[] {
+  const { act, kind, key, node, values, client, startedAt, endedAt, record } = operation;
+  const name = clientName(run.scenario, client);
+  const start = kind === "put"
+    ? `${name} sends ${quotedValues(values)} to ${node}.`
+    : kind === "delete"
+    ? `${name} asks ${node} to delete “${key}”.`
+    : `${name} asks ${node} for “${key}”${act === "update" ? ", to change it" : ""}.`;
+  const end = endOf(operation, name, run);
+  const late = (record?.isHeard ? record.replicas : []).filter(({ outcome }) => outcome === "late")
+    .toSorted((a, b) => a.endedAt - b.endedAt);
+  // The get of an update is followed by its put, which is the news by then.
+  const isFollowed = act === "update" && kind === "get";
+  const lates = isFollowed ? [] : late.map((replica, i) => ({
+    at: Math.max(endedAt, replica.endedAt),
+    text: `${end}; ${listed(late.slice(0, i + 1).map((each) => each.node))} answered late.`,
+  }));
+  // These sentences would hide that of a repair, which comes while the answers arrive.
+  const ends = [{ at: endedAt, text: `${end}.` }, ...lates].map(({ at, text }) => {
+    const repaired = run.replication.readRepairs.filter((each) =>
+      kind === "get" && each.key === key && each.from === record?.coordinator &&
+      startedAt <= each.at && each.at <= at
+    ).map(({ to }) => to);
+    return {
+      at,
+      text: repaired.length === 0
+        ? text
+        : `${text} Read repair updates ${listed([...new Set(repaired)])}.`,
+    };
+  });
+  return [{ at: startedAt, text: start }, ...ends];
+}
+
+function endOf(operation: OperationView, name: string, run: RunView): string {
+  const { kind, node, outcome, values, acks, needed, record } = operation;
+  const [what, quorum] = kind === "get" ? ["read", `R = ${needed}`] : ["write", `W = ${needed}`];
+  if (outcome !== "ok") {
+    if (!record?.isHeard) return `${name}’s ${what} ${silenceOf(operation) ?? `failed at ${node}`}`;
+    const answered = record.replicas.filter((each) => each.outcome === "answered");
+    const who = listed(answered.map((each) => each.node));
+    const how = answered.length === 0
+      ? "no node answered"
+      : answered.length < needed
+      ? `only ${who} answered`
+      : answered.length === 1
+      ? `the answer of ${who} did not count`
+      : `not all answers of ${who} counted`;
+    return `${name}’s ${what} failed: ${quorum}, and ${how}`;
+  }
+  if (kind !== "get") {
+    const lead = isAfterFailedRead(operation, run) ? "read failed, but the " : "";
+    return `${name}’s ${lead}write succeeded: ${listed(acks)} stored it (${quorum})`;
+  }
+  const isStale = troubleOf(operation, run)?.kind === "stale";
+  const siblings = values.length > 1 ? `${values.length} siblings, ` : "";
+  return `${name} reads ${siblings}${quotedValues(values)} from ${listed(acks)}` +
+    (isStale ? ", and misses a write that had succeeded" : "");
+}
+
+function isAfterFailedRead({ act, client, startedAt }: OperationView, run: RunView): boolean {
+  return act === "update" &&
+    run.operations.some((each) =>
+      each.kind === "get" && each.client === client && each.endedAt === startedAt &&
+      each.outcome !== "ok"
+    );
+}

@@ -1,0 +1,57 @@
+/** What the clients have written and read up to the shown instant, each with its result. */
+import { useComputed } from "@preact/signals";
+import { useEffect, useRef } from "preact/hooks";
+import { QuietButton } from "../../../components/buttons.tsx";
+import { formatMs, plural } from "../../../lib/text/format.ts";
+import { requestLines } from "../request_lines.ts";
+import type { RunProps } from "../session.ts";
+
+const LINES_MAX = 50;
+
+export function ClientLog(
+  { machine, run, linesMax = LINES_MAX }: RunProps & { readonly linesMax?: number },
+) {
+  // The list is drawn again only when a request begins or ends, not for every frame.
+  const lastChange = useComputed(() => {
+    const now = machine.at.value;
+    let last = -1;
+    for (const { startedAt, endedAt } of machine.main.value?.operations ?? []) {
+      if (startedAt > now) break;
+      last = Math.max(last, endedAt <= now ? endedAt : startedAt);
+    }
+    return last;
+  }).value;
+  const { lines, earlier } = requestLines(run, lastChange, linesMax);
+  const box = useRef<HTMLDivElement>(null);
+  useEffect(() => box.current?.scrollTo(0, box.current.scrollHeight), [lastChange, run]);
+  return (
+    <div
+      class="client-log"
+      ref={box}
+      tabIndex={0}
+      role="region"
+      aria-label="What clients wrote and read"
+    >
+      {lines.length === 0 && <p class="small">No client has sent a request yet.</p>}
+      {earlier > 0 && <p class="small">{plural(earlier, "earlier request")}</p>}
+      <ol class="plain">
+        {lines.map(({ id, key, at, request, result, state }) => (
+          <li key={id} class={`is-${state}`}>
+            <QuietButton
+              class="mark-time"
+              onClick={() => {
+                if (key !== undefined) machine.key.value = key;
+                machine.goTo(at);
+              }}
+            >
+              {formatMs(at / 1_000)}
+            </QuietButton>
+            <span>
+              {request} <span class="client-result">{result}</span>
+            </span>
+          </li>
+        ))}
+      </ol>
+    </div>
+  );
+}

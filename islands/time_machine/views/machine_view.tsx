@@ -1,0 +1,202 @@
+/** A run with everything to look at it: controls, ring, panels, space-time diagram. */
+import { untracked, useSignal, useSignalEffect } from "@preact/signals";
+import { useEffect, useRef } from "preact/hooks";
+import { QuietButton } from "../../../components/buttons.tsx";
+import { everyFrame } from "../../../components/motion.ts";
+import { Tabs } from "../../../components/tabs.tsx";
+import { formatMs } from "../../../lib/text/format.ts";
+import { messagesWithin } from "../messages.ts";
+import { type RunProps, TimeMachine } from "../session.ts";
+import { ChangePanel, MessagePanel } from "./change_panel.tsx";
+import { ClientLog } from "./client_log.tsx";
+import { Controls, Instant, useKeys } from "./controls.tsx";
+import { MessageKinds } from "./message_kinds.tsx";
+import { acceptLoss, lastingActs } from "./node_acts.ts";
+import { RunStage } from "./run_stage.tsx";
+import { BeliefsPanel, KeysPanel, MarksPanel } from "./panels.tsx";
+import { type InLesson, RunPanel } from "./run_panel.tsx";
+import { SpaceTime } from "./space_time.tsx";
+import { WhyPanel } from "./why_panel.tsx";
+
+const SPANS_MS: readonly number[] = [2, 5, 10, 20, 50, 100, 200, 500, 1_000, 5_000];
+const SPAN_MS = 20;
+
+/** A time machine with its worker. Null on the server and without scripts. */
+export function createMachine(script: string | null): TimeMachine | null {
+  if (typeof document === "undefined" || script === null) return null;
+  return new TimeMachine(new Worker(script, { type: "module" }));
+}
+
+/** Lets the machine's time pass while it plays. At rest the page asks for no frame of the screen. */
+export function useTicks(machine: TimeMachine | undefined): void {
+  useSignalEffect(() => {
+    if (machine?.playing.value) return everyFrame((ms) => machine.tick(Math.max(0, ms)));
+    // A state that arrived just before the halt still waits to be shown.
+    untracked(() => machine?.tick(0));
+    return undefined;
+  });
+}
+
+interface MachineProps extends RunProps {
+  /** Given on a lesson's page. */
+  readonly lesson?: InLesson;
+  /** The page has the picture and the explanation elsewhere. */
+  readonly isDrawer?: boolean;
+  readonly onCloseWhy?: () => void;
+}
+
+/**
+ * Reads no signal that changes with each frame: only the parts that show time are drawn again while
+ * it passes.
+ */
+export function MachineView({ machine, run, lesson, isDrawer = false, onCloseWhy }: MachineProps) {
+  const other = machine.other.value;
+  useKeys(machine, !isDrawer);
+  const sides = other === null
+    ? [["main", run]] as const
+    : [["main", run], ["other", other]] as const;
+  const top = useRef<HTMLDivElement>(null);
+  // A comparison is read from its first title on.
+  useEffect(() => {
+    const isAbove = (top.current?.getBoundingClientRect().top ?? 0) < 0;
+    if (other !== null && isAbove && !isDrawer) top.current?.scrollIntoView();
+  }, [other]);
+  return (
+    <div ref={top} class={`time-machine ${other === null ? "is-single" : ""}`}>
+      {machine.refusal.value !== null && !isDrawer && (
+        <p class="problem" role="alert">{machine.refusal.value}</p>
+      )}
+      {machine.differs.value && (
+        <p class="problem" role="status">
+          This run differs from the one that was linked: another version of this program made it.
+        </p>
+      )}
+      {machine.releaseNote.value !== null && (
+        <p class="problem" role="status">{machine.releaseNote.value}</p>
+      )}
+      <Controls machine={machine} run={run} isPlain={lesson?.panel !== undefined} />
+      {lesson?.panel === undefined && <Happened machine={machine} />}
+      <div class={`time-views ${other === null ? "" : "is-forked"}`}>
+        {!isDrawer && sides.map(([side, view]) => (
+          <figure key={side}>
+            {other !== null && (
+              <figcaption>
+                {machine.titles.value[side]}{" "}
+                {side === "other" && (
+                  <QuietButton onClick={() => machine.join()}>Close</QuietButton>
+                )}
+              </figcaption>
+            )}
+            {(other === null ? lesson?.picture : null) ??
+              (
+                <RunStage
+                  machine={machine}
+                  side={side}
+                  run={view}
+                  layer="partitions"
+                  acts={lesson === undefined && side === "main"
+                    ? lastingActs(machine, view)
+                    : undefined}
+                  onAcceptLoss={lesson === undefined && side === "main"
+                    ? () => acceptLoss(machine)
+                    : undefined}
+                />
+              )}
+          </figure>
+        ))}
+        <div class="time-side">
+          {!isDrawer && <WhyPanel machine={machine} onClose={onCloseWhy} />}
+          <MessagePanel machine={machine} run={run} />
+          {lesson?.panel ?? <Panels machine={machine} run={run} lesson={lesson} />}
+        </div>
+        <div class="time-clients">
+          <h2>What clients wrote and read</h2>
+          <ClientLog machine={machine} run={run} />
+        </div>
+      </div>
+      {lesson?.panel === undefined && <Diagram machine={machine} run={run} />}
+    </div>
+  );
+}
+
+function Panels({ lesson, ...shown }: RunProps & { readonly lesson: InLesson | undefined }) {
+  const tab = useSignal(lesson?.firstTab ?? "marks");
+  const [hasKeys, hasBeliefs] = [tab.value === "keys", tab.value === "beliefs"];
+  const tabs = [
+    { id: "marks", title: "Events", content: <MarksPanel {...shown} /> },
+    { id: "keys", title: "Keys", content: hasKeys && <KeysPanel {...shown} /> },
+    { id: "beliefs", title: "Beliefs", content: hasBeliefs && <BeliefsPanel {...shown} /> },
+    { id: "change", title: "Change", content: <ChangePanel {...shown} /> },
+    { id: "run", title: "Run", content: <RunPanel {...shown} lesson={lesson} /> },
+  ];
+  return (
+    <Tabs
+      label="The run"
+      tabs={tabs}
+      selected={tab.value}
+      onSelect={(id) => tab.value = id}
+    />
+  );
+}
+
+function Diagram({ machine, run }: RunProps) {
+  const spanMs = useSignal(SPAN_MS);
+  return (
+    <div class="time-diagram">
+      <div class="spread time-diagram-head">
+        <h2>
+          Messages around <Instant machine={machine} />
+        </h2>
+        <label>
+          <span class="unseen">Time shown</span>
+          <select
+            value={`${spanMs.value}`}
+            onChange={(event) => spanMs.value = Number(event.currentTarget.value)}
+          >
+            {SPANS_MS.map((ms) => <option key={ms} value={`${ms}`}>{formatMs(ms)} wide</option>)}
+          </select>
+        </label>
+      </div>
+      <SpaceTime machine={machine} run={run} spanUs={spanMs.value * 1_000} />
+      <p class="small time-legend">
+        <MessageKinds run={run} /> Answers are dashed. Choose a message to see what caused it.
+      </p>
+      <InFlight machine={machine} run={run} />
+    </div>
+  );
+}
+
+/** What happened at the instant at which the time stands still. */
+function Happened({ machine }: { readonly machine: TimeMachine }) {
+  return (
+    <p class="time-happened" aria-live="polite">
+      {!machine.playing.value && machine.happened.value.join("; ")}
+    </p>
+  );
+}
+
+const IN_FLIGHT_MAX = 24;
+
+/**
+ * The messages of this instant as buttons, for those who cannot click a line. While time passes nobody
+ * can click them either.
+ */
+function InFlight({ machine, run }: RunProps) {
+  if (machine.playing.value) return <p class="in-flight">Pause to choose a message from a list.</p>;
+  const at = machine.at.value;
+  return (
+    <ul class="plain in-flight" aria-label="Messages on their way">
+      {messagesWithin(run.messages, at, at, IN_FLIGHT_MAX).map(({ index, from, to, kind }) => (
+        <li key={index}>
+          <QuietButton
+            onClick={() =>
+              machine.selectMessage(index)}
+          >
+            {run.processes[from]} → {run.processes[to]}{" "}
+            <span class="small">{run.labels[index] || kind}</span>
+          </QuietButton>
+        </li>
+      ))}
+    </ul>
+  );
+}

@@ -1,0 +1,254 @@
+/** What the time machine shows beside the ring: events, keys, beliefs. */
+import { useComputed } from "@preact/signals";
+import { QuietButton } from "../../../components/buttons.tsx";
+import { DataTable } from "../../../components/data_table.tsx";
+import { EmptyState } from "../../../components/states.tsx";
+import { VersionDrawing } from "../../../components/plots/version_drawing.tsx";
+import {
+  type CopyFrame,
+  type KeyFrame,
+  NO_BELIEF,
+} from "../../../lib/simulation/time_machine/frame.ts";
+import type { Mark, MarkKind } from "../../../lib/simulation/time_machine/marks.ts";
+import { quotedValues } from "../../../lib/simulation/time_machine/things.ts";
+import { formatMs, plural } from "../../../lib/text/format.ts";
+import type { OperationView, RunView } from "../protocol.ts";
+import { clockOf } from "../scene.ts";
+import type { RunProps, TimeMachine } from "../session.ts";
+import {
+  type GraphWrite,
+  type VersionGraph,
+  versionGraph,
+} from "../../../components/plots/version_graph.ts";
+import { MARK_SIGNS } from "./controls.tsx";
+
+type Mode = RunView["scenario"]["config"]["mode"];
+
+const MARKS_SHOWN_MAX = 200;
+const SELF_EXPLAINING: readonly MarkKind[] = ["fault", "change", "hint", "handoff", "repair"];
+
+/** Everything worth a look, each with a button that goes there. */
+export function MarksPanel({ machine, run }: RunProps) {
+  const { marks } = run;
+  // The last marks before this instant, and the next ones.
+  const past = useComputed(() => marks.filter(({ at }) => at <= machine.at.value).length);
+  const middle = past.value;
+  const from = Math.max(0, Math.min(middle - 100, marks.length - MARKS_SHOWN_MAX));
+  const show = ({ at, key }: Mark) => {
+    if (key !== undefined) machine.key.value = key;
+    machine.goTo(at);
+  };
+  if (marks.length === 0 && run.violations.length > 0) {
+    return (
+      <EmptyState title="A check failed">
+        No client noticed it. Step through the messages, or read the findings in the tab Run.
+      </EmptyState>
+    );
+  }
+  if (marks.length === 0) {
+    return (
+      <EmptyState title="Nothing unusual happened">
+        Use the tab Change to disturb the run, and see what happens.
+      </EmptyState>
+    );
+  }
+  return (
+    <ol class="plain marks">
+      {marks.slice(from, from + MARKS_SHOWN_MAX).map((mark, i) => {
+        const [sign, name] = MARK_SIGNS[mark.kind];
+        return (
+          <li key={from + i} class={from + i < middle ? "" : "is-future"}>
+            {!SELF_EXPLAINING.includes(mark.kind) && (
+              <QuietButton
+                class="mark-why"
+                aria-label={`Why? ${mark.text}`}
+                onClick={() => machine.askWhy(mark)}
+              >
+                Why?
+              </QuietButton>
+            )}
+            <QuietButton onClick={() => show(mark)}>
+              <span class={`mark-sign mark-${mark.kind}`} aria-hidden="true">{sign}</span>
+              <span class="mark-time">{formatMs(mark.at / 1_000)}</span>
+              <span>
+                <span class="unseen">{name}:</span>
+                {mark.text}
+              </span>
+            </QuietButton>
+          </li>
+        );
+      })}
+    </ol>
+  );
+}
+
+export function KeysPanel({ machine, run }: RunProps) {
+  const frame = machine.frames.main.value;
+  if (frame === null) return null;
+  const { keyCount, divergentCount, keys } = frame;
+  return (
+    <>
+      <div class="divergence">
+        <meter
+          min={0}
+          max={Math.max(1, keyCount)}
+          value={divergentCount}
+          aria-label="Keys whose copies differ"
+        />
+        <p class="small">
+          {divergentCount === 0
+            ? `The copies of ${keyCount === 1 ? "the key" : `all ${keyCount} keys`} are equal.`
+            : `The copies of ${divergentCount} of ${
+              plural(keyCount, "key")
+            } differ. No node knows that.`}
+        </p>
+      </div>
+      <ClockLegend mode={run.scenario.config.mode} />
+      {keys.map((key) => (
+        <KeyItem
+          key={key.key}
+          item={key}
+          run={run}
+          isOnly={keyCount === 1}
+          graph={versionGraph(writesBefore(run.operations, key.key, frame.at))}
+        />
+      ))}
+    </>
+  );
+}
+
+/** The writes of the key that had begun at that instant (virtual µs) and did not fail. */
+function writesBefore(
+  operations: readonly OperationView[],
+  key: string,
+  at: number,
+): GraphWrite[] {
+  return operations
+    .filter((each) =>
+      each.key === key && each.kind !== "get" && each.startedAt <= at && each.outcome !== "failed"
+    )
+    .map(({ id, kind, parents }) => ({ id, isDelete: kind === "delete", parents }));
+}
+
+interface KeyItemProps {
+  readonly item: KeyFrame;
+  readonly graph: VersionGraph;
+  readonly run: RunView;
+  readonly isOnly: boolean;
+}
+
+function KeyItem({ item: { key, owners, copies, isEqual }, graph, run, isOnly }: KeyItemProps) {
+  return (
+    <details class="key-copies" open={isOnly || !isEqual || undefined}>
+      <summary>
+        <code>{key}</code> <span class="small">{isEqual ? "equal" : "differs"}</span>
+      </summary>
+      <VersionDrawing graph={graph} />
+      <ul class="plain">
+        {owners.filter((owner) => !copies.some(({ node }) => node === owner)).map((owner) => (
+          <li key={owner}>
+            <strong>{owner}</strong> nothing
+          </li>
+        ))}
+        {copies.map((copy) => (
+          <li key={copy.node}>
+            <strong>{copy.node}</strong> <Versions copy={copy} run={run} item={key} />
+          </li>
+        ))}
+      </ul>
+    </details>
+  );
+}
+
+function Versions(
+  { copy: { siblings, values, hintFor }, run, item }: {
+    copy: CopyFrame;
+    run: RunView;
+    item: string;
+  },
+) {
+  return (
+    <div>
+      {siblings === null && "unreadable"}
+      {siblings?.map((version, i) => (
+        <div key={i}>
+          {quotedValues([values[i] ?? null])}{" "}
+          <span class="clock">{clockOf(version, run, item)}</span>
+        </div>
+      ))}
+      {hintFor.length > 0 && <em>as a hint for {hintFor.join(", ")}</em>}
+    </div>
+  );
+}
+
+function ClockLegend({ mode }: { readonly mode: Mode }) {
+  return (
+    <details class="clock-legend small">
+      <summary>How to read the clocks</summary>
+      {mode === "lww" && (
+        <p>A version has the time of its coordinator’s clock. The latest one wins.</p>
+      )}
+      {mode === "vector-clock" && (
+        <p>
+          <code>{"{n1:2 n3:1}"}</code>{" "}
+          counts the writes of the key that a version claims to include: two that n1 coordinated,
+          and one of n3. A version replaces another if none of its counts is lower. Otherwise they
+          are siblings.
+        </p>
+      )}
+      {mode === "dvv" && (
+        <p>
+          <code>n1:2</code> names a version: write 2 of the key that n1 coordinated.{" "}
+          <code>{"saw {n3:4}"}</code> means that its client had seen the writes of n3 up to 4;{" "}
+          <code>n3:4</code>{" "}
+          without braces is that one write. A version replaces what it saw. Versions that did not
+          see each other are siblings.
+        </p>
+      )}
+      {mode !== "lww" && (
+        <p>
+          A node counts anew after a restart, under a longer name such as <code>n1/d1/2.1</code>.
+        </p>
+      )}
+      <p>The drawing joins each write, by its number, to those that its client had seen.</p>
+    </details>
+  );
+}
+
+/** Who believes what of whom: rows believe, columns are believed in. */
+export function BeliefsPanel({ machine }: { readonly machine: TimeMachine }) {
+  const frame = machine.frames.main.value;
+  if (frame === null) return null;
+  const nodes = frame.nodes.map((node, index) => ({ ...node, index }))
+    .filter(({ state }) => state !== "gone" && state !== "spare");
+  if (nodes.every(({ beliefs }) => !beliefs.up.includes(0) && beliefs.phi.every(Number.isNaN))) {
+    return (
+      <EmptyState title="No node suspects another">
+        Gossip is off in this run, so only failed calls make a node suspicious.
+      </EmptyState>
+    );
+  }
+  const rows = nodes.map(({ id, state, beliefs }) => [
+    id,
+    ...nodes.map((other) => {
+      if (other.id === id) return "";
+      const up = beliefs.up[other.index];
+      if (state !== "up" || up === NO_BELIEF) return null;
+      const phi = beliefs.phi[other.index] ?? NaN;
+      return `${up === 1 ? "up" : "DOWN"}${Number.isNaN(phi) ? "" : ` ${phi.toFixed(1)}`}`;
+    }),
+  ]);
+  return (
+    <>
+      <p class="small">
+        Each row shows what one node believes of the others, with phi, its suspicion. Above the
+        threshold it takes the other one for dead.
+      </p>
+      <DataTable
+        label="Who believes what of whom"
+        columns={["believes", ...nodes.map(({ id }) => id)]}
+        rows={rows}
+      />
+    </>
+  );
+}

@@ -1,0 +1,142 @@
+/** The run as a whole: its link, its file, and what the checkers found. */
+import { useSignal } from "@preact/signals";
+import type { ComponentChildren } from "preact";
+import { QuietButton, SecondaryButton } from "../../../components/buttons.tsx";
+import { saveText } from "../../../components/save_file.ts";
+import {
+  describeUnused,
+  unusedSettings,
+} from "../../../lib/simulation/scenario/unused_settings.ts";
+import { readChosenFile } from "../../../lib/file_text.ts";
+import { UnusedSettingsNote } from "../../../components/unused_settings_note.tsx";
+import { formatScenario } from "../../../lib/simulation/scenario/scenario.ts";
+import { commandLine } from "../../../lib/text/command.ts";
+import { formatCount } from "../../../lib/text/format.ts";
+import { linkTo } from "../link.ts";
+import type { RunProps, TimeMachine } from "../session.ts";
+import { useEffect } from "preact/hooks";
+
+const FILE = "run.json";
+
+/** How the time machine differs on a lesson's page. */
+export interface InLesson {
+  /** Keeps back what the checks found, which would solve an exercise. */
+  readonly hidesFindings: boolean;
+  readonly firstTab: string | null;
+  /** Stands in place of the ring. */
+  readonly picture?: ComponentChildren;
+  /** The only tool, in place of the tabs, the stepping buttons and the diagram. */
+  readonly panel?: ComponentChildren;
+}
+
+interface RunPanelProps extends RunProps {
+  readonly lesson: InLesson | undefined;
+}
+
+/** Puts the run and its instant into the page's address. A lesson's address always opens the lesson. */
+function LinkButton(
+  { machine, isInLesson = false }: { readonly machine: TimeMachine; readonly isInLesson?: boolean },
+) {
+  const said = useSignal<ComponentChildren>(null);
+  const run = machine.main.value;
+  useEffect(() => void (said.value = null), [run]);
+  const share = async () => {
+    const { linked } = machine;
+    if (linked === null) return;
+    const fragment = await linkTo(linked);
+    if (fragment === null) {
+      said.value = "This run is too large for a link. Save it as a file instead.";
+    } else if (isInLesson) {
+      said.value = <a href={`/simulate${fragment}`}>This run and instant in the time machine</a>;
+    } else {
+      history.replaceState(null, "", location.pathname + fragment);
+      said.value = "The address of this page now holds the run and this instant. Copy it.";
+    }
+  };
+  return (
+    <>
+      <SecondaryButton onClick={() => void share()}>Link to this</SecondaryButton>
+      {said.value !== null && <p class="small link-said" role="status">{said.value}</p>}
+    </>
+  );
+}
+
+export function RunPanel({ machine, run, lesson }: RunPanelProps) {
+  const unreadable = useSignal<string | null>(null);
+  const lost = run.marks.filter(({ kind }) => kind === "lost").length;
+  const openFile = async (file: File | undefined) => {
+    if (file === undefined) return;
+    const chosen = await readChosenFile(file, "JSON file");
+    unreadable.value = "error" in chosen ? chosen.error : null;
+    if ("text" in chosen) machine.open(chosen.text);
+  };
+  return (
+    <div class="run-panel">
+      <p>
+        {formatCount(run.events)} events, trace hash{" "}
+        <code data-trace-hash={run.traceHash}>{run.traceHash}</code>
+      </p>
+      {run.violations.length === 0
+        ? (
+          <p class="small">
+            {run.holes.length > 0
+              ? `No check failed, but the run has met a known hole of the design. ${
+                run.holes.join("; ")
+              }.`
+              : lost === 0
+              ? "All checks passed: no acknowledged write was lost."
+              : `Acknowledged writes were lost (${lost}), as these settings and faults allow. No check failed.`}
+          </p>
+        )
+        : lesson?.hidesFindings
+        ? <p class="small">A check failed. What it found is shown once you have named the bug.</p>
+        : (
+          <>
+            <p>What the checks found:</p>
+            <ul class="violations">
+              {run.violations.map((text) => <li key={text}>{text}</li>)}
+            </ul>
+          </>
+        )}
+      <div class="buttons">
+        <LinkButton machine={machine} isInLesson={lesson !== undefined} />
+        <SecondaryButton
+          onClick={() => saveText(formatScenario(run.scenario), FILE, "application/json")}
+        >
+          Save as a file
+        </SecondaryButton>
+      </div>
+      <p class="small">
+        The messages for other tools:{" "}
+        <QuietButton
+          onClick={async () =>
+            saveText(await machine.trace("chrome"), "trace.json", "application/json")}
+        >
+          Perfetto, Chrome
+        </QuietButton>
+        <QuietButton
+          onClick={async () => saveText(await machine.trace("shiviz"), "trace.log", "text/plain")}
+        >
+          ShiViz
+        </QuietButton>
+      </p>
+      {unreadable.value !== null && <p class="small" role="status">{unreadable.value}</p>}
+      <UnusedSettingsNote warnings={unusedSettings(run.scenario).map(describeUnused)} />
+      {lesson === undefined && (
+        <label>
+          Open a scenario
+          <input
+            type="file"
+            accept=".json,application/json"
+            onChange={(event) => void openFile(event.currentTarget.files?.[0])}
+          />
+          <small>
+            A file from here, or from <code>simulate --save</code> and{" "}
+            <code>fuzz</code>. Run a saved one with{" "}
+            <code>{commandLine("simulate --replay")} {FILE}</code>.
+          </small>
+        </label>
+      )}
+    </div>
+  );
+}

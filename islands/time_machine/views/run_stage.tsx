@@ -1,0 +1,103 @@
+/** A simulated run on the stage, at the instant that its time machine shows. */
+import type { ComponentChildren } from "preact";
+import { useMemo } from "preact/hooks";
+import { spanOf } from "../../../components/ring/track_geometry.ts";
+import type { Layout } from "../../../components/stage/layout.ts";
+import type { NodeActs } from "../../../components/stage/node_acts.ts";
+import { Partitions } from "../../../components/stage/partitions.tsx";
+import { Stage } from "../../../components/stage/stage.tsx";
+import { Ring } from "../../../lib/dynamo/ring/ring.ts";
+import { LossNote } from "./loss_note.tsx";
+import type { Side } from "../protocol.ts";
+import { differingNodes, keysToShow, Scenes } from "../scene.ts";
+import type { RunProps, TimeMachine } from "../session.ts";
+
+interface RunStageProps extends RunProps {
+  readonly side?: Side;
+  readonly acts?: NodeActs | undefined;
+  /** Without it, a loss is only shown. */
+  readonly onAcceptLoss?: (() => void) | undefined;
+  /** `partitions` draws the hash space around the nodes. */
+  readonly layer?: "partitions" | ((layout: Layout) => ComponentChildren) | undefined;
+  readonly hasBand?: boolean;
+  /** A caption. */
+  readonly children?: ComponentChildren;
+  /** The requests whose quorums are drawn, in place of the latest ones. */
+  readonly requests?: readonly number[] | undefined;
+  /** The one key that the page is about. Gossip is then left out, and so is the choice of a key. */
+  readonly about?: string;
+}
+
+export function RunStage(props: RunStageProps) {
+  const {
+    machine,
+    run,
+    side = "main",
+    acts,
+    layer,
+    hasBand = layer === "partitions",
+    about,
+  } = props;
+  const keys = useMemo(() => keysToShow(run), [run]);
+  const key = machine.key.value ?? keys[0] ?? null;
+  const scenes = useMemo(() => new Scenes(run, key), [run, key]);
+  const frame = machine.frames[side].value;
+  const ring = useMemo(() => frame && new Ring(frame.ring.state, frame.ring.n), [
+    run,
+    frame?.ring.version,
+  ]);
+  if (frame === null || ring === null) return <div class="stage-frame" />;
+  const marks = new Map(frame.nodes.map(({ id }, i) => [id, i]));
+  const partitions = (layout: Layout) => (
+    <Partitions
+      layout={layout}
+      ring={ring}
+      marks={marks}
+      name={key}
+      selected={machine.node.value}
+      marked={key === null ? null : spanOf(ring, ring.rangeOfKey(key))}
+    />
+  );
+  const at = machine.at.value;
+  const asked = side === "main" ? machine.why.value?.explanation?.operations : undefined;
+  const scene = scenes.sceneOf(frame, at, {
+    requests: asked?.length ? asked : props.requests,
+    areAlone: Boolean(asked?.length),
+    isQuiet: about !== undefined,
+    differing: differingNodes(machine.frames.main.value, machine.frames.other.value),
+  });
+  return (
+    <>
+      <Stage
+        scene={scene}
+        acts={acts}
+        onSelect={(id) => machine.node.value = id}
+        layer={layer === "partitions" ? partitions : layer}
+        hasBand={hasBand}
+      />
+      {props.children}
+      {frame.losses && <LossNote losses={frame.losses} onAccept={props.onAcceptLoss} />}
+      {key !== about && key !== null && keys.length > 1 && (
+        <KeyChoice keys={keys} shown={key} machine={machine} />
+      )}
+    </>
+  );
+}
+
+interface KeyChoiceProps {
+  readonly keys: readonly string[];
+  readonly shown: string;
+  readonly machine: TimeMachine;
+}
+
+/** Drawn again only when it changes: frames come many times a second. */
+function KeyChoice({ keys, shown, machine }: KeyChoiceProps) {
+  return useMemo(() => (
+    <label class="small ring-key">
+      Key{" "}
+      <select value={shown} onChange={(event) => machine.key.value = event.currentTarget.value}>
+        {[...new Set([...keys, shown])].map((key) => <option key={key} value={key}>{key}</option>)}
+      </select>
+    </label>
+  ), [keys, shown]);
+}

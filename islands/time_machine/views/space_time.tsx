@@ -1,0 +1,219 @@
+/**
+ * A space-time diagram (Lamport, 1978) around the shown instant: time runs to the right, each process
+ * has a line, and each message goes from one line to another.
+ */
+import { useEffect, useRef } from "preact/hooks";
+import { formatMs } from "../../../lib/text/format.ts";
+import { inkOf } from "./canvas_ink.ts";
+import { drawLabels, type Label } from "./canvas_labels.ts";
+import { messagesWithin, type MessageView } from "../messages.ts";
+import type { RunView } from "../protocol.ts";
+import type { RunProps } from "../session.ts";
+import { axisTicks } from "../../../components/plots/waterfall.ts";
+
+const LANE_HEIGHT_MAX = 36;
+const HEIGHT_MAX = 420;
+const TOP = 10;
+const AXIS = 24;
+const LABELS = 48;
+const LABELLED_MAX = 24;
+const MESSAGES_SHOWN_MAX = 3_000;
+const HIT_DISTANCE = 9;
+
+interface SpaceTimeProps extends RunProps {
+  /** The time that the drawing spans, µs. */
+  readonly spanUs: number;
+}
+
+export function SpaceTime({ machine, run, spanUs }: SpaceTimeProps) {
+  const at = machine.at.value;
+  const selected = machine.message.value?.message ?? null;
+  const canvas = useRef<HTMLCanvasElement>(null);
+  const lanes = run.processes.length;
+  const lane = Math.min(LANE_HEIGHT_MAX, (HEIGHT_MAX - TOP - AXIS) / lanes);
+  const height = TOP + lanes * lane + AXIS;
+  const from = at - spanUs / 2;
+  useEffect(() => {
+    const element = canvas.current;
+    const context = element?.getContext("2d");
+    if (!element || !context) return;
+    const { width } = element.getBoundingClientRect();
+    element.width = Math.round(width * devicePixelRatio);
+    element.height = Math.round(height * devicePixelRatio);
+    context.setTransform(devicePixelRatio, 0, 0, devicePixelRatio, 0, 0);
+    draw(context, { run, at, selected, spanUs, from, width, lane });
+  });
+  const pick = (event: MouseEvent) => {
+    const { left, top, width } = (event.currentTarget as Element).getBoundingClientRect();
+    const place = { x: event.clientX - left, y: event.clientY - top };
+    const scale = { from, spanUs, width, lane };
+    const messages = messagesWithin(run.messages, from, from + spanUs, MESSAGES_SHOWN_MAX);
+    const found = nearest(messages, place, scale);
+    machine.selectMessage(found);
+    if (found === null) machine.goTo(timeAt(place.x, scale));
+  };
+  return (
+    <canvas
+      ref={canvas}
+      class="space-time"
+      height={height}
+      role="img"
+      aria-label={`Messages from ${formatMs(from / 1_000)} to ${formatMs((from + spanUs) / 1_000)}${
+        selected === null ? "" : ", one of them selected"
+      }`}
+      onClick={pick}
+    />
+  );
+}
+
+interface Scale {
+  readonly from: number;
+  readonly spanUs: number;
+  readonly width: number;
+  readonly lane: number;
+}
+
+const xOf = (at: number, { from, spanUs, width }: Scale) =>
+  LABELS + (at - from) / spanUs * (width - LABELS);
+const timeAt = (x: number, { from, spanUs, width }: Scale) =>
+  from + Math.max(0, x - LABELS) / (width - LABELS) * spanUs;
+const yOf = (process: number, { lane }: Scale) => TOP + (process + 0.5) * lane;
+
+/** The ends of a message's line. A message that is still on its way ends at the edge. */
+function lineOf(message: MessageView, scale: Scale) {
+  const end = Math.min(message.endedAt, scale.from + 2 * scale.spanUs);
+  return {
+    x1: xOf(message.sentAt, scale),
+    y1: yOf(message.from, scale),
+    x2: xOf(end, scale),
+    y2: yOf(message.to, scale),
+  };
+}
+
+interface Moment extends Scale {
+  readonly run: RunView;
+  /** Virtual µs. */
+  readonly at: number;
+  readonly selected: number | null;
+}
+
+function draw(context: CanvasRenderingContext2D, props: Moment): void {
+  const { run, at, spanUs, from, width, lane, selected } = props;
+  const ink = inkOf(context.canvas);
+  const bottom = TOP + run.processes.length * lane;
+  context.clearRect(0, 0, width, bottom + AXIS);
+  context.font = `12px ${getComputedStyle(context.canvas).fontFamily}`;
+  context.textBaseline = "middle";
+  run.processes.forEach((id, i) => {
+    const y = yOf(i, props);
+    context.strokeStyle = ink.line;
+    context.beginPath();
+    context.moveTo(LABELS, y);
+    context.lineTo(width, y);
+    context.stroke();
+    context.fillStyle = ink.faint;
+    if (lane > 10 || i % Math.ceil(12 / lane) === 0) context.fillText(id, 0, y);
+  });
+  drawAxis(context, props, ink.faint, bottom);
+  context.save();
+  context.beginPath();
+  context.rect(LABELS, 0, width - LABELS, bottom);
+  context.clip();
+  const messages = messagesWithin(run.messages, from, from + spanUs, MESSAGES_SHOWN_MAX);
+  for (const message of messages) {
+    const { x1, y1, x2, y2 } = lineOf(message, props);
+    context.strokeStyle = message.isLost ? ink.bad : ink[message.kind];
+    context.lineWidth = message.index === selected ? 3.5 : 1.3;
+    context.globalAlpha = message.sentAt > at ? 0.35 : 1;
+    context.setLineDash(message.isReply ? [5, 4] : []);
+    context.beginPath();
+    context.moveTo(x1, y1);
+    context.lineTo(x2, y2);
+    context.stroke();
+    context.setLineDash([]);
+    context.fillStyle = context.strokeStyle;
+    if (message.isLost) context.fillText("✗", x2 - 4, (y1 + y2 * 2) / 3);
+    else arrowHead(context, x1, y1, x2, y2);
+  }
+  context.globalAlpha = 1;
+  context.strokeStyle = ink.accent;
+  context.lineWidth = 2;
+  context.beginPath();
+  context.moveTo(xOf(at, props), 0);
+  context.lineTo(xOf(at, props), bottom);
+  context.stroke();
+  context.restore();
+  drawLabels(context, ink, labelsOf(messages, props), { left: LABELS, right: width });
+}
+
+/** The selected message comes first, and then those nearest to the instant, as room is scarce. */
+function labelsOf(messages: readonly MessageView[], moment: Moment): Label[] {
+  const { run, at, selected } = moment;
+  const distance = ({ index, sentAt, endedAt }: MessageView) =>
+    index === selected ? -1 : Math.max(0, sentAt - at, at - endedAt);
+  return messages.filter(({ index }) => run.labels[index])
+    .toSorted((a, b) => distance(a) - distance(b)).slice(0, LABELLED_MAX).map((message) => {
+      const { x1, y1, x2, y2 } = lineOf(message, moment);
+      // Between two lanes, where the label hides no arrow's end.
+      const gaps = Math.max(1, Math.abs(message.to - message.from));
+      const places = Array.from({ length: gaps }, (_, i) => (i + 0.5) / gaps)
+        .map((share) => ({ x: x1 + (x2 - x1) * share, y: y1 + (y2 - y1) * share }));
+      return { text: run.labels[message.index] ?? "", places };
+    });
+}
+
+function drawAxis(
+  context: CanvasRenderingContext2D,
+  scale: Scale,
+  colour: string,
+  bottom: number,
+): void {
+  const { from, spanUs, width } = scale;
+  const step = axisTicks(spanUs, width < 500 ? 4 : 6)[1] ?? spanUs;
+  context.fillStyle = colour;
+  context.textAlign = "center";
+  for (let at = Math.max(0, Math.ceil(from / step) * step); at <= from + spanUs; at += step) {
+    const x = xOf(at, scale);
+    if (x < LABELS + 20 || x > width - 24) continue;
+    context.fillText(`${Number((at / 1_000).toFixed(3))} ms`, x, bottom + AXIS / 2);
+  }
+  context.textAlign = "start";
+}
+
+function arrowHead(
+  context: CanvasRenderingContext2D,
+  x1: number,
+  y1: number,
+  x2: number,
+  y2: number,
+): void {
+  const angle = Math.atan2(y2 - y1, x2 - x1);
+  context.beginPath();
+  context.moveTo(x2, y2);
+  context.lineTo(x2 - 7 * Math.cos(angle - 0.4), y2 - 7 * Math.sin(angle - 0.4));
+  context.lineTo(x2 - 7 * Math.cos(angle + 0.4), y2 - 7 * Math.sin(angle + 0.4));
+  context.fill();
+}
+
+/** The index of the message that is drawn nearest to the place; null if none is near. */
+function nearest(
+  messages: readonly MessageView[],
+  { x, y }: { readonly x: number; readonly y: number },
+  scale: Scale,
+): number | null {
+  let best: number | null = null;
+  let least = HIT_DISTANCE;
+  for (const message of messages) {
+    const { x1, y1, x2, y2 } = lineOf(message, scale);
+    const [dx, dy] = [x2 - x1, y2 - y1];
+    const length = dx * dx + dy * dy;
+    const share = length === 0
+      ? 0
+      : Math.min(1, Math.max(0, ((x - x1) * dx + (y - y1) * dy) / length));
+    const distance = Math.hypot(x1 + share * dx - x, y1 + share * dy - y);
+    if (distance >= least) continue;
+    least = distance;
+    best = message.index;
+  }
+  return best;
+}

@@ -1,0 +1,47 @@
+/** Why something happened, told from the run itself, and the run that has confirmed its cause. */
+import { useEffect, useRef } from "preact/hooks";
+import { QuietButton, SecondaryButton } from "../../../components/buttons.tsx";
+import { formatMs } from "../../../lib/text/format.ts";
+import type { TimeMachine } from "../session.ts";
+
+interface WhyProps {
+  readonly machine: TimeMachine;
+  readonly onClose?: (() => void) | undefined;
+}
+
+export function WhyPanel({ machine, onClose = () => machine.askWhy(null) }: WhyProps) {
+  const asked = machine.why.value;
+  const panel = useRef<HTMLElement>(null);
+  // In a narrow window it opens below the fold.
+  useEffect(() => void panel.current?.scrollIntoView({ block: "nearest" }), [asked?.request]);
+  if (asked === null) return null;
+  const { title, explanation } = asked;
+  return (
+    <section ref={panel} class="message-story is-why" aria-label="Why did this happen?">
+      <h2>{title}</h2>
+      {explanation === null ? <p aria-busy="true">Looking back</p> : (
+        <>
+          <p class="why-cause">{explanation.cause}</p>
+          {explanation.remedy !== null && (
+            <p>
+              It does not happen in a run {explanation.remedy.text}.{" "}
+              <SecondaryButton onClick={() => machine.showRemedy()}>Show that run</SecondaryButton>
+            </p>
+          )}
+          {explanation.sentences.length > 0 && (
+            <details key={asked.request}>
+              <summary>Evidence</summary>
+              {explanation.sentences.map(({ text, at }, i) => (
+                <p key={i}>
+                  {text}{" "}
+                  <QuietButton onClick={() => machine.goTo(at)}>{formatMs(at / 1_000)}</QuietButton>
+                </p>
+              ))}
+            </details>
+          )}
+        </>
+      )}
+      <QuietButton onClick={onClose}>Close</QuietButton>
+    </section>
+  );
+}
