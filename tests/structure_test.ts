@@ -23,6 +23,12 @@ function layers(room: string, folders: readonly string[], below: readonly string
 
 const NODES = "system codec http storage rpc config faults host backup rest process client globals";
 const CLUSTER = "client launcher faults autoscale scenario soak experiments";
+const inLib = (names: string) => names.split(" ").map((name) => `lib/${name}`);
+/** `own_code` is for the package's exports, which `nodes/client` and `nodes/globals` complete. */
+const LIB_OF_NODES = inLib(
+  "own_code client node_api autoscale faults health config stats text random dynamo " +
+    "deprecated_names.ts file_text.ts whole_numbers.ts",
+);
 
 /** The rooms that each room may import. npm packages are listed in `deno.json`. */
 const ROOMS: Readonly<Record<string, readonly string[]>> = {
@@ -30,7 +36,7 @@ const ROOMS: Readonly<Record<string, readonly string[]>> = {
   "lib/random": ["lib/random", "lib/dynamo", "lib/whole_numbers.ts"],
   "lib/text": ["lib/text"],
   "lib/stats": ["lib/stats"],
-  "lib/tables": ["lib/tables", "lib/text", "lib/random"],
+  "lib/tables": ["lib/tables", "lib/random"],
   "lib/config": ["lib/config", "lib/text", "lib/random", "lib/dynamo"],
   "lib/autoscale": ["lib/autoscale", "lib/text", "lib/dynamo/types"],
   "lib/health": ["lib/health", "lib/text", "lib/dynamo"],
@@ -79,9 +85,7 @@ const ROOMS: Readonly<Record<string, readonly string[]>> = {
     "lib/wars",
     "lib/stats",
     "lib/whole_numbers.ts",
-    "lib/text",
     "lib/random",
-    "lib/dynamo",
   ],
   "lib/choose": [
     "lib/choose",
@@ -93,11 +97,15 @@ const ROOMS: Readonly<Record<string, readonly string[]>> = {
     "lib/random",
     "lib/dynamo",
   ],
-  "lib/experiments": ["lib"],
-  "lib/load": ["lib"],
+  "lib/experiments": inLib(
+    "experiments choose wars readers tables stats autoscale simulation faults client config " +
+      "text random dynamo whole_numbers.ts",
+  ),
+  "lib/load": inLib("load experiments tables stats client node_api text random"),
   // A new folder may import nothing until it has its place in the order.
+  "lib": [],
   "nodes": [],
-  ...layers("nodes", NODES.split(" "), ["lib", "package.json"]),
+  ...layers("nodes", NODES.split(" "), [...LIB_OF_NODES, "package.json"]),
   "cluster": [],
   ...layers("cluster", CLUSTER.split(" "), ["nodes", "lib"]),
   "contract": ["contract", "lib"],
