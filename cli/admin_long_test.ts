@@ -2,9 +2,9 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { VERSION } from "../nodes/system/version.ts";
-import { withCluster } from "../tests/live_cluster.ts";
-import { until } from "../tests/until.ts";
-import { operatorOf } from "../tests/operator.ts";
+import { withCluster } from "../tests/support/live_cluster.ts";
+import { until } from "../tests/support/until.ts";
+import { operatorOf } from "../tests/support/operator.ts";
 
 /** A key and a value that would clear the screen, and turn the text around. */
 const NOISE = "a/b\x1b[2J\x9b\u202e\nc";

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { Run } from "../lib/simulation/run.ts";
 import { parseScenarioText } from "../lib/simulation/scenario/scenario.ts";
-import { pageOf } from "../tests/markdown.ts";
-import { runOwn } from "../tests/programs.ts";
+import { pageOf } from "../tests/support/markdown.ts";
+import { runOwn } from "../tests/support/programs.ts";
 
 const choose = (...args) => runOwn("cli/choose.ts", args);
 

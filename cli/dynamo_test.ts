@@ -1,8 +1,8 @@
-/** The command `dynamo`, run from its source. `tests/package_long_test.ts` tests the installed one. */
+/** The command `dynamo`, run from its source. `tests/package/package_long_test.ts` tests the installed one. */
 import assert from "node:assert/strict";
 import denoJson from "../deno.json" with { type: "json" };
 import packageJson from "../package.json" with { type: "json" };
-import { runOwn } from "../tests/programs.ts";
+import { runOwn } from "../tests/support/programs.ts";
 import { type CommandName, COMMANDS } from "./dynamo/commands.ts";
 import { runtimeFlagsOf } from "./dynamo/runtime.ts";
 

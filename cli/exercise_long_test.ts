@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { runProgram } from "../tests/programs.ts";
+import { runProgram } from "../tests/support/programs.ts";
 
 const VERSIONS = new URL("../lib/dynamo/versions/versions.ts", import.meta.url).href;
 

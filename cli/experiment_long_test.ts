@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { readResult, type Result } from "../lib/experiments/report/result.ts";
-import { withDirectory } from "../tests/live_cluster.ts";
-import { until } from "../tests/until.ts";
+import { withDirectory } from "../tests/support/live_cluster.ts";
+import { until } from "../tests/support/until.ts";
 
 const PROJECT = dirname(dirname(fileURLToPath(import.meta.url)));
 const BALANCE = [

@@ -4,8 +4,15 @@ import { Buffer } from "node:buffer";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { LESSONS } from "../server/pages/lessons.ts";
-import { grade, gradeEndingWith, handIn, runCli, SOLUTIONS, zipped } from "../tests/hand_ins.ts";
-import { withDirectory } from "../tests/live_cluster.ts";
+import {
+  grade,
+  gradeEndingWith,
+  handIn,
+  runCli,
+  SOLUTIONS,
+  zipped,
+} from "../tests/course/hand_ins.ts";
+import { withDirectory } from "../tests/support/live_cluster.ts";
 
 const RIGHT = SOLUTIONS["quorum.ts"] ?? "";
 const WRONG = 'export const decide = () => "succeed";';

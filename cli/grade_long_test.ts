@@ -4,9 +4,9 @@ import { join } from "node:path";
 import { answersCsv } from "../islands/lesson/progress.ts";
 import type { Lesson } from "../islands/lesson/lesson.ts";
 import { LESSONS } from "../server/pages/lessons.ts";
-import { grade, handIn, runCli, SOLUTIONS, solvedWork } from "../tests/hand_ins.ts";
-import { withDirectory } from "../tests/live_cluster.ts";
-import { PROJECT } from "../tests/sources.ts";
+import { grade, handIn, runCli, SOLUTIONS, solvedWork } from "../tests/course/hand_ins.ts";
+import { withDirectory } from "../tests/support/live_cluster.ts";
+import { PROJECT } from "../tests/support/sources.ts";
 import { LADDER, starterOf } from "./exercise/ladder.ts";
 
 const EDITS = LESSONS.filter(({ task }) => task?.kind === "edit");

@@ -3,8 +3,8 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { readLines } from "../cluster/launcher/text_lines.ts";
 import { CERT, KEY } from "../nodes/rpc/testing/certificates.ts";
-import { withCluster, withDirectory } from "../tests/live_cluster.ts";
-import { until } from "../tests/until.ts";
+import { withCluster, withDirectory } from "../tests/support/live_cluster.ts";
+import { until } from "../tests/support/until.ts";
 
 const COMMAND = ["run", "-A", "--no-check", new URL("./load.ts", import.meta.url).pathname];
 const decoder = new TextDecoder();

@@ -5,9 +5,9 @@ import { readLines } from "../cluster/launcher/text_lines.ts";
 import { askCluster } from "../nodes/process/ask_peers.ts";
 import { start } from "../nodes/process/node_under_test.ts";
 import { freePorts } from "../nodes/system/ports.ts";
-import { isAlive, statusOf, withDirectory } from "../tests/live_cluster.ts";
-import { until } from "../tests/until.ts";
-import { PROJECT } from "../tests/sources.ts";
+import { isAlive, statusOf, withDirectory } from "../tests/support/live_cluster.ts";
+import { until } from "../tests/support/until.ts";
+import { PROJECT } from "../tests/support/sources.ts";
 
 const RUN = ["run", "-A", "--cached-only"];
 const SIGQUIT_BIT = 4n;

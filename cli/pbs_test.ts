@@ -1,6 +1,6 @@
 /** `deno task pbs` as users run it. */
 import assert from "node:assert/strict";
-import { runOwn } from "../tests/programs.ts";
+import { runOwn } from "../tests/support/programs.ts";
 
 const pbs = (...args: string[]) => runOwn("cli/pbs.ts", args);
 

@@ -4,8 +4,8 @@ import { fileURLToPath } from "node:url";
 import { mutantNamed } from "../lib/simulation/mutants/mutants.ts";
 import { swarmScenario } from "../lib/simulation/scenario/swarm.ts";
 import { VERSION } from "../nodes/system/version.ts";
-import { withDirectory } from "../tests/live_cluster.ts";
-import { runOwn } from "../tests/programs.ts";
+import { withDirectory } from "../tests/support/live_cluster.ts";
+import { runOwn } from "../tests/support/programs.ts";
 import { explain } from "./fuzz/explain.ts";
 
 const run = (command: string, ...args: string[]) => runOwn(`cli/${command}.ts`, args);

@@ -5,8 +5,8 @@ import { FURTHER_ACTS } from "../cluster/soak/acts.ts";
 import { Nemesis } from "../cluster/soak/nemesis.ts";
 import { SeededRandom } from "../lib/random/seeded.ts";
 import { type HistoryEntry, HistoryWriter } from "../lib/simulation/workload/history_file.ts";
-import { withCluster } from "../tests/live_cluster.ts";
-import { until } from "../tests/until.ts";
+import { withCluster } from "../tests/support/live_cluster.ts";
+import { until } from "../tests/support/until.ts";
 import { describe } from "./soak/report.ts";
 import { runSoak } from "../cluster/soak/run.ts";
 

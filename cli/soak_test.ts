@@ -4,7 +4,7 @@ import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { PutResult } from "../lib/client/client.ts";
 import { Ledger, setOfText, textOfSet } from "../cluster/soak/ledger.ts";
-import { runOwn } from "../tests/programs.ts";
+import { runOwn } from "../tests/support/programs.ts";
 
 const PROJECT = dirname(dirname(fileURLToPath(import.meta.url)));
 const ERROR = { message: "", status: 503, code: "quorum-not-met", tried: [] };

@@ -3,8 +3,8 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { freePorts } from "../nodes/system/ports.ts";
-import { statusOf, withDirectory } from "../tests/live_cluster.ts";
-import { until } from "../tests/until.ts";
+import { statusOf, withDirectory } from "../tests/support/live_cluster.ts";
+import { until } from "../tests/support/until.ts";
 
 const PROJECT = fileURLToPath(new URL("..", import.meta.url));
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { dashboardFixture, HOST } from "../tests/dashboard_fixture.ts";
+import { dashboardFixture, HOST } from "../tests/dashboard/dashboard_fixture.ts";
 
 Deno.test("foreign hosts and origins are refused, but a request without Origin, as from curl, is not", async () => {
   const { ask, launched } = dashboardFixture();

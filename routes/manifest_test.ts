@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { relative } from "node:path";
 import { fileURLToPath } from "node:url";
-import { filesBelow } from "../tests/sources.ts";
+import { filesBelow } from "../tests/support/sources.ts";
 import { METHODS } from "../server/fresh/fresh.ts";
 import { patternOf, specialNameOf } from "../server/fresh/route_paths.ts";
 import { manifest } from "./manifest.ts";

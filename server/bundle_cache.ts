@@ -9,7 +9,7 @@ export type Bundles = ReadonlyMap<string, Uint8Array>;
 
 /** In the project, and not in the repository. */
 const CACHE = join("tmp", "pages.json");
-/** All that a page can import; `tests/structure_test.ts` sees to that. */
+/** All that a page can import; `tests/project/structure_test.ts` sees to that. */
 const FOLDERS = ["browser", "components", "contract", "islands", "lib"];
 const FILES = ["deno.json", "deno.lock", "package.json"];
 

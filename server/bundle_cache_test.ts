@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { dirname, join } from "node:path";
-import { withDirectory } from "../tests/live_cluster.ts";
+import { withDirectory } from "../tests/support/live_cluster.ts";
 import { cachedBundles } from "./bundle_cache.ts";
 
 const SOURCES = [

@@ -1,5 +1,5 @@
 /**
- * Lets a released version write the data that `tests/released_data_long_test.ts` opens.
+ * Lets a released version write the data that `tests/released/data_long_test.ts` opens.
  *
  *     deno run -A --config RELEASE/deno.json tools/make_data_fixtures.ts RELEASE FILE
  *

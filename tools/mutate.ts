@@ -123,7 +123,7 @@ async function mutate(flags: Flags, stop: AbortController): Promise<Result[]> {
   if (sample.length === 0) {
     fail(`--below must hold code to break: '${flags.below}' has none`, EXIT_REFUSED);
   }
-  const tests = [...await testsBelow(items(flags.tests)), "tests/transcripts_test.ts"];
+  const tests = [...await testsBelow(items(flags.tests)), "tests/core/transcripts_test.ts"];
   const orders = { tests, fuzzSeeds: flags.fuzzSeeds };
   const caughtBy = new Map<Candidate, string | null>();
   const sandbox = await Sandbox.create();

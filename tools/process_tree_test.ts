@@ -1,5 +1,5 @@
-import { isAlive } from "../tests/live_cluster.ts";
-import { until } from "../tests/until.ts";
+import { isAlive } from "../tests/support/live_cluster.ts";
+import { until } from "../tests/support/until.ts";
 import { terminateTree } from "./process_tree.ts";
 
 Deno.test({

@@ -6,7 +6,7 @@
  *     deno run -A tools/record_release.ts NAME DIRECTORY_WITH_THE_RELEASE
  */
 import { join, resolve } from "node:path";
-import { withDirectory } from "../tests/live_cluster.ts";
+import { withDirectory } from "../tests/support/live_cluster.ts";
 import { Checkout } from "../tests/survey/checkout.ts";
 import {
   FIXTURES,

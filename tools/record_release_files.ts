@@ -1,7 +1,7 @@
 /** Lets a release write one small file of each kind that users keep or share. */
 import { join } from "node:path";
 import { brotliCompressSync, gzipSync } from "node:zlib";
-import { until } from "../tests/until.ts";
+import { until } from "../tests/support/until.ts";
 import type { Checkout } from "../tests/survey/checkout.ts";
 import { serveDashboard } from "../tests/survey/dashboard_api.ts";
 

@@ -91,7 +91,7 @@ const LESSONS_PROGRAM = `
  */
 const WORK_PROGRAM = `
   import { keepAnswer, keepAttempt, workFile } from "./islands/lesson/progress.ts";
-  import { SOLUTIONS, solvedWork } from "./tests/hand_ins.ts";
+  import { SOLUTIONS, solvedWork } from "./tests/course/hand_ins.ts";
   const { name, answers, tasks } = JSON.parse(solvedWork("Ada"));
   const kept = {};
   const storage = { getItem: (key) => kept[key] ?? null, setItem: (key, text) => kept[key] = text };

@@ -16,7 +16,7 @@ import { stripVTControlCharacters } from "node:util";
 import { HEAP_GROWTH_FLAG } from "../cluster/launcher/node_runtime.ts";
 import { plural } from "../lib/text/format.ts";
 import { bypassProxyForLoopback } from "../nodes/http/loopback_proxy.ts";
-import { TEST_SEED } from "../tests/seed.ts";
+import { TEST_SEED } from "../tests/support/seed.ts";
 import { codeToSaveCpuTime, takeCpuMs } from "./batch_cpu_time.ts";
 import { claimPortShare } from "./port_shares.ts";
 import { terminateTree } from "./process_tree.ts";

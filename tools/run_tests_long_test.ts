@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { withDirectory } from "../tests/live_cluster.ts";
-import { copyCheckout } from "../tests/new_machine.ts";
+import { withDirectory } from "../tests/support/live_cluster.ts";
+import { copyCheckout } from "../tests/support/new_machine.ts";
 import { PROJECT } from "./set_up.ts";
 import { isTest, projectFiles, WITHOUT_BROWSER } from "./test_plan.ts";
 

@@ -19,17 +19,17 @@ const COMPUTING = [
   "cli/experiment/own_file_long_test.ts",
   "cli/pbs_test.ts",
   "cli/simulate_long_test.ts",
-  "tests/house_rules_test.ts",
-  "tests/overload_",
-  "tests/packed_files_long_test.ts",
-  "tests/plain_deno_test_long_test.ts",
-  "tests/porcupine_long_test.ts",
-  "tests/structure_test.ts",
+  "tests/project/house_rules_test.ts",
+  "tests/simulator/overload_",
+  "tests/package/packed_files_long_test.ts",
+  "tests/project/plain_deno_test_long_test.ts",
+  "tests/simulator/porcupine_long_test.ts",
+  "tests/project/structure_test.ts",
 ];
 /** It takes minutes, and by its name would come last and run alone. */
 const STARTED_FIRST = "cli/choose_long_test.ts";
 /** Each of these files takes seconds, so only a few share a batch. */
-const WHOLE_SYSTEM = /^(tests|cli|nodes\/process)\/[^/]+$|_(long|outside)_test\.ts$/;
+const WHOLE_SYSTEM = /^(tests\/\w+|cli|nodes\/process)\/[^/]+$|_(long|outside)_test\.ts$/;
 const WHOLE_SYSTEM_FILES_MAX = 4;
 
 /** The files that share one `deno test`, and one isolate. */

@@ -6,7 +6,7 @@ Deno.test("test plan: every test file is in exactly one batch", () => {
   assert.ok(files.includes("tools/test_plan_test.ts"));
   const { waiting, computing } = planOf(files);
   assert.deepEqual([...waiting, ...computing].flat().toSorted(), files);
-  assert.ok(waiting.flat().includes("tests/cluster_test.ts"));
+  assert.ok(waiting.flat().includes("tests/store/cluster_test.ts"));
   assert.ok(computing.flat().includes("lib/simulation/regressions_test.ts"));
 });
 
@@ -14,12 +14,14 @@ Deno.test("test plan: the README's command covers every room, a cluster of proce
   const files = projectFiles().filter(isTest);
   const quick = files.filter((file) => suiteOf(file) === "quick");
   // The benchmarks have only long tests.
-  const roomsOf = (some: string[]) =>
-    new Set(some.map((file) => file.split("/").slice(0, -1).slice(0, 2).join("/"))).add(
-      "cli/bench",
-    );
+  const roomOf = (file: string) =>
+    file.startsWith("tests/") ? "tests" : file.split("/").slice(0, -1).slice(0, 2).join("/");
+  const roomsOf = (some: string[]) => new Set(some.map(roomOf)).add("cli/bench");
   assert.deepEqual(roomsOf(quick), roomsOf(files));
-  assert.ok(quick.includes("tests/cluster_test.ts") && quick.includes("tests/dashboard_test.ts"));
+  assert.ok(
+    quick.includes("tests/store/cluster_test.ts") &&
+      quick.includes("tests/dashboard/dashboard_test.ts"),
+  );
 });
 
 Deno.test("test plan: the end of a file's name chooses its task", () => {

@@ -17,7 +17,7 @@ jobs:
     container:
       image: node:22-bookworm
       # --init reaps orphaned processes, which would otherwise still count as running.
-      # The other options allow the network namespaces of tests/network_long_test.ts.
+      # The other options allow the network namespaces of tests/network/network_long_test.ts.
       options: --init --cap-add SYS_ADMIN --security-opt apparmor=unconfined
     env:
       DEBIAN_FRONTEND: noninteractive

@@ -2,7 +2,7 @@ import { deepEqual, equal, rejects } from "node:assert/strict";
 import { fakeNameServer } from "../../nodes/rpc/testing/slow_surroundings.ts";
 import { Access, urls } from "./access.ts";
 import { replacing } from "./backup/members_under_test.ts";
-import { until } from "../../tests/until.ts";
+import { until } from "../../tests/support/until.ts";
 
 const TIMEOUT_MS = 123_456;
 

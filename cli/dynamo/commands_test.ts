@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { freePorts } from "../../nodes/system/ports.ts";
-import { until } from "../../tests/until.ts";
+import { until } from "../../tests/support/until.ts";
 import { COMMANDS } from "./commands.ts";
 
 const PROGRAM = fileURLToPath(new URL("../node.ts", import.meta.url));

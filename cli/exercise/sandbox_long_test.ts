@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { handIn, runCli, SOLUTIONS } from "../../tests/hand_ins.ts";
-import { withDirectory } from "../../tests/live_cluster.ts";
+import { handIn, runCli, SOLUTIONS } from "../../tests/course/hand_ins.ts";
+import { withDirectory } from "../../tests/support/live_cluster.ts";
 
 const { "clocks.ts": CLOCKS = "", "merge.ts": MERGE = "" } = SOLUTIONS;
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { prepare } from "../../lib/experiments/catalogue/catalogue.ts";
-import { withDirectory } from "../../tests/live_cluster.ts";
+import { withDirectory } from "../../tests/support/live_cluster.ts";
 import { DirectoryError, mergeRuns, readRun, requireOwn } from "./directory.ts";
 import { runInto } from "./run.ts";
 

@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { preparePlan } from "../../lib/experiments/prepare.ts";
 import { runPoint } from "../../lib/experiments/runner.ts";
-import { withDirectory } from "../../tests/live_cluster.ts";
-import { runOwn } from "../../tests/programs.ts";
-import { PROJECT } from "../../tests/sources.ts";
+import { withDirectory } from "../../tests/support/live_cluster.ts";
+import { runOwn } from "../../tests/support/programs.ts";
+import { PROJECT } from "../../tests/support/sources.ts";
 import { sourceOf } from "./own_file.ts";
 
 async function example(name, point) {

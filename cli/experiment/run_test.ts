@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { prepare } from "../../lib/experiments/catalogue/catalogue.ts";
-import { withDirectory } from "../../tests/live_cluster.ts";
+import { withDirectory } from "../../tests/support/live_cluster.ts";
 import { readRun } from "./directory.ts";
 import { type Ended, engineFor, runAllInto, runInto } from "./run.ts";
 

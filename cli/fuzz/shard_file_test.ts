@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { emptySummary } from "../../lib/simulation/scenario/fuzz.ts";
-import { withDirectory } from "../../tests/live_cluster.ts";
+import { withDirectory } from "../../tests/support/live_cluster.ts";
 import { mergeShards, seedsOf, type Sweep, writeShard } from "./shard_file.ts";
 
 const SWEEP: Sweep = { from: 10, seeds: 4 };

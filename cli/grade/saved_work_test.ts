@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { join } from "node:path";
-import { withDirectory } from "../../tests/live_cluster.ts";
+import { withDirectory } from "../../tests/support/live_cluster.ts";
 import { readSavedWork } from "./saved_work.ts";
 
 Deno.test("saved work: a CSV file of answers opens, also after a spreadsheet has saved it", () =>

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { AUTOSCALE_DEFAULTS, type LiveDecision } from "../../lib/autoscale/live_settings.ts";
-import { FakeCluster } from "../../tests/fake_cluster.ts";
-import { until } from "../../tests/until.ts";
+import { FakeCluster } from "../../tests/dashboard/fake_cluster.ts";
+import { until } from "../../tests/support/until.ts";
 import { ClusterClient } from "../client/cluster_client.ts";
 import { Autoscaler } from "./autoscaler.ts";
 import { LaunchError } from "../launcher/launch_error.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { statusOf, withCluster } from "../../tests/live_cluster.ts";
+import { statusOf, withCluster } from "../../tests/support/live_cluster.ts";
 import { ClusterView } from "../client/cluster_view.ts";
 import { LoadSampler } from "./load_sampler.ts";
 

@@ -1,6 +1,6 @@
 /** What the client repeats, what it sends once, who gets the secret, and how it explains failures. */
 import assert from "node:assert/strict";
-import { BreakingNode } from "../../tests/breaking_node.ts";
+import { BreakingNode } from "../../tests/store/breaking_node.ts";
 import { problem } from "../../nodes/http/problems.ts";
 import { ClusterClient, onceBelievedDown } from "./cluster_client.ts";
 import { ClusterError } from "./cluster_error.ts";

@@ -1,6 +1,6 @@
 import { deepEqual, equal } from "node:assert/strict";
-import { statusOf, withCluster } from "../../tests/live_cluster.ts";
-import { until } from "../../tests/until.ts";
+import { statusOf, withCluster } from "../../tests/support/live_cluster.ts";
+import { until } from "../../tests/support/until.ts";
 import { ClusterView } from "./cluster_view.ts";
 
 Deno.test("ranges that are still lost are accepted, and counted", () =>

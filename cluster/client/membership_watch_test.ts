@@ -12,7 +12,7 @@ import {
   orphanedKeys,
   untilSettled,
 } from "./membership_watch.ts";
-import { until } from "../../tests/until.ts";
+import { until } from "../../tests/support/until.ts";
 
 const ringOf = (nodes: number) => Ring.over(initialConfigOf(parseScenario({ nodes })).ring, 3);
 const THREE = ringOf(3);

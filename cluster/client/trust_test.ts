@@ -1,7 +1,7 @@
 import { deepEqual, match } from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { makeCertificate } from "../../nodes/rpc/testing/make_certificate.ts";
-import { withDirectory } from "../../tests/live_cluster.ts";
+import { withDirectory } from "../../tests/support/live_cluster.ts";
 
 const ADMIN = fileURLToPath(new URL("../../cli/admin.ts", import.meta.url));
 

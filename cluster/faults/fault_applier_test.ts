@@ -1,7 +1,7 @@
 /** A node reaches the state of its faults, even when they change while an action is in progress. */
 import { deepEqual, equal, rejects } from "node:assert/strict";
 import { join } from "node:path";
-import { withDirectory } from "../../tests/live_cluster.ts";
+import { withDirectory } from "../../tests/support/live_cluster.ts";
 import {
   type FaultRequest,
   LaunchError,

@@ -5,7 +5,7 @@ import { clusterConfig } from "../../lib/dynamo/types/config.ts";
 import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
 import { SeededRandom } from "../../lib/random/seeded.ts";
 import { ClusterDirectory } from "./cluster_directory.ts";
-import { until } from "../../tests/until.ts";
+import { until } from "../../tests/support/until.ts";
 
 function initialConfig(port: number): InitialClusterConfig {
   const config = clusterConfig({ n: 1, r: 1, w: 1 });

@@ -7,8 +7,8 @@ import {
   statusOf,
   withCluster,
   withDirectory,
-} from "../../tests/live_cluster.ts";
-import { until } from "../../tests/until.ts";
+} from "../../tests/support/live_cluster.ts";
+import { until } from "../../tests/support/until.ts";
 import { freePorts } from "../../nodes/system/ports.ts";
 import { launchCluster, LaunchError, type LaunchOptions, type NodeChange } from "./launcher.ts";
 import { NodeChild } from "./node_process.ts";

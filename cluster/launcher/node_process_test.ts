@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { withCluster } from "../../tests/live_cluster.ts";
+import { withCluster } from "../../tests/support/live_cluster.ts";
 import { freePorts } from "../../nodes/system/ports.ts";
 import { LaunchError } from "./launch_error.ts";
 import { NodeChild } from "./node_process.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { withDirectory } from "../../tests/live_cluster.ts";
+import { withDirectory } from "../../tests/support/live_cluster.ts";
 import { startTimeoutMs } from "./start_timeout.ts";
 
 Deno.test("a start may take longer with more data, and beside more nodes that start", async () => {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { basename, join } from "node:path";
-import { withDirectory } from "../../tests/live_cluster.ts";
+import { withDirectory } from "../../tests/support/live_cluster.ts";
 import { LOCK, MARK, sweep } from "./temporary_directories.ts";
 
 /** Makes a directory as a killed launcher leaves it, with another mark or without a lock if asked. */

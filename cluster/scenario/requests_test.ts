@@ -1,7 +1,7 @@
 /** How the client of a scenario reports a connection that breaks or is refused. */
 import { deepEqual } from "node:assert/strict";
 import { SeededRandom } from "../../lib/random/seeded.ts";
-import { BreakingNode } from "../../tests/breaking_node.ts";
+import { BreakingNode } from "../../tests/store/breaking_node.ts";
 import { LinkFaults } from "../../nodes/faults/link_faults.ts";
 import { RestSender, type TargetProcess } from "./requests.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { NodeChange, NodeProcess, NodeState } from "../launcher/launcher.ts";
 import { AvailabilityMeter } from "./availability.ts";
-import { stoppedClock } from "../../tests/stopped_clock.ts";
+import { stoppedClock } from "../../tests/support/stopped_clock.ts";
 
 const nodeAt = (id: string, state: NodeState): NodeProcess => ({
   id,

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { clusterConfig } from "../../lib/dynamo/types/config.ts";
 import { SuspicionWatch } from "./suspicions.ts";
-import { stoppedClock } from "../../tests/stopped_clock.ts";
+import { stoppedClock } from "../../tests/support/stopped_clock.ts";
 
 const INTERVAL_MS = 1;
 const AFTERMATH_MS = 12 * INTERVAL_MS;

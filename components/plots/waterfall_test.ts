@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { requestEvent } from "../../tests/page_examples.ts";
+import { requestEvent } from "../../tests/dashboard/page_examples.ts";
 import { axisTicks, describeAnswer, servedUs, waterfallOf, waterfallOfReply } from "./waterfall.ts";
 
 Deno.test("the client was answered when the last needed replica had answered", () => {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { nodeStatus, nodeView } from "../../tests/page_examples.ts";
+import { nodeStatus, nodeView } from "../../tests/dashboard/page_examples.ts";
 import type { NodeStatus, NodeView } from "../api.ts";
 import { type HintQueue, hintQueues, lastExchanges, repairTotals } from "./repairs.ts";
 

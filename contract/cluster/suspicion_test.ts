@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { PeerHealth } from "../../lib/dynamo/counters.ts";
 import type { DownCause } from "../../lib/dynamo/gossip/down_cause.ts";
-import { nodeStatus, nodeView } from "../../tests/page_examples.ts";
+import { nodeStatus, nodeView } from "../../tests/dashboard/page_examples.ts";
 import type { NodeState, NodeView } from "../api.ts";
 import { describeHints, describeSuspicion, hintsHeld, suspicionOf } from "./suspicion.ts";
 

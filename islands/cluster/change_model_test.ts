@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { RingState } from "../../lib/dynamo/ring/ring_state.ts";
 import type { RangeMove } from "../../lib/dynamo/types/membership_plan.ts";
-import { clusterDetail } from "../../tests/page_examples.ts";
+import { clusterDetail } from "../../tests/dashboard/page_examples.ts";
 import type { ChangePlan } from "../../contract/api.ts";
 import {
   balanceRows,

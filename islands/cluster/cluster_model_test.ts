@@ -1,6 +1,11 @@
 import assert from "node:assert/strict";
 import type { RingState } from "../../lib/dynamo/ring/ring_state.ts";
-import { clusterDetail, nodeView, requestEvent, runOf } from "../../tests/page_examples.ts";
+import {
+  clusterDetail,
+  nodeView,
+  requestEvent,
+  runOf,
+} from "../../tests/dashboard/page_examples.ts";
 import type { ClusterDetail, NodeState, NodeStatus, ProtocolEvent } from "../../contract/api.ts";
 import { ClusterApi } from "./cluster_api.ts";
 import { allowedActs } from "../../contract/cluster/allowed_acts.ts";

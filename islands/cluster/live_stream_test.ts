@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { clusterDetail } from "../../tests/page_examples.ts";
+import { clusterDetail } from "../../tests/dashboard/page_examples.ts";
 import type { ClusterDetail, LiveMessage } from "../../contract/api.ts";
 import { ClusterApi } from "./cluster_api.ts";
 import { ClusterModel } from "./cluster_model.ts";

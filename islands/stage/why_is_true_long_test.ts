@@ -11,7 +11,7 @@ import { faultSentence } from "../../lib/simulation/time_machine/fault_sentence.
 import { Timeline } from "../../lib/simulation/time_machine/timeline.ts";
 import { Why } from "../../lib/simulation/time_machine/why.ts";
 import { listed } from "../../lib/text/format.ts";
-import { TEST_SEED } from "../../tests/seed.ts";
+import { TEST_SEED } from "../../tests/support/seed.ts";
 import { SHOPPERS } from "../time_machine/client_names.ts";
 import { quorumOf } from "../time_machine/quorum.ts";
 import { FIRST_PLOT, type Plot, queryOf, readPlot, turned } from "./plot.ts";

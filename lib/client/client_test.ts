@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { BreakingNode } from "../../tests/breaking_node.ts";
+import { BreakingNode } from "../../tests/store/breaking_node.ts";
 import { makeInitialRing } from "../dynamo/ring/initial_ring.ts";
 import { Ring } from "../dynamo/ring/ring.ts";
 import { clusterConfig } from "../dynamo/types/config.ts";

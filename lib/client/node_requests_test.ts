@@ -1,6 +1,6 @@
 /** JSON requests to a node: an answer, a problem that becomes an error, or no answer. */
 import assert from "node:assert/strict";
-import { BreakingNode } from "../../tests/breaking_node.ts";
+import { BreakingNode } from "../../tests/store/breaking_node.ts";
 import { askRoute, NodeError } from "./node_requests.ts";
 
 const URL = "http://127.0.0.1:9101";

@@ -1,7 +1,7 @@
 /** Repairs, hints and moving ranges leave the disk and the memory to clients (section 6.5). */
 import assert from "node:assert/strict";
-import { ReplicaCluster } from "../../tests/replica_cluster.ts";
-import { afterLeave, IDS, KEY, ReplicaHarness, START } from "../../tests/replica_harness.ts";
+import { ReplicaCluster } from "../../tests/core/replica_cluster.ts";
+import { afterLeave, IDS, KEY, ReplicaHarness, START } from "../../tests/core/replica_harness.ts";
 import { positionOf } from "./ring/position.ts";
 import type { Siblings } from "./versions/versions.ts";
 

@@ -3,7 +3,7 @@
  * sends.
  */
 import assert from "node:assert/strict";
-import { IDS, KEY, ReplicaHarness } from "../../tests/replica_harness.ts";
+import { IDS, KEY, ReplicaHarness } from "../../tests/core/replica_harness.ts";
 import type { StoredRecord } from "./types/records.ts";
 import { merged, written } from "./versions/sound.ts";
 import { EMPTY_CONTEXT, type Siblings, type Version, versioning } from "./versions/versions.ts";

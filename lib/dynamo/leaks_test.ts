@@ -1,8 +1,8 @@
 /** A node at rest keeps nothing of the work that it has done. */
 import assert from "node:assert/strict";
-import { ReapCluster } from "../../tests/reap_cluster.ts";
-import { ReplicaCluster } from "../../tests/replica_cluster.ts";
-import { afterLeave, IDS, KEY, ReplicaHarness } from "../../tests/replica_harness.ts";
+import { ReapCluster } from "../../tests/core/reap_cluster.ts";
+import { ReplicaCluster } from "../../tests/core/replica_cluster.ts";
+import { afterLeave, IDS, KEY, ReplicaHarness } from "../../tests/core/replica_harness.ts";
 import { collectionsWith, formerMembersIn } from "../simulation/former_members.ts";
 import { lineOf } from "./gossip/gossip_core.ts";
 import { Ring } from "./ring/ring.ts";

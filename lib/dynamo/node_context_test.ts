@@ -1,6 +1,6 @@
 /** What a node keeps of its peers and of time, whatever it works on. */
 import assert from "node:assert/strict";
-import { IDS, KEY, ReplicaHarness } from "../../tests/replica_harness.ts";
+import { IDS, KEY, ReplicaHarness } from "../../tests/core/replica_harness.ts";
 import { Membership } from "./membership/membership.ts";
 import type { Effect, EffectSink } from "./types/events.ts";
 import { deepClone } from "./util/clone.ts";

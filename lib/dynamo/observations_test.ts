@@ -1,6 +1,6 @@
 /** What a node reports of itself while it serves: observations and counters. */
 import assert from "node:assert/strict";
-import { IDS, KEY, ReplicaHarness } from "../../tests/replica_harness.ts";
+import { IDS, KEY, ReplicaHarness } from "../../tests/core/replica_harness.ts";
 import type { Siblings } from "./versions/versions.ts";
 
 const PRIMARIES = new ReplicaHarness("n1").replica.ring.primariesOfKey(KEY);

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { IDS, KEY, ReplicaHarness } from "../../tests/replica_harness.ts";
+import { IDS, KEY, ReplicaHarness } from "../../tests/core/replica_harness.ts";
 import type { PeerRequest } from "./types/peer_messages.ts";
 
 const LIFE = { dataId: "d1", incarnation: 1, bootNumber: 0, writes: 0 };

@@ -3,7 +3,14 @@
  * whole clusters under faults.
  */
 import assert from "node:assert/strict";
-import { afterLeave, IDS, KEY, PUT, ReplicaHarness, START } from "../../tests/replica_harness.ts";
+import {
+  afterLeave,
+  IDS,
+  KEY,
+  PUT,
+  ReplicaHarness,
+  START,
+} from "../../tests/core/replica_harness.ts";
 import { printOf } from "../simulation/explore/state_print.ts";
 import type { Replica } from "./replica.ts";
 import { positionOf } from "./ring/position.ts";

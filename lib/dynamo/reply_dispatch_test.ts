@@ -1,6 +1,6 @@
 /** What answers and silences mean, whichever conversation they belong to. */
 import assert from "node:assert/strict";
-import { changeBy, IDS, KEY, ReplicaHarness } from "../../tests/replica_harness.ts";
+import { changeBy, IDS, KEY, ReplicaHarness } from "../../tests/core/replica_harness.ts";
 import { Membership } from "./membership/membership.ts";
 
 const QUIET = {

@@ -1,6 +1,6 @@
 /** What follows from a write that ends when its range has gone to others. */
 import assert from "node:assert/strict";
-import { afterLeave, KEY, ReplicaHarness } from "../../tests/replica_harness.ts";
+import { afterLeave, KEY, ReplicaHarness } from "../../tests/core/replica_harness.ts";
 
 const QUIET = {
   gossipIntervalMs: 600_000,

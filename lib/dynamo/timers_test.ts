@@ -1,6 +1,6 @@
 /** A replica asks its host for one timer, at its next deadline. */
 import assert from "node:assert/strict";
-import { KEY, PUT, ReplicaHarness } from "../../tests/replica_harness.ts";
+import { KEY, PUT, ReplicaHarness } from "../../tests/core/replica_harness.ts";
 
 const [SELF = ""] = new ReplicaHarness("n1").replica.ring.primariesOfKey(KEY);
 

@@ -1,6 +1,6 @@
 /**
  * The next step for each finding. Tests follow these words: `lib/simulation/advice_test.ts`, and for
- * states that need a process `tests/advice_long_test.ts`.
+ * states that need a process `tests/recovery/advice_long_test.ts`.
  *
  * Advice cannot circle. A member that is out has a step of its own. All that needs it waits for that step,
  * and lost ranges also wait for the copying. Only they lead to `accept-loss`.

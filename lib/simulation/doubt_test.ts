@@ -1,6 +1,6 @@
 /** W disks of a range are missing at once: when that is a doubt, what waits for it, and how it ends. */
 import assert from "node:assert/strict";
-import { each, KEYS, play, scenarioOf } from "../../tests/scripted_run.ts";
+import { each, KEYS, play, scenarioOf } from "../../tests/simulator/scripted_run.ts";
 import { isHealthy } from "../health/findings.ts";
 import { doubtOf } from "../health/health.ts";
 import { clusterViewOf } from "./cluster_view.ts";

@@ -1,6 +1,6 @@
 /** A node whose disk is full or fails steps aside, and returns to its work when the disk does. */
 import assert from "node:assert/strict";
-import { each, play, scenarioOf } from "../../tests/scripted_run.ts";
+import { each, play, scenarioOf } from "../../tests/simulator/scripted_run.ts";
 import type { Fault } from "../faults/faults.ts";
 import { fullAndFrozen, oneFullDisk } from "./mutants/availability_mutants.ts";
 import { runScenario } from "./run.ts";

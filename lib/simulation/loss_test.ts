@@ -1,6 +1,6 @@
 /** Two things go wrong at once: what is lost, what clients are told, and how it ends. */
 import assert from "node:assert/strict";
-import { each, KEYS, play, scenarioOf } from "../../tests/scripted_run.ts";
+import { each, KEYS, play, scenarioOf } from "../../tests/simulator/scripted_run.ts";
 import { lossOf } from "../health/health.ts";
 import { clusterViewOf } from "./cluster_view.ts";
 import { runScenario as runPublished } from "./mod.ts";

@@ -1,6 +1,6 @@
 /** A key whose record was damaged on all owners is not called absent until it is written or deleted. */
 import assert from "node:assert/strict";
-import { each, play, scenarioOf } from "../../tests/scripted_run.ts";
+import { each, play, scenarioOf } from "../../tests/simulator/scripted_run.ts";
 
 const REAPING = { tombstoneGraceMs: 500, reapIntervalMs: 100, timeoutMs: 100 };
 const ids = (nodes: number) => Array.from({ length: nodes }, (_, i) => `n${i + 1}`);

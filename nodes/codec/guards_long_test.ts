@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { withDirectory } from "../../tests/live_cluster.ts";
-import { PROJECT } from "../../tests/sources.ts";
+import { withDirectory } from "../../tests/support/live_cluster.ts";
+import { PROJECT } from "../../tests/support/sources.ts";
 
 /** A type, the type after a change, and a guard that fits only the first. */
 const CHANGES = [

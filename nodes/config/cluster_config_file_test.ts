@@ -7,7 +7,7 @@ import {
   reopenedConfig,
 } from "./cluster_config_file.ts";
 import { RING_SEED_VARIABLE } from "../system/ring_seed.ts";
-import { TEST_SEED } from "../../tests/seed.ts";
+import { TEST_SEED } from "../../tests/support/seed.ts";
 
 const URLS = ["http://127.0.0.1:9100", "http://127.0.0.1:9101", "http://127.0.0.1:9102"];
 

@@ -1,6 +1,6 @@
 import { deepEqual, equal } from "node:assert/strict";
 import { DelayLine } from "./delay_line.ts";
-import { until } from "../../tests/until.ts";
+import { until } from "../../tests/support/until.ts";
 
 /** A line with a clock that its test moves. Its worker sleeps in real time, and then reads that clock. */
 function lineAt() {

@@ -12,7 +12,7 @@ import { type FaultRequest, NO_FAULTS, readFaults } from "./fault_settings.ts";
 import { Faults } from "./faults.ts";
 import { FaultyCaller, FaultyListener } from "./faulty_calls.ts";
 import { FaultyStore } from "./faulty_store.ts";
-import { virtualDelays } from "../../tests/virtual_delays.ts";
+import { virtualDelays } from "../../tests/support/virtual_delays.ts";
 
 const PEERS = ["n2", "n3"];
 const GET: PeerRequest = { method: "replica.get", key: "k" };

@@ -7,7 +7,7 @@ import type { CallAnswer } from "../rpc/peer_caller.ts";
 import { readFaults } from "./fault_settings.ts";
 import { Faults } from "./faults.ts";
 import { FaultyCaller } from "./faulty_calls.ts";
-import { virtualDelays } from "../../tests/virtual_delays.ts";
+import { virtualDelays } from "../../tests/support/virtual_delays.ts";
 
 const GET: PeerRequest = { method: "replica.get", key: "k" };
 const PUT: PeerRequest = { method: "replica.put", key: "k", siblings: [], purpose: "replicate" };

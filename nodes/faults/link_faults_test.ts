@@ -7,8 +7,8 @@ import type { CallAnswer } from "../rpc/peer_caller.ts";
 import { readFaults } from "./fault_settings.ts";
 import { Faults } from "./faults.ts";
 import { FaultyCaller } from "./faulty_calls.ts";
-import { virtualDelays } from "../../tests/virtual_delays.ts";
-import { until } from "../../tests/until.ts";
+import { virtualDelays } from "../../tests/support/virtual_delays.ts";
+import { until } from "../../tests/support/until.ts";
 
 const IDS = ["n1", "n2", "n3"];
 const PEERS = ["n2", "n3"];

@@ -3,7 +3,7 @@ import { deepEqual, equal, ok } from "node:assert/strict";
 import type { MembershipState } from "../../lib/dynamo/membership/membership_state.ts";
 import type { PeerReply } from "../../lib/dynamo/types/peer_messages.ts";
 import { SECRET, type TestNode, withNode } from "../rest/rest_under_test.ts";
-import { until } from "../../tests/until.ts";
+import { until } from "../../tests/support/until.ts";
 
 const AUTHORIZED = { headers: { authorization: `Bearer ${SECRET}` } };
 

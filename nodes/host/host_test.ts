@@ -5,8 +5,8 @@ import type { StoredRecord } from "../../lib/dynamo/types/records.ts";
 import type { CallAnswer, PeerCaller } from "../rpc/peer_caller.ts";
 import { type HostStore, StorageError } from "../storage/storage.ts";
 import { Host, type Stepper } from "./host.ts";
-import { until as untilHolds } from "../../tests/until.ts";
-import { pause } from "../../tests/until.ts";
+import { until as untilHolds } from "../../tests/support/until.ts";
+import { pause } from "../../tests/support/until.ts";
 
 /** A replica that records its events and returns the effects that the test defines. */
 class ScriptedReplica implements Stepper {

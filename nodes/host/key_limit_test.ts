@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { memoryBudget } from "../system/memory_budget.ts";
-import { withDirectory } from "../../tests/live_cluster.ts";
-import { until } from "../../tests/until.ts";
+import { withDirectory } from "../../tests/support/live_cluster.ts";
+import { until } from "../../tests/support/until.ts";
 import { inDirectory, start, type Started } from "../process/node_under_test.ts";
 import { openStorage } from "../storage/open_storage.ts";
 import { put, recordFor, withCode, withStore } from "../storage/testing/storage_under_test.ts";

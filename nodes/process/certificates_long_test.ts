@@ -1,7 +1,7 @@
 /** Which certificates count for a node, which changes of them are refused, and what a node says of them. */
 import { deepEqual, equal, match, rejects } from "node:assert/strict";
 import { Access } from "../../cli/admin/access.ts";
-import { until } from "../../tests/until.ts";
+import { until } from "../../tests/support/until.ts";
 import { directFetch } from "../client/direct_fetch.ts";
 import { DAY_MS, makeCertificate, type TestCertificate } from "../rpc/testing/make_certificate.ts";
 import { certificatesInUse, certificateWarning, whyUnusable } from "./certificates.ts";

@@ -2,8 +2,8 @@
 import { deepEqual, doesNotMatch, equal, match, ok, rejects, throws } from "node:assert/strict";
 import { once } from "node:events";
 import { get } from "node:https";
-import { statusOf } from "../../tests/live_cluster.ts";
-import { until } from "../../tests/until.ts";
+import { statusOf } from "../../tests/support/live_cluster.ts";
+import { until } from "../../tests/support/until.ts";
 import { directFetch } from "../client/direct_fetch.ts";
 import { plainMessage } from "../rpc/attachments.ts";
 import { askNode } from "../rpc/one_shot_call.ts";

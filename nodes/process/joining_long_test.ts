@@ -6,10 +6,10 @@ import {
   type LaunchOptions,
   type RunningCluster,
 } from "../../cluster/launcher/launcher.ts";
-import { withDirectory } from "../../tests/live_cluster.ts";
+import { withDirectory } from "../../tests/support/live_cluster.ts";
 import { refusal, start, type Started } from "./node_under_test.ts";
 import { freePorts } from "../system/ports.ts";
-import { until } from "../../tests/until.ts";
+import { until } from "../../tests/support/until.ts";
 
 interface TestCluster {
   readonly cluster: RunningCluster;

@@ -1,7 +1,7 @@
 /** For tests: a node as a process, started from the command line. */
 import { fileURLToPath } from "node:url";
-import { withDirectory } from "../../tests/live_cluster.ts";
-import { until } from "../../tests/until.ts";
+import { withDirectory } from "../../tests/support/live_cluster.ts";
+import { until } from "../../tests/support/until.ts";
 import { nodeProgram } from "../../cluster/launcher/node_program.ts";
 
 /** The bundle starts faster than the source. */

@@ -1,6 +1,6 @@
 /** A supervisor tells a start that may work later from a wrong configuration by the exit code. */
 import { equal, match, ok } from "node:assert/strict";
-import { deployFile, linesAfter, unitLaunch } from "../../tests/deploy_files.ts";
+import { deployFile, linesAfter, unitLaunch } from "../../tests/deploy/deploy_files.ts";
 import { inDirectory, refusal, start } from "./node_under_test.ts";
 
 inDirectory.test("the systemd unit retries what may pass, and no wrong configuration", async (directory) => {

@@ -5,8 +5,8 @@ import https from "node:https";
 import { text } from "node:stream/consumers";
 import { fileURLToPath } from "node:url";
 import { CERT, KEY } from "../rpc/testing/certificates.ts";
-import { withDirectory } from "../../tests/live_cluster.ts";
-import { until } from "../../tests/until.ts";
+import { withDirectory } from "../../tests/support/live_cluster.ts";
+import { until } from "../../tests/support/until.ts";
 
 const PROGRAM = fileURLToPath(new URL("../../cli/node.ts", import.meta.url));
 const SECRET = "a-secret-of-tests";

@@ -1,10 +1,10 @@
 /** For tests: a site of nodes that are started by hand, as real processes. */
 import { deepEqual, equal } from "node:assert/strict";
 import { fileURLToPath } from "node:url";
-import { withDirectory } from "../../tests/live_cluster.ts";
+import { withDirectory } from "../../tests/support/live_cluster.ts";
 import { freePorts } from "../system/ports.ts";
 import { start, type Started } from "./node_under_test.ts";
-import { until as untilHolds } from "../../tests/until.ts";
+import { until as untilHolds } from "../../tests/support/until.ts";
 
 const KEYS = Array.from({ length: 12 }, (_, i) => `k${i}`);
 export const QUICK = ["--gossip-interval-ms", "100", "--partitions", "8"];

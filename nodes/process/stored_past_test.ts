@@ -1,7 +1,7 @@
 /** A start merges what peers tell before the replica runs. What the disk lacks must stay known. */
 import { deepEqual, ok } from "node:assert/strict";
 import { Membership } from "../../lib/dynamo/membership/membership.ts";
-import { changeBy, moveRanges } from "../../tests/replica_harness.ts";
+import { changeBy, moveRanges } from "../../tests/core/replica_harness.ts";
 import type { DiskMemory } from "./disk_memory.ts";
 import { readFlags } from "../config/flags.ts";
 import { decideStart } from "./start_decision.ts";

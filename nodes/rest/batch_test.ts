@@ -3,7 +3,7 @@ import { VALUE_BYTES_MAX } from "../../lib/dynamo/types/config.ts";
 import { BATCH_BYTES_MAX, BATCH_TYPE } from "../../lib/node_api/batch_limits.ts";
 import { SeededRandom } from "../../lib/random/seeded.ts";
 import { joinedBytes } from "../../lib/text/bytes.ts";
-import { until } from "../../tests/until.ts";
+import { until } from "../../tests/support/until.ts";
 import { onNode, problemOf, SECRET, withNode } from "./rest_under_test.ts";
 
 const PUT = { id: 1, method: "put", key: "k", value: "v" };

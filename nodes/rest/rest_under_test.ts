@@ -14,7 +14,7 @@ import { JSON_SCHEMAS } from "./json_schemas.ts";
 import { answersOf } from "./openapi.ts";
 import { ContextTokens } from "../codec/context_token.ts";
 import { createRest, type Rest, type RestOptions } from "./rest.ts";
-import { until } from "../../tests/until.ts";
+import { until } from "../../tests/support/until.ts";
 
 export const SECRET = "a-secret-of-tests";
 export const BASE = "http://127.0.0.1:9101";

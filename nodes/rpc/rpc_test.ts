@@ -11,7 +11,7 @@ import {
   SECRET,
   startPeer,
 } from "./testing/rpc_peer.ts";
-import { pause } from "../../tests/until.ts";
+import { pause } from "../../tests/support/until.ts";
 
 interface Pair {
   readonly client: RpcClient;

@@ -1,6 +1,6 @@
 /** Peers are reached through slow name servers and over slow links, and soon after a cut. */
 import { deepEqual, equal, match, ok, rejects } from "node:assert/strict";
-import { until } from "../../tests/until.ts";
+import { until } from "../../tests/support/until.ts";
 import { Attempts } from "./attempts.ts";
 import { RpcClient } from "./client.ts";
 import { onSlowConnections, type Steps } from "./http2/steps.ts";

@@ -1,7 +1,7 @@
 /** The log of real nodes, read as an operator or a program would. */
 import { deepEqual, equal, match, ok } from "node:assert/strict";
-import { withCluster } from "../../tests/live_cluster.ts";
-import { until } from "../../tests/until.ts";
+import { withCluster } from "../../tests/support/live_cluster.ts";
+import { until } from "../../tests/support/until.ts";
 import { inDirectory, refusal, start } from "../process/node_under_test.ts";
 
 const linesOf = (text: string) => text.trimEnd().split("\n");

@@ -2,7 +2,7 @@
 import { deepEqual, equal, match, ok, throws } from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { readCredential } from "../../cluster/client/credentials.ts";
-import { withDirectory } from "../../tests/live_cluster.ts";
+import { withDirectory } from "../../tests/support/live_cluster.ts";
 import { readFlags } from "../config/flags.ts";
 import { readCredentials } from "../process/credentials.ts";
 import { readSecret, secretsIn, validateSecrets, warningAbout } from "./secret.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { dashboardFixture } from "../../tests/dashboard_fixture.ts";
+import { dashboardFixture } from "../../tests/dashboard/dashboard_fixture.ts";
 
 Deno.test("/api/openapi.json describes all routes and responses", async () => {
   const { ask, errors } = dashboardFixture();

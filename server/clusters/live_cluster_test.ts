@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { ClusterClient } from "../../cluster/client/cluster_client.ts";
-import { FakeCluster, fakeNodes } from "../../tests/fake_cluster.ts";
+import { FakeCluster, fakeNodes } from "../../tests/dashboard/fake_cluster.ts";
 import { LiveCluster } from "./live_cluster.ts";
 
 Deno.test("a member that was started by hand is shown with the others, and what it answers", async () => {

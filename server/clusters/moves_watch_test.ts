@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { Ring } from "../../lib/dynamo/ring/ring.ts";
 import type { RingState } from "../../lib/dynamo/ring/ring_state.ts";
-import { FakeCluster, fakeNodes } from "../../tests/fake_cluster.ts";
+import { FakeCluster, fakeNodes } from "../../tests/dashboard/fake_cluster.ts";
 import { MovesWatch } from "./moves_watch.ts";
 
 /** A node's answer to `GET /ring` after n9 has become the owner of each range in `moved`. */

@@ -4,7 +4,7 @@ import { mutantNamed } from "../../lib/simulation/mutants/mutants.ts";
 import { isOfKind } from "../../islands/lesson/stops.ts";
 import { treesOf } from "../../islands/pictures/trees.ts";
 import { isStillPicture } from "../../islands/lesson/picture.tsx";
-import { played as instantsOf } from "../../tests/picture_runs.ts";
+import { played as instantsOf } from "../../tests/course/picture_runs.ts";
 import { parseScenario } from "../../lib/simulation/scenario/scenario.ts";
 import { editable, Timeline } from "../../lib/simulation/time_machine/timeline.ts";
 import previews from "../../static/previews.json" with { type: "json" };
@@ -89,7 +89,7 @@ Deno.test("lessons: the right answers are true", () => {
 });
 
 Deno.test("now you: the right answers to questions about the run are true", async () => {
-  // tests/lesson_pictures_test.ts has the questions that a picture's knobs answer.
+  // tests/course/lesson_pictures_test.ts has the questions that a picture's knobs answer.
   const asked = TAUGHT.filter(({ task, picture }) =>
     task?.kind === "question" && !isStillPicture(picture)
   );

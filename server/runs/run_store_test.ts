@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { withDirectory } from "../../tests/live_cluster.ts";
+import { withDirectory } from "../../tests/support/live_cluster.ts";
 import { join } from "node:path";
 import { RunStore } from "./run_store.ts";
 

@@ -4,8 +4,8 @@ import { runByHand } from "../../cluster/soak/hand_started_node.ts";
 import type { Fetch } from "../../lib/client/http.ts";
 import { directFetch } from "../../nodes/client/direct_fetch.ts";
 import { readLines } from "../../cluster/launcher/text_lines.ts";
-import { PATIENCE_MS, until } from "../until.ts";
-import { PROJECT } from "../sources.ts";
+import { PATIENCE_MS, until } from "../support/until.ts";
+import { PROJECT } from "../support/sources.ts";
 import { Host, PORT, run } from "./hosts.ts";
 
 const TOKEN = "the-token-of-the-clients";

@@ -8,8 +8,8 @@ import { createSocket } from "node:dgram";
 import { join } from "node:path";
 import { readLines } from "../../cluster/launcher/text_lines.ts";
 import { runByHand } from "../../cluster/soak/hand_started_node.ts";
-import { until } from "../until.ts";
-import { PROJECT } from "../sources.ts";
+import { until } from "../support/until.ts";
+import { PROJECT } from "../support/sources.ts";
 import { makeBridge, run } from "./hosts.ts";
 
 const [PROGRAM] = Deno.args as [string];

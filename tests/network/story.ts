@@ -7,7 +7,7 @@ import { Ledger, setOfText } from "../../cluster/soak/ledger.ts";
 import { SetClient, SetKeys } from "../../cluster/soak/set_client.ts";
 import { SeededRandom } from "../../lib/random/seeded.ts";
 import type { KeyVersions } from "../../nodes/backup/messages.ts";
-import { until } from "../until.ts";
+import { until } from "../support/until.ts";
 import { hasLogged, HostedCluster, logged, makeCertificates } from "./hosted_cluster.ts";
 import { makeBridge, PORT } from "./hosts.ts";
 

@@ -1,6 +1,6 @@
 /** Surveys the dashboard: its pages, and its API with a cluster that changes. */
 import { join } from "node:path";
-import { until } from "../until.ts";
+import { until } from "../support/until.ts";
 import type { Checkout, Server } from "./checkout.ts";
 import { Caller } from "./http.ts";
 import type { Names } from "./names.ts";

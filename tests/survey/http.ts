@@ -1,5 +1,5 @@
 /** Calls a server, and adds what its answers contain to a survey. */
-import { until } from "../until.ts";
+import { until } from "../support/until.ts";
 import type { Names } from "./names.ts";
 
 interface Call {

@@ -1,7 +1,7 @@
 /** Surveys the API of a node in a calm cluster, during a join, and with a node down. */
 import { join } from "node:path";
 import { DEPRECATED_INITIAL_CONFIG_METHOD } from "../../lib/deprecated_names.ts";
-import { until } from "../until.ts";
+import { until } from "../support/until.ts";
 import type { Checkout } from "./checkout.ts";
 import { addDirectory, addOutput } from "./commands.ts";
 import { Caller } from "./http.ts";

@@ -1,6 +1,6 @@
 /** Surveys what operators use: the commands of `dynamo` and `admin`, and environment variables. */
 import { join } from "node:path";
-import { until } from "../until.ts";
+import { until } from "../support/until.ts";
 import type { Checkout } from "./checkout.ts";
 import { addFlags } from "./commands.ts";
 import type { Names } from "./names.ts";

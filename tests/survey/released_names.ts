@@ -4,8 +4,8 @@
  */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { withDirectory } from "../live_cluster.ts";
-import { PROJECT } from "../sources.ts";
+import { withDirectory } from "../support/live_cluster.ts";
+import { PROJECT } from "../support/sources.ts";
 import { Checkout } from "./checkout.ts";
 import { isOfferedOtherwise, surveyFlags, surveyLongOutputs, surveyOutputs } from "./commands.ts";
 import { surveyDashboard } from "./dashboard_api.ts";

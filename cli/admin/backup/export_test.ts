@@ -3,7 +3,7 @@ import { deepEqual, equal, match, notEqual, ok, rejects } from "node:assert/stri
 import { Buffer } from "node:buffer";
 import fs from "node:fs";
 import { findMembers } from "../../../cluster/client/members.ts";
-import { withDirectory } from "../../../tests/live_cluster.ts";
+import { withDirectory } from "../../../tests/support/live_cluster.ts";
 import type { Access } from "../access.ts";
 import { exportCluster, type ExportFlags } from "./export.ts";
 import { ExportReader } from "./file_format.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { requestEvent } from "../../../tests/page_examples.ts";
+import { requestEvent } from "../../../tests/dashboard/page_examples.ts";
 import type { SiblingView } from "../../../contract/api.ts";
 import { ClusterApi } from "../cluster_api.ts";
 import { KeysModel } from "./keys_model.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { runOf } from "../../../tests/page_examples.ts";
+import { runOf } from "../../../tests/dashboard/page_examples.ts";
 import type { LoadRunView } from "../../../contract/api.ts";
 import { ClusterApi } from "../cluster_api.ts";
 import { LOAD_DEFAULTS, loadBody } from "../../../contract/forms/load_fields.ts";

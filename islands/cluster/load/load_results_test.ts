@@ -3,7 +3,7 @@ import type { PlotSpec } from "../../../lib/experiments/experiment.ts";
 import { loadAnswer, loadWarnings } from "../../../lib/load/answer.ts";
 import { drawnLoad, loadPlots } from "../../../lib/load/plots.ts";
 import { plotSvg } from "../../../lib/experiments/report/plot_svg.ts";
-import { runOf } from "../../../tests/page_examples.ts";
+import { runOf } from "../../../tests/dashboard/page_examples.ts";
 import { type MeasuredLoad, ratioAnswer, ratioTable } from "./load_tables.ts";
 
 const fast = runOf(1, "get", [0.5, 0.5, 1]) as MeasuredLoad;

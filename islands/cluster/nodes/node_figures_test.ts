@@ -1,5 +1,5 @@
 import { equal } from "node:assert/strict";
-import { nodeStatus } from "../../../tests/page_examples.ts";
+import { nodeStatus } from "../../../tests/dashboard/page_examples.ts";
 import { NODE_FIGURES, type NodeRow } from "./node_figures.tsx";
 
 Deno.test("the disk of a node that stores its data remotely is shown as unknown", () => {

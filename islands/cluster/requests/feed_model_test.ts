@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { requestEvent } from "../../../tests/page_examples.ts";
+import { requestEvent } from "../../../tests/dashboard/page_examples.ts";
 import type { ProtocolEvent } from "../../../contract/api.ts";
 import { BURST_MAX, describe, FEED_MAX, FeedModel, SAMPLE_MAX } from "./feed_model.ts";
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { requestEvent } from "../../../tests/page_examples.ts";
+import { requestEvent } from "../../../tests/dashboard/page_examples.ts";
 import {
   AT_ONCE_MAX,
   motionOf,

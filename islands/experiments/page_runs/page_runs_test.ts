@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { RELEASE } from "../../../lib/simulation/scenario/release.ts";
-import { channel, pointsWorker } from "../../../tests/worker_on_thread.ts";
+import { channel, pointsWorker } from "../../../tests/support/worker_on_thread.ts";
 import type { FromWorker, ToWorker } from "./messages.ts";
 import { type RunScope, RunServer } from "./server.ts";
 import { PageRuns, type RunPort } from "./session.ts";

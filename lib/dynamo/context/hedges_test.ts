@@ -1,6 +1,6 @@
 /** Which stand-ins a node asks, and how it delivers hints, once it has found its peers overloaded. */
 import assert from "node:assert/strict";
-import { IDS, KEY, PUT, ReplicaHarness } from "../../../tests/replica_harness.ts";
+import { IDS, KEY, PUT, ReplicaHarness } from "../../../tests/core/replica_harness.ts";
 import type { NodeId } from "../types/ids.ts";
 
 const PRIMARIES = new ReplicaHarness("n1").replica.ring.primariesOfKey(KEY);

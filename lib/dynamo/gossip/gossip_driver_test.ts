@@ -1,6 +1,6 @@
 /** When a node gossips, and with whom: seen over many rounds. */
 import assert from "node:assert/strict";
-import { afterLeave, IDS, ReplicaHarness } from "../../../tests/replica_harness.ts";
+import { afterLeave, IDS, ReplicaHarness } from "../../../tests/core/replica_harness.ts";
 import { decodeNumbers, encodeNumbers } from "../util/vlq.ts";
 import { countsOf, textOf } from "./counts.ts";
 import { lineOf, type StateLine } from "./gossip_core.ts";

@@ -1,6 +1,6 @@
 import { deepEqual, equal, match, ok } from "node:assert/strict";
-import { ReplicaCluster } from "../../../tests/replica_cluster.ts";
-import { afterLeave, IDS, ReplicaHarness } from "../../../tests/replica_harness.ts";
+import { ReplicaCluster } from "../../../tests/core/replica_cluster.ts";
+import { afterLeave, IDS, ReplicaHarness } from "../../../tests/core/replica_harness.ts";
 import { positionAfter, positionOf } from "../ring/position.ts";
 import { PARTITIONINGS } from "../ring/ring_state.ts";
 import { restOfRange, ZERO } from "../ring/span.ts";

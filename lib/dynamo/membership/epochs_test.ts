@@ -7,7 +7,7 @@ import {
   inAllParts,
   KEY,
   ReplicaHarness,
-} from "../../../tests/replica_harness.ts";
+} from "../../../tests/core/replica_harness.ts";
 import type { NodeId } from "../types/ids.ts";
 import { epochsForNewLife, nextEpoch } from "./epochs.ts";
 import { Membership } from "./membership.ts";

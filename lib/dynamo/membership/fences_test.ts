@@ -1,6 +1,6 @@
 /** What becomes of a fence while the disk that has to take it is slow or full. */
 import assert from "node:assert/strict";
-import { afterLeave, ReplicaHarness } from "../../../tests/replica_harness.ts";
+import { afterLeave, ReplicaHarness } from "../../../tests/core/replica_harness.ts";
 import type { MemberEntry } from "./membership_state.ts";
 
 const SENDER = "n3";

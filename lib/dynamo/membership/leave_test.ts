@@ -1,6 +1,12 @@
 /** When a leaving node may say that it has left. */
 import assert from "node:assert/strict";
-import { afterLeave, changeBy, IDS, KEY, ReplicaHarness } from "../../../tests/replica_harness.ts";
+import {
+  afterLeave,
+  changeBy,
+  IDS,
+  KEY,
+  ReplicaHarness,
+} from "../../../tests/core/replica_harness.ts";
 import { Membership } from "./membership.ts";
 import { partDigestsOf } from "./membership_difference.ts";
 import type { MembershipState } from "./membership_state.ts";

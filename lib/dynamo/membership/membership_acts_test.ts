@@ -1,6 +1,6 @@
 /** Changes of the membership as an operator orders them. */
 import assert from "node:assert/strict";
-import { afterLeave, ReplicaHarness } from "../../../tests/replica_harness.ts";
+import { afterLeave, ReplicaHarness } from "../../../tests/core/replica_harness.ts";
 import { lineOf } from "../gossip/gossip_core.ts";
 import type { MembershipAct } from "../types/membership_plan.ts";
 import { Membership } from "./membership.ts";

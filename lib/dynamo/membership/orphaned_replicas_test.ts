@@ -1,6 +1,6 @@
 /** Copies that a former owner has: none goes before every owner holds the same. */
 import assert from "node:assert/strict";
-import { afterLeave, KEY, ReplicaHarness } from "../../../tests/replica_harness.ts";
+import { afterLeave, KEY, ReplicaHarness } from "../../../tests/core/replica_harness.ts";
 import { hexOf, recordDigest } from "../repair/merkle.ts";
 import { positionOf } from "../ring/position.ts";
 import type { Effect } from "../types/events.ts";

@@ -1,7 +1,7 @@
 /** How a range and its records go over to another owner, whatever fails on the way. */
 import assert from "node:assert/strict";
-import { ReplicaCluster } from "../../../tests/replica_cluster.ts";
-import { afterLeave, changeBy, IDS, ReplicaHarness } from "../../../tests/replica_harness.ts";
+import { ReplicaCluster } from "../../../tests/core/replica_cluster.ts";
+import { afterLeave, changeBy, IDS, ReplicaHarness } from "../../../tests/core/replica_harness.ts";
 import { isWithin } from "../ring/ownership.ts";
 import { positionOf } from "../ring/position.ts";
 import type { ClusterConfig } from "../types/config.ts";

@@ -1,6 +1,6 @@
 /** How a range changes owners where no receiver drives it, and what its register writer agrees to. */
 import assert from "node:assert/strict";
-import { confirm, learn, started, tick } from "../../../tests/range_harness.ts";
+import { confirm, learn, started, tick } from "../../../tests/core/range_harness.ts";
 import {
   afterLeave,
   changeBy,
@@ -8,7 +8,7 @@ import {
   KEY,
   PUT,
   ReplicaHarness,
-} from "../../../tests/replica_harness.ts";
+} from "../../../tests/core/replica_harness.ts";
 import type { PeerReply } from "../types/peer_messages.ts";
 
 /** All nodes own everything, so nobody takes over what one of them gives up. */

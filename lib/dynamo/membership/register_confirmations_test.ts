@@ -1,7 +1,7 @@
 /** A register writer gets no further ahead than the other owners have confirmed. */
 import assert from "node:assert/strict";
-import { confirm, learn, started, tick } from "../../../tests/range_harness.ts";
-import { changeBy, ReplicaHarness } from "../../../tests/replica_harness.ts";
+import { confirm, learn, started, tick } from "../../../tests/core/range_harness.ts";
+import { changeBy, ReplicaHarness } from "../../../tests/core/replica_harness.ts";
 
 /** Three owners of a range, the first part of which is 200 epochs ahead of the second. */
 function unevenParts() {

@@ -4,7 +4,7 @@
  * successor could lack an acknowledged write.
  */
 import assert from "node:assert/strict";
-import { changeBy, IDS, KEY, PUT, ReplicaHarness } from "../../../tests/replica_harness.ts";
+import { changeBy, IDS, KEY, PUT, ReplicaHarness } from "../../../tests/core/replica_harness.ts";
 import type { MemberStatus, NodeId } from "../types/ids.ts";
 import type { PeerReply } from "../types/peer_messages.ts";
 import { Membership } from "./membership.ts";

@@ -7,7 +7,7 @@ import {
   KEY,
   ReplicaHarness,
   START,
-} from "../../../tests/replica_harness.ts";
+} from "../../../tests/core/replica_harness.ts";
 import type { Effect } from "../types/events.ts";
 import type { PeerMethod, PeerReply } from "../types/peer_messages.ts";
 import type { Siblings } from "../versions/versions.ts";

@@ -1,6 +1,6 @@
 /** A node's own records, seen from outside: many keys at once, lost stores, and damage. */
 import assert from "node:assert/strict";
-import { IDS, KEY, ReplicaHarness } from "../../../tests/replica_harness.ts";
+import { IDS, KEY, ReplicaHarness } from "../../../tests/core/replica_harness.ts";
 import { MerkleTree, recordDigest } from "../repair/merkle.ts";
 import { positionOf } from "../ring/position.ts";
 import type { PeerRequest } from "../types/peer_messages.ts";

@@ -1,6 +1,6 @@
 /** Which actors go on after stores have failed: none may issue a dot twice, and none is replaced in vain. */
 import assert from "node:assert/strict";
-import { KEY, ReplicaHarness } from "../../../tests/replica_harness.ts";
+import { KEY, ReplicaHarness } from "../../../tests/core/replica_harness.ts";
 import { hexOf, recordDigest } from "../repair/merkle.ts";
 import type { StoredRecord } from "../types/records.ts";
 import type { Siblings } from "../versions/versions.ts";

@@ -1,6 +1,6 @@
 /** How many siblings a key may have, and how many bytes: seen from a client and from a peer. */
 import assert from "node:assert/strict";
-import { KEY, ReplicaHarness } from "../../../tests/replica_harness.ts";
+import { KEY, ReplicaHarness } from "../../../tests/core/replica_harness.ts";
 import type { CausalContext, Siblings, Version } from "../versions/versions.ts";
 
 const [FIRST = "", SECOND = ""] = new ReplicaHarness("n1").replica.ring.primariesOfKey(KEY);

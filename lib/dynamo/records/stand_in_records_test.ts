@@ -1,6 +1,6 @@
 /** What a stand-in keeps for others: how much it may, and what is left when it has handed it over. */
 import assert from "node:assert/strict";
-import { IDS, KEY, ReplicaHarness } from "../../../tests/replica_harness.ts";
+import { IDS, KEY, ReplicaHarness } from "../../../tests/core/replica_harness.ts";
 import { positionOf } from "../ring/position.ts";
 import type { StoredRecord } from "../types/records.ts";
 import type { CausalContext, Version } from "../versions/versions.ts";

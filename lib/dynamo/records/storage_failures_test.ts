@@ -1,6 +1,6 @@
 /** What a client is told when the disk fails, and what becomes of the changes that wait. */
 import assert from "node:assert/strict";
-import { IDS, KEY, ReplicaHarness } from "../../../tests/replica_harness.ts";
+import { IDS, KEY, ReplicaHarness } from "../../../tests/core/replica_harness.ts";
 import type { ClusterConfig } from "../types/config.ts";
 import type { Siblings } from "../versions/versions.ts";
 

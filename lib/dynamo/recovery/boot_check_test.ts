@@ -1,6 +1,6 @@
 /** What a node answers a peer that has started and asks what is remembered of it. */
 import assert from "node:assert/strict";
-import { IDS, ReplicaHarness } from "../../../tests/replica_harness.ts";
+import { IDS, ReplicaHarness } from "../../../tests/core/replica_harness.ts";
 
 const [FIRST, SECOND] = IDS as [string, string];
 const REMEMBERED = { dataId: "d1", incarnation: 3, bootNumber: 6, writes: 38 };

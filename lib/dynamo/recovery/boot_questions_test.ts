@@ -1,6 +1,12 @@
 /** Whom a node asks about its disk after a start, for how long, and what follows from the answers. */
 import assert from "node:assert/strict";
-import { changeBy, IDS, inAllParts, KEY, ReplicaHarness } from "../../../tests/replica_harness.ts";
+import {
+  changeBy,
+  IDS,
+  inAllParts,
+  KEY,
+  ReplicaHarness,
+} from "../../../tests/core/replica_harness.ts";
 import { lineOf } from "../gossip/gossip_core.ts";
 import { Membership } from "../membership/membership.ts";
 import type { MembershipState } from "../membership/membership_state.ts";

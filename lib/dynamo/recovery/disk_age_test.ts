@@ -1,6 +1,12 @@
 /** What a node does whose disk lags in eras, and which disks may lag. */
 import assert from "node:assert/strict";
-import { changeBy, IDS, inAllParts, KEY, ReplicaHarness } from "../../../tests/replica_harness.ts";
+import {
+  changeBy,
+  IDS,
+  inAllParts,
+  KEY,
+  ReplicaHarness,
+} from "../../../tests/core/replica_harness.ts";
 import type { MembershipState } from "../membership/membership_state.ts";
 import type { Boot } from "../types/boot.ts";
 import type { ClusterConfig } from "../types/config.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { dealtRing } from "../../../tests/dealt_ring.ts";
+import { dealtRing } from "../../../tests/core/dealt_ring.ts";
 import { Doubts } from "./doubts.ts";
 
 const ring = dealtRing(["n1", "n2", "n3", "n4"]);

@@ -1,6 +1,6 @@
 /** Which ranges a disk has to copy, from whom, and what a change of the ring makes of that. */
 import assert from "node:assert/strict";
-import { changeBy, IDS, ReplicaHarness } from "../../../tests/replica_harness.ts";
+import { changeBy, IDS, ReplicaHarness } from "../../../tests/core/replica_harness.ts";
 import { Membership } from "../membership/membership.ts";
 import type { MembershipState } from "../membership/membership_state.ts";
 import { type Position, positionAfter } from "../ring/position.ts";

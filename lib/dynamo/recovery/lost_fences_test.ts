@@ -1,5 +1,11 @@
 import assert from "node:assert/strict";
-import { changeBy, IDS, inAllParts, KEY, ReplicaHarness } from "../../../tests/replica_harness.ts";
+import {
+  changeBy,
+  IDS,
+  inAllParts,
+  KEY,
+  ReplicaHarness,
+} from "../../../tests/core/replica_harness.ts";
 import { lineOf } from "../gossip/gossip_core.ts";
 import { Membership } from "../membership/membership.ts";
 import type { Event } from "../types/events.ts";

@@ -1,6 +1,6 @@
 /** What a node makes of the news that a peer has started. */
 import assert from "node:assert/strict";
-import { IDS, ReplicaHarness } from "../../../tests/replica_harness.ts";
+import { IDS, ReplicaHarness } from "../../../tests/core/replica_harness.ts";
 import { lineOf } from "../gossip/gossip_core.ts";
 
 const [SELF, LATE, OTHER] = IDS as [string, string, string];

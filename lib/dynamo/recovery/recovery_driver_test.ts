@@ -1,6 +1,6 @@
 /** How a replica checks with its peers whether its local data is complete, effect by effect. */
 import assert from "node:assert/strict";
-import { IDS, inAllParts, KEY, ReplicaHarness } from "../../../tests/replica_harness.ts";
+import { IDS, inAllParts, KEY, ReplicaHarness } from "../../../tests/core/replica_harness.ts";
 import { lineOf } from "../gossip/gossip_core.ts";
 import { Membership } from "../membership/membership.ts";
 import { draftOf } from "../membership/membership_plan.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { ReplicaHarness } from "../../../tests/replica_harness.ts";
+import { ReplicaHarness } from "../../../tests/core/replica_harness.ts";
 import type { Boot } from "../types/boot.ts";
 
 Deno.test("what a node says of its disk: settled, unconfirmed after a restart, or recovering", () => {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { changeBy, ReplicaHarness } from "../../../tests/replica_harness.ts";
+import { changeBy, ReplicaHarness } from "../../../tests/core/replica_harness.ts";
 import { Membership } from "../membership/membership.ts";
 import type { MemberEntry, MembershipState } from "../membership/membership_state.ts";
 import type { NodeContext } from "../node_context.ts";

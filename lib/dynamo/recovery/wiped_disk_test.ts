@@ -1,7 +1,7 @@
 /** A node whose disk was replaced copies everything from the other owners, whoever is slow to answer. */
 import assert from "node:assert/strict";
-import { ReplicaCluster } from "../../../tests/replica_cluster.ts";
-import { IDS, ReplicaHarness } from "../../../tests/replica_harness.ts";
+import { ReplicaCluster } from "../../../tests/core/replica_cluster.ts";
+import { IDS, ReplicaHarness } from "../../../tests/core/replica_harness.ts";
 import type { PeerMethod } from "../types/peer_messages.ts";
 import type { Siblings } from "../versions/versions.ts";
 

@@ -1,6 +1,6 @@
 /** Exchanges while ranges are cut anew or move: numbers of ranges then mean others, or nothing. */
 import assert from "node:assert/strict";
-import { afterLeave, IDS, KEY, ReplicaHarness } from "../../../tests/replica_harness.ts";
+import { afterLeave, IDS, KEY, ReplicaHarness } from "../../../tests/core/replica_harness.ts";
 import type { TunableConfig } from "../types/config.ts";
 import type { PeerMethod, PeerReply, PeerRequest, RequestOf } from "../types/peer_messages.ts";
 import type { StoredRecord } from "../types/records.ts";

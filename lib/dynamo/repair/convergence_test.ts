@@ -1,7 +1,7 @@
 /** Owners whose records differ, from the first hash that differs to the last record. */
 import assert from "node:assert/strict";
-import { ReplicaCluster } from "../../../tests/replica_cluster.ts";
-import { IDS, ReplicaHarness } from "../../../tests/replica_harness.ts";
+import { ReplicaCluster } from "../../../tests/core/replica_cluster.ts";
+import { IDS, ReplicaHarness } from "../../../tests/core/replica_harness.ts";
 import { positionOf } from "../ring/position.ts";
 import type { ExchangeReport } from "../types/admin.ts";
 import type { ErrorCode } from "../types/errors.ts";

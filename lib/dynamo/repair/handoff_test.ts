@@ -1,6 +1,6 @@
 /** Hints on their way: one holder that delivers them, and a receiver that has a limit. */
 import assert from "node:assert/strict";
-import { ReplicaCluster } from "../../../tests/replica_cluster.ts";
+import { ReplicaCluster } from "../../../tests/core/replica_cluster.ts";
 import {
   afterLeave,
   changeBy,
@@ -8,7 +8,7 @@ import {
   KEY,
   ReplicaHarness,
   START,
-} from "../../../tests/replica_harness.ts";
+} from "../../../tests/core/replica_harness.ts";
 import { collectionsWith } from "../../simulation/former_members.ts";
 import { Membership } from "../membership/membership.ts";
 import { positionOf } from "../ring/position.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { KEY, ReplicaHarness } from "../../../tests/replica_harness.ts";
+import { KEY, ReplicaHarness } from "../../../tests/core/replica_harness.ts";
 import { positionAfter, positionOf } from "../ring/position.ts";
 import { refusal } from "../types/errors.ts";
 import type { PeerReply } from "../types/peer_messages.ts";

@@ -9,8 +9,8 @@ import {
   SECOND,
   THIRD,
   TOMBSTONE,
-} from "../../../tests/reap_cluster.ts";
-import { afterLeave, KEY, ReplicaHarness } from "../../../tests/replica_harness.ts";
+} from "../../../tests/core/reap_cluster.ts";
+import { afterLeave, KEY, ReplicaHarness } from "../../../tests/core/replica_harness.ts";
 import type { Boot } from "../types/boot.ts";
 import type { PeerReply } from "../types/peer_messages.ts";
 import type { KeyDigest } from "../types/records.ts";

@@ -11,8 +11,8 @@ import {
   SECOND,
   THIRD,
   TOMBSTONE,
-} from "../../../tests/reap_cluster.ts";
-import { changeBy, IDS, KEY, ReplicaHarness } from "../../../tests/replica_harness.ts";
+} from "../../../tests/core/reap_cluster.ts";
+import { changeBy, IDS, KEY, ReplicaHarness } from "../../../tests/core/replica_harness.ts";
 import { Membership } from "../membership/membership.ts";
 import type { Boot } from "../types/boot.ts";
 import type { ClusterConfig } from "../types/config.ts";

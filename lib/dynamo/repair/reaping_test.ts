@@ -11,7 +11,7 @@ import {
   SECOND,
   THIRD,
   TOMBSTONE,
-} from "../../../tests/reap_cluster.ts";
+} from "../../../tests/core/reap_cluster.ts";
 import {
   afterLeave,
   changeBy,
@@ -19,7 +19,7 @@ import {
   KEY,
   moveRanges,
   START,
-} from "../../../tests/replica_harness.ts";
+} from "../../../tests/core/replica_harness.ts";
 import { Membership } from "../membership/membership.ts";
 import type { Replica } from "../replica.ts";
 import type { NodeId } from "../types/ids.ts";

@@ -1,6 +1,6 @@
 /** What a node has in memory for requests and repairs is bounded in bytes, not only in number. */
 import assert from "node:assert/strict";
-import { KEY, ReplicaHarness } from "../../../tests/replica_harness.ts";
+import { KEY, ReplicaHarness } from "../../../tests/core/replica_harness.ts";
 import type { Version } from "../versions/versions.ts";
 
 const { ring } = new ReplicaHarness("n1").replica;

@@ -1,6 +1,6 @@
 /** What a node does with the answers to a request that it has forwarded, and with one forwarded to it. */
 import assert from "node:assert/strict";
-import { IDS, KEY, ReplicaHarness } from "../../../tests/replica_harness.ts";
+import { IDS, KEY, ReplicaHarness } from "../../../tests/core/replica_harness.ts";
 import { positionOf } from "../ring/position.ts";
 import type { RangeRegister } from "../ring/ring_state.ts";
 import type { ClientReply, ClientRequest } from "../types/client_messages.ts";

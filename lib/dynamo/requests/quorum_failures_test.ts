@@ -1,6 +1,6 @@
 /** The error of a failed request names what was missing: replies, or replies of primaries. */
 import assert from "node:assert/strict";
-import { IDS, ReplicaHarness } from "../../../tests/replica_harness.ts";
+import { IDS, ReplicaHarness } from "../../../tests/core/replica_harness.ts";
 import { SeededRandom } from "../../random/seeded.ts";
 import { makeInitialRing } from "../ring/initial_ring.ts";
 import { Placement } from "../ring/placement.ts";

@@ -1,6 +1,6 @@
 /** Whom a read asks under `readFanout: quorum`, and when. */
 import assert from "node:assert/strict";
-import { KEY, ReplicaHarness } from "../../../tests/replica_harness.ts";
+import { KEY, ReplicaHarness } from "../../../tests/core/replica_harness.ts";
 import type { RequestOptions } from "../types/client_messages.ts";
 import type { ErrorCode } from "../types/errors.ts";
 import type { PeerReply } from "../types/peer_messages.ts";

@@ -1,6 +1,6 @@
 /** Reads repair stale replicas: each with one message at a time, however many reads notice it. */
 import assert from "node:assert/strict";
-import { KEY, ReplicaHarness } from "../../../tests/replica_harness.ts";
+import { KEY, ReplicaHarness } from "../../../tests/core/replica_harness.ts";
 import type { Siblings } from "../versions/versions.ts";
 
 const [FIRST = "", SECOND = "", THIRD = ""] = new ReplicaHarness("n1").replica.ring

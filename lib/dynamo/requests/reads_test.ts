@@ -1,6 +1,6 @@
 /** How a coordinator reads: whose answers count, who is asked instead, and how damage is mended. */
 import assert from "node:assert/strict";
-import { IDS, KEY, ReplicaHarness } from "../../../tests/replica_harness.ts";
+import { IDS, KEY, ReplicaHarness } from "../../../tests/core/replica_harness.ts";
 import type { ErrorCode } from "../types/errors.ts";
 import type { PeerReply } from "../types/peer_messages.ts";
 import type { Siblings } from "../versions/versions.ts";

@@ -1,6 +1,6 @@
 /** A quorum counts distinct copies: an owner and its successor, which copied it, are one. */
 import assert from "node:assert/strict";
-import { IDS, KEY, ReplicaHarness } from "../../../tests/replica_harness.ts";
+import { IDS, KEY, ReplicaHarness } from "../../../tests/core/replica_harness.ts";
 import { positionOf } from "../ring/position.ts";
 import type { RangeRegister } from "../ring/ring_state.ts";
 import type { ClientRequest } from "../types/client_messages.ts";

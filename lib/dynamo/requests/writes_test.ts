@@ -1,6 +1,6 @@
 /** How a coordinator carries a write out: what it stores, what it sends, and what it answers. */
 import assert from "node:assert/strict";
-import { KEY, ReplicaHarness } from "../../../tests/replica_harness.ts";
+import { KEY, ReplicaHarness } from "../../../tests/core/replica_harness.ts";
 import type { ClusterConfig } from "../types/config.ts";
 import type { PeerReply } from "../types/peer_messages.ts";
 

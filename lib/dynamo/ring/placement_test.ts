@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { dealtRing } from "../../../tests/dealt_ring.ts";
+import { dealtRing } from "../../../tests/core/dealt_ring.ts";
 import { Placement } from "./placement.ts";
 import { Ring } from "./ring.ts";
 import type { RangeRegister, Segment } from "./ring_state.ts";

@@ -1,6 +1,6 @@
 /** What an experiment makes of a write whose connection breaks. */
 import assert from "node:assert/strict";
-import { BreakingNode } from "../../../tests/breaking_node.ts";
+import { BreakingNode } from "../../../tests/store/breaking_node.ts";
 import { liveGet, livePut } from "./live_requests.ts";
 
 Deno.test("live requests: a write whose connection breaks is made once, and its end is not known", async () => {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { ask } from "../../../tests/own_results.ts";
+import { ask } from "../../../tests/support/own_results.ts";
 import { prepare } from "../catalogue/catalogue.ts";
 import { runPoint } from "../runner.ts";
 import { resultOf } from "../report/result.ts";

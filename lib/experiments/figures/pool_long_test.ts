@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { ask } from "../../../tests/own_results.ts";
+import { ask } from "../../../tests/support/own_results.ts";
 
 const TRIALS = 200;
 

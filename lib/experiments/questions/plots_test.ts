@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { FIGURES } from "../figures/figures.ts";
-import { ask } from "../../../tests/own_results.ts";
+import { ask } from "../../../tests/support/own_results.ts";
 import { differencesOf } from "../report/differences.ts";
 import { drawnRows, facetOf } from "../report/plot_data.ts";
 import { plotSvg } from "../report/plot_svg.ts";

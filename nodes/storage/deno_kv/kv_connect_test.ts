@@ -1,7 +1,7 @@
 /** A store behind a KV Connect URL, whose service falls silent or has versionstamps of its own. */
 import assert from "node:assert/strict";
 import { crc32 } from "node:zlib";
-import { until } from "../../../tests/until.ts";
+import { until } from "../../../tests/support/until.ts";
 import { MARK_KEY, readMark, writeMark } from "../log/commit_mark.ts";
 import { openStorage } from "../open_storage.ts";
 import { inDatabase, onFile } from "../testing/kv_files_under_test.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { dashboardFixture } from "../../../tests/dashboard_fixture.ts";
-import { until } from "../../../tests/until.ts";
+import { dashboardFixture } from "../../../tests/dashboard/dashboard_fixture.ts";
+import { until } from "../../../tests/support/until.ts";
 import { prepare } from "../../../lib/experiments/catalogue/catalogue.ts";
 import { runPoint } from "../../../lib/experiments/runner.ts";
 import { RunStore } from "../../../server/runs/run_store.ts";

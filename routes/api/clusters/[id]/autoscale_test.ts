@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { jsonInit } from "../../../../contract/ask_api.ts";
-import { dashboardFixture } from "../../../../tests/dashboard_fixture.ts";
+import { dashboardFixture } from "../../../../tests/dashboard/dashboard_fixture.ts";
 
 const PATH = "/api/clusters/a/autoscale";
 

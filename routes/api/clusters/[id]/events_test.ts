@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { EventSplitter } from "../../../../server/clusters/node_stream.ts";
-import { dashboardFixture } from "../../../../tests/dashboard_fixture.ts";
+import { dashboardFixture } from "../../../../tests/dashboard/dashboard_fixture.ts";
 
 /** Reads events from a stream, one at a time. */
 function reader(response: Response) {

@@ -3,8 +3,8 @@ import type { ActiveFault, ClusterHistory } from "../../../../../contract/api.ts
 import { LaunchError } from "../../../../../cluster/launcher/launcher.ts";
 import { describeFault } from "../../../../../contract/cluster/fault_words.ts";
 import { readFaults } from "../../../../../nodes/faults/fault_settings.ts";
-import { dashboardFixture } from "../../../../../tests/dashboard_fixture.ts";
-import { until } from "../../../../../tests/until.ts";
+import { dashboardFixture } from "../../../../../tests/dashboard/dashboard_fixture.ts";
+import { until } from "../../../../../tests/support/until.ts";
 
 const FAULTS = "/api/clusters/a/faults";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { RequestOutcome } from "../../../../../lib/experiments/workload/tally.ts";
-import { dashboardFixture } from "../../../../../tests/dashboard_fixture.ts";
-import { until } from "../../../../../tests/until.ts";
+import { dashboardFixture } from "../../../../../tests/dashboard/dashboard_fixture.ts";
+import { until } from "../../../../../tests/support/until.ts";
 
 async function ended(ask: (path: string) => Promise<Response>, path: string) {
   const run = async () => await (await ask(path)).json();

@@ -1,0 +1,241 @@
+/**
+ * Several replicas without a host. Their disks answer at once, and messages arrive when the test says
+ * so. This is for orders of events that a test chooses itself; `lib/simulation` has whole worlds.
+ */
+import assert from "node:assert/strict";
+import { positionOf } from "../../lib/dynamo/ring/position.ts";
+import type { Boot } from "../../lib/dynamo/types/boot.ts";
+import type { ClusterConfig } from "../../lib/dynamo/types/config.ts";
+import type { Effect } from "../../lib/dynamo/types/events.ts";
+import type { NodeId } from "../../lib/dynamo/types/ids.ts";
+import type { PeerMethod, PeerReply, PeerRequest } from "../../lib/dynamo/types/peer_messages.ts";
+import type { KeyPlace, StoredRecord } from "../../lib/dynamo/types/records.ts";
+import { comparePlaces, pageOf } from "../../lib/simulation/world/disk_pages.ts";
+import { IDS, ReplicaHarness } from "./replica_harness.ts";
+
+/** Background work that goes on as long as there is any. */
+const ROUNDS_MAX = 1_000;
+
+/** Records by key, with the order in which scans find them. */
+class Disk extends Map<string, StoredRecord> {
+  private sorted: readonly KeyPlace[] | null = null;
+
+  override set(key: string, record: StoredRecord): this {
+    if (!this.has(key)) this.sorted = null;
+    return super.set(key, record);
+  }
+
+  override delete(key: string): boolean {
+    this.sorted = null;
+    return super.delete(key);
+  }
+
+  get places(): readonly KeyPlace[] {
+    return this.sorted ??= [...this.keys()].map((key) => ({ key, position: positionOf(key) }))
+      .toSorted(comparePlaces);
+  }
+}
+
+const ACCESSES = [
+  "load",
+  "store",
+  "remove",
+  "scan",
+  "scan-hints",
+  "save",
+  "save-disk-state",
+] as const;
+type Access = Effect & { readonly kind: typeof ACCESSES[number] };
+
+const isAccess = (effect: Effect): effect is Access =>
+  (ACCESSES as readonly string[]).includes(effect.kind);
+
+/** A replica with a disk. */
+class DiskHarness extends ReplicaHarness {
+  readonly disk = new Disk();
+  /** Records in a page of a scan, at most. */
+  pageMax = Infinity;
+  /** Keys whose records can be neither read nor written. */
+  readonly damaged = new Set<string>();
+
+  /** Carries out all disk accesses, and those that follow from them. */
+  settle(): void {
+    for (let round = 0; round < ROUNDS_MAX; round++) {
+      const accesses = this.effects.filter(isAccess);
+      if (accesses.length === 0) return;
+      this.effects = this.effects.filter((effect) => !isAccess(effect));
+      for (const access of accesses) this.carryOut(access);
+    }
+    assert.fail("the disk is never idle");
+  }
+
+  private carryOut(effect: Access): void {
+    const { disk, damaged } = this;
+    const key = effect.kind === "store" ? effect.record.key : "key" in effect ? effect.key : null;
+    if (key !== null && damaged.has(key)) {
+      const unreadable = effect.kind === "load";
+      this.step({ kind: "storage-failed", id: effect.id, reason: "damaged", unreadable });
+      return;
+    }
+    switch (effect.kind) {
+      case "load":
+        this.step({ kind: "loaded", id: effect.id, record: disk.get(effect.key) ?? null });
+        return;
+      case "scan": {
+        const limit = Math.min(effect.limit, this.pageMax);
+        const { places, next } = pageOf(disk.places, { ...effect, limit });
+        const records = places.map(({ key }) => disk.get(key) as StoredRecord);
+        this.step({ kind: "scanned", id: effect.id, records, next });
+        return;
+      }
+      case "scan-hints": {
+        const { target, after } = effect;
+        const isOwed = ({ key }: KeyPlace) =>
+          disk.get(key)?.hintFor?.some(({ node }) => node === target) === true;
+        const places = disk.places.filter(isOwed)
+          .filter((place) => after === null || comparePlaces(place, after) > 0);
+        this.step({ kind: "hints-scanned", id: effect.id, places: places.slice(0, effect.limit) });
+        return;
+      }
+      case "store":
+        disk.set(effect.record.key, effect.record);
+        break;
+      case "remove":
+        disk.delete(effect.key);
+        break;
+      case "save":
+      case "save-disk-state":
+        break;
+    }
+    this.step({ kind: "stored", id: effect.id });
+  }
+}
+
+type Call = Effect & { readonly kind: "call" };
+
+interface Waiting {
+  readonly from: NodeId;
+  readonly call: Call;
+  /** The id of the request at the node that was called. */
+  readonly request: number;
+}
+
+/** The members of a cluster. */
+export class ReplicaCluster {
+  /** Nodes that no call reaches. */
+  readonly down = new Set<NodeId>();
+  /** Calls that were delivered. */
+  readonly carried: Call[] = [];
+  /**
+   * What is answered in place of the node that is called: undefined where it answers itself, null where
+   * no answer comes.
+   */
+  answer: (call: Call) => PeerReply | null | undefined = () => undefined;
+  private readonly nodes = new Map<NodeId, DiskHarness>();
+  /** Calls whose answers need other calls first. */
+  private waiting: Waiting[] = [];
+
+  constructor(private readonly config: Partial<ClusterConfig>) {
+    for (const id of IDS) this.nodes.set(id, new DiskHarness(id, config));
+  }
+
+  at(id: NodeId): DiskHarness {
+    return this.nodes.get(id) as DiskHarness;
+  }
+
+  /** Starts all nodes. */
+  start(): void {
+    for (const node of this.nodes.values()) {
+      node.step({ kind: "start" });
+      node.settle();
+    }
+  }
+
+  /** Starts a node again, over the disk that it had. */
+  restart(id: NodeId, boot: Partial<Boot> = {}): void {
+    const before = this.at(id);
+    const node = new DiskHarness(id, this.config, { incarnation: 5, ...boot });
+    node.now = before.now;
+    for (const [key, record] of before.disk) node.disk.set(key, record);
+    this.nodes.set(id, node);
+    node.step({ kind: "start" });
+    node.settle();
+  }
+
+  /** The calls of a method that a node has made and that were not delivered. */
+  calls(from: NodeId, method: PeerMethod): Call[] {
+    return this.at(from).calls(method);
+  }
+
+  /** The answer to a peer's request for which no other node is needed. */
+  ask(to: NodeId, from: NodeId, request: PeerRequest): PeerReply {
+    const answer = this.send(to, from, request);
+    assert.ok(answer !== undefined, "the disk alone does not answer it");
+    return answer;
+  }
+
+  private send(to: NodeId, from: NodeId, request: PeerRequest): PeerReply | undefined {
+    const node = this.at(to);
+    const answer = node.asked(from, request);
+    node.settle();
+    return answer ?? node.answerTo();
+  }
+
+  deliver(from: NodeId, call: Call): void {
+    const { id, to, request } = call;
+    const caller = this.at(from);
+    if (this.down.has(to)) {
+      caller.step({ kind: "call-failed", id, undelivered: true, reason: "refused" });
+    } else {
+      this.carried.push(call);
+      const answer = this.answer(call);
+      const reply = answer === undefined ? this.send(to, from, request) : answer;
+      if (reply === undefined) {
+        this.waiting.push({ from, call, request: this.at(to).lastRequest });
+      } else if (reply !== null) caller.step({ kind: "reply", id, reply });
+    }
+    caller.settle();
+  }
+
+  /** Delivers answers that were not there at once. */
+  private deliverAnswers(): void {
+    const { waiting } = this;
+    this.waiting = [];
+    for (const each of waiting) {
+      const { from, call: { id, to }, request } = each;
+      const reply = this.at(to).answerTo(request);
+      if (reply === undefined) this.waiting.push(each);
+      else this.at(from).step({ kind: "reply", id, reply });
+      this.at(from).settle();
+    }
+  }
+
+  /** Delivers all calls of all nodes, and what follows from them. */
+  carry(): void {
+    for (let round = 0; round < ROUNDS_MAX; round++) {
+      let isIdle = true;
+      for (const [from, node] of this.nodes) {
+        for (const call of node.take("call")) {
+          this.deliver(from, call);
+          isIdle = false;
+        }
+      }
+      this.deliverAnswers();
+      if (isIdle) return;
+    }
+    assert.fail("the calls never end");
+  }
+
+  /** Lets time pass, with the disks at work and without any message. */
+  pass(ms: number): void {
+    for (const node of this.nodes.values()) {
+      node.pass(ms);
+      node.settle();
+    }
+  }
+
+  /** Who holds something of the key. */
+  holders(key: string): NodeId[] {
+    return IDS.filter((id) => this.at(id).disk.has(key));
+  }
+}

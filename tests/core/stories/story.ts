@@ -1,0 +1,40 @@
+/** What a story of the golden transcripts is; `transcripts_test.ts` tells them. */
+import type { ClientRequest } from "../../../lib/dynamo/types/client_messages.ts";
+import type { Fault } from "../../../lib/faults/faults.ts";
+import type { ScenarioInput } from "../../../lib/simulation/scenario/scenario.ts";
+
+/** One request of a story. It can use the context of an earlier answer, by the name of its request. */
+export interface StoryRequest {
+  readonly atMs: number;
+  readonly name: string;
+  readonly node: string;
+  readonly request: ClientRequest;
+  readonly contextOf?: string;
+}
+
+export interface Story {
+  readonly file: string;
+  readonly about: string;
+  readonly scenario: ScenarioInput;
+  readonly faults?: readonly Fault[];
+  readonly requests: readonly StoryRequest[];
+  /** What happens before is not told. */
+  readonly fromMs?: number;
+  /** Told too: how the nodes start. */
+  readonly tellsStart?: true;
+  readonly untilMs: number;
+}
+
+const base64 = (text: string) => btoa(text);
+export const put = (key: string, value: string): ClientRequest => ({
+  method: "put",
+  key,
+  value: base64(value),
+  contentType: "text/plain",
+  context: null,
+});
+export const get = (key: string, r?: number): ClientRequest => ({
+  method: "get",
+  key,
+  ...(r === undefined ? {} : { r }),
+});

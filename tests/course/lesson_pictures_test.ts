@@ -1,0 +1,201 @@
+/** What the lessons' pictures compute, against the runs that they draw. */
+import assert from "node:assert/strict";
+import { h } from "preact";
+import { render } from "preact-render-to-string";
+import { readLesson } from "../../islands/lesson/lesson.ts";
+import { placements } from "../../islands/pictures/hashing.tsx";
+import { treesOf } from "../../islands/pictures/trees.ts";
+import { beliefsOf } from "../../islands/pictures/gossip.tsx";
+import { movesOf } from "../../islands/pictures/ranges.tsx";
+import type { Instant } from "../../islands/pictures/parts.tsx";
+import { Picture } from "../../islands/lesson/picture.tsx";
+import { quorumsOf } from "../../islands/pictures/quorums.tsx";
+import { percentages, tokensWith } from "../../islands/pictures/tokens.tsx";
+import { versionsOf } from "../../islands/pictures/versions.tsx";
+import { walkOf } from "../../islands/pictures/walk.tsx";
+import { seatsOf } from "../../islands/time_machine/seating.ts";
+import { TimeMachine } from "../../islands/time_machine/session.ts";
+import hashing from "../../static/lessons/hashing.json" with { type: "json" };
+import preferenceList from "../../static/lessons/preference-list.json" with { type: "json" };
+import virtualNodes from "../../static/lessons/virtual-nodes.json" with { type: "json" };
+import { figure3, played, RUNS } from "./picture_runs.ts";
+
+/** The lesson's run at each of its stops, and the right answer to its task. */
+async function stopsOf(file: unknown): Promise<{ stops: Instant[]; right: string }> {
+  const { scenario, stops, task } = readLesson(file);
+  assert.ok(task?.kind === "question");
+  const at = await played(scenario);
+  return { stops: stops.map(({ atMs }) => at(atMs)), right: task.answers[task.right] ?? "" };
+}
+
+Deno.test("hashing: mod moves most keys, and the ring moves one neighbour's to the new node", async () => {
+  const { stops: [before, after], right } = await stopsOf(hashing);
+  assert.ok(before && after);
+  const moves = (instant: Instant, added: number, rule: "mod" | "ring") =>
+    placements(instant, added).keys.map((key) => key[rule]).filter(([was, is]) => was !== is).map((
+      move,
+    ) => move.join(">"));
+  assert.deepEqual([moves(before, 0, "mod"), moves(before, 0, "ring")], [[], []]);
+  const example = placements(after, 0).keys.find(({ hash }) => hash === 36);
+  assert.deepEqual([example?.mod, example?.ring], [["n1", "n2"], ["n4", "n4"]]);
+  assert.equal(moves(after, 0, "mod").length, 18);
+  assert.deepEqual(moves(after, 0, "ring"), Array(4).fill("n2>n5"));
+  assert.equal(moves(after, 1, "mod").length, 16);
+  assert.deepEqual(moves(after, 1, "ring"), Array(3).fill("n4>n6"));
+  assert.match(right, /^Only n4/);
+  for (const added of [1, 2, 3, 4]) {
+    const [move, ...others] = new Set(moves(before, added, "ring"));
+    assert.deepEqual(others, []);
+    assert.ok(move === undefined || move.endsWith(`>n${4 + added}`), move);
+  }
+});
+
+Deno.test("tokens: more tokens even the shares out, and a new node takes from all", async () => {
+  const { stops: [before, after], right } = await stopsOf(virtualNodes);
+  assert.ok(before && after);
+  const shares = (instant: Instant, each: number) =>
+    percentages(instant, tokensWith(instant, each));
+  const sizes = (instant: Instant, each: number) => shares(instant, each).map(({ is }) => is);
+  const givers = (each: number) =>
+    shares(after, each).filter(({ is, was }) => is < was).map(({ id }) => id);
+  assert.deepEqual([sizes(before, 1), sizes(before, 16)], [[22, 9, 15, 53], [26, 23, 30, 21]]);
+  assert.deepEqual([givers(1), givers(16)], [["n1"], ["n1", "n2", "n3", "n4"]]);
+  const enough = [1, 2, 4, 8, 16, 32, 64, 128, 256].find((each) =>
+    sizes(after, each).every((size) => size >= 18 && size <= 22)
+  );
+  assert.equal(`${enough}`, right);
+});
+
+Deno.test("walk: it ends at the nodes that really hold the copies", async () => {
+  const { stops: [first, , last], right } = await stopsOf(preferenceList);
+  assert.ok(first && last);
+  const walk = (down: string[], n = 3) =>
+    walkOf(last.frame.ring.state, "cart", n, down).map(({ id, role }) => `${id} ${role}`);
+  const held = ({ frame }: Instant) =>
+    frame.keys[0]?.copies.map(({ node, values, hintFor }) =>
+      [node, ...values, ...hintFor].join(" ")
+    );
+  assert.deepEqual(walk([]), ["n1 owner 1", "n2 owner 2", "n2 skipped: met before", "n4 owner 3"]);
+  assert.deepEqual(held(first), ["n1 milk", "n2 milk", "n4 milk"]);
+  assert.equal(walk(["n2"]).at(-1), "n3 stand-in for n2");
+  assert.deepEqual(held(last), ["n1 bread", "n2 milk", "n4 bread", "n3 bread n2"]);
+  assert.equal(walk(["n2", "n3"]).at(-1), `${right} stand-in for n2`);
+  assert.deepEqual(walk(["n1", "n2", "n3", "n4", "n5"], 1), ["n1 owner 1, down"]);
+});
+
+Deno.test("quorums: the sets overlap, until a stand-in acknowledges the write", async () => {
+  const at = await played(RUNS.split);
+  assert.match(quorumsOf(at(1)).words, /^Nothing has been written/);
+  assert.match(quorumsOf(at(40)).words, /returned “milk”\. The sets overlap in n1 and n4\.$/);
+  // The read of the milk says nothing about the bread.
+  assert.equal(quorumsOf(at(62)).words, "The write of “bread” is not acknowledged, and is on n1.");
+  const { written, read, words } = quorumsOf(at(200));
+  assert.deepEqual([written, read], [["n1", "n3"], ["n2", "n4"]]);
+  assert.match(words, /returned “milk”\. The sets do not overlap\.$/);
+});
+
+Deno.test("versions: the graph and the clocks are those of the paper's Figure 3", async () => {
+  const at = await played(figure3("vector-clock"));
+  assert.deepEqual(versionsOf(at(200)).map(({ clock, parents, row }) => [clock, parents, row]), [
+    ["[n1:1]", [], 0],
+    ["[n1:2]", [0], 1],
+    ["[n1:2, n2:1]", [1], 2],
+    ["[n1:2, n4:1]", [1], 2],
+    ["[n1:3, n2:1, n4:1]", [2, 3], 3],
+  ]);
+  assert.deepEqual(versionsOf(at(90)).map(({ fate }) => fate), [
+    "replaced",
+    "replaced",
+    "on n1, n2, n4",
+    "on n1, n2, n4",
+  ]);
+  const clocks = (instant: Instant) => versionsOf(instant).map(({ clock }) => clock);
+  assert.deepEqual(clocks((await played(figure3("dvv")))(200)), clocks(at(200)));
+  // The second writer has not seen n1:1, which the clock [n1:2] would claim.
+  assert.deepEqual(clocks((await played(RUNS.blind))(200)), ["[n1:1]", "[] + n1:2"]);
+  const { clock, fate } = versionsOf((await played(figure3("lww")))(200))[2] ?? {};
+  assert.deepEqual([clock, fate], ["time 65.7 ms", "lost"]);
+});
+
+Deno.test("merkle: the drawn trees differ exactly where the nodes descend", async () => {
+  const at = await played(RUNS.merkle);
+  const differing = (ms: number) =>
+    treesOf(at(ms)).levels.map(({ hashes: [one = [], other] }) =>
+      [...one.keys()].filter((i) => one[i] !== other?.[i])
+    );
+  const { pair, levels } = treesOf(at(316));
+  assert.deepEqual(pair, ["n1", "n3"]);
+  assert.deepEqual(differing(316), levels.map(({ place }) => [place]));
+  const found = (ms: number) =>
+    treesOf(at(ms)).levels.filter(({ found }) => found.length > 0).length;
+  assert.deepEqual([300, 304, 308, 312, 316].map(found), [0, 1, 2, 3, 4]);
+  assert.deepEqual([differing(60).flat(), differing(390).flat()], [[], []]);
+});
+
+Deno.test("gossip: a heartbeat spreads, and each node gives up at its own moment", async () => {
+  const at = await played(RUNS.gossip);
+  const informed = (ms: number) =>
+    beliefsOf(at(ms).frame, "n4").filter(({ isLatest }) => isLatest).length;
+  assert.ok(
+    Array.from({ length: 20 }, (_, i) => informed(800 + 10 * i)).some((count) => count < 5),
+  );
+  assert.equal(informed(1_500), 4);
+  const beliefs = (ms: number, of: string) =>
+    beliefsOf(at(ms).frame, of).map(({ verdict }) => verdict);
+  assert.deepEqual(beliefs(1_650, "n4"), ["up", "up", "up", "down"]);
+  assert.deepEqual(beliefs(900, "n1"), [null, ...Array(4).fill("up")]);
+});
+
+Deno.test("ranges: a range waits, and is done once the new node holds its keys", async () => {
+  const at = await played(RUNS.join);
+  const moving = (ms: number) => movesOf(at(ms)).filter(({ to }) => to === "n4");
+  assert.deepEqual(moving(50), []);
+  assert.deepEqual(moving(120).map(({ isDone }) => isDone), Array(8).fill(false));
+  assert.deepEqual(moving(300).map(({ isDone }) => isDone), Array(8).fill(true));
+  assert.equal(moving(300).find(({ hasKey }) => hasKey)?.from, "n2");
+  assert.deepEqual(at(300).frame.keys[0]?.copies.map(({ node }) => node).toSorted(), [
+    "n1",
+    "n3",
+    "n4",
+  ]);
+});
+
+Deno.test("ranges: the old nodes keep their seats, also where partitions are dealt anew", async () => {
+  const at = await played(RUNS.join);
+  const [first, last] = [50, 300].map(at).map(({ run, frame }) => seatsOf(run, frame, "cart"));
+  assert.deepEqual([...last].filter(([id]) => id !== "n4"), [...first]);
+});
+
+Deno.test("every picture is drawn of runs that were not made for it", async () => {
+  const tokens = { partitioning: "random-tokens", tokensPerNode: 2, gossipIntervalMs: 100 };
+  const scenarios = [
+    ...Object.values(RUNS),
+    { nodes: 1, durationMs: 100, config: { ...tokens, n: 1, r: 1, w: 1 } },
+    { nodes: 8, durationMs: 100, config: { ...tokens, n: 8, r: 8, w: 8, mode: "lww" } },
+    { ...RUNS.split, config: tokens, faults: [{ kind: "leave", atMs: 20, node: "n1" }] },
+    { ...RUNS.join, config: tokens },
+  ];
+  const names = [
+    "hashing",
+    "tokens",
+    "walk",
+    "quorums",
+    "nodes",
+    "versions",
+    "merkle",
+    "gossip",
+    "ranges",
+  ] as const;
+  const machine = new TimeMachine({ onmessage: null, postMessage: () => {} });
+  for (const [i, scenario] of scenarios.entries()) {
+    const at = await played(scenario);
+    for (const { run, frame } of [0, 90, 390].map(at)) {
+      machine.frames.main.value = frame;
+      for (const name of names) {
+        const html = render(h(Picture, { name, machine, run }));
+        assert.match(html, /<svg/, `${name} of run ${i}`);
+        assert.doesNotMatch(html, /NaN|undefined|Infinity/, `${name} of run ${i} at ${frame.at}`);
+      }
+    }
+  }
+});

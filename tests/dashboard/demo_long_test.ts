@@ -1,0 +1,153 @@
+/** The cluster that `deno task start` brings along, in a real browser. */
+import assert from "node:assert/strict";
+import { startDashboard } from "./dashboard_process.ts";
+import {
+  get,
+  hydrated,
+  loadEnded,
+  openTab,
+  put,
+  putSibling,
+  startLoad,
+  testInBrowser,
+} from "./dashboard_session.ts";
+import { runOwn } from "../support/programs.ts";
+import { until } from "../support/until.ts";
+
+testInBrowser("the demo cluster", [], {
+  "siblings are shown side by side with their history, and one write reconciles them": async (
+    { open, dashboard },
+  ) => {
+    await dashboard.ready("demo");
+    const page = await open("/clusters/demo");
+    await hydrated(page);
+    await put(page, "colour", "teal");
+    await putSibling(page, "orange");
+    // If a node is suspected for a moment, a fallback takes its writes. A sloppy quorum then does not
+    // guarantee that the next read returns both; it only does so in the end.
+    await until("both siblings are read", async () => {
+      await get(page);
+      return await page.isVisible("text=2 siblings of colour");
+    });
+    const values = await page.locator(".sibling pre.value").allInnerTexts();
+    assert.deepEqual(values.toSorted(), ["orange", "teal"]);
+    for (const clock of await page.locator(".sibling").allInnerTexts()) {
+      assert.match(clock, /write n\d′*:\d\s+clock empty/);
+    }
+    assert.match(await page.innerText(".clock-legend"), /^n\d′*:\d names a write/);
+    const versions = page.locator(".key-versions");
+    await versions.locator(".versions[aria-label='2 writes, 2 versions left']").waitFor();
+
+    await page.click("text=Keep all 2 lines");
+    await page.waitForSelector('.outcome h3:text-is("colour")');
+    const merged = await page.innerText(".outcome pre.value");
+    assert.deepEqual(merged.split("\n").toSorted(), ["orange", "teal"]);
+    await versions.locator(".versions[aria-label='3 writes, 1 version left']").waitFor();
+    assert.equal(await versions.locator(".version-edge").count(), 2, "one write replaced both");
+
+    // The feed has the requests too.
+    await page.waitForSelector(".feed-text:has-text('put colour: ok')");
+    await page.click("[aria-label='Close what is selected']");
+    await page.click(".feed button:text-is('answers') >> nth=0");
+    await page.waitForSelector(".drawer svg.waterfall");
+
+    // The request is shown again on the ring, also with the keyboard alone.
+    const isDrawn = async () => await page.locator(".flight").count() > 0;
+    await page.focus(".replay input");
+    await page.keyboard.press("Home");
+    await page.waitForSelector(".replay button:text-is('Go on')");
+    await until("the client's message is drawn", isDrawn);
+    await page.click(".replay button");
+    await page.waitForSelector(".waterfall .replayed", { state: "attached" });
+    await page.waitForSelector(".replay button:text-is('Replay')");
+    await until("nothing is left on the ring", async () => !await isDrawn());
+  },
+
+  "keys are listed by prefix as plain text, and choosing one reads it": async (
+    { open, dashboard },
+  ) => {
+    await dashboard.ready("demo");
+    const key = "a +<b>  c</b>".padEnd(1_024, "x");
+    const kv = `${dashboard.url}/api/clusters/demo/kv`;
+    await (await fetch(`${kv}/${encodeURIComponent(key)}?w=3`, { method: "PUT", body: "odd" }))
+      .text();
+    assert.deepEqual((await (await fetch(`${kv}?prefix=none`)).json()).keys, []);
+    const page = await open("/clusters/demo", { viewport: { width: 390, height: 800 } });
+    await hydrated(page);
+    await page.fill(".key-list [name=prefix]", "a +<");
+    await page.click(".key-list [type=submit]");
+    await page.waitForSelector(".key-list :text('1 key in all')");
+    assert.equal(await page.innerText(".key-list li"), `“${key}”`);
+    await page.click(".key-list li button");
+    assert.equal(await page.innerText(".outcome pre.value"), "odd");
+    assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= 390));
+    await page.click(".key-form [value=delete]");
+    await page.waitForSelector(".key-list :text('out of date')");
+  },
+
+  "times are typed with units, and a load's results stand beside the ring": async (
+    { open, dashboard },
+  ) => {
+    await dashboard.ready("demo");
+    const page = await open("/clusters/demo#load");
+    await hydrated(page);
+    await startLoad(page, { seconds: "300 ms", rampUpSeconds: "10 ms", keyCount: "5", name: "u" });
+    await loadEnded(page, "u");
+    const { runs } = await (await fetch(`${dashboard.url}/api/clusters/demo/load`)).json();
+    assert.deepEqual([runs[0].plan.seconds, runs[0].plan.rampUpSeconds], [0.3, 0.01]);
+    assert.equal(await page.isVisible("#load .load-answer"), true);
+    assert.equal(await page.isVisible(".stage"), true);
+
+    await openTab(page, "faults");
+    await page.waitForSelector(".stage");
+    await page.selectOption(".fault-form [name=kind]", "delay");
+    await page.fill(".fault-form [name=ms]", "0.01 s");
+    await page.click(".fault-form button:text-is('Inject')");
+    await page.waitForSelector(".active-faults li:has-text('10 ms')");
+  },
+
+  "the pages work without scripts": async ({ open, dashboard }) => {
+    await dashboard.ready("demo");
+    const page = await open("/clusters/demo", { javaScriptEnabled: false });
+    assert.deepEqual(await page.locator(".js-only:visible").allInnerTexts(), []);
+    await page.fill(".key-form [name=key]", "plain");
+    await page.fill(".key-form [name=value]", "old web");
+    await page.click(".key-form [value=put]");
+    assert.match(await page.innerText(".outcome h3"), /Stored: plain/);
+    await page.fill(".key-form [name=key]", "plain");
+    await page.click(".key-form [value=get]");
+    assert.equal(await page.innerText(".outcome pre.value"), "old web");
+    await page.evaluate(() => document.querySelector(".load-setup")?.setAttribute("open", ""));
+    await page.fill(".load-form [name=seconds]", "200 ms");
+    await page.click(".load-form button:text-is('Run')");
+    await page.waitForURL("**#load");
+    const { runs } = await (await fetch(`${dashboard.url}/api/clusters/demo/load`)).json();
+    assert.equal(runs.at(-1).plan.seconds, 0.2);
+    await page.click("form[aria-label='Acts on n2'] >> text=Crash");
+    assert.match(await page.innerText("tr.is-killed"), /n2/);
+    await page.click("form[aria-label='Acts on n2'] >> text=Remove");
+    await page.waitForURL("**/plan#membership");
+    await page.waitForSelector("#plan-title:text-is('If n2 is removed')");
+    assert.equal(await page.evaluate(() => scrollY), 0, "only the column scrolls");
+  },
+});
+
+Deno.test("the page answers while the cluster starts, a taken port is refused, a signal ends all", async () => {
+  await using dashboard = await startDashboard([]);
+  const page = await fetch(dashboard.url);
+  assert.equal(page.status, 200);
+  await page.body?.cancel();
+  await dashboard.ready("demo");
+  const { nodes } = await (await fetch(`${dashboard.url}/api/clusters/demo`)).json();
+  const port = new URL(dashboard.url).port;
+
+  const second = await runOwn("main.ts", ["--port", port]);
+  assert.equal(second.code, 2);
+  assert.match(second.err, new RegExp(`port ${port} of 127.0.0.1: it is taken by pid \\d+`));
+
+  const { code } = await dashboard.end("SIGTERM");
+  assert.equal(code, 0);
+  for (const { pid } of nodes as { pid: number }[]) {
+    assert.throws(() => Deno.kill(pid, "SIGCONT"), Deno.errors.NotFound);
+  }
+});

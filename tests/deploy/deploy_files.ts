@@ -1,0 +1,98 @@
+/** Reads the files in `deploy/`, and tells what each engine would start from them. */
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { parse } from "yaml";
+import { PROJECT } from "../support/sources.ts";
+
+type Variables = Record<string, string>;
+
+/** One node, with the hosts and paths that the files give. */
+export interface Launch {
+  /** The name at which its peers reach it. */
+  readonly host: string;
+  readonly command: readonly string[];
+  readonly env: Variables;
+}
+
+interface PodVariable {
+  readonly name: string;
+  readonly value?: string;
+  readonly valueFrom?: { fieldRef: { fieldPath: string } };
+}
+
+export const deployFile = (name: string): string =>
+  Deno.readTextFileSync(join(PROJECT, "deploy", name));
+
+/** A copy of the text with a mistake in it. */
+export function broken(text: string, right: string, wrong: string): string {
+  assert.ok(text.includes(right), `there is no '${right}' to break`);
+  return text.replace(right, wrong);
+}
+
+/** The rest of each line that begins with `start`. */
+export function linesAfter(start: string, text: string): string[] {
+  return text.split("\n").filter((line) => line.startsWith(start))
+    .map((line) => line.slice(start.length));
+}
+
+function variablesIn(lines: readonly string[]): Variables {
+  return Object.fromEntries(lines.map((line) => line.split(/=(.*)/, 2)));
+}
+
+function inImage(host: string, args: readonly string[], env: Variables): Launch {
+  const file = deployFile("Dockerfile");
+  const [entrypoint = ""] = linesAfter("ENTRYPOINT ", file);
+  return {
+    host,
+    command: [...JSON.parse(entrypoint), ...args],
+    env: { ...variablesIn(linesAfter("ENV ", file)), ...env },
+  };
+}
+
+/** `shell` has the variables of the user who runs Compose. */
+export function composeLaunches(shell: Variables): (Launch & { healthcheck: string[] })[] {
+  const text = deployFile("compose.yaml")
+    .replaceAll(/\$\{(\w+):\?.*\}/g, (_, name) => shell[name] ?? assert.fail(name));
+  const { services } = parse(text, { merge: true });
+  return Object.keys(services).map((name) => {
+    const { command, environment, healthcheck } = services[name];
+    return { ...inImage(name, command, environment), healthcheck: healthcheck.test.slice(1) };
+  });
+}
+
+export const statefulSet = () => parse(deployFile("kubernetes/statefulset.yaml"));
+
+export function podLaunch(ordinal: number): Launch {
+  const { metadata, spec } = statefulSet();
+  const [container] = spec.template.spec.containers;
+  const pod = `${metadata.name}-${ordinal}`;
+  const fields: Variables = { "metadata.name": pod, "metadata.namespace": "shop" };
+  const env: Variables = {};
+  for (const { name, value, valueFrom } of container.env as PodVariable[]) {
+    env[name] = value?.replaceAll(/\$\((\w+)\)/g, (whole, earlier) => env[earlier] ?? whole) ??
+      fields[valueFrom?.fieldRef.fieldPath ?? ""] ?? assert.fail(name);
+  }
+  return inImage(`${pod}.${spec.serviceName}.shop.svc`, container.args, env);
+}
+
+export function unitLaunch(id: string): Launch {
+  const [command = ""] = linesAfter("ExecStart=", deployFile("systemd/dynamo.service"));
+  const lines = deployFile("systemd/node.env").split("\n").filter((line) => /^\w/.test(line));
+  return {
+    host: `${id}.example.com`,
+    command: command.split(" "),
+    // systemd does not search the PATH of the service, but the test must.
+    env: { PATH: "/opt/dynamo/bin:$PATH", ...variablesIn(lines), DYNAMO_ID: id },
+  };
+}
+
+/** Runs a program to its end. The output has both streams. */
+export async function verdictOf(
+  program: string,
+  args: string[],
+  env: Variables = {},
+): Promise<{ success: boolean; output: string }> {
+  const { success, stdout, stderr } = await new Deno.Command(program, { args, env }).output();
+  const output = [stdout, stderr].map((bytes) => new TextDecoder().decode(bytes)).join("");
+  return { success, output };
+}

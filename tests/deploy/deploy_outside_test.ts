@@ -1,0 +1,98 @@
+/**
+ * Compose and a real Kubernetes API server accept the files in `deploy/`. No container runs. This needs
+ * `docker-compose`, `kube-apiserver`, `kubectl`, `etcd` and `openssl` on the PATH.
+ */
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { stringify } from "yaml";
+import { broken, deployFile, statefulSet, verdictOf } from "./deploy_files.ts";
+import { withApiServer } from "./kubernetes.ts";
+import { withDirectory } from "../support/live_cluster.ts";
+import { PROJECT } from "../support/sources.ts";
+
+Deno.test("deploy: docker-compose accepts its file, and no broken copy", () =>
+  withDirectory(async (directory) => {
+    const config = async (text: string, DYNAMO_SECRET = "a-secret-of-tests") => {
+      const path = join(directory, "compose.yaml");
+      await Deno.writeTextFile(path, text);
+      const env = { DYNAMO_SECRET, DYNAMO_KV_TOKEN: "a-token-of-tests" };
+      return await verdictOf("docker-compose", ["--file", path, "config", "--quiet"], env);
+    };
+    const file = deployFile("compose.yaml");
+    assert.deepEqual(await config(file), { success: true, output: "" });
+    assert.match((await config(file, "")).output, /DYNAMO_SECRET/);
+    assert.match((await config(broken(file, "read_only", "readonly"))).output, /readonly/);
+    assert.match((await config(broken(file, "n3:/data", "n4:/data"))).output, /undefined volume/);
+  }));
+
+Deno.test("deploy: a kube-apiserver accepts the manifests, and no broken copy", (t) =>
+  withDirectory((directory) =>
+    withApiServer(directory, async (kubectl) => {
+      const accepts = async (...args: string[]) => {
+        const { success, output } = await kubectl(...args, "--warnings-as-errors");
+        assert.ok(success, output);
+        return output;
+      };
+      const copy = join(directory, "copy.yaml");
+      const refuses = async (name: string, right: string, wrong: string, why: RegExp) => {
+        await Deno.writeTextFile(copy, broken(deployFile(name), right, wrong));
+        const verdict = await kubectl(
+          "create",
+          "--dry-run=server",
+          "--warnings-as-errors",
+          "-f",
+          copy,
+        );
+        assert.ok(!verdict.success, `${name} is accepted with '${wrong}'`);
+        assert.match(verdict.output, why);
+      };
+      await accepts("label", "namespace", "default", "pod-security.kubernetes.io/warn=restricted");
+
+      await t.step("broken copies", async () => {
+        const set = "kubernetes/statefulset.yaml";
+        await refuses(set, "io/name: dynamo", "io/name: other", /does not match/);
+        await refuses(set, "livenessProbe", "lifenessProbe", /unknown field/);
+        await refuses(set, "runAsNonRoot: true", "runAsNonRoot: false", /PodSecurity/);
+        await refuses("kubernetes/services.yaml", "None", "Nowhere", /clusterIP/);
+        await refuses("kubernetes/disruption-budget.yaml", "able: 1", "able: -1", /maxUnavailable/);
+      });
+
+      await t.step("the indexed Job", async () => {
+        await refuses("batch/job.yaml", "Mode: Indexed", "Mode: Numbered", /completionMode/);
+        await accepts("apply", "-f", join(PROJECT, "deploy", "batch"));
+      });
+
+      await t.step("the cluster's objects, and a pod as the StatefulSet makes it", async () => {
+        await accepts("apply", "-f", join(PROJECT, "deploy", "kubernetes"));
+        // The server checks a pod more closely than the template of a StatefulSet.
+        const { template: { metadata, spec }, volumeClaimTemplates: [claim] } = statefulSet().spec;
+        const { name } = claim.metadata;
+        spec.volumes.push({ name, persistentVolumeClaim: { claimName: name } });
+        const pod = { apiVersion: "v1", kind: "Pod", metadata: { ...metadata, name: "pod" }, spec };
+        await Deno.writeTextFile(copy, stringify(pod));
+        await accepts("create", "serviceaccount", "default");
+        await accepts("create", "-f", copy);
+        // The server does not compare these selectors with any pod by itself.
+        for (const object of ["service/dynamo", "service/dynamo-peers", "pdb/dynamo"]) {
+          const { selector } = JSON.parse(await accepts("get", object, "--output=json")).spec;
+          assert.deepEqual(selector.matchLabels ?? selector, metadata.labels, object);
+        }
+      });
+
+      await t.step("the runbook's lines for a restore from snapshots", async () => {
+        const page = await Deno.readTextFile(join(PROJECT, "docs", "recovery.md"));
+        const [lines] = page.match(/^kubectl scale [^`]*/m);
+        await accepts("delete", "pod", "pod");
+        const env = { KUBECONFIG: join(directory, "kubeconfig"), HOME: directory };
+        const { success, output } = await verdictOf("bash", ["-ec", lines], env);
+        assert.ok(success, output);
+        const [{ metadata, spec }] = statefulSet().spec.volumeClaimTemplates;
+        const claim = JSON.parse(
+          await accepts("get", "pvc", `${metadata.name}-dynamo-2`, "-o=json"),
+        );
+        assert.deepEqual(claim.spec.resources, spec.resources);
+        assert.equal(claim.spec.dataSource.name, "march-3-2");
+        assert.match(await accepts("get", "statefulset", "dynamo", "-o=json"), /DYNAMO_RESTORED/);
+      });
+    })
+  ));

@@ -1,0 +1,39 @@
+/** The container file and the systemd unit pass their own tools. This needs `systemd-analyze`. */
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { validate } from "dockerfile-utils";
+import { VERSION } from "../../nodes/system/version.ts";
+import { broken, deployFile, verdictOf } from "./deploy_files.ts";
+import { withDirectory } from "../support/live_cluster.ts";
+
+Deno.test("deploy: dockerfile-utils accepts the container file, and no broken copy", () => {
+  const file = deployFile("Dockerfile");
+  const findings = (text: string) => validate(text).map(({ message }) => message).join("\n");
+  assert.deepEqual(validate(file), []);
+  assert.match(findings(broken(file, "EXPOSE 9101", "EXPOSE http")), /http/);
+  assert.match(findings(broken(file, "--from=", "--form=")), /form/);
+});
+
+Deno.test("deploy: systemd-analyze accepts the unit, and no broken copy", () =>
+  withDirectory(async (directory) => {
+    const verify = async (unit: string) => {
+      const path = join(directory, "dynamo.service");
+      // The program must exist.
+      await Deno.writeTextFile(path, broken(unit, "ExecStart=dynamo", "ExecStart=true"));
+      return await verdictOf("systemd-analyze", ["verify", path]);
+    };
+    const unit = deployFile("systemd/dynamo.service");
+    // The exit code is 0 also with an unknown key.
+    assert.deepEqual(await verify(unit), { success: true, output: "" });
+    assert.match((await verify(broken(unit, "KillMode", "KilMode"))).output, /KilMode/);
+    assert.match((await verify(broken(unit, "=on-failure", "=often"))).output, /often/);
+    const forced = "RestartForceExitStatus=SIGHUP";
+    assert.match((await verify(broken(unit, forced, `${forced}P`))).output, /SIGHUPP/);
+  }));
+
+Deno.test("deploy: the files name this version's package and image", () => {
+  for (const name of ["Dockerfile", "compose.yaml", "kubernetes/statefulset.yaml"]) {
+    const versions = deployFile(name).match(/(?<=dynamo-simulator[:-])\d+\.\d+\.\d+/g);
+    assert.deepEqual(new Set(versions), new Set([VERSION]), name);
+  }
+});

@@ -1,0 +1,54 @@
+/**
+ * The programs of docs/http-api.md work as they stand. This needs Node.js, npm, and Python with
+ * requests. `commands_long_test.ts` runs the page's curl commands.
+ */
+import assert from "node:assert/strict";
+import { inDirectory, start } from "../../nodes/process/node_under_test.ts";
+import { pageOf } from "../support/markdown.ts";
+import { runProgram } from "../support/programs.ts";
+import { call, get, put } from "../support/rest_calls.ts";
+
+const { blocks } = pageOf(
+  "",
+  Deno.readTextFileSync(new URL("../../docs/http-api.md", import.meta.url)),
+);
+const INSTALL = ["install", "--prefix=.", "--no-audit", "--ignore-scripts", "axios@1.23.0"];
+const RUNNERS = { js: ["node", "--input-type=module", "--eval"], python: ["python3", "-c"] };
+/** Its quotes make JSON so much longer that a sibling comes as `valueBase64`. */
+const QUOTED = `ü${'"'.repeat(1_000)}`;
+
+for (const [language, [program, ...flags]] of Object.entries(RUNNERS)) {
+  inDirectory.test(`docs: the ${language} of http-api.md adds to a cart in every state`, async (cwd) => {
+    const block = blocks.find((each) => each.language === language);
+    assert.ok(block, "the page has the program");
+    const run = async (name: string, args: string[], env = {}) => {
+      const { code, err } = await runProgram(name, args, { cwd, env });
+      assert.equal(code, 0, err);
+    };
+    if (language === "js") await run("npm", INSTALL);
+    const node = await start(cwd, ["--port", "0"]);
+    const { url } = node.ready;
+    const add = async () => {
+      const code = block.code.replace("http://127.0.0.1:9101", url);
+      await run(program, [...flags, code], { no_proxy: "*" });
+      const { status, text } = await get(url, "cart");
+      assert.equal(status, 200, text);
+      return JSON.parse(text).sort();
+    };
+    try {
+      assert.deepEqual(await add(), ["tea"], "an absent key");
+      for (const item of ["a pint of milk", QUOTED]) await put(url, "cart", JSON.stringify([item]));
+      assert.match((await get(url, "cart")).text, /^(?=.*"value":)(?=.*"valueBase64":)/);
+      assert.deepEqual(await add(), ["a pint of milk", "tea", QUOTED], "siblings");
+      assert.deepEqual(await add(), ["a pint of milk", "tea", QUOTED], "one value");
+      await call(`${url}/kv/cart`, { method: "DELETE" });
+      assert.deepEqual(await add(), ["tea"], "a deleted key");
+      if (language !== "python") return;
+      const { code } = blocks.findLast((each) => each.language === language);
+      await run(program, [...flags, code.replace("http://127.0.0.1:9101", url)], { no_proxy: "*" });
+      assert.equal((await get(url, "square:999")).text, "998001", "the page's batch");
+    } finally {
+      await node.end("SIGKILL");
+    }
+  });
+}

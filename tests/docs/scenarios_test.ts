@@ -1,0 +1,35 @@
+/** docs/scenarios.md names all that a scenario can have. */
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { FAULT_KINDS } from "../../lib/faults/faults.ts";
+import { ACTS, ROUTINGS } from "../../lib/simulation/workload/workload_plan.ts";
+import { DEVIATION_KINDS } from "../../lib/simulation/world/event_order.ts";
+import { PROJECT } from "../support/sources.ts";
+import { KEY_PATTERNS } from "../../lib/random/keys.ts";
+
+const PARSERS = [
+  "simulation/scenario/scenario.ts",
+  "simulation/scenario/deviations.ts",
+  "faults/faults.ts",
+  "simulation/workload/workload_plan.ts",
+];
+/** A parser asks for a field by name, as in `fields.number("atMs", …)`. */
+const FIELD = /\b(?:fields|network|disk|node)\.\w+\(\s*"(\w+)"/g;
+
+const page = await Deno.readTextFile(join(PROJECT, "docs/scenarios.md"));
+
+Deno.test("docs: every kind of fault and of deviation has a row in scenarios.md", () => {
+  const kinds = [...FAULT_KINDS, ...DEVIATION_KINDS];
+  assert.deepEqual(kinds.filter((kind) => !page.includes(`\n| \`${kind}\``)), []);
+});
+
+Deno.test("docs: scenarios.md names every field of a scenario", async () => {
+  const names: string[] = [...ACTS, ...ROUTINGS, ...KEY_PATTERNS];
+  for (const parser of PARSERS) {
+    const code = await Deno.readTextFile(join(PROJECT, "lib", parser));
+    const fields = [...code.matchAll(FIELD)].map(([, name = ""]) => name);
+    assert.ok(fields.length > 5, `the fields of ${parser} must be found`);
+    names.push(...fields);
+  }
+  assert.deepEqual(names.filter((name) => !page.includes(`\`${name}\``)), []);
+});

@@ -1,0 +1,36 @@
+/** The page that chooses a cluster, in a real browser with its workers. */
+import assert from "node:assert/strict";
+import {
+  checkFirstScreen,
+  checkPage,
+  hydrated,
+  testInBrowser,
+} from "../dashboard/dashboard_session.ts";
+
+testInBrowser("the page that chooses", ["--no-cluster"], {
+  "it opens with an answer, follows the question, and simulates": async ({ open }) => {
+    const page = await open("/choose", { viewport: { width: 390, height: 800 } });
+    const answer = (text) => page.waitForSelector(`.choose-answer:has-text("${text}")`);
+    await answer("Use 3 nodes with N=3, R=2, W=2 and sloppy quorums");
+    await hydrated(page);
+    assert.ok((await page.locator("[name=rate]").boundingBox()).width > 200);
+    await page.fill("[name=fresh]", "all");
+    await page.waitForSelector(".field-error:has-text('from 0 to 1')");
+    await page.fill("[name=fresh]", "100%");
+    await page.selectOption("[name=survive]", "zone");
+    assert.equal(await page.locator(".choose form [name]:visible").count(), 4);
+    await page.click("summary:has-text('Network')");
+    await page.fill("[name=zones]", "0");
+    await page.waitForSelector("details[open] .field-error");
+    await page.fill("[name=zones]", "2");
+    await answer("Ask again with three zones");
+    await page.fill("[name=zones]", "3");
+    await page.fill("[name=zoneLatency]", "2 ms");
+    await page.fill("[name=rate]", "5000");
+    await answer("Use 6 nodes in 3 zones with N=3, R=2, W=2 and strict quorums");
+    assert.match(page.url(), /zones=3.*survive=zone/);
+    await page.waitForSelector("text=5 checks passed", { timeout: 120_000 });
+    await checkPage(page, "choose, narrow");
+    await checkFirstScreen(page);
+  },
+});

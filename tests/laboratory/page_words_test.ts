@@ -1,0 +1,42 @@
+/** Pages say "owner", "copy" and "stand-in". The glossary alone gives the other names. */
+import assert from "node:assert/strict";
+import { parse } from "@babel/parser";
+import { EXERCISES, LESSONS } from "../../server/pages/lessons.ts";
+import { manualPage } from "../../server/pages/manual.ts";
+import { sources } from "../support/sources.ts";
+
+/** A word in quotation marks names a released parameter or value. */
+const OTHER_NAME = /(?<![“-])\b(replicas?|primary|primaries|fallbacks?)\b/i;
+const SHOWN =
+  /^(islands|components|routes|contract|server|lib\/(config|load|choose|wars|readers|tables|stats|experiments|health|simulation\/time_machine))\//;
+/** A field, a class, a value or a path. */
+const IDENTIFIER = /^[a-z./][\w./-]*$/;
+
+/** The strings and the JSX text of a syntax tree. */
+function textsIn(node): string[] {
+  if (typeof node !== "object" || node === null) return [];
+  if (node.type === "JSXText") return [node.value];
+  if (node.type === "TemplateElement") return [node.value.raw];
+  if (node.type === "StringLiteral") return IDENTIFIER.test(node.value) ? [] : [node.value];
+  return Object.values(node).flatMap(textsIn);
+}
+
+Deno.test("page words: texts in the source have one name for one thing", async () => {
+  const found = (await sources())
+    .filter(({ path }) => SHOWN.test(path))
+    .filter(({ isTest, code }) => !isTest && OTHER_NAME.test(code))
+    .flatMap(({ path, text }) => {
+      const plugins = path.endsWith("x") ? ["typescript", "jsx"] : ["typescript"];
+      return textsIn(parse(text, { sourceType: "module", plugins }))
+        .filter((each) => OTHER_NAME.test(each)).map((each) => `${path}: ${each}`);
+    });
+  assert.deepEqual(found, []);
+});
+
+Deno.test("page words: lessons and the concepts have one name for one thing", () => {
+  // The paper is quoted as it is.
+  for (const { paper: _paper, ...lesson } of [...LESSONS, ...EXERCISES]) {
+    assert.doesNotMatch(JSON.stringify(lesson), OTHER_NAME);
+  }
+  assert.equal(OTHER_NAME.exec(manualPage("concepts"))?.[0], undefined);
+});

@@ -1,0 +1,214 @@
+/** The stage in a real browser: by mouse, keyboard and touch. */
+import assert from "node:assert/strict";
+import type { Page } from "playwright-core";
+import { checkLightAndDark, checkPage, testInBrowser } from "../dashboard/dashboard_session.ts";
+import { overlapsIn } from "./overlaps.ts";
+
+const LAPTOP = { viewport: { width: 1280, height: 720 } };
+const STILL = { ...LAPTOP, reducedMotion: "reduce" } as const;
+const SIBLINGS = "300.add.Ann_2300.split_4300.add.Ann_6300.add.Bob";
+const knob = (page: Page, name: string) => page.getByLabel(name, { exact: true });
+const button = (page: Page, name: string) => page.getByRole("button", { name, exact: true });
+const says = (page: Page, text: string) =>
+  page.waitForSelector(`.stage-sentence:has-text('${text}')`);
+const node = (words: string) => `.disc[aria-label^='${words}']`;
+
+async function assertFits(page: Page): Promise<void> {
+  assert.equal(await page.evaluate(() => document.documentElement.scrollHeight), 720);
+}
+
+/** How many of the next ten frames of the screen the page asks for. Effects may still want two. */
+function framesAskedFor(page: Page): Promise<number> {
+  return page.evaluate(async () => {
+    const ask = requestAnimationFrame;
+    let count = 0;
+    for (let frame = -2; frame < 10; frame++) {
+      if (frame === 0) globalThis.requestAnimationFrame = (draw) => (count++, ask(draw));
+      await new Promise((done) => ask(done));
+    }
+    return count;
+  });
+}
+
+testInBrowser("the stage", ["--no-cluster"], {
+  "a first write plays by itself on a plain page, and three clicks give a stale read": async (
+    { open },
+  ) => {
+    const page = await open("/", LAPTOP);
+    await page.waitForSelector(".flight .chip");
+    await says(page, "answered late");
+    const words = (await page.innerText("main")).split(/\s+/);
+    assert.ok(words.length < 100, `${words.length} words`);
+    assert.ok(
+      await page.locator("main :is(a, button, input, select, summary)").count() <= 16 + 5 + 3,
+      "tabs, and what plays",
+    );
+    await checkLightAndDark(page, "the stage");
+    await button(page, "Play").waitFor();
+    assert.equal(await framesAskedFor(page), 0, "at rest");
+
+    await button(page, "Split the network").click();
+    await page.waitForSelector("[aria-label='A wall separates n1, n2, n5 from n3, n4']");
+    await button(page, "Add an item, Ann").click();
+    await page.waitForSelector("[aria-label='n5 keeps a hint for n3.']");
+    await says(page, "write succeeded");
+    await button(page, "Read, Bob").click();
+    await button(page, "Why? Bob: stale read").click();
+    await page.waitForSelector(".why-cause:has-text('because the network was split')");
+    assert.doesNotMatch(await page.innerText(".is-why"), /needed R = 2/);
+    await page.waitForSelector(".tray.is-waiting");
+    await page.waitForSelector(".tray.is-served >> nth=1");
+    await assertFits(page);
+    await page.click(".is-why summary");
+    assert.match(await page.innerText(".is-why"), /needed R = 2/);
+    await checkPage(page, "the stage, asked why");
+
+    await button(page, "Show that run").click();
+    const withWall = "figure:has([aria-label^='A wall']) figcaption";
+    await page.waitForSelector("figcaption:has-text('The run without this fault')");
+    await page.waitForFunction(() => document.querySelectorAll(".walls").length === 1);
+    assert.match(await page.innerText(withWall), /^As it happened/);
+    await page.waitForURL(/#run=/);
+    await page.goBack();
+    await button(page, "Open drawer").click();
+    await page.reload();
+    await button(page, "Close drawer").waitFor();
+    await button(page, "Why? Bob: stale read").waitFor();
+  },
+
+  "by keyboard, with reduced motion; the address holds the state, and Back works": async (
+    { open },
+  ) => {
+    const page = await open("/", STILL);
+    await says(page, "answered late");
+    await knob(page, "W").press("ArrowUp");
+    await says(page, "(W = 3)");
+    await knob(page, "N").press("ArrowUp");
+    await page.waitForSelector(node("n4, up, owner"));
+    await page.goBack();
+    await page.waitForSelector(node("n4, up, owner"), { state: "detached" });
+    await page.press(node("n2, up"), "Enter");
+    await page.waitForSelector(".node-menu:has-text('milk n1:1, saw nothing')");
+    await checkPage(page, "a node's menu");
+    await page.keyboard.press("Enter");
+    await page.waitForSelector(`${node("n2, down")}:focus`);
+    await page.press(node("n4, up"), "Space");
+    await button(page, "Cut off").press("Enter");
+    await says(page, "n4 cannot reach the others");
+    const { search } = new URL(page.url());
+    assert.equal(search, "?w=3&stock=true&acts=300.add.Ann_2300.crash.n2_4300.move.n4");
+
+    await page.goBack();
+    await says(page, "n2 has crashed");
+    await page.goBack();
+    await page.waitForSelector(node("n2, up"));
+    await page.goForward();
+    await page.waitForSelector(node("n2, down"));
+    const linked = await open(`/simulate${search}`, STILL);
+    await says(linked, "n4 cannot reach the others");
+    for (const name of ["Nodes", "Sloppy", "Time in the run"]) {
+      const { y, height } = await knob(linked, name).boundingBox();
+      assert.ok(y + height <= 720, name);
+    }
+    await checkPage(linked, "the stage with its drawer");
+    const lost = await open("/?n=1&acts=300.add.Ann_2300.wipe.n1_4300.crash.n2", STILL);
+    await button(lost, "Why? Ann: write lost").click();
+    await lost.waitForSelector(".why-cause:has-text('because n1 lost a disk')");
+    const wrong = await open("/?w=many");
+    await wrong.waitForSelector("[role=alert]:has-text('w must be a whole number')");
+    await page.click("footer >> text=Glossary");
+    await checkPage(page, "the glossary");
+    const released = await open("/#start");
+    await released.waitForURL("**/clusters#start");
+  },
+
+  "each view plays its example, is calm, fills a hall, and keeps what was chosen": async (
+    { open },
+  ) => {
+    const page = await open("/?view=hashing", STILL);
+    const tab = (name: string) => page.getByRole("tab", { name }).click();
+    await page.getByRole("textbox").fill("<b>list");
+    for (
+      const [name, end] of [
+        ["Gossip", "n4 does not"],
+        ["Anti-entropy", "equal again"],
+        ["Consistent hashing", "from n5"],
+        ["Vector clocks", "Neither replaces"],
+      ]
+    ) {
+      await tab(name);
+      await page.click(".cart-example");
+      await page.getByRole("status").filter({ hasText: end }).waitFor();
+      const words = (await page.innerText("main")).match(/\p{L}{2,}/gu);
+      assert.ok(words.length < 150, `${name}: ${words.length} words`);
+      assert.deepEqual(await overlapsIn(page), [], name);
+      await assertFits(page);
+      await checkPage(page, name, "main");
+    }
+    for (const name of [/^D1/, /^D4/]) await page.getByRole("button", { name }).press("Enter");
+    await tab("Consistent hashing");
+    await page.getByText("“<b>list” belongs to").waitFor();
+    await tab("Vector clocks");
+    await page.getByText("D4 replaces D1").waitFor();
+    await page.goBack();
+    await page.waitForURL(/join\.n6&view=clocks$/);
+
+    await page.setViewportSize({ width: 1920, height: 1080 });
+    const size = await page.$eval(".stage-sentence", (each) => getComputedStyle(each).fontSize);
+    assert.ok(parseFloat(size) >= 23, size);
+  },
+
+  "traffic is counted, and a knob shows what a strict quorum costs": async ({ open }) => {
+    const page = await open("/simulate", STILL);
+    const cell = (figure: string, when = "now") => `[data-figure=${figure}] .is-${when}`;
+    await knob(page, "Background traffic").check();
+    await button(page, "Split the network").click();
+    await page.waitForSelector(`${cell("Stale")}:not(:text-is('0'))`);
+    const stale = await page.innerText(cell("Stale"));
+    await button(page, "Why? Stale").click();
+    await page.waitForSelector(".is-why:has-text('Show that run')");
+    await button(page, "Close").click();
+    await page.waitForSelector("[aria-label='Why? Stale']:focus");
+    await knob(page, "Sloppy").uncheck();
+    await page.waitForSelector(`${cell("Stale")}:text-is('0')`);
+    assert.equal(await page.innerText(cell("Stale", "before")), stale);
+    await checkPage(page, "the stage with counts", ".cart-people");
+  },
+
+  "by touch, dark and narrow": async ({ open }) => {
+    const viewport = { width: 390, height: 800 };
+    const page = await open("/simulate", {
+      ...STILL,
+      viewport,
+      hasTouch: true,
+      colorScheme: "dark",
+    });
+    await page.tap(`${node("n3, up")}`);
+    await button(page, "Crash").tap();
+    await page.tap(`${node("n3, down")}`);
+    await button(page, "Restart").tap();
+    await button(page, "Add a node").tap();
+    await page.waitForSelector(node("n6, up"));
+    await page.tap(`${node("n1, up")}`);
+    await button(page, "Remove").tap();
+    await page.waitForSelector(node("n1, gone"));
+    await page.tap(".stepper:has(#knob-r) .is-down");
+    await page.waitForURL(/\?r=1&/);
+    await checkPage(page, "the stage, dark and narrow");
+  },
+
+  "nothing overlaps with 3, 5 and 9 nodes, wide and narrow": async ({ open, dashboard }) => {
+    const page = await open("/", STILL);
+    const three = "_6310.add.Ann_6311.add.Bob_8300.heal_10300.read.Ann";
+    for (const knobs of ["nodes=3", "nodes=5", "nodes=9", "nodes=9&n=7&r=4&w=5"]) {
+      for (const acts of [SIBLINGS, SIBLINGS + three, "300.add.Ann_2300.crash.n2_4300.add.Ann"]) {
+        await page.goto(`${dashboard.url}/?${knobs}&acts=${acts}`);
+        await page.waitForSelector(".tray:not(.is-waiting)");
+        for (const width of [390, 1280]) {
+          await page.setViewportSize({ width, height: 720 });
+          assert.deepEqual(await overlapsIn(page), [], `${page.url()} at ${width} px`);
+        }
+      }
+    }
+  },
+});

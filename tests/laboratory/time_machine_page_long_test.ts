@@ -1,0 +1,163 @@
+/** The time machine in a real browser: its worker, its link, its file, and changes by hand. */
+import assert from "node:assert/strict";
+import { Buffer } from "node:buffer";
+import { dirname } from "node:path";
+import type { Page } from "playwright-core";
+import { runScenario } from "../../lib/simulation/run.ts";
+import { parseScenarioText } from "../../lib/simulation/scenario/scenario.ts";
+import { fuzz, simulate } from "../../nodes/client/simulation.ts";
+import { checkPage, hydrated, testInBrowser } from "../dashboard/dashboard_session.ts";
+
+const hashOf = async (page: Page) =>
+  await page.locator("[data-trace-hash]").getAttribute("data-trace-hash");
+
+/** Opens an example and waits until its run has replaced the one that the page had before. */
+async function show(page: Page, example: string): Promise<void> {
+  await hydrated(page);
+  await page.click(`text=${example}`);
+  await page.waitForSelector(`.examples [aria-pressed=true]:text-is('${example}')`);
+  await page.waitForSelector(".time-now:not(:has([aria-busy]))");
+}
+
+async function expectsOneCart(cluster) {
+  for (const item of ["<b>crème</b>", "milk"]) await cluster.client().update("cart", () => item);
+  await cluster.settle();
+  assert.notEqual((await cluster.client().get("cart")).found, "siblings");
+}
+
+testInBrowser("the time machine", ["--no-cluster"], {
+  "step, change, compare, share and replay a run": async ({ open }) => {
+    const page = await open("/simulate");
+    await show(page, "A node fails");
+    await page.waitForSelector(".marks li >> nth=3");
+    await checkPage(page, "time machine");
+
+    // Keys alone: from mark to mark, from message to message.
+    await page.keyboard.press("Shift+ArrowRight");
+    await page.waitForSelector(".time-now:text('300 ms')");
+    await page.keyboard.press("ArrowRight");
+    await page.waitForSelector("[aria-label^='n2, down']");
+
+    await page.click("#run-tab");
+    const before = await hashOf(page);
+    await page.click("#change-tab");
+    await page.check("text=Keep this run beside the changed one");
+    await page.selectOption(".change-run select >> nth=0", "n3");
+    await page.click("button:text-is('Crash')");
+    await page.waitForSelector("figcaption:has-text('The run with your change')");
+    await page.waitForSelector(".time-now:has-text('ms')");
+    await page.click("[aria-label='To the next mark']");
+    await page.waitForSelector(".stage-picture [aria-label*='differs from the other run']");
+    await checkPage(page, "time machine, forked");
+
+    await page.click("#run-tab");
+    const changed = await hashOf(page);
+    assert.notEqual(changed, before);
+    const [download] = await Promise.all([
+      page.waitForEvent("download"),
+      page.click("text=Save as a file"),
+    ]);
+    const file = await Deno.readTextFile(await download.path());
+    assert.equal(runScenario(parseScenarioText(file)).traceHash, changed);
+
+    const [trace] = await Promise.all([page.waitForEvent("download"), page.click("text=ShiViz")]);
+    assert.match(
+      await Deno.readTextFile(await trace.path()),
+      /^\(\?<event>.*\n\nsends .*\nclients \{"clients":1\}/,
+    );
+
+    await page.click("text=Link to this");
+    await page.waitForSelector("text=now holds the run");
+    const at = await page.innerText(".time-now");
+    const { pathname, hash } = new URL(page.url());
+    const second = await open(pathname + hash, {
+      colorScheme: "dark",
+      viewport: { width: 390, height: 800 },
+    });
+    await second.waitForSelector(".time-machine");
+    await second.click("#run-tab");
+    assert.equal(await hashOf(second), changed);
+    assert.equal(await second.innerText(".time-now"), at);
+    await checkPage(second, "time machine, dark and narrow");
+
+    const buffer = Buffer.from(JSON.stringify({ ...JSON.parse(file), release: "0.0.1" }));
+    await second.setInputFiles("input[type=file]", { name: "old.json", mimeType: "", buffer });
+    await second.waitForSelector("[role=status]:has-text('saved by release 0.0.1')");
+  },
+
+  "ring and diagram are in sight, and show values, hints and requests": async ({ open }) => {
+    const page = await open("/simulate", { viewport: { width: 1280, height: 720 } });
+    await show(page, "Two clients write at once");
+    for (const drawing of [".stage-picture", ".space-time"]) {
+      const box = await page.locator(drawing).boundingBox();
+      assert.ok(box !== null && box.y + box.height <= 720, `${drawing}: ${JSON.stringify(box)}`);
+    }
+    await page.click(".marks button:has-text('2 siblings: “milk” and “bread”') >> nth=0");
+    await page.waitForSelector("[aria-label^='n1, up, owner, holds 2 siblings: milk and bread']");
+    await page.waitForSelector(".client-log li:has-text('reads cart via n2: 2 siblings')");
+    assert.doesNotMatch(await page.innerText(".client-log"), /eggs/);
+    assert.match(
+      await page.innerText(".time-legend"),
+      /^client requests reads writes other Answers/,
+    );
+    await page.click("#keys-tab");
+    await page.click("text=How to read the clocks");
+    await page.waitForSelector(".key-copies li:has-text('“milk” n1:1, saw nothing')");
+    await checkPage(page, "time machine, with siblings");
+
+    await show(page, "A node fails");
+    await page.waitForSelector(".ring-key select");
+    assert.match(await page.inputValue(".ring-key select"), /^k\d$/);
+    await page.click("#marks-tab");
+    await page.click(".marks button:has-text('n5 keeps k0') >> nth=0");
+    await page.waitForSelector(".copy[data-node=n5]:has-text('for n2')");
+    await page.waitForSelector("[aria-label^='n5, up'][aria-label*='as a hint for n2']");
+    await page.waitForSelector(".marks li:has-text('n5 has delivered its hint of k0')");
+    await page.setViewportSize({ width: 390, height: 800 });
+    await checkPage(page, "time machine, narrow, with a hint");
+  },
+
+  "a message says what caused it; bad links and files say what is wrong": async ({ open }) => {
+    const page = await open("/simulate");
+    await show(page, "A put and a get");
+    for (let i = 0; i < 4; i++) await page.keyboard.press("ArrowRight");
+    await page.click(".in-flight button:has-text('n1 → n2')");
+    await page.waitForSelector(".message-story .causes li");
+    await page.click("text=Lose it");
+    await page.waitForSelector(".marks li:has-text('from n1 to n2 are lost')");
+
+    await show(page, "A stale read");
+    await page.click("button[aria-label^='Why?'] >> nth=0");
+    await checkPage(page, "time machine, asked why");
+    await page.click("text=Show that run");
+    await page.waitForSelector("figcaption:has-text('The run in which the read waits for')");
+    await checkPage(page, "time machine, with an explanation");
+
+    await page.click("#run-tab");
+    await page.setInputFiles("[type=file]", {
+      name: "run.json",
+      mimeType: "application/json",
+      buffer: Buffer.from('{"nodes": "many"}'),
+    });
+    await page.waitForSelector("[role=alert]:has-text('nodes must be')");
+    const broken = await open("/simulate#run=abc");
+    await broken.waitForSelector("[role=alert]:has-text('This link is incomplete')");
+  },
+
+  "the file of a failed fuzz opens, with the user's values as text": async ({ open }) => {
+    const { file, seed, faults } = await fuzz({}, expectsOneCart).catch((error) => error);
+    const page = await open("/simulate");
+    await hydrated(page);
+    await page.click("#run-tab");
+    await page.setInputFiles("[type=file]", file);
+    await page.waitForSelector(".marks li:has-text('<b>crème</b>')", { state: "attached" });
+    const { traceHash } = await simulate(
+      { seed, faults },
+      (cluster) => expectsOneCart(cluster).catch(() => {}),
+    );
+    await page.click("#run-tab");
+    assert.equal(await hashOf(page), traceHash);
+    await checkPage(page, "time machine, with a user's run");
+    await Deno.remove(dirname(file), { recursive: true });
+  },
+});

@@ -1,0 +1,146 @@
+/**
+ * With the settings of docs/operations.md, real proxies send no write twice. This needs `nginx`, `haproxy`
+ * and `caddy` on the PATH.
+ */
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { VALUE_BYTES_MAX } from "../../lib/dynamo/types/config.ts";
+import { freePorts } from "../../nodes/system/ports.ts";
+import { broken } from "../deploy/deploy_files.ts";
+import { statusOf, withDirectory } from "../support/live_cluster.ts";
+import { until } from "../support/until.ts";
+import { pageOf } from "../support/markdown.ts";
+import { runTask } from "../support/new_machine.ts";
+import { PROJECT } from "../support/sources.ts";
+
+interface Proxy {
+  /** Makes a whole configuration of the manual's block. */
+  readonly file: (block: string) => string;
+  readonly args: readonly string[];
+  /** A change of the block with which the proxy repeats writes. */
+  readonly mistake: readonly [right: string, wrong: string];
+}
+
+const HOST = "127.0.0.1";
+const NGINX_PATHS = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"]
+  .map((name) => `${name}_temp_path ${name};`).join(" ");
+
+const PROXIES: Readonly<Record<string, Proxy>> = {
+  nginx: {
+    file: (block) =>
+      "user root; daemon off; master_process off; pid pid; events {}\n" +
+      `http { access_log off; ${NGINX_PATHS}\n${block.replace("listen ", `listen ${HOST}:`)}}`,
+    args: ["-p", ".", "-e", "stderr", "-c", "config"],
+    mistake: ["proxy_next_upstream off;", ""],
+  },
+  haproxy: {
+    file: (block) => `global\n  maxconn 100\n${block.replace("bind :", `bind ${HOST}:`)}`,
+    args: ["-f", "config"],
+    mistake: ["retry-on conn-failure", "retry-on all-retryable-errors"],
+  },
+  caddy: {
+    file: (block) => `{\nadmin off\ndefault_bind ${HOST}\n}\n${block}`,
+    args: ["run", "--adapter", "caddyfile", "--config", "config"],
+    mistake: ["lb_retries 2", "lb_retries 2\nlb_retry_match {\nmethod PUT DELETE\n}"],
+  },
+};
+
+/** Stands for three nodes. The first to get a write of the key `fatal` dies before it answers. */
+class DyingNodes implements AsyncDisposable {
+  /** How often that write has arrived. */
+  arrivals = 0;
+  private readonly listeners = [0, 1, 2].map(() => Deno.listen({ hostname: HOST, port: 0 }));
+  private readonly connections = new Set<Deno.Conn>();
+  private readonly server = Deno.serve(
+    { hostname: HOST, port: 0, onListen: () => {} },
+    async (request) => {
+      await request.arrayBuffer();
+      if (request.url.endsWith("/fatal") && ++this.arrivals === 1) this.breakConnections();
+      return new Response("ok");
+    },
+  );
+  private readonly accepting = this.listeners.map(async (listener) => {
+    for await (const outer of listener) void this.relay(outer).catch(() => {});
+  });
+
+  address(node: number): string {
+    return `${HOST}:${this.listeners[node]?.addr.port}`;
+  }
+
+  private async relay(outer: Deno.Conn): Promise<void> {
+    this.connections.add(outer);
+    const inner = await Deno.connect(this.server.addr);
+    await Promise.all([
+      outer.readable.pipeTo(inner.writable),
+      inner.readable.pipeTo(outer.writable),
+    ]);
+  }
+
+  private breakConnections(): void {
+    for (const connection of this.connections) connection[Symbol.dispose]();
+    this.connections.clear();
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    for (const listener of this.listeners) listener.close();
+    await Promise.all(this.accepting);
+    this.breakConnections();
+    await this.server.shutdown();
+  }
+}
+
+/** How often a write reaches the nodes. With `isWarm`, the proxy has open connections to them. */
+async function arrivalsOf(
+  name: string,
+  block: string,
+  write: RequestInit,
+  isWarm: boolean,
+): Promise<number> {
+  await using nodes = new DyingNodes();
+  await withDirectory(async (cwd) => {
+    const { file, args } = PROXIES[name] ?? assert.fail(name);
+    const [port] = freePorts(HOST, 1);
+    const local = block.replace("8080", `${port}`)
+      .replaceAll(/10\.0\.0\.(\d):9101/g, (_, digit) => nodes.address(digit - 1));
+    await Deno.writeTextFile(join(cwd, "config"), file(local));
+    const env = { XDG_CONFIG_HOME: cwd, XDG_DATA_HOME: cwd };
+    const proxy = runTask(name, { args: [...args], cwd, env });
+    await using running = new AsyncDisposableStack();
+    running.defer(proxy.end);
+    const url = `http://${HOST}:${port}`;
+    await until(`${name} serves`, async () => await statusOf(`${url}/ready`).catch(() => 0) === 200)
+      .catch((error) => assert.fail(`${error.message}\n${proxy.stderr()}`));
+    const send = async (key: string, init: RequestInit) => {
+      // On a connection that it has used before, `fetch` would repeat the request itself.
+      using client = Deno.createHttpClient({});
+      const answer = await fetch(`${url}/kv/${key}`, { ...init, client });
+      await answer.body?.cancel();
+      return answer.status;
+    };
+    const largest = { method: "PUT", body: new Uint8Array(VALUE_BYTES_MAX) };
+    for (let i = 0; isWarm && i < 9; i++) assert.equal(await send("large", largest), 200);
+    // The proxy may pass the broken connection on.
+    await send("fatal", write).catch(() => {});
+  });
+  return nodes.arrivals;
+}
+
+const PUT = { method: "PUT", body: "value" };
+
+for (const [name, { mistake }] of Object.entries(PROXIES)) {
+  Deno.test(`${name} sends a write once with the manual's settings, and twice with a mistake`, async () => {
+    const manual = pageOf("", await Deno.readTextFile(join(PROJECT, "docs/operations.md")));
+    const block = manual.blocks.find(({ language }) => language === name)?.code ??
+      assert.fail(name);
+    for (const write of [PUT, { method: "PUT" }, { method: "DELETE" }]) {
+      for (const isWarm of [false, true]) {
+        assert.equal(
+          await arrivalsOf(name, block, write, isWarm),
+          1,
+          JSON.stringify({ write, isWarm }),
+        );
+      }
+    }
+    assert.equal(await arrivalsOf(name, broken(block, ...mistake), { method: "DELETE" }, false), 2);
+  });
+}

@@ -1,0 +1,58 @@
+/** A user's project with the built exports installed, and the programs that the docs show. */
+import assert from "node:assert/strict";
+import { join, resolve } from "node:path";
+import { buildExports } from "../../tools/build_exports.ts";
+import { PROJECT } from "../support/sources.ts";
+
+export const RUNTIMES = ["node", "deno"] as const;
+type Runtime = typeof RUNTIMES[number];
+
+/** Builds the exports into the folder's `node_modules`. Returns the folder of the built files. */
+export async function installExports(project: string): Promise<string> {
+  const name = "dynamo-simulator";
+  const installed = join(project, "node_modules", name);
+  const built = join(installed, "dist", "lib");
+  await buildExports(built);
+  await Deno.copyFile(join(PROJECT, "package.json"), join(installed, "package.json"));
+  const users = { type: "module", dependencies: { [name]: "*" } };
+  await Deno.writeTextFile(join(project, "package.json"), JSON.stringify(users));
+  return built;
+}
+
+/** Runs a module in the project, and returns the lines that it prints. It must end by itself, with 0. */
+export async function runIn(
+  project: string,
+  runtime: Runtime,
+  code: string,
+  env: Record<string, string> = {},
+): Promise<string[]> {
+  await Deno.writeTextFile(join(project, "program.mjs"), code);
+  const [program, ...flags]: string[] = runtime === "node"
+    ? ["node"]
+    : [Deno.execPath(), "run", "--no-prompt", "--allow-net=127.0.0.1", "--allow-read=."];
+  if (runtime === "deno" && Object.keys(env).length > 0) flags.push("--allow-env");
+  const args = [...flags, "program.mjs"];
+  const { success, stdout, stderr } = await new Deno.Command(program as string, {
+    args,
+    cwd: project,
+    env: { NO_COLOR: "1", ...env },
+  }).output();
+  assert.ok(success, `${runtime}: ${new TextDecoder().decode(stderr)}`);
+  return new TextDecoder().decode(stdout).trimEnd().split("\n");
+}
+
+export interface Example {
+  readonly code: string;
+  /** The comments after its calls of `console.log`. */
+  readonly prints: readonly string[];
+}
+
+/** `page` is in `docs`, or a whole path. `languages` is a pattern for the word after the fence. */
+export async function examplesOf(page: string, languages = "js"): Promise<Example[]> {
+  const text = await Deno.readTextFile(resolve(PROJECT, "docs", page));
+  const fenced = new RegExp(`^\`{3}(?:${languages})\n([^]*?)^\`{3}`, "gm");
+  return [...text.matchAll(fenced)].map(([, code = ""]) => ({
+    code,
+    prints: [...code.matchAll(/^console\.log\(.*; \/\/ (.*)$/gm)].map(([, line = ""]) => line),
+  }));
+}

@@ -1,0 +1,64 @@
+/**
+ * The simulator hands messages over as they are, past the wire and its guards. So samples of what the
+ * replicas of each release send and store are taken through both here. `MESSAGE_SEEDS` gives more.
+ */
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { isObject, validate } from "../../nodes/codec/guards.ts";
+import { parseMessage } from "../../nodes/rpc/attachments.ts";
+import { readReply } from "../../nodes/rpc/client.ts";
+import { STORED_MEMBERSHIP } from "../../nodes/rpc/membership_guards.ts";
+import { validateParams } from "../../nodes/rpc/message_guards.ts";
+import { RpcWriter } from "../../nodes/rpc/messages.ts";
+import { RELEASES, withRelease } from "./released.ts";
+import { PROJECT } from "../support/sources.ts";
+
+const SEEDS = Deno.env.get("MESSAGE_SEEDS") ?? "20";
+const writer = new RpcWriter(null);
+
+/** For each kind of sample: what its reader gets, or a string that says why it is refused. */
+const RECEIVE = {
+  requests(request) {
+    const { method, params } = parseMessage(writer.request(1, request));
+    return validateParams(method, params) ?? { method, ...params };
+  },
+  replies(reply) {
+    const { answer } = readReply(writer.reply("1", reply));
+    return answer.reason ?? answer.reply;
+  },
+  documents: (document) => validate(STORED_MEMBERSHIP, document, "it") ?? document,
+};
+
+async function samplesOf(cwd) {
+  const program = join(PROJECT, "tests", "released", "sample_messages.ts");
+  const args = ["run", "-A", "--quiet", "--config=deno.json", program, SEEDS];
+  const command = new Deno.Command(Deno.execPath(), { args, cwd, stderr: "inherit" });
+  const samples = JSON.parse(new TextDecoder().decode((await command.output()).stdout));
+  return Object.entries(RECEIVE).flatMap(([kind, receive]) => {
+    assert.ok(samples[kind].length >= 10, `only ${samples[kind].length} ${kind}`);
+    return samples[kind].map((sample) => ({ sample, receive }));
+  });
+}
+
+function withLaterFields(sample) {
+  return JSON.parse(
+    JSON.stringify(sample),
+    (_, part) => isObject(part) ? { ...part, later: 1 } : part,
+  );
+}
+
+// The first release has another protocol, and cannot be upgraded node by node.
+for (const release of RELEASES.slice(1)) {
+  Deno.test(`what the replicas of ${release} send and store is accepted`, () =>
+    withRelease(release, async (project) => {
+      for (const { sample, receive } of await samplesOf(project)) {
+        assert.deepEqual(receive(sample), sample);
+      }
+    }));
+}
+
+Deno.test("what replicas send and store arrives whole, also with fields that are unknown", async () => {
+  for (const { sample, receive } of await samplesOf(PROJECT)) {
+    for (const each of [sample, withLaterFields(sample)]) assert.deepEqual(receive(each), each);
+  }
+});

@@ -1,0 +1,135 @@
+/** A program that was written against the exports of a release compiles, and finds all of them. */
+import assert from "node:assert/strict";
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import ts from "typescript";
+import { withDirectory } from "../support/live_cluster.ts";
+import { FIXTURES, releases } from "../survey/released_names.ts";
+import { installExports, runIn, RUNTIMES } from "../package/user_project.ts";
+
+const CLIENT = "dynamo-simulator/client";
+const OPTIONS: ts.CompilerOptions = {
+  strict: true,
+  exactOptionalPropertyTypes: true,
+  noEmit: true,
+  types: [],
+  skipDefaultLibCheck: true,
+  module: ts.ModuleKind.NodeNext,
+};
+
+/**
+ * `Public` drops private members, with which no two classes are compatible. It also turns methods into
+ * functions, because TypeScript lets the parameters of a method become narrower.
+ */
+const HELPERS = `
+  type Public<T> = {
+    [K in keyof T]: T[K] extends (...args: infer A) => infer R ? (...args: A) => R : T[K];
+  };
+  type Usable<T> = T extends new (...args: infer A) => infer I ? new (...args: A) => Public<I> : T;
+  type Fields<T> = T extends unknown ? keyof T : never;
+  declare function some<T>(): T;`;
+
+/**
+ * Today's functions and classes can stand in for the released ones: they take all that those took, and
+ * return nothing else. A type keeps its fields.
+ */
+function comparison(released: string, entry: string, exported: readonly ts.Symbol[]): string {
+  const lines = exported.map((symbol) => {
+    const { name } = symbol;
+    if (isValue(symbol)) return `const ${name}: Usable<typeof old.${name}> = now.${name};`;
+    const declaration = symbol.declarations?.[0] as ts.InterfaceDeclaration;
+    const given = declaration.typeParameters?.map((each) => each.constraint ? "never" : "string");
+    const type = given === undefined ? name : `${name}<${given}>`;
+    return `const ${name}: Fields<now.${type}> = some<Fields<old.${type}>>();`;
+  });
+  return `import type * as old from "${released}";
+    import * as now from "dynamo-simulator/${entry}";
+    ${HELPERS}\n${lines.join("\n")}`;
+}
+
+const isValue = ({ flags }: ts.Symbol): boolean => (flags & ts.SymbolFlags.Value) !== 0;
+
+function exportsOf(file: string): ts.Symbol[] {
+  const program = ts.createProgram([file], OPTIONS);
+  const checker = program.getTypeChecker();
+  const module = checker.getSymbolAtLocation(program.getSourceFile(file) as ts.SourceFile);
+  return checker.getExportsOfModule(module as ts.Symbol).map((each) =>
+    checker.getAliasedSymbol(each)
+  );
+}
+
+/** What the compiler says of each module in the project. */
+function errorsOf(project: string, modules: readonly string[]): string[][] {
+  const files = modules.map((_, i) => join(project, `module${i}.ts`));
+  for (const [i, file] of files.entries()) Deno.writeTextFileSync(file, modules[i]);
+  const all = ts.getPreEmitDiagnostics(ts.createProgram(files, OPTIONS));
+  // An error in the declarations counts for every module.
+  const concerns = (file: string, at = "") => at === file || !files.includes(at);
+  return files.map((file) =>
+    all.filter((each) => concerns(file, each.file?.fileName)).map(({ code, messageText }) =>
+      `TS${code}: ${ts.flattenDiagnosticMessageText(messageText, "\n")}`
+    )
+  );
+}
+
+const BY_HAND = `resolve([{ value: new Uint8Array(), contentType: "text/plain" }]);`;
+const OPTION = `const resolve: NonNullable<client.ClientOptions["resolve"]> =`;
+
+/**
+ * 0.2.0 let a program call its `resolve` option with plain siblings, and 0.3.0 let that option use `text`
+ * and `json`. No type allows both, as the call would then throw. So the first program must name the type
+ * `Resolver`, as `docs/upgrading.md` says.
+ */
+function assertResolvers(project: string): void {
+  const programs = [
+    `${OPTION} (siblings) => siblings[0]; ${BY_HAND}`,
+    `${OPTION} (siblings) => siblings.flatMap((each) => each.json<string[]>()).join();`,
+    `const resolve: client.Resolver = (siblings) => siblings[0]; ${BY_HAND}
+    new client.DynamoClient({ nodes: [], resolve }).get("key", { resolve });`,
+  ];
+  const codesWith = (from: string) =>
+    errorsOf(project, programs.map((code) => `import * as client from "${from}"; ${code}`))
+      .map((errors) => errors.map((error) => error.split(":")[0]).join());
+  assert.deepEqual(codesWith("./e82594cd/client.mjs"), ["", "TS2339", ""]);
+  assert.deepEqual(codesWith("./650abf37/client.mjs"), ["TS2739", "", ""]);
+  assert.deepEqual(codesWith(CLIENT), ["TS2739", "", ""]);
+}
+
+async function assertKept(project: string, release: string, entry: string): Promise<void> {
+  const exported = exportsOf(join(project, release, `${entry}.d.mts`));
+  const code = comparison(`./${release}/${entry}.mjs`, entry, exported);
+  assert.deepEqual(errorsOf(project, [code]), [[]]);
+
+  const values = exported.filter(isValue).map(({ name }) => name);
+  // That entry only replaces globals.
+  assert.equal(values.length === 0, entry === "globals");
+  for (const runtime of RUNTIMES) {
+    const code = `import * as all from "dynamo-simulator/${entry}";
+      console.log(Object.keys(all).join("\\n"));`;
+    const found = await runIn(project, runtime, code);
+    assert.deepEqual(values.filter((name) => !found.includes(name)), [], runtime);
+  }
+}
+
+Deno.test("the package has the released exports, with compatible types", (t) =>
+  withDirectory(async (project) => {
+    await installExports(project);
+    const typed = releases().filter((release) => existsSync(join(FIXTURES, release, "types")));
+    assert.notDeepEqual(typed, []);
+    for (const release of typed) {
+      const types = join(FIXTURES, release, "types");
+      const files = [...Deno.readDirSync(types)].map(({ name }) => name.replace(/\.txt$/, ""));
+      await Deno.mkdir(join(project, release));
+      for (const file of files) {
+        const text = await Deno.readTextFile(join(types, `${file}.txt`));
+        // A simulated cluster hands out clients, and two classes with private members never match. So
+        // it gets today's, which the step for `client` compares with the released one.
+        const linked = text.replace(/(?<=^import .* from )"\.\/client\.cjs"/m, `"${CLIENT}"`);
+        await Deno.writeTextFile(join(project, release, file), linked);
+      }
+      for (const entry of files.flatMap((file) => /^.*(?=\.d\.mts$)/.exec(file) ?? [])) {
+        await t.step(`${release}: ${entry}`, () => assertKept(project, release, entry));
+      }
+    }
+    await t.step("a resolver's type", () => assertResolvers(project));
+  }));

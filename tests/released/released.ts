@@ -1,0 +1,69 @@
+/** The programs of released versions, for tests of upgrades. They come from the repository's history. */
+import { join } from "node:path";
+import { PROJECT } from "../support/sources.ts";
+
+/** The commits that were released, the oldest first. */
+export const RELEASES = [
+  "036b341",
+  "04a3087",
+  "e82594cd",
+  "650abf37",
+  "56d213ac",
+  "86f67dd0",
+] as const;
+export type Release = typeof RELEASES[number];
+
+/** That release and all later ones. */
+export const releasesFrom = (first: Release): Release[] => RELEASES.slice(RELEASES.indexOf(first));
+
+/** Deno compiles a release anew for each directory, so the tests of a file share one. */
+const checkouts = new Map<Release, Promise<string>>();
+
+/**
+ * Runs `work` with a temporary directory that has the files of a release, which it must not change. A
+ * program in it uses the release's own `deno.json` and `deno.lock`.
+ */
+export async function withRelease(
+  commit: Release,
+  work: (project: string) => Promise<void>,
+): Promise<void> {
+  const checkout = checkouts.get(commit) ?? checkOut(commit);
+  checkouts.set(commit, checkout);
+  await work(await checkout);
+}
+
+async function checkOut(commit: Release): Promise<string> {
+  const project = await Deno.makeTempDir({ prefix: "dynamo-test-" });
+  addEventListener("unload", () => Deno.removeSync(project, { recursive: true }));
+  const archive = join(project, "release.tar");
+  const failure = await failureOf("git", ["archive", `--output=${archive}`, commit], PROJECT);
+  if (failure !== null) {
+    throw new Error(
+      `Cannot get release ${commit} from the repository's history: ${failure}\n` +
+        "This test needs git and a clone with the whole history. In a shallow clone, run " +
+        "`git fetch --unshallow`",
+    );
+  }
+  const unpacking = await failureOf("tar", ["-xf", archive], project);
+  if (unpacking !== null) throw new Error(`Cannot unpack release ${commit}: ${unpacking}`);
+  // A release may need packages that this version has dropped. Only missing ones are fetched.
+  const cache = ["cache", "--quiet", "--frozen", join("cli", "node.ts")];
+  const fetching = await failureOf(Deno.execPath(), cache, project);
+  if (fetching !== null) {
+    throw new Error(
+      `Cannot fetch the packages of release ${commit}, which needs a network once: ${fetching}`,
+    );
+  }
+  return project;
+}
+
+/** Null if the program succeeds. */
+async function failureOf(program: string, args: string[], cwd: string): Promise<string | null> {
+  try {
+    const { success, stderr } = await new Deno.Command(program, { args, cwd }).output();
+    return success ? null : new TextDecoder().decode(stderr).trim();
+  } catch (error) {
+    if (error instanceof Deno.errors.NotFound) return `${program} is not installed`;
+    throw error;
+  }
+}

@@ -1,0 +1,60 @@
+/** For tests of the files that releases made, in `tests/fixtures/interface`. */
+import assert from "node:assert/strict";
+import { existsSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { brotliDecompressSync } from "node:zlib";
+import { RECORDS, recordWork } from "../../tools/record_release_work.ts";
+import { PROJECT } from "../support/sources.ts";
+import { Checkout } from "../survey/checkout.ts";
+import { FIXTURES, releases } from "../survey/released_names.ts";
+
+/** The content of a `.json` or `.json.br` file. */
+export function readJson(...parts: string[]) {
+  const path = join(...parts);
+  const bytes = readFileSync(path);
+  return JSON.parse((path.endsWith(".br") ? brotliDecompressSync(bytes) : bytes).toString());
+}
+
+/** Kinds that no recorded release has yet. */
+const UNRELEASED: readonly string[] = [];
+
+let recording: Promise<string> | undefined;
+
+async function recordThisVersion(): Promise<string> {
+  const dir = await Deno.makeTempDir({ prefix: "dynamo-test-" });
+  addEventListener("unload", () => Deno.removeSync(dir, { recursive: true }));
+  await recordWork(new Checkout(PROJECT, dir), dir);
+  return dir;
+}
+
+/**
+ * Declares a test for each release that made this file. What a program of the recorder makes is also
+ * taken from this version, so that the program still works when the next release needs it.
+ */
+export function testEach(
+  file: string,
+  title: string,
+  test: (dir: string) => void | Promise<void>,
+): void {
+  const found = releases().filter((release) => existsSync(join(FIXTURES, release, file)));
+  assert.ok(found.length > 0 || UNRELEASED.includes(file), `no release has ${file}`);
+  for (const release of found) {
+    Deno.test(`${release}: ${title}`, () => test(join(FIXTURES, release)));
+  }
+  if (file in RECORDS) {
+    Deno.test(`this version: ${title}`, async () =>
+      test(await (recording ??= recordThisVersion())));
+  }
+}
+
+/** `actual` has all that `expected` has, and may have more fields. */
+export function assertKeeps(actual: unknown, expected: unknown, path = ""): void {
+  if (typeof expected !== "object" || expected === null) {
+    return assert.equal(actual, expected, `${path} is ${actual} instead of ${expected}`);
+  }
+  assert.ok(typeof actual === "object" && actual !== null, `${path} is missing`);
+  if (Array.isArray(expected)) assert.equal((actual as unknown[]).length, expected.length, path);
+  for (const [name, value] of Object.entries(expected)) {
+    assertKeeps((actual as Record<string, unknown>)[name], value, `${path}.${name}`);
+  }
+}

@@ -1,0 +1,20 @@
+/** Runs an own experiment on this thread. */
+import { environmentOf } from "../../cluster/experiments/environment.ts";
+import { preparePlan } from "../../lib/experiments/prepare.ts";
+import { resultOf } from "../../lib/experiments/report/result.ts";
+import { pointsOf, runPoint } from "../../lib/experiments/runner.ts";
+
+/** `lags` are added to the points as if real processes had had them. */
+export async function ask(file: object, seed = "1", lags: readonly object[] = []) {
+  const definition = JSON.stringify({ question: "Why?", ...file });
+  const plan = { experiment: "own", definition, engine: "simulated", seed, given: {} } as const;
+  const prepared = preparePlan(plan);
+  const points = [];
+  for (const point of pointsOf(prepared.pointCount)) {
+    const found = await runPoint(prepared, point, seed, new AbortController().signal);
+    const lag = lags[point] && { lag: [{ point, ...lags[point] }] };
+    points.push({ ...found, series: { ...found.series, ...lag } });
+  }
+  const facts = { seed, startedAt: "", environment: environmentOf(plan, null) };
+  return { ...resultOf(prepared, points, facts), plots: prepared.experiment.plots };
+}

@@ -1,0 +1,21 @@
+/** Delay lines that take no real time. */
+import { stoppedClock } from "./stopped_clock.ts";
+import { DelayLine } from "../../nodes/faults/delay_line.ts";
+
+/** Until it is disposed of, the clock jumps to whatever a line holds next, and otherwise stands still. */
+export function virtualDelays(): Disposable {
+  const stack = new DisposableStack();
+  const clock = stack.use(stoppedClock());
+  const { prototype } = DelayLine;
+  const real = { start: prototype.start, arm: prototype["arm"] };
+  function arm(this: DelayLine): void {
+    if (this.length === 0) return;
+    setImmediate(() => {
+      clock.nowMs = Math.max(clock.nowMs, (this["held"].peek()?.atUs ?? 0) / 1_000);
+      this["deliverDue"]();
+    });
+  }
+  Object.assign(prototype, { start: () => {}, arm });
+  stack.defer(() => void Object.assign(prototype, real));
+  return stack;
+}

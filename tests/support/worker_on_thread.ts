@@ -1,0 +1,23 @@
+import { preparePlan } from "../../lib/experiments/prepare.ts";
+import { servePoints } from "../../lib/experiments/runner.ts";
+
+/** Two ends of a worker that runs in this thread. */
+export function channel() {
+  const port = {
+    onmessage: null as ((event: MessageEvent) => void) | null,
+    onerror: null,
+    postMessage: (data: unknown) => queueMicrotask(() => scope.onmessage?.({ data } as never)),
+    terminate: () => {},
+  };
+  const scope = {
+    onmessage: null as ((event: MessageEvent) => void) | null,
+    postMessage: (data: unknown) => queueMicrotask(() => port.onmessage?.({ data } as never)),
+  };
+  return { port, scope };
+}
+
+export function pointsWorker() {
+  const points = channel();
+  servePoints(points.scope, preparePlan);
+  return points.port as unknown as Worker;
+}
