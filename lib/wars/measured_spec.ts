@@ -14,7 +14,7 @@ const CUTS: readonly number[] = [
 ];
 const DIGITS = 4;
 
-/** The spec of legs that were read from samples (`samples/samples.ts`). */
+/** The spec of legs that were read from samples (`lib/readers/latencies/samples.ts`). */
 export function measuredSpec(legs: Legs): string {
   const specs = LEGS.map((leg) => distributionSpec(legs[leg]));
   const [first] = specs;

@@ -70,7 +70,7 @@ export function requireModel({ n, coordinator, pairs }: WarsModel): void {
   }
 }
 
-/** Runs `trials` on this thread. `wars/pool.ts` gives the same result on several. */
+/** Runs `trials` on this thread. `pool.ts` gives the same result on several. */
 export function runWars(model: WarsModel, trials: number, random: SeededRandom): WarsTally {
   requireModel(model);
   requireWhole("trials", trials, 1, Number.MAX_SAFE_INTEGER);
