@@ -133,7 +133,7 @@ const restored = (...more) =>
 
 Deno.test("holes: a backup is excused only if no peer has told its node of later changes", () => {
   const credulous = alterReplica(({ parts: { recoveryDriver } }) => {
-    recoveryDriver["assess"] = () => true;
+    recoveryDriver["evidence"].assess = () => true;
   });
   assert.deepEqual(outcomeOf(restored()), []);
   assert.deepEqual(outcomeOf(restored(), credulous), STALE);

@@ -20,16 +20,12 @@ import type { PeerReply, RequestOf } from "../types/peer_messages.ts";
 import { type BootAnswer, type BootCheck, BootChecks } from "./boot_checks.ts";
 import { Copying } from "./copying.ts";
 import { DiskAge } from "./disk_age.ts";
+import { DiskEvidence } from "./disk_evidence.ts";
 import { DiskStateKeeper } from "./disk_state.ts";
-import {
-  INCARNATION_MAX,
-  lifeOfDirectory,
-  STARTS_UNHEARD_MAX,
-  verdictOf,
-  witnessesOf,
-} from "./lives.ts";
+import { witnessesOf } from "./lives.ts";
 import { LostFences } from "./lost_fences.ts";
 import { isUnremembered } from "./older_releases.ts";
+import { recoveryStateOf } from "./recovery_state.ts";
 import {
   isRegistered,
   onCompared,
@@ -48,6 +44,7 @@ export class RecoveryDriver {
   readonly restore: Restore;
   readonly timelines: Timelines;
   private readonly checks: BootChecks;
+  private readonly evidence: DiskEvidence;
   private readonly lostFences: LostFences;
   private toldDigest: string;
   private isTicking = false;
@@ -64,45 +61,16 @@ export class RecoveryDriver {
     this.copying = new Copying(node, this.checks, rangeReceiver, acts);
     this.restore = new Restore(node, this);
     this.timelines = new Timelines(node, this.checks, this);
+    this.evidence = new DiskEvidence(node, this.disk, this);
     this.lostFences = new LostFences(node);
     this.toldDigest = node.registry.durable.digest;
     rangeReceiver.recovery = this;
     gossipDriver.onOwnLife = this;
   }
 
-  /**
-   * For `/status`. A disk is settled when it counts for reads, a restart would find it whole, and
-   * no doubt is waiting for its records.
-   */
+  /** For `/status`. */
   get state(): RecoveryState {
-    const { membership, recovery, ring } = this.node;
-    const { doubts, holdings, restoring, waitingFor } = recovery;
-    if (restoring !== null) {
-      const { waitingFor } = this.restore;
-      const cause = this.node.hasEmptyDisk ? "replaced" : recovery.cause;
-      return { status: "unconfirmed", cause, ranges: 0, waitingFor, restoring };
-    }
-    const { neverComplete, copies } = holdings;
-    const serving = servingOf(recovery.trust);
-    const isDone = serving.state === "whole" || serving.state === "refilled";
-    const awaitsEpochs = serving.state === "refilled" && membership.hasFences &&
-      ring.steps.length === 0;
-    const isSettled = isDone && !awaitsEpochs && !holdings.hasCopyFor("new-owner") &&
-      !this.copying.isAwaited;
-    const lacksSnapshots = doubts.missing
-      .some(({ id, dataId }) => membership.restored?.absent.includes(`${id}/${dataId}`));
-    const missing = new Map(doubts.missing.map(({ id, dataId }) => [id + dataId, { id, dataId }]));
-    return {
-      status: isSettled ? "settled" : isDone || "cause" in serving ? "recovering" : "unconfirmed",
-      cause: !isDone && "cause" in serving ? serving.cause : null,
-      ranges: copies.size,
-      waitingFor: isSettled || waitingFor.length > 0 ? waitingFor : membership.peers,
-      ...(lacksSnapshots ? { lacksSnapshots } : {}),
-      ...(neverComplete.length === 0 ? {} : { neverComplete }),
-      ...(doubts.areOpen
-        ? { doubtful: doubts.startsIn(ring), missing: [...missing.values()] }
-        : {}),
-    };
+    return recoveryStateOf(this.node, this.restore, this.copying);
   }
 
   on(event: TrustEvent): void {
@@ -150,7 +118,7 @@ export class RecoveryDriver {
     if (recovery.restoring !== null) return this.wake();
     this.announce();
     if (recovery.trust.state === "replaced") this.carryOut("refill");
-    this.judgeDirectory();
+    this.evidence.judgeDirectory();
     if (recovery.trust.state !== "whole" && peers.length > 0) {
       recovery.rollCall.clientsWaitUntil = out.now + config.patienceMs * MICROS_PER_MS;
     }
@@ -184,60 +152,14 @@ export class RecoveryDriver {
   onRing(before: Ring, after: Ring): void {
     this.lostFences.onRing(before, after);
     this.copying.onRing();
-    this.judgeDirectory();
+    this.evidence.judgeDirectory();
     this.wake();
-  }
-
-  /** Compares this disk with what the membership says of its node. */
-  private judgeDirectory(): void {
-    const { membership, boot, self, removal, recovery: { holdings } } = this.node;
-    const entry = membership.entry(self);
-    if (removal.isRemoved || entry === undefined || !this.node.isMember) return;
-    const { dataId } = entry.member;
-    if (dataId === undefined ? this.disk.saved.condition !== "whole" : dataId !== boot.dataId) {
-      const life = dataId === undefined ? null : lifeOfDirectory(dataId);
-      this.on({ kind: "other-disk", cause: "replaced", life });
-    }
-    // A new disk normally owns nothing. But a removed node that is admitted again before its ranges
-    // have moved still owns them, and must refill them.
-    if (this.disk.wanted.condition === undefined && holdings.neverComplete.length > 0) {
-      const life = lifeOfDirectory(entry.removedData?.at(-1));
-      this.on({ kind: "other-disk", cause: "replaced", life });
-    }
   }
 
   /** Gossip or an inquiry has brought what a peer remembers of this node. */
   judge(remembered: Life): void {
-    this.assess(remembered);
+    this.evidence.assess(remembered);
     this.goOn();
-  }
-
-  /**
-   * Acts on a life that a peer remembers of this node: raises the incarnation above it, and reports
-   * any other disk that it reveals. True if the life confirms this disk.
-   */
-  private assess({ dataId, incarnation, bootNumber, writes }: Life): boolean {
-    const { boot, membership, recovery, self } = this.node;
-    const life = { dataId, incarnation, bootNumber, writes };
-    const verdict = verdictOf(life, boot);
-    if (verdict === "current" || incarnation >= INCARNATION_MAX) return false;
-    if (incarnation >= this.disk.wanted.incarnation) {
-      this.disk.save({
-        incarnation: incarnation + (dataId === boot.dataId ? 1 : STARTS_UNHEARD_MAX),
-      });
-    }
-    const entry = membership.entry(self);
-    // An old backup of a peer may remember a directory that was removed before this one was
-    // admitted.
-    if (entry?.removedData?.includes(dataId) && recovery.cause !== "replaced") return false;
-    // A sole founder that restarts on an empty disk writes a new configuration, which names the new
-    // directory. `judgeDirectory` sees no mismatch, so only a peer's memory shows the loss.
-    const isFoundedAnew = boot.previous === undefined && entry?.version === 1;
-    if (verdict === "older") this.on({ kind: "other-disk", cause: "restored", life });
-    else if (verdict === "unrelated" && (isFoundedAnew || recovery.cause === "replaced")) {
-      this.on({ kind: "other-disk", cause: "replaced", life });
-    }
-    return verdict === "same";
   }
 
   // Boot checks -----------------------------------------------------------------------------------
@@ -281,7 +203,7 @@ export class RecoveryDriver {
     }
     onCompared(node, peer, toldEpoch, answer.membership?.parts ?? []);
     this.checks.noteLife(peer, answer.life, answer.lifeStatus);
-    const remembers = answer.remembered !== null && this.assess(answer.remembered);
+    const remembers = answer.remembered !== null && this.evidence.assess(answer.remembered);
     // Without gossip few peers remember the disk, and after a migration none does. Waiting for one
     // of them could block reads for long, so any member's answer is enough.
     const isEnough = isMember && (config.gossipIntervalMs === 0 || isUnremembered(boot));
@@ -296,7 +218,7 @@ export class RecoveryDriver {
     registry.save();
     // A doubt may name a later life of this directory, which no peer remembers any more.
     for (const disk of doubts.missing) {
-      if (disk.id === boot.self && disk.dataId === boot.dataId) this.assess(disk);
+      if (disk.id === boot.self && disk.dataId === boot.dataId) this.evidence.assess(disk);
     }
   }
 

@@ -1,0 +1,63 @@
+/**
+ * Evidence that a node runs on another disk than before: an empty one, or a backup. It comes from
+ * the membership, which names each member's directory, and from the lives that peers remember.
+ */
+import type { NodeContext } from "../node_context.ts";
+import type { Life } from "../types/life.ts";
+import type { DiskStateKeeper } from "./disk_state.ts";
+import { INCARNATION_MAX, lifeOfDirectory, STARTS_UNHEARD_MAX, verdictOf } from "./lives.ts";
+import type { TrustEvent } from "./trust.ts";
+
+export class DiskEvidence {
+  constructor(
+    private readonly node: NodeContext,
+    private readonly disk: DiskStateKeeper,
+    private readonly driver: { on(event: TrustEvent): void },
+  ) {}
+
+  /** Compares this disk with what the membership says of its node. */
+  judgeDirectory(): void {
+    const { membership, boot, self, removal, recovery: { holdings } } = this.node;
+    const entry = membership.entry(self);
+    if (removal.isRemoved || entry === undefined || !this.node.isMember) return;
+    const { dataId } = entry.member;
+    if (dataId === undefined ? this.disk.saved.condition !== "whole" : dataId !== boot.dataId) {
+      const life = dataId === undefined ? null : lifeOfDirectory(dataId);
+      this.driver.on({ kind: "other-disk", cause: "replaced", life });
+    }
+    // A new disk normally owns nothing. But a removed node that is admitted again before its ranges
+    // have moved still owns them, and must refill them.
+    if (this.disk.wanted.condition === undefined && holdings.neverComplete.length > 0) {
+      const life = lifeOfDirectory(entry.removedData?.at(-1));
+      this.driver.on({ kind: "other-disk", cause: "replaced", life });
+    }
+  }
+
+  /**
+   * Acts on a life that a peer remembers of this node: raises the incarnation above it, and reports
+   * any other disk that it reveals. True if the life confirms this disk.
+   */
+  assess({ dataId, incarnation, bootNumber, writes }: Life): boolean {
+    const { boot, membership, recovery, self } = this.node;
+    const life = { dataId, incarnation, bootNumber, writes };
+    const verdict = verdictOf(life, boot);
+    if (verdict === "current" || incarnation >= INCARNATION_MAX) return false;
+    if (incarnation >= this.disk.wanted.incarnation) {
+      this.disk.save({
+        incarnation: incarnation + (dataId === boot.dataId ? 1 : STARTS_UNHEARD_MAX),
+      });
+    }
+    const entry = membership.entry(self);
+    // An old backup of a peer may remember a directory that was removed before this one was
+    // admitted.
+    if (entry?.removedData?.includes(dataId) && recovery.cause !== "replaced") return false;
+    // A sole founder that restarts on an empty disk writes a new configuration, which names the new
+    // directory. `judgeDirectory` sees no mismatch, so only a peer's memory shows the loss.
+    const isFoundedAnew = boot.previous === undefined && entry?.version === 1;
+    if (verdict === "older") this.driver.on({ kind: "other-disk", cause: "restored", life });
+    else if (verdict === "unrelated" && (isFoundedAnew || recovery.cause === "replaced")) {
+      this.driver.on({ kind: "other-disk", cause: "replaced", life });
+    }
+    return verdict === "same";
+  }
+}
