@@ -7,30 +7,16 @@
  * hotter the key, the fewer its commits. They are data, not callbacks, so the state can be cloned;
  * their outcomes are handed back as {@link StorageCompletion}s.
  */
-import type { Actors } from "../context/actors.ts";
 import type { Outbox } from "../outbox.ts";
-import type { TombstoneWatch } from "../repair/tombstone_watch.ts";
 import { isWithin } from "../ring/ownership.ts";
 import { type Position, positionOf } from "../ring/position.ts";
-import { type DynamoError, refusal } from "../types/errors.ts";
-import type { NodeId } from "../types/ids.ts";
-import type { Knobs } from "../types/knobs.ts";
+import { refusal } from "../types/errors.ts";
 import type { StoredRecord } from "../types/records.ts";
 import { assert } from "../util/assert.ts";
 import { IdTable } from "../util/id_table.ts";
-import type { Actor } from "../versions/clock.ts";
-import { merged, written } from "../versions/sound.ts";
-import {
-  type CausalContext,
-  EMPTY_CONTEXT,
-  sameSiblings,
-  type Siblings,
-  type Versioning,
-  withoutPast,
-} from "../versions/versions.ts";
-import type { DiskLatency } from "./disk_latency.ts";
-import { type HintBook, hintChange, hintOf, hintsBeyond, withHint, withoutHint } from "./hints.ts";
-import { FormerActors } from "./former_actors.ts";
+import { merged } from "../versions/sound.ts";
+import { sameSiblings, type Siblings, type Versioning, withoutPast } from "../versions/versions.ts";
+import { hintChange, withoutHint } from "./hints.ts";
 import type { Change, PendingRead, Read, StorageCompletion } from "./record_changes.ts";
 import {
   type Applied,
@@ -44,41 +30,14 @@ import {
   type StoreFailure,
   type Work,
 } from "./record_work.ts";
-import { type SiblingBounds, siblingRefusal } from "./sibling_limits.ts";
-import {
-  actorAfter,
-  caveatOf,
-  isDeleted,
-  isSame,
-  markedIfEmpty,
-  withSiblings,
-} from "./stored_state.ts";
+import { caveatOf, isDeleted, isSame, markedIfEmpty } from "./stored_state.ts";
+import { type RecordBounds, type RecordOwner, VersionChanges } from "./version_changes.ts";
 
 const NO_SIBLINGS: Siblings = [];
 
-/** The bounds past which a change is refused. */
-interface RecordBounds extends SiblingBounds {
-  readonly hintsMax: number;
-}
-
-/** What changing a record needs to know of the node. */
-interface RecordOwner {
-  readonly knobs: Knobs;
-  readonly actors: Actors;
-  readonly ownership: {
-    /** True if this node neither owns the key nor will own it by the plan. */
-    isForeign(key: string): boolean;
-    wasNeverComplete(key: string): boolean;
-  };
-  readonly hints: HintBook;
-  readonly disk: DiskLatency;
-  /** Hears of every change, and knows which tombstones must not come back. */
-  readonly tombstones: TombstoneWatch;
-}
-
 export class LocalRecords {
   private readonly reads = new IdTable<PendingRead>();
-  private readonly formerActors: FormerActors;
+  private readonly versions: VersionChanges;
   /** Idle ones too, up to a bound: dropping many at once is cheaper (`id_table.ts`). */
   private works = new Map<string, Work>();
   private worksBusy = 0;
@@ -92,10 +51,10 @@ export class LocalRecords {
 
   constructor(
     private readonly versioning: Versioning,
-    private readonly bounds: RecordBounds,
+    bounds: RecordBounds,
     private readonly owner: RecordOwner,
   ) {
-    this.formerActors = new FormerActors(owner.knobs.formerActorsMax);
+    this.versions = new VersionChanges(versioning, bounds, owner);
   }
 
   /** Keys being changed and reads under way, for `/status` and the bounds checker. */
@@ -223,7 +182,7 @@ export class LocalRecords {
     else {
       this.owner.tombstones.onCommitted(work.key, work.before, work.record.siblings);
       if (work.record.siblings.length === 0) {
-        this.formerActors.note(work.key, work.before, work.givenAway);
+        this.versions.formerActors.note(work.key, work.before, work.givenAway);
       }
     }
     return this.advance(work, out, settle(work));
@@ -299,12 +258,14 @@ export class LocalRecords {
   private apply(work: Work, change: Change, out: Outbox): Applied {
     switch (change.kind) {
       case "write":
-        return this.applyWrite(work, change, out);
+        return this.versions.write(work, change, out);
       case "merge":
-        return this.applyMerge(work, change, out);
+        return this.versions.merge(work, change, out);
       case "recover":
         // It is readable again, or gone. A stand-in keeps nothing that it is not asked to keep.
-        if (!this.owner.ownership.isForeign(work.key)) return this.applyMerge(work, change, out);
+        if (!this.owner.ownership.isForeign(work.key)) {
+          return this.versions.merge(work, change, out);
+        }
         return { change, context: null, refusal: null };
       case "drop":
         if (isSame(work.record, change.digest)) {
@@ -338,61 +299,6 @@ export class LocalRecords {
       if (each.key === key && each.read.kind !== "reap") return false;
     }
     return this.owner.ownership.isForeign(key);
-  }
-
-  private applyMerge(
-    work: Work,
-    change: Change & { kind: "merge" | "recover" },
-    out: Outbox,
-  ): Applied {
-    const hintFor = change.kind === "merge" ? change.hintFor : null;
-    const refusal = this.hintRefusal(work, hintFor);
-    const isGone = hintFor === null && this.owner.tombstones.isReaped(work.key, change.siblings);
-    if (refusal === null && !isGone) {
-      const siblings = merged(this.versioning, work.record.siblings, change.siblings);
-      const record = sameSiblings(siblings, work.record.siblings)
-        ? work.record
-        : withSiblings(work.record, siblings, actorAfter(work.record, siblings));
-      work.record = hintFor === null ? record : withHint(record, hintFor, out.now);
-      if (change.kind === "merge" && change.isLost) work.record = markedIfEmpty(work.record);
-    }
-    return { change, context: null, refusal };
-  }
-
-  private applyWrite(work: Work, change: Change & { kind: "write" }, out: Outbox): Applied {
-    const { record } = work;
-    const actor = this.actorFor(record, change.context);
-    const result = written(this.versioning, record.siblings, {
-      actor,
-      context: change.context ?? EMPTY_CONTEXT,
-      value: change.value,
-      contentType: change.contentType,
-      nowUs: out.now,
-    });
-    const refusal = this.hintRefusal(work, change.hintFor) ??
-      siblingRefusal(this.bounds, work.key, record.siblings, result);
-    if (refusal !== null) return { change, context: null, refusal };
-    const after = withSiblings(record, result.siblings, actor);
-    work.record = change.hintFor === null ? after : withHint(after, change.hintFor, out.now);
-    return { change, context: result.context, refusal: null };
-  }
-
-  /** Who issues the dot of a write. */
-  private actorFor({ key, actor }: StoredRecord, context: CausalContext | null): Actor {
-    const { owner, versioning } = this;
-    const own = actor ?? (versioning.isExact ? this.formerActors.take(key, context) : undefined);
-    return own !== undefined && owner.actors.mayReuse(own) ? own : owner.actors.next();
-  }
-
-  /** A hint past the bound is refused, so that none is dropped: the next node is asked. */
-  private hintRefusal({ key, record, stored }: Work, target: NodeId | null): DynamoError | null {
-    if (target === null || hintOf(record, target) !== undefined) return null;
-    // Changes that are applied together are stored together: the book does not count their hints
-    // yet.
-    const promised = hintsBeyond(stored, record);
-    if (this.owner.hints.hasRoom(promised)) return null;
-    const why = `this node holds ${this.bounds.hintsMax} hints, as many as it may`;
-    return refusal("hints-full", `Cannot keep '${key}' for ${target}: ${why}`);
   }
 
   private onLoadFailed(

@@ -1,0 +1,113 @@
+/**
+ * The two changes that bring new versions into a record: a client's write, and a merge of another
+ * node's siblings. Each changes `work.record` or is refused. `local_records.ts` stores the result.
+ */
+import type { Actors } from "../context/actors.ts";
+import type { Outbox } from "../outbox.ts";
+import type { TombstoneWatch } from "../repair/tombstone_watch.ts";
+import { type DynamoError, refusal } from "../types/errors.ts";
+import type { NodeId } from "../types/ids.ts";
+import type { Knobs } from "../types/knobs.ts";
+import type { StoredRecord } from "../types/records.ts";
+import type { Actor } from "../versions/clock.ts";
+import { merged, written } from "../versions/sound.ts";
+import {
+  type CausalContext,
+  EMPTY_CONTEXT,
+  sameSiblings,
+  type Versioning,
+} from "../versions/versions.ts";
+import type { DiskLatency } from "./disk_latency.ts";
+import { type HintBook, hintOf, hintsBeyond, withHint } from "./hints.ts";
+import { FormerActors } from "./former_actors.ts";
+import type { Change } from "./record_changes.ts";
+import type { Applied, Work } from "./record_work.ts";
+import { type SiblingBounds, siblingRefusal } from "./sibling_limits.ts";
+import { actorAfter, markedIfEmpty, withSiblings } from "./stored_state.ts";
+
+/** The bounds past which a change is refused. */
+export interface RecordBounds extends SiblingBounds {
+  readonly hintsMax: number;
+}
+
+/** What changing a record needs to know of the node. */
+export interface RecordOwner {
+  readonly knobs: Knobs;
+  readonly actors: Actors;
+  readonly ownership: {
+    /** True if this node neither owns the key nor will own it by the plan. */
+    isForeign(key: string): boolean;
+    wasNeverComplete(key: string): boolean;
+  };
+  readonly hints: HintBook;
+  readonly disk: DiskLatency;
+  /** Hears of every change, and knows which tombstones must not come back. */
+  readonly tombstones: TombstoneWatch;
+}
+
+export class VersionChanges {
+  readonly formerActors: FormerActors;
+
+  constructor(
+    private readonly versioning: Versioning,
+    private readonly bounds: RecordBounds,
+    private readonly owner: RecordOwner,
+  ) {
+    this.formerActors = new FormerActors(owner.knobs.formerActorsMax);
+  }
+
+  merge(
+    work: Work,
+    change: Change & { kind: "merge" | "recover" },
+    out: Outbox,
+  ): Applied {
+    const hintFor = change.kind === "merge" ? change.hintFor : null;
+    const refusal = this.hintRefusal(work, hintFor);
+    const isGone = hintFor === null && this.owner.tombstones.isReaped(work.key, change.siblings);
+    if (refusal === null && !isGone) {
+      const siblings = merged(this.versioning, work.record.siblings, change.siblings);
+      const record = sameSiblings(siblings, work.record.siblings)
+        ? work.record
+        : withSiblings(work.record, siblings, actorAfter(work.record, siblings));
+      work.record = hintFor === null ? record : withHint(record, hintFor, out.now);
+      if (change.kind === "merge" && change.isLost) work.record = markedIfEmpty(work.record);
+    }
+    return { change, context: null, refusal };
+  }
+
+  write(work: Work, change: Change & { kind: "write" }, out: Outbox): Applied {
+    const { record } = work;
+    const actor = this.actorFor(record, change.context);
+    const result = written(this.versioning, record.siblings, {
+      actor,
+      context: change.context ?? EMPTY_CONTEXT,
+      value: change.value,
+      contentType: change.contentType,
+      nowUs: out.now,
+    });
+    const refusal = this.hintRefusal(work, change.hintFor) ??
+      siblingRefusal(this.bounds, work.key, record.siblings, result);
+    if (refusal !== null) return { change, context: null, refusal };
+    const after = withSiblings(record, result.siblings, actor);
+    work.record = change.hintFor === null ? after : withHint(after, change.hintFor, out.now);
+    return { change, context: result.context, refusal: null };
+  }
+
+  /** Who issues the dot of a write. */
+  private actorFor({ key, actor }: StoredRecord, context: CausalContext | null): Actor {
+    const { owner, versioning } = this;
+    const own = actor ?? (versioning.isExact ? this.formerActors.take(key, context) : undefined);
+    return own !== undefined && owner.actors.mayReuse(own) ? own : owner.actors.next();
+  }
+
+  /** A hint past the bound is refused, so that none is dropped: the next node is asked. */
+  private hintRefusal({ key, record, stored }: Work, target: NodeId | null): DynamoError | null {
+    if (target === null || hintOf(record, target) !== undefined) return null;
+    // Changes that are applied together are stored together: the book does not count their hints
+    // yet.
+    const promised = hintsBeyond(stored, record);
+    if (this.owner.hints.hasRoom(promised)) return null;
+    const why = `this node holds ${this.bounds.hintsMax} hints, as many as it may`;
+    return refusal("hints-full", `Cannot keep '${key}' for ${target}: ${why}`);
+  }
+}
