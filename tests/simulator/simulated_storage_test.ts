@@ -5,12 +5,12 @@
 import type { DiskState } from "../../lib/dynamo/types/boot.ts";
 import { parseDistribution } from "../../lib/random/latency.ts";
 import { SeededRandom } from "../../lib/random/seeded.ts";
-import {
-  type DiskAnswer,
-  type DiskOperation,
-  type DiskRequest,
-  SimulatedDisk,
-} from "../../lib/simulation/world/disk.ts";
+import { SimulatedDisk } from "../../lib/simulation/world/disk.ts";
+import type {
+  DiskAnswer,
+  DiskOperation,
+  DiskRequest,
+} from "../../lib/simulation/world/disk_operations.ts";
 import { StorageError } from "../../nodes/storage/storage.ts";
 import { storageConformance } from "../../nodes/storage/testing/conformance.ts";
 import type {

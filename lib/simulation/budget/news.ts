@@ -20,7 +20,7 @@ import { endOf, isMembershipFault } from "../../faults/faults.ts";
 import { usOf } from "../../faults/link_rules.ts";
 import type { Entry } from "../record/fault_log.ts";
 import type { Scenario } from "../scenario/scenario.ts";
-import { OPERATION_US_MAX } from "../world/disk.ts";
+import { OPERATION_US_MAX } from "../world/disk_operations.ts";
 
 /**
  * Rounds of gossip after which a node must know what its peers know. One is not enough: the first

@@ -26,7 +26,7 @@ import { usOf } from "../../faults/link_rules.ts";
 import type { RunRecord } from "../record/run_record.ts";
 import type { Scenario } from "../scenario/scenario.ts";
 import type { Operation } from "../workload/history.ts";
-import { OPERATION_US_MAX } from "../world/disk.ts";
+import { OPERATION_US_MAX } from "../world/disk_operations.ts";
 import { always, type Checker, type Finding, labelOf } from "./checker.ts";
 import { ZoneLatency } from "../../random/zone_latency.ts";
 

@@ -18,7 +18,7 @@
 import { endOf, type Fault } from "../../faults/faults.ts";
 import { usOf } from "../../faults/link_rules.ts";
 import type { Scenario } from "../scenario/scenario.ts";
-import { OPERATION_US_MAX } from "../world/disk.ts";
+import { OPERATION_US_MAX } from "../world/disk_operations.ts";
 import type { Suspicion } from "../world/world.ts";
 import { always, type Checker } from "./checker.ts";
 import { isCalm, RECOVERY_ROUNDS } from "./always_writeable.ts";

@@ -5,7 +5,8 @@
 import type { MembershipAct } from "../../dynamo/types/membership_plan.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
 import { acceptLoss } from "../cluster_view.ts";
-import { HEALTHY, type SimulatedDisk } from "../world/disk.ts";
+import type { SimulatedDisk } from "../world/disk.ts";
+import { HEALTHY } from "../world/disk_operations.ts";
 import { CLOCK_START_US, type Machine } from "../world/machine.ts";
 import { isKnownAsRemoved, isKnownDirectory } from "../world/membership_orders.ts";
 import type { Requested, World } from "../world/world.ts";

@@ -5,7 +5,7 @@
  */
 import type { NodeId } from "../../dynamo/types/ids.ts";
 import type { Operation } from "../workload/history.ts";
-import type { Destroyed } from "../world/disk.ts";
+import type { Destroyed } from "../world/disk_operations.ts";
 
 /** What happens to one node's record of a key. */
 export interface CopyChange {

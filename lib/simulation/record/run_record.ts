@@ -20,7 +20,7 @@ import { effectsOf, hasLostPast, haveSameDots, meaningOf, textOf, versionsOf } f
 import { type Fence, RegisterLog } from "./register_log.ts";
 import { FaultLog } from "./fault_log.ts";
 import type { History, Operation } from "../workload/history.ts";
-import type { Destroyed } from "../world/disk.ts";
+import type { Destroyed } from "../world/disk_operations.ts";
 import type { Forwarding, Snapshot, Suspicion, Witness } from "../world/world.ts";
 import { copyFields } from "../../copy_fields.ts";
 

@@ -7,84 +7,31 @@
 import type { MembershipDocument } from "../../dynamo/membership/membership_state.ts";
 import { type Position, positionOf } from "../../dynamo/ring/position.ts";
 import type { Boot, DiskCondition, DiskState } from "../../dynamo/types/boot.ts";
-import type { Effect, Event } from "../../dynamo/types/events.ts";
 import type { NodeId } from "../../dynamo/types/ids.ts";
 import type { HintChange, KeyPlace, StoredRecord } from "../../dynamo/types/records.ts";
 import type { Distribution } from "../../random/latency.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
 import { US_PER_MS } from "../../faults/link_rules.ts";
 import { type Corruption, damageInScan, DiskDamage } from "./disk_damage.ts";
+import {
+  type ChangeRequest,
+  type DiskAnswer,
+  type DiskHealth,
+  type DiskOperation,
+  type DiskRequest,
+  type DiskWatcher,
+  HEALTHY,
+  isChange,
+  NO_SPACE,
+  OPERATION_US_MAX,
+} from "./disk_operations.ts";
 import { comparePlaces, pageOf } from "./disk_pages.ts";
-
-/** An operation that a replica requests from its disk. */
-export type DiskRequest = Extract<
-  Effect,
-  { kind: "load" | "store" | "remove" | "save" | "save-disk-state" | "scan" | "scan-hints" }
->;
-
-/** An operation that changes the disk. */
-type ChangeRequest = Extract<
-  DiskRequest,
-  { kind: "store" | "remove" | "save" | "save-disk-state" }
->;
-
-/** An operation in progress. */
-export interface DiskOperation {
-  readonly request: DiskRequest;
-  /** Why it will fail; null if it will succeed. */
-  readonly failure: string | null;
-  /** Whether a failed change is stored anyway. */
-  readonly doneAnyway: boolean;
-}
-
-export type DiskAnswer = Extract<
-  Event,
-  { kind: "loaded" | "stored" | "storage-failed" | "scanned" | "hints-scanned" }
->;
-
-/** Removed, replaced by an older record, unreadable, or on a removed node that is still running. */
-export type Destroyed = "wiped" | "restored" | "damaged" | "disowned";
-
-/** Observes changes of records, for the checkers. */
-export interface DiskWatcher {
-  committed(key: string, record: StoredRecord): void;
-  destroyed(key: string, how: Destroyed): void;
-  /** The node itself has removed the record: a delivered hint or a reaped tombstone. */
-  removed(key: string): void;
-  /** The disk has another membership document. */
-  saved?(document: MembershipDocument): void;
-  /** The disk was replaced by an empty one, or by a copy from that time. */
-  replaced?(copiedAt?: number): void;
-}
-
-/** The active faults of a disk; there may be several. */
-interface DiskHealth {
-  slowness: number;
-  full: boolean;
-  /** It takes changes of the records that it has, but no further one. */
-  isAtKeyLimit: boolean;
-  loadFailures: number;
-  storeFailures: number;
-}
-
-export const NO_SPACE = "no space left on device";
 
 /** The data id of a machine's first disk. */
 export const FIRST_DATA_ID = "d1";
 
 /** What a starting process finds on its disk. */
 type DiskBoot = Omit<Boot, "self">;
-
-/** Limits how slow a disk can be made. */
-export const OPERATION_US_MAX = 10_000_000;
-
-export const HEALTHY: Readonly<DiskHealth> = {
-  slowness: 1,
-  full: false,
-  isAtKeyLimit: false,
-  loadFailures: 0,
-  storeFailures: 0,
-};
 
 export class SimulatedDisk {
   condition: Readonly<DiskHealth> = HEALTHY;
@@ -432,9 +379,4 @@ export class SimulatedDisk {
 
 function changed(hints: readonly NodeId[], { add = [], remove = [] }: HintChange): NodeId[] {
   return [...new Set([...hints, ...add])].filter((node) => !remove.includes(node));
-}
-
-function isChange(request: DiskRequest): request is ChangeRequest {
-  return request.kind === "store" || request.kind === "remove" || request.kind === "save" ||
-    request.kind === "save-disk-state";
 }

@@ -13,7 +13,8 @@ import { IdTable } from "../../dynamo/util/id_table.ts";
 import type { Versioning } from "../../dynamo/versions/versions.ts";
 import type { MessageLeg } from "../../random/latency.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
-import type { DiskWatcher, SimulatedDisk } from "./disk.ts";
+import type { SimulatedDisk } from "./disk.ts";
+import type { DiskWatcher } from "./disk_operations.ts";
 import { CALL_IDS_FROM, CountedRandom, type Dice } from "./dice.ts";
 import { copyFields } from "../../copy_fields.ts";
 

@@ -7,7 +7,7 @@ import type { Observation } from "../../dynamo/types/observations.ts";
 import type { Versioning } from "../../dynamo/versions/versions.ts";
 import type { FaultKind } from "../../faults/faults.ts";
 import { stepUsOf, whyQueueFull } from "./capacity.ts";
-import { type DiskOperation, type DiskWatcher, HEALTHY, NO_SPACE } from "./disk.ts";
+import { type DiskOperation, type DiskWatcher, HEALTHY, NO_SPACE } from "./disk_operations.ts";
 import { fencePromised, keyAcknowledged, notYetDurable } from "./durability.ts";
 import type { FaultHook } from "./fault_hook.ts";
 import { BACKLOG_MAX, type Machine, type Route } from "./machine.ts";

@@ -5,7 +5,7 @@
 import type { ClientReply } from "../../dynamo/types/client_messages.ts";
 import type { Event } from "../../dynamo/types/events.ts";
 import type { Fault, RestoreFault } from "../../faults/faults.ts";
-import type { DiskOperation } from "./disk.ts";
+import type { DiskOperation } from "./disk_operations.ts";
 import type { Arrival, Route } from "./machine.ts";
 import type { ListReply } from "../../dynamo/types/listing.ts";
 

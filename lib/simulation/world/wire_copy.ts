@@ -12,7 +12,7 @@ import type { PeerRequest } from "../../dynamo/types/peer_messages.ts";
 import type { StoredRecord } from "../../dynamo/types/records.ts";
 import type { ClockEntry, Dot } from "../../dynamo/versions/clock.ts";
 import type { CausalContext, Version } from "../../dynamo/versions/versions.ts";
-import type { DiskAnswer, DiskRequest } from "./disk.ts";
+import type { DiskAnswer, DiskRequest } from "./disk_operations.ts";
 import { plainCopy } from "./plain_copy.ts";
 
 /** What the receiver gets of each kind of data. */
