@@ -270,8 +270,8 @@ export class Run {
       final: isOver ? finalHoldings(simulation, driver) : new Map(),
       holdingsAtHealing: driver.holdingsAtHealing,
       healedAt: driver.phase === "safety" ? Infinity : driver.healedAt,
-      divergentKeys: driver.divergent,
-      converged: driver.convergedAt !== null || !isOver,
+      divergentKeys: driver.rounds.divergent,
+      converged: driver.rounds.convergedAt !== null || !isOver,
       rules: this.options.hook?.rules?.(simulation.initialConfig) ??
         versioning(scenario.config.mode),
       rings: members.map(({ ring }) => ring),
@@ -287,7 +287,7 @@ export class Run {
       tombstonesLeft: isReaped ? tombstonesLeft(simulation, driver.keys) : null,
       longPasts: isReaped ? longPasts(simulation, driver.keys) : null,
       hintsLeft: isOver ? hintsHeld(simulation) : [],
-      unsettled: canSettle ? driver.workLeft(simulation) : [],
+      unsettled: canSettle ? driver.rounds.workLeft(simulation, this.scenario) : [],
       rangesCut: canSettle ? rangesCut(simulation) : 0,
       wrongTrees: hasTrees ? wrongTrees(simulation, (id) => hasTimeFor(treesMs, scenario, id)) : [],
       formerMembers: canSettle && !wasClockSetBack(scenario)

@@ -9,22 +9,13 @@ import { resolveOptions } from "../dynamo/requests/request_options.ts";
 import { Ring } from "../dynamo/ring/ring.ts";
 import { IdTable } from "../dynamo/util/id_table.ts";
 import { isRestless } from "./checkers/checker.ts";
-import { acceptLoss } from "./cluster_view.ts";
 import { US_PER_MS, usOf } from "../faults/link_rules.ts";
-import {
-  divergentKeys,
-  hintsHeld,
-  type Holding,
-  holdingsOf,
-  KEYS_AT_ONCE,
-  keysToRead,
-  longPasts,
-  tombstonesLeft,
-} from "./healing.ts";
+import { type Holding, holdingsOf, KEYS_AT_ONCE } from "./healing.ts";
+import { LivenessRounds } from "./liveness_rounds.ts";
 import { RunRecord } from "./record/run_record.ts";
 import type { Scenario } from "./scenario/scenario.ts";
 import { operationsOf } from "./scenario/script.ts";
-import { hasBacklog, hasRequests, isBusy, mustReap, unrest, unsettled } from "./unfinished.ts";
+import { hasBacklog, hasRequests, isBusy } from "./unfinished.ts";
 import { Clients, type PlannedOperation, PRELOADS_AT_ONCE } from "./workload/clients.ts";
 import {
   endOf,
@@ -34,8 +25,7 @@ import {
   sendOperation,
 } from "./workload/requests.ts";
 import { History, type Operation, type OperationStart } from "./workload/history.ts";
-import { type Act, bytesOf } from "./workload/workload_plan.ts";
-import { switchOffStranded } from "./world/membership_orders.ts";
+import { bytesOf } from "./workload/workload_plan.ts";
 import type { ClientOutcome } from "./world/tasks.ts";
 import type { World } from "./world/world.ts";
 import type { Driver } from "./world/world.ts";
@@ -73,13 +63,8 @@ export class RunDriver implements Driver {
   phase: Phase = "safety";
   history: History;
   record: RunRecord;
-  /** When the owners of every key were found to be equal, in virtual µs; null if they never were. */
-  convergedAt: number | null = null;
-  /** The number of liveness rounds so far. */
-  rounds = 0;
+  rounds = new LivenessRounds();
   healedAt = 0;
-  /** The keys whose owners differ at the end of the run. */
-  divergent: readonly string[] = [];
   /** The replicas of each key at the end of the safety phase. */
   holdingsAtHealing: (readonly Holding[])[] = [];
   /** How long requests in progress at the healing may take, in µs. */
@@ -97,10 +82,8 @@ export class RunDriver implements Driver {
   private putsToCome = 0;
   private scriptLeft: number;
   private readonly recurrences: readonly Recurrence[];
-  private toRead: string[] = [];
   /** The round whose end is scheduled. */
   private roundEnding = 0;
-  private workAtRoundStart: readonly string[][] = [];
 
   constructor(private scenario: Scenario) {
     const { workload } = scenario;
@@ -369,12 +352,7 @@ export class RunDriver implements Driver {
         this.phase = "liveness";
         this.startRound(world);
       }
-    } else if (this.phase === "liveness" && step === this.rounds) this.endRound(world);
-  }
-
-  /** What the members have yet to finish, at the end of a round. */
-  workLeft(world: World): string[] {
-    return [...unsettled(world), ...unrest(world, this.scenario, this.workAtRoundStart)];
+    } else if (this.phase === "liveness" && step === this.rounds.count) this.endRound(world);
   }
 
   /** When the owners must be equal. */
@@ -383,59 +361,29 @@ export class RunDriver implements Driver {
   }
 
   private startRound(world: World): void {
-    this.rounds++;
-    this.workAtRoundStart = world.machines.map(({ replica }) => replica?.workUnderWay ?? []);
-    switchOffStranded(world);
-    // Every disk that will ever return is back.
-    acceptLoss(world);
-    world.orders.repeatLost(world);
-    const keys = keysToRead(world, this.keys, this.scenario);
-    this.toRead = keys.reverse();
-    if (keys.length === 0) this.endRoundLater(world);
+    this.rounds.start(world, this.keys, this.scenario);
+    if (!this.rounds.hasReads) this.endRoundLater(world);
     const atOnce = Math.min(KEYS_AT_ONCE, Math.ceil(this.scenario.config.requestsMax / 2));
     for (let i = 0; i < atOnce; i++) this.readNext(world);
   }
 
   private readNext(world: World): void {
-    const key = this.toRead.pop();
-    if (key !== undefined) this.read(world, key);
+    const read = this.rounds.nextRead(world);
+    if (read !== null) this.send(world, HEALER, read, "get", undefined, null);
     else if (this.pending.size === 0) this.endRoundLater(world);
   }
 
   /** Waits at the end of a round, because read repair and anti-entropy take some time. */
   private endRoundLater(world: World): void {
-    if (this.roundEnding === this.rounds) return;
-    this.roundEnding = this.rounds;
-    world.wakeAt(world.now + this.settleUs, this.rounds * WAKES + PHASE);
-  }
-
-  private read(world: World, key: string): void {
-    const owners = world.ring.primariesOfKey(key);
-    const node = owners[this.rounds % owners.length] as string;
-    const act: Act = "get";
-    this.send(
-      world,
-      HEALER,
-      { act, key, node, options: { r: owners.length } },
-      "get",
-      undefined,
-      null,
-    );
+    const { count } = this.rounds;
+    if (this.roundEnding === count) return;
+    this.roundEnding = count;
+    world.wakeAt(world.now + this.settleUs, count * WAKES + PHASE);
   }
 
   private endRound(world: World): void {
-    this.divergent = divergentKeys(world, this.keys);
-    const isEqual = this.divergent.length === 0 && hintsHeld(world).length === 0 &&
-      this.workLeft(world).length === 0;
-    const isReaped = !mustReap(world, this.scenario) ||
-      (tombstonesLeft(world, this.keys).length === 0 && longPasts(world, this.keys).length === 0);
-    const isDone = isEqual && isReaped;
-    // Owners that were equal before reaping must be equal after it.
-    this.convergedAt = isEqual ? world.now : null;
-    if (!isDone && world.now < this.boundUs) {
-      this.startRound(world);
-      return;
-    }
-    this.phase = "done";
+    const isDone = this.rounds.end(world, this.keys, this.scenario);
+    if (!isDone && world.now < this.boundUs) this.startRound(world);
+    else this.phase = "done";
   }
 }

@@ -126,7 +126,7 @@ export function sometimesOf(
       driver.holdingsAtHealing.filter((holdings) =>
         new Set(holdings.map(({ siblings }) => JSON.stringify(siblings ?? []))).size > 1
       ).length,
-    "second round": driver.rounds > 1 ? 1 : 0,
+    "second round": driver.rounds.count > 1 ? 1 : 0,
     "fewer nodes than N": scenario.nodes.length < scenario.config.n ? 1 : 0,
     "all copies missing": record.copies.losses.length,
     "range lost": count((each) => each.reason === "range-lost"),

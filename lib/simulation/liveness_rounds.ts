@@ -1,0 +1,64 @@
+/** The rounds of a run's liveness phase: what each round reads, and whether another must follow. */
+import { acceptLoss } from "./cluster_view.ts";
+import { divergentKeys, hintsHeld, keysToRead, longPasts, tombstonesLeft } from "./healing.ts";
+import type { Scenario } from "./scenario/scenario.ts";
+import { mustReap, unrest, unsettled } from "./unfinished.ts";
+import type { PlannedOperation } from "./workload/clients.ts";
+import { switchOffStranded } from "./world/membership_orders.ts";
+import type { World } from "./world/world.ts";
+import { copyFields } from "../copy_fields.ts";
+
+export class LivenessRounds {
+  /** The number of rounds so far. */
+  count = 0;
+  /** When the owners of every key were found to be equal, in virtual µs; null if they never were. */
+  convergedAt: number | null = null;
+  /** The keys whose owners differ at the end of the run. */
+  divergent: readonly string[] = [];
+  private toRead: string[] = [];
+  private workAtStart: readonly string[][] = [];
+
+  clone(): LivenessRounds {
+    return copyFields<LivenessRounds>(this, new LivenessRounds());
+  }
+
+  get hasReads(): boolean {
+    return this.toRead.length > 0;
+  }
+
+  start(world: World, keys: ReadonlySet<string>, scenario: Scenario): void {
+    this.count++;
+    this.workAtStart = world.machines.map(({ replica }) => replica?.workUnderWay ?? []);
+    switchOffStranded(world);
+    // Every disk that will ever return is back.
+    acceptLoss(world);
+    world.orders.repeatLost(world);
+    this.toRead = keysToRead(world, keys, scenario).reverse();
+  }
+
+  /** A get from all owners of the round's next key; null if no key is left. */
+  nextRead(world: World): PlannedOperation | null {
+    const key = this.toRead.pop();
+    if (key === undefined) return null;
+    const owners = world.ring.primariesOfKey(key);
+    const node = owners[this.count % owners.length] as string;
+    return { act: "get", key, node, options: { r: owners.length } };
+  }
+
+  /** What the members have yet to finish, at the end of a round. */
+  workLeft(world: World, scenario: Scenario): string[] {
+    return [...unsettled(world), ...unrest(world, scenario, this.workAtStart)];
+  }
+
+  /** Ends the round. True if the cluster needs no further one. */
+  end(world: World, keys: ReadonlySet<string>, scenario: Scenario): boolean {
+    this.divergent = divergentKeys(world, keys);
+    const isEqual = this.divergent.length === 0 && hintsHeld(world).length === 0 &&
+      this.workLeft(world, scenario).length === 0;
+    const isReaped = !mustReap(world, scenario) ||
+      (tombstonesLeft(world, keys).length === 0 && longPasts(world, keys).length === 0);
+    // Owners that were equal before reaping must be equal after it.
+    this.convergedAt = isEqual ? world.now : null;
+    return isEqual && isReaped;
+  }
+}
