@@ -7,7 +7,7 @@ import type { Lesson } from "./lesson.ts";
 import type { LessonPlayer } from "./player.ts";
 import { TaskPanel } from "./task_panel.tsx";
 import { isForwarded } from "../time_machine/pace.ts";
-import type { RunProps } from "../time_machine/session.ts";
+import type { RunProps } from "../time_machine/time_machine.ts";
 import { ClientLog } from "../time_machine/views/client_log.tsx";
 import { Instant } from "../time_machine/views/controls.tsx";
 import { MachineView } from "../time_machine/views/machine_view.tsx";

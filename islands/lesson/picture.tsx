@@ -3,7 +3,7 @@ import { useMemo } from "preact/hooks";
 import type { NodeActs } from "../../components/stage/node_acts.ts";
 import { RunStage } from "../time_machine/views/run_stage.tsx";
 import type { RunView } from "../time_machine/protocol.ts";
-import type { RunProps } from "../time_machine/session.ts";
+import type { RunProps } from "../time_machine/time_machine.ts";
 import type { Lesson } from "./lesson.ts";
 import { Gossip } from "../pictures/gossip.tsx";
 import { Hashing } from "../pictures/hashing.tsx";

@@ -2,7 +2,7 @@
 import { batch, computed, signal } from "@preact/signals";
 import { paceOf } from "../time_machine/pace.ts";
 import type { RunView } from "../time_machine/protocol.ts";
-import { AUTOMATIC, type TimeMachine, UNCHANGED } from "../time_machine/session.ts";
+import { AUTOMATIC, type TimeMachine, UNCHANGED } from "../time_machine/time_machine.ts";
 import type { Lesson } from "./lesson.ts";
 import { openingOf } from "./opening.ts";
 import { type Stop, stopsOf } from "./stops.ts";

@@ -6,7 +6,7 @@ import { MENU_ACTS } from "../../components/stage/node_acts.ts";
 import { FaultDuration, TimeField } from "../time_machine/views/change_panel.tsx";
 import { timedActs } from "../time_machine/views/node_acts.ts";
 import { FAULT_MS, TIMED_ACTS } from "../time_machine/edits.ts";
-import type { RunProps } from "../time_machine/session.ts";
+import type { RunProps } from "../time_machine/time_machine.ts";
 import { ACTS } from "../../lib/simulation/workload/workload_plan.ts";
 import { type Control, keyOf } from "./controls.ts";
 

@@ -7,7 +7,7 @@ import type { Mark } from "../../lib/simulation/time_machine/marks.ts";
 import { SHOPPERS } from "../time_machine/client_names.ts";
 import { paceFollowing, paceOf } from "../time_machine/pace.ts";
 import type { OperationView, RunView } from "../time_machine/protocol.ts";
-import { type TimeMachine, UNCHANGED } from "../time_machine/session.ts";
+import { type TimeMachine, UNCHANGED } from "../time_machine/time_machine.ts";
 import {
   type Act,
   ACTS_MAX,

@@ -6,7 +6,11 @@ import { judge, type Step, type Task } from "../../islands/lesson/task.ts";
 import { FAULT_MS, nodeFault, TIMED_ACTS } from "../../islands/time_machine/edits.ts";
 import type { RunView } from "../../islands/time_machine/protocol.ts";
 import { type TimelineScope, TimelineServer } from "../../islands/time_machine/server.ts";
-import { type TimelinePort, TimeMachine, UNCHANGED } from "../../islands/time_machine/session.ts";
+import {
+  type TimelinePort,
+  TimeMachine,
+  UNCHANGED,
+} from "../../islands/time_machine/time_machine.ts";
 import { EXERCISES, LESSONS } from "./lessons.ts";
 
 /** The lesson's run as the page has it, after the steps were taken as the tab Change takes them. */

@@ -14,7 +14,7 @@ import { percentages, tokensWith } from "../../islands/pictures/tokens.tsx";
 import { versionsOf } from "../../islands/pictures/versions.tsx";
 import { walkOf } from "../../islands/pictures/walk.tsx";
 import { seatsOf } from "../../islands/time_machine/seating.ts";
-import { TimeMachine } from "../../islands/time_machine/session.ts";
+import { TimeMachine } from "../../islands/time_machine/time_machine.ts";
 import hashing from "../../static/lessons/hashing.json" with { type: "json" };
 import preferenceList from "../../static/lessons/preference-list.json" with { type: "json" };
 import virtualNodes from "../../static/lessons/virtual-nodes.json" with { type: "json" };

@@ -4,7 +4,7 @@ import type { Lesson } from "../../islands/lesson/lesson.ts";
 import { LessonPlayer } from "../../islands/lesson/player.ts";
 import type { FromWorker, ToWorker } from "../../islands/time_machine/protocol.ts";
 import { type TimelineScope, TimelineServer } from "../../islands/time_machine/server.ts";
-import { type TimelinePort, TimeMachine } from "../../islands/time_machine/session.ts";
+import { type TimelinePort, TimeMachine } from "../../islands/time_machine/time_machine.ts";
 import { EXERCISES, LESSONS } from "../../server/pages/lessons.ts";
 import { judge } from "../../islands/lesson/task.ts";
 import { timeMachine } from "../../islands/stage/testing/time_machine.ts";

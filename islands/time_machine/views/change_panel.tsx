@@ -7,7 +7,7 @@ import { formatMs } from "../../../lib/text/format.ts";
 import { timedActs } from "./node_acts.ts";
 import { delayMessage, dropMessage, FAULT_MS } from "../edits.ts";
 import { messageAt } from "../messages.ts";
-import type { RunProps, TimeMachine } from "../session.ts";
+import type { RunProps, TimeMachine } from "../time_machine.ts";
 import type { MessageLeg } from "../../../lib/random/latency.ts";
 import { durationMs } from "../../../lib/random/duration.ts";
 import { type Act, ACTS, ACTS_WITH_VALUE } from "../../../lib/simulation/workload/workload_plan.ts";

@@ -4,7 +4,7 @@ import { useEffect, useRef } from "preact/hooks";
 import { QuietButton } from "../../../components/buttons.tsx";
 import { formatMs, plural } from "../../../lib/text/format.ts";
 import { requestLines } from "../request_lines.ts";
-import type { RunProps } from "../session.ts";
+import type { RunProps } from "../time_machine.ts";
 
 const LINES_MAX = 50;
 

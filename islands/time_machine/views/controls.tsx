@@ -2,7 +2,7 @@
 import { useEffect, useMemo } from "preact/hooks";
 import { SecondaryButton } from "../../../components/buttons.tsx";
 import { formatMs } from "../../../lib/text/format.ts";
-import { AUTOMATIC, type RunProps, SPEEDS, type TimeMachine } from "../session.ts";
+import { AUTOMATIC, type RunProps, SPEEDS, type TimeMachine } from "../time_machine.ts";
 import type { MarkKind } from "../../../lib/simulation/time_machine/marks.ts";
 
 /** The sign and the name of each kind of mark. */

@@ -6,7 +6,7 @@ import { everyFrame } from "../../../components/motion.ts";
 import { Tabs } from "../../../components/tabs.tsx";
 import { formatMs } from "../../../lib/text/format.ts";
 import { messagesWithin } from "../messages.ts";
-import { type RunProps, TimeMachine } from "../session.ts";
+import { type RunProps, TimeMachine } from "../time_machine.ts";
 import { ChangePanel, MessagePanel } from "./change_panel.tsx";
 import { ClientLog } from "./client_log.tsx";
 import { Controls, Instant, useKeys } from "./controls.tsx";

@@ -4,7 +4,7 @@ import { withRoomFor } from "../../../lib/simulation/time_machine/room.ts";
 import { FAULT_MS, nodeFault, TIMED_ACTS } from "../edits.ts";
 import { LastingFaults } from "../lasting_faults.ts";
 import type { RunView } from "../protocol.ts";
-import type { TimeMachine } from "../session.ts";
+import type { TimeMachine } from "../time_machine.ts";
 
 /** The next whole µs, in ms: the shown instant has happened. */
 const nextMs = (machine: TimeMachine) => (Math.round(machine.at.peek()) + 1) / 1_000;

@@ -14,7 +14,7 @@ import { quotedValues } from "../../../lib/simulation/time_machine/things.ts";
 import { formatMs, plural } from "../../../lib/text/format.ts";
 import type { OperationView, RunView } from "../protocol.ts";
 import { clockOf } from "../scene.ts";
-import type { RunProps, TimeMachine } from "../session.ts";
+import type { RunProps, TimeMachine } from "../time_machine.ts";
 import {
   type GraphWrite,
   type VersionGraph,

@@ -13,7 +13,7 @@ import { formatScenario } from "../../../lib/simulation/scenario/scenario.ts";
 import { commandLine } from "../../../lib/text/command.ts";
 import { formatCount } from "../../../lib/text/format.ts";
 import { linkTo } from "../link.ts";
-import type { RunProps, TimeMachine } from "../session.ts";
+import type { RunProps, TimeMachine } from "../time_machine.ts";
 import { useEffect } from "preact/hooks";
 
 const FILE = "run.json";

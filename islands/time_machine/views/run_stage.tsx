@@ -10,7 +10,7 @@ import { Ring } from "../../../lib/dynamo/ring/ring.ts";
 import { LossNote } from "./loss_note.tsx";
 import type { Side } from "../protocol.ts";
 import { differingNodes, keysToShow, Scenes } from "../scene.ts";
-import type { RunProps, TimeMachine } from "../session.ts";
+import type { RunProps, TimeMachine } from "../time_machine.ts";
 
 interface RunStageProps extends RunProps {
   readonly side?: Side;

@@ -8,7 +8,7 @@ import { inkOf } from "./canvas_ink.ts";
 import { drawLabels, type Label } from "./canvas_labels.ts";
 import { messagesWithin, type MessageView } from "../messages.ts";
 import type { RunView } from "../protocol.ts";
-import type { RunProps } from "../session.ts";
+import type { RunProps } from "../time_machine.ts";
 import { axisTicks } from "../../../components/plots/waterfall.ts";
 
 const LANE_HEIGHT_MAX = 36;

@@ -2,7 +2,7 @@
 import { useEffect, useRef } from "preact/hooks";
 import { QuietButton, SecondaryButton } from "../../../components/buttons.tsx";
 import { formatMs } from "../../../lib/text/format.ts";
-import type { TimeMachine } from "../session.ts";
+import type { TimeMachine } from "../time_machine.ts";
 
 interface WhyProps {
   readonly machine: TimeMachine;
