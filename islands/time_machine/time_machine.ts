@@ -13,6 +13,7 @@ import type { Mark } from "../../lib/simulation/time_machine/marks.ts";
 import type { Explanation } from "../../lib/simulation/time_machine/why.ts";
 import type { Act } from "../../lib/simulation/workload/workload_plan.ts";
 import { withFault, withRequest } from "./edits.ts";
+import { FrameLoader } from "./frame_loader.ts";
 import { neighbourOf, type Step } from "./instants.ts";
 import type { LinkedRun } from "./link.ts";
 import { AS_IT_WAS, BY_HAND, EARLIER, isFile, linkedPartsOf, type Origin } from "./origin.ts";
@@ -61,7 +62,6 @@ const QUESTIONS: Partial<Record<Mark["kind"], string>> = {
   refused: "Why did this request fail?",
   lost: "Why is this write lost?",
 };
-const NOT_ASKED = { request: 0, at: -1, isOpen: false };
 /** A longer pause of the page does not make the run jump. */
 const TICK_MS_MAX = 100;
 
@@ -80,8 +80,6 @@ interface Asked {
   /** Null until the worker has answered. */
   readonly explanation: Explanation | null;
 }
-
-type FrameMessage = Extract<FromWorker, { kind: "frame" }>;
 
 /** The part of a worker that is used here. */
 export interface TimelinePort {
@@ -145,12 +143,12 @@ export class TimeMachine {
   private readonly traces = new Map<number, (text: string) => void>();
   private runs = 0;
   private requests = 0;
-  private asked = { main: { ...NOT_ASKED }, other: { ...NOT_ASKED } };
-  private readonly arrived: FrameMessage[] = [];
+  private readonly loader: FrameLoader;
   /** Where to go when the run that is being opened is ready. */
   private goal: number | null = null;
 
   constructor(private readonly port: TimelinePort) {
+    this.loader = new FrameLoader(this, (message) => port.postMessage(message));
     port.onmessage = ({ data }) => this.onMessage(data);
   }
 
@@ -275,7 +273,7 @@ export class TimeMachine {
         break;
       }
       case "frame":
-        this.onFrame(message);
+        this.loader.onFrame(message);
         break;
       case "traced":
         this.traces.get(message.request)?.(message.text);
@@ -311,7 +309,7 @@ export class TimeMachine {
     if (fork || isNewFile || title !== titles.main) this.frames.main.value = null;
     const kept = titles.main === AS_IT_WAS ? AS_IT_WAS : EARLIER;
     this.titles.value = { main: title, other: fork ? kept : titles.other };
-    this.asked = { main: { ...NOT_ASKED }, other: { ...NOT_ASKED } };
+    this.loader.reset();
     this.progress.value = null;
     if (past.length === 0) {
       this.differs.value = link.traceHash !== "" && link.traceHash !== view.traceHash;
@@ -331,7 +329,7 @@ export class TimeMachine {
     const end = this.main.value?.shownUntil ?? 0;
     this.at.value = Math.min(end, Math.max(0, at));
     if (this.at.value === end) this.playing.value = false;
-    this.look();
+    this.loader.look();
   }
 
   /** Plays or pauses. At the end, it plays from the beginning. */
@@ -343,7 +341,7 @@ export class TimeMachine {
   /** Lets `ms` of real time pass. */
   tick(ms: number): void {
     batch(() => {
-      for (const message of this.arrived.splice(0)) this.showFrame(message);
+      this.loader.showArrived();
       // Time waits for a changed run, so that none of the change's effect is missed.
       if (!this.playing.value || this.progress.value !== null) return;
       const [at, speed, passed] = [this.at.value, this.speed.value, Math.min(ms, TICK_MS_MAX)];
@@ -372,35 +370,6 @@ export class TimeMachine {
       ? marks.find((each) => each.at > at)
       : marks.findLast((each) => each.at < at);
     if (mark !== undefined) this.goTo(mark.at);
-  }
-
-  /** Asks for the state at the shown instant, one question at a time. */
-  private look(): void {
-    for (const side of ["main", "other"] as const) {
-      const asked = this.asked[side];
-      const hasRun = (side === "main" ? this.main : this.other).value !== null;
-      const at = Math.round(this.at.value);
-      if (!hasRun || asked.isOpen || asked.at === at) continue;
-      Object.assign(asked, { request: ++this.requests, at, isOpen: true });
-      this.port.postMessage({ kind: "frame", request: asked.request, side, at });
-    }
-  }
-
-  /** While time passes, a frame waits for the next tick: then the page is drawn once, not twice. */
-  private onFrame(message: FrameMessage): void {
-    if (this.playing.value) this.arrived.push(message);
-    else this.showFrame(message);
-  }
-
-  private showFrame({ request, frame, happened }: FrameMessage): void {
-    for (const side of ["main", "other"] as const) {
-      const asked = this.asked[side];
-      if (asked.request !== request) continue;
-      asked.isOpen = false;
-      this.frames[side].value = frame;
-      if (side === "main") this.happened.value = happened;
-    }
-    this.look();
   }
 
   // Selecting -------------------------------------------------------------------------------------
