@@ -14,25 +14,21 @@ import { EncodedSiblings } from "../codec/encoded_siblings.ts";
 import { DamagedRecords } from "./damaged_records.ts";
 import type { DiskSpace } from "./disk/disk_space.ts";
 import type { KvConnection } from "./deno_kv/kv_connect.ts";
-import {
-  type CoupledChange,
-  type Document,
-  isSameFrame,
-  KvDocuments,
-} from "./deno_kv/kv_documents.ts";
+import { type CoupledChange, KvDocuments } from "./deno_kv/kv_documents.ts";
 import { storageErrorOf, tooLarge } from "./deno_kv/kv_errors.ts";
 import { bytesOnDisk } from "./disk/kv_file.ts";
 import { costOf, KvHints } from "./deno_kv/kv_hints.ts";
 import { KvIdentity, requireOwn } from "./deno_kv/kv_identity.ts";
 import { KvTable } from "./deno_kv/kv_table.ts";
 import { KvWriter } from "./deno_kv/kv_writer.ts";
-import { type Address, metaAddress, objectAddress, positionAt } from "./format/record_address.ts";
-import { type Manifest, readFrame, UnreadableFrame } from "./format/record_frame.ts";
+import { type Address, metaAddress, objectAddress } from "./format/record_address.ts";
+import { readFrame, UnreadableFrame } from "./format/record_frame.ts";
 import type { RecordLog } from "./log/record_log.ts";
+import { RecordLoader } from "./record_loader.ts";
 import { RecordMemory } from "./record_memory.ts";
 import { type ScannedRecords, scanRecords } from "./log/record_scan.ts";
 import { ScanPace } from "./log/scan_pace.ts";
-import { isLostMark, joinRecord, splitRecord } from "./format/record_values.ts";
+import { isLostMark, splitRecord } from "./format/record_values.ts";
 import {
   type HintScanOptions,
   META_BYTES_MAX,
@@ -44,7 +40,6 @@ import {
   StorageError,
   type StorageReport,
   type StorageStats,
-  type UnreadableRecord,
 } from "./storage.ts";
 import { StoreUpkeep } from "./store_upkeep.ts";
 
@@ -73,8 +68,7 @@ export class KvStorage implements RecordStore {
   readonly #documents: KvDocuments;
   readonly #hints: KvHints;
   readonly #memory: RecordMemory;
-  /** Reads in progress. Concurrent loads of a key share one read; a write to the key removes it. */
-  readonly #reads = new Map<Address, Promise<StoredRecord | null>>();
+  readonly #loader: RecordLoader;
   readonly #damaged: DamagedRecords;
   readonly unreadable = () => this.#damaged.known.values();
   readonly lostKeys = new Set<string>();
@@ -99,12 +93,16 @@ export class KvStorage implements RecordStore {
     this.#damaged = new DamagedRecords(writer, parts.report);
     this.#hints = new KvHints(table);
     this.#memory = new RecordMemory(table.records, parts.cacheBytesMax);
+    this.#loader = new RecordLoader(documents, this.#memory, this.#damaged, {
+      load: (key, position) => this.load(key, position),
+      isClosed: () => this.#closed,
+    });
     this.#scanned = {
       log: table.records,
       bytesAt: (address) => this.#bytesAt(address),
       recordAt: (address, fromDisk) => {
         const record = fromDisk ? undefined : this.#memory.get(address);
-        return record === undefined ? this.#readForScan(address, fromDisk) : record;
+        return record === undefined ? this.#loader.readForScan(address, fromDisk) : record;
       },
     };
   }
@@ -180,7 +178,7 @@ export class KvStorage implements RecordStore {
     const known = this.loadFromMemory(key, position);
     if (known !== undefined) return known;
     this.#loadsFromDisk++;
-    return await this.#readShared(objectAddress(key, position), key);
+    return await this.#loader.readShared(objectAddress(key, position), key);
   }
 
   sizeOf(key: string, position: Position): number {
@@ -308,10 +306,6 @@ export class KvStorage implements RecordStore {
     if (this.#closed) throw new StorageError("closed", "The store is closed");
   }
 
-  #keep(address: Address, record: StoredRecord, characters: number): void {
-    this.#memory.keep(address, record, characters, this.#documents.chunkBytesOf(address));
-  }
-
   /** `record` is null if it is deleted; `characters`: the length of its JSON. */
   #coupledChange(
     address: Address,
@@ -332,9 +326,9 @@ export class KvStorage implements RecordStore {
       },
       committed: (isLate) => {
         if (record === null) this.#memory.delete(address);
-        else this.#keep(address, record, characters);
+        else this.#loader.keep(address, record, characters);
         if (changed !== NO_CHANGE || isLate) this.#hints.committed(address, changed, isLate);
-        if (this.#reads.size > 0) this.#reads.delete(address);
+        this.#loader.onWritten(address);
         if (this.#damaged.known.size > 0) this.#damaged.known.delete(address);
         if (record?.isLost) this.lostKeys.add(key);
         else if (this.lostKeys.size > 0) this.lostKeys.delete(key);
@@ -358,90 +352,12 @@ export class KvStorage implements RecordStore {
       this.#documents.register(address, read);
       if (isLostMark(frame)) this.lostKeys.add(read.key);
     } catch (error) {
-      this.#foundUnreadable(address, error, frame);
+      this.#loader.foundUnreadable(address, error, frame);
     }
   }
 
   /** A record's size in the database; 0 if there is none. */
   #bytesAt(address: Address): number {
     return this.#log.sizeOf(address) + this.#documents.chunkBytesOf(address);
-  }
-
-  #readShared(address: Address, key: string): Promise<StoredRecord | null> {
-    const shared = this.#reads.get(address);
-    if (shared !== undefined) return shared;
-    const reading: Promise<StoredRecord | null> = this.#read(address, key).then(
-      (document) => {
-        const record = document === null ? null : this.#recordOf(document);
-        // The key was written meanwhile: the result may be old and must not replace the cached record.
-        if (this.#reads.get(address) !== reading) return record;
-        this.#reads.delete(address);
-        if (record === null) return null;
-        this.#damaged.known.delete(address);
-        this.#keep(address, record, document?.json.length ?? 0);
-        return record;
-      },
-      (error) => {
-        if (this.#reads.get(address) !== reading) return this.load(key, positionAt(address));
-        this.#reads.delete(address);
-        throw this.#foundUnreadable(address, error);
-      },
-    );
-    this.#reads.set(address, reading);
-    return reading;
-  }
-
-  async #read(address: Address, key: string): Promise<Document | null> {
-    const value = await this.#documents.table.get(address);
-    if (value === null) return null;
-    try {
-      const document = await this.#documents.complete(address, value);
-      if (document === null || document.key === key) return document;
-      throw new UnreadableFrame("it is the record of another key", document.key);
-    } catch (error) {
-      this.#damaged.keepFrame(address, error, value);
-      throw error;
-    }
-  }
-
-  /** Returns the error for the caller. */
-  #foundUnreadable(address: Address, error: unknown, value?: unknown): StorageError {
-    if (this.#closed) return new StorageError("closed", "The store is closed");
-    if (!(error instanceof UnreadableFrame)) return storageErrorOf(error);
-    return this.#damaged.found(address, error, value);
-  }
-
-  #recordOf({ key, json, values, manifests }: Document): StoredRecord {
-    const { record, large } = joinRecord(key, json, values);
-    large.forEach((version, number) =>
-      this.#documents.remember(version, manifests[number] as Manifest)
-    );
-    return record;
-  }
-
-  /** Reads a record for a scan; null if it was deleted meanwhile. */
-  async #readForScan(
-    address: Address,
-    fromDisk: boolean,
-  ): Promise<StoredRecord | UnreadableRecord | null> {
-    let frame: Uint8Array | null = null;
-    try {
-      frame = await this.#log.read(address, fromDisk);
-      const document = frame && await this.#documents.complete(address, frame);
-      return document && this.#recordOf(document);
-    } catch (error) {
-      if (!(error instanceof UnreadableFrame)) throw storageErrorOf(error);
-      if (frame !== null && !isSameFrame(frame, await this.#log.read(address, fromDisk))) {
-        // The record was written meanwhile.
-        return await this.#readForScan(address, fromDisk);
-      }
-      this.#foundUnreadable(address, error, frame);
-      const { key, message: reason } = error;
-      const position = positionAt(address);
-      const intact = this.#memory.get(address) ?? undefined;
-      return intact === undefined
-        ? { position, key, reason }
-        : { position, key: intact.key, reason, isCached: true };
-    }
   }
 }

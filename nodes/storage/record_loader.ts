@@ -1,0 +1,116 @@
+/** Reads records from the disk, for loads and for scans, and notes those that are damaged. */
+import type { StoredRecord } from "../../lib/dynamo/types/records.ts";
+import type { DamagedRecords } from "./damaged_records.ts";
+import { type Document, isSameFrame, type KvDocuments } from "./deno_kv/kv_documents.ts";
+import { storageErrorOf } from "./deno_kv/kv_errors.ts";
+import { type Address, positionAt } from "./format/record_address.ts";
+import { type Manifest, UnreadableFrame } from "./format/record_frame.ts";
+import type { RecordMemory } from "./record_memory.ts";
+import { joinRecord } from "./format/record_values.ts";
+import { type RecordStore, StorageError, type UnreadableRecord } from "./storage.ts";
+
+interface LoadingStore extends Pick<RecordStore, "load"> {
+  isClosed(): boolean;
+}
+
+export class RecordLoader {
+  /** Reads in progress. Concurrent loads of a key share one read; a write to the key removes it. */
+  readonly #reads = new Map<Address, Promise<StoredRecord | null>>();
+
+  constructor(
+    private readonly documents: KvDocuments,
+    private readonly memory: RecordMemory,
+    private readonly damaged: DamagedRecords,
+    private readonly store: LoadingStore,
+  ) {}
+
+  keep(address: Address, record: StoredRecord, characters: number): void {
+    this.memory.keep(address, record, characters, this.documents.chunkBytesOf(address));
+  }
+
+  /** The record was written, so a read that is in progress may bring an older one. */
+  onWritten(address: Address): void {
+    if (this.#reads.size > 0) this.#reads.delete(address);
+  }
+
+  readShared(address: Address, key: string): Promise<StoredRecord | null> {
+    const shared = this.#reads.get(address);
+    if (shared !== undefined) return shared;
+    const reading: Promise<StoredRecord | null> = this.#read(address, key).then(
+      (document) => {
+        const record = document === null ? null : this.#recordOf(document);
+        // The key was written meanwhile: the result may be old and must not replace the cached record.
+        if (this.#reads.get(address) !== reading) return record;
+        this.#reads.delete(address);
+        if (record === null) return null;
+        this.damaged.known.delete(address);
+        this.keep(address, record, document?.json.length ?? 0);
+        return record;
+      },
+      (error) => {
+        if (this.#reads.get(address) !== reading) return this.store.load(key, positionAt(address));
+        this.#reads.delete(address);
+        throw this.foundUnreadable(address, error);
+      },
+    );
+    this.#reads.set(address, reading);
+    return reading;
+  }
+
+  async #read(address: Address, key: string): Promise<Document | null> {
+    const value = await this.documents.table.get(address);
+    if (value === null) return null;
+    try {
+      const document = await this.documents.complete(address, value);
+      if (document === null || document.key === key) return document;
+      throw new UnreadableFrame("it is the record of another key", document.key);
+    } catch (error) {
+      this.damaged.keepFrame(address, error, value);
+      throw error;
+    }
+  }
+
+  /** Returns the error for the caller. */
+  foundUnreadable(address: Address, error: unknown, value?: unknown): StorageError {
+    if (this.store.isClosed()) return new StorageError("closed", "The store is closed");
+    if (!(error instanceof UnreadableFrame)) return storageErrorOf(error);
+    return this.damaged.found(address, error, value);
+  }
+
+  #recordOf({ key, json, values, manifests }: Document): StoredRecord {
+    const { record, large } = joinRecord(key, json, values);
+    large.forEach((version, number) =>
+      this.documents.remember(version, manifests[number] as Manifest)
+    );
+    return record;
+  }
+
+  /** Reads a record for a scan; null if it was deleted meanwhile. */
+  async readForScan(
+    address: Address,
+    fromDisk: boolean,
+  ): Promise<StoredRecord | UnreadableRecord | null> {
+    let frame: Uint8Array | null = null;
+    try {
+      frame = await this.documents.table.records.read(address, fromDisk);
+      const document = frame && await this.documents.complete(address, frame);
+      return document && this.#recordOf(document);
+    } catch (error) {
+      if (!(error instanceof UnreadableFrame)) throw storageErrorOf(error);
+      if (
+        frame !== null &&
+        !isSameFrame(frame, await this.documents.table.records.read(address, fromDisk))
+      ) {
+        // The record was written meanwhile.
+        return await this.readForScan(address, fromDisk);
+      }
+      this.foundUnreadable(address, error, frame);
+      const { key, message: reason } = error;
+      const position = positionAt(address);
+      const intact = this.memory.get(address) ?? undefined;
+      return intact === undefined
+        ? { position, key, reason }
+        : { position, key: intact.key, reason, isCached: true };
+    }
+  }
+}
