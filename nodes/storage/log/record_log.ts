@@ -12,7 +12,7 @@ import { assert } from "../../../lib/dynamo/util/assert.ts";
 import type { LogExtent } from "./commit_mark.ts";
 import type { GroupReader } from "../deno_kv/group_reader.ts";
 import { KeyLists, type ListChange, type ListedPage } from "./key_lists.ts";
-import { PageCache } from "./page_cache.ts";
+import { PageReader } from "./page_reader.ts";
 import { type Address, OBJECTS_END } from "../format/record_address.ts";
 import { RecordIndex } from "./record_index.ts";
 import { isIntact, isSmallFrame, UnreadableFrame } from "../format/record_frame.ts";
@@ -21,7 +21,6 @@ import {
   addressIn,
   changeBytesIn,
   changesIn,
-  earlierHeads,
   frameIn,
   hasHeads,
   HEAD_BYTES,
@@ -30,7 +29,6 @@ import {
   headsIn,
   isSound,
   LOST,
-  NO_HEADS,
   type Page,
   pageKey,
   pageOf,
@@ -38,15 +36,12 @@ import {
   placeIn,
   type RecordChange,
   sizeIn,
-  withHeads,
 } from "./record_pages.ts";
-import { EMPTY_LOG, extentOnDisk, storedPage, storedPages } from "./stored_pages.ts";
+import { EMPTY_LOG, extentOnDisk, storedPages } from "./stored_pages.ts";
 
 /** What a page costs beside its bytes, in memory and in the database. Many small ones are garbage too. */
 const PAGE_COST = 512;
 export const GARBAGE_MIN = 8 * 1_048_576;
-/** A page that was read from the disk and found sound is not read again by a scrub for this long. */
-const CHECKED_MS = 600_000;
 /** A commit compacts at most this many pages. */
 const COMPACTED_PAGES_MAX = 256;
 
@@ -73,19 +68,8 @@ export type NotableFrames = ReadonlyMap<Address, Uint8Array>;
 
 export class RecordLog {
   readonly #index = new RecordIndex();
-  /**
-   * The pages that were last written, or read from the disk. Reads of the database queue behind its writes, so
-   * under load an uncached read takes ten times as long. Records stay as they are on the disk: parsed, they
-   * take four times the memory.
-   */
-  readonly #cache: PageCache;
+  readonly #pages: PageReader;
   readonly #lists: KeyLists;
-  /** Reads in progress, by page. */
-  readonly #reading = new Map<number, Promise<Uint8Array>>();
-  /** Pages whose heads, or the copy of earlier ones, were damaged. Commits write them again. */
-  readonly #repairs = new Map<number, Uint8Array>();
-  #checked = new Set<number>();
-  #checkedSince = 0;
   #extent = EMPTY_LOG;
   /** Pages before this one have no current record. */
   #firstCurrent = 1;
@@ -96,7 +80,7 @@ export class RecordLog {
 
   /** Pages take up to `cacheBytesMax` of memory. Compaction leaves `garbageMin` bytes of garbage alone. */
   constructor(readonly reader: GroupReader, cacheBytesMax: number, readonly garbageMin: number) {
-    this.#cache = new PageCache(cacheBytesMax);
+    this.#pages = new PageReader(reader, this, cacheBytesMax);
     this.#lists = new KeyLists(reader.kv);
   }
 
@@ -124,7 +108,7 @@ export class RecordLog {
   }
 
   get cacheBytes(): number {
-    return this.#cache.bytes;
+    return this.#pages.cache.bytes;
   }
 
   /**
@@ -153,7 +137,7 @@ export class RecordLog {
     notable: Map<Address, Uint8Array>,
   ): Promise<void> {
     const read = await Promise.all(
-      pages.map(({ number, isNotable }) => isNotable ? this.#page(number) : null),
+      pages.map(({ number, isNotable }) => isNotable ? this.#pages.read(number) : null),
     );
     pages.forEach(({ number, size, heads }, i) => {
       for (let head = 0; head < headCount(heads); head++) {
@@ -173,7 +157,7 @@ export class RecordLog {
     notable: Map<Address, Uint8Array>,
   ): Promise<void> {
     for await (const { number, value } of storedPages(this.reader.kv, first, end)) {
-      const bytes = hasHeads(number, value) ? value : await this.#repairHeads(number, value);
+      const bytes = hasHeads(number, value) ? value : await this.#pages.repairHeads(number, value);
       const changes = changesIn(bytes);
       const sound = isSound(bytes);
       findNotable(changes, sound, notable);
@@ -190,7 +174,7 @@ export class RecordLog {
   frameInMemory(address: Address): Uint8Array | null | undefined {
     const place = this.#index.placeOf(address);
     if (place === 0) return null;
-    const page = this.#cache.get(pageOf(place));
+    const page = this.#pages.cache.get(pageOf(place));
     return page && (frameIn(page, headOf(place)) as Uint8Array);
   }
 
@@ -208,7 +192,7 @@ export class RecordLog {
       const place = this.#index.placeOf(address);
       if (place === 0) return null;
       const hasMoved = () => this.#index.placeOf(address) !== place;
-      const page = await this.#page(pageOf(place), fromDisk).catch((error) => {
+      const page = await this.#pages.read(pageOf(place), fromDisk).catch((error) => {
         if (hasMoved()) return null;
         throw error;
       });
@@ -237,7 +221,7 @@ export class RecordLog {
     room: CommitRoom,
   ): Promise<LogChange> {
     const first = this.#stageRemovals(atomic, room.mutations);
-    const repair = this.#stageRepair(atomic, room.bytes);
+    const repair = this.#pages.stageRepair(atomic, room.bytes);
     const lists = this.#lists.stage(atomic, first, room.bytes - repair.bytes);
     const bytesMax = Math.min(compactedBytes, room.bytes - repair.bytes - lists.bytes);
     const { copies, firstCurrent } = await this.#compact(changes, bytesMax);
@@ -250,14 +234,6 @@ export class RecordLog {
     const first = Math.min(this.#firstCurrent, this.#extent.first + pagesMax);
     for (let number = this.#extent.first; number < first; number++) atomic.delete(pageKey(number));
     return first;
-  }
-
-  /** Writes one repaired page, if one waits and fits. The number is 0 otherwise. */
-  #stageRepair(atomic: Deno.AtomicOperation, bytesMax: number): { number: number; bytes: number } {
-    const [[number, page] = [0, NO_HEADS]] = this.#repairs;
-    if (number === 0 || page.length > bytesMax) return { number: 0, bytes: 0 };
-    atomic.set(pageKey(number), page);
-    return { number, bytes: page.length };
   }
 
   /** Collects the records of the oldest pages that are current even after the changes. */
@@ -296,16 +272,14 @@ export class RecordLog {
     for (const page of pages) this.#add(page);
     for (; this.#firstCurrent < firstCurrent; this.#firstCurrent++) {
       const number = this.#firstCurrent;
-      this.#cache.delete(number);
-      this.#checked.delete(number);
-      this.#repairs.delete(number);
+      this.#pages.forget(number);
       const [bytes, changeBytes] = this.#costs.get(number) ?? [0, 0];
       this.#bytes -= bytes;
       this.#changeBytes -= changeBytes;
       this.#costs.delete(number);
     }
     this.#extent = extent;
-    this.#repairs.delete(repaired);
+    this.#pages.onRepaired(repaired);
     assert(this.deadBytes >= 0, "the log's pages hold all current records", this.deadBytes);
   }
 
@@ -319,7 +293,7 @@ export class RecordLog {
    */
   async #currentIn(number: number): Promise<(readonly [Address, Uint8Array])[] | null> {
     try {
-      const page = await this.#page(number);
+      const page = await this.#pages.read(number);
       const sound = isSound(page);
       const records: (readonly [Address, Uint8Array])[] = [];
       for (const [head, [address, frame]] of changesIn(page).entries()) {
@@ -352,7 +326,7 @@ export class RecordLog {
     changes.forEach(([address, frame], head) =>
       this.#enter(address, frame?.length ?? 0, placeIn(number, head))
     );
-    if (sound) this.#cache.add(number, bytes);
+    if (sound) this.#pages.cache.add(number, bytes);
     this.#addCost(number, bytes.length, bytes);
     const isNotable = changes.some(([, frame]) => frame !== null && isNotableFrame(frame, sound));
     this.#lists.add({ number, size: bytes.length, isNotable, heads: headsIn(bytes) });
@@ -369,60 +343,6 @@ export class RecordLog {
     this.#costs.set(number, [size + PAGE_COST, changeBytes]);
     this.#bytes += size + PAGE_COST;
     this.#changeBytes += changeBytes;
-  }
-
-  async #page(number: number, fromDisk = false): Promise<Uint8Array> {
-    const cached = this.#cache.get(number);
-    if (cached !== undefined && (!fromDisk || this.#wasChecked(number))) return cached;
-    const shared = this.#reading.get(number);
-    if (shared !== undefined) return await shared;
-    const reading = this.#readPage(number).finally(() => this.#reading.delete(number));
-    this.#reading.set(number, reading);
-    return await reading;
-  }
-
-  #wasChecked(number: number): boolean {
-    const now = performance.now();
-    if (now - this.#checkedSince > CHECKED_MS) {
-      this.#checked = new Set();
-      this.#checkedSince = now;
-    }
-    return this.#checked.has(number);
-  }
-
-  async #readPage(number: number): Promise<Uint8Array> {
-    const value = await storedPage(this.reader, number);
-    const page = hasHeads(number, value) ? value : await this.#repairHeads(number, value);
-    if (number < this.#firstCurrent) return page;
-    // A damaged page does not replace a sound one in memory.
-    if (isSound(page)) {
-      this.#checked.add(number);
-      this.#cache.add(number, page);
-    } else await this.#repairCopy(number, page).catch(() => {});
-    return page;
-  }
-
-  /** Repairs a page with the copy of its heads, and queues the page for a commit. */
-  async #repairHeads(number: number, value: unknown): Promise<Uint8Array> {
-    const { end, lastHeads } = this.#extent;
-    const copy = number === end - 1
-      ? lastHeads
-      : earlierHeads(await storedPage(this.reader, number + 1));
-    const page = withHeads(number, value, copy);
-    if (number >= this.#firstCurrent) this.#repairs.set(number, page);
-    return page;
-  }
-
-  /**
-   * If only the copy of the earlier page's heads is damaged, the page is written again with another. Throws
-   * if the earlier page cannot be read.
-   */
-  async #repairCopy(number: number, page: Uint8Array): Promise<void> {
-    const changes = changesIn(page);
-    if (changes.some(([address, frame]) => frame !== null && !isIntact(address, frame))) return;
-    const before = number === this.#extent.first ? null : await this.#page(number - 1);
-    const [repaired] = pagesOf(changes, number, before === null ? NO_HEADS : headsIn(before));
-    if (repaired !== undefined) this.#repairs.set(number, repaired.bytes);
   }
 }
 
