@@ -1,23 +1,17 @@
 /**
- * Runs the node of a process. It gathers the facts for `start_decision.ts` and does what was decided.
+ * Runs the node of a process. `start_inquiry.ts` finds out how it may start, and this file starts it.
  *
  * Some facts come out only while the node serves: members claim it, its disk is an outdated backup, or
  * its peers know it at another address. Then it stops and starts again within the same process.
  */
+import { setTimeout as pause } from "node:timers/promises";
 import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
 import type { VariableReport } from "../config/variables.ts";
 import type { NodeService } from "../host/node_service.ts";
 import { CLAIM_MS } from "../host/peer_contacts.ts";
 import { onSlowConnections } from "../rpc/http2/steps.ts";
 import { isFile } from "../storage/disk/kv_file.ts";
-import {
-  askCluster,
-  askClusterOf,
-  identityAt,
-  type NoRefill,
-  OPTIONAL_ANSWER_MS,
-  whyNoRefill,
-} from "./ask_peers.ts";
+import { askCluster, askClusterOf } from "./ask_peers.ts";
 import { type ClaimFacts, reactToClaim } from "./claims.ts";
 import {
   belongsTo,
@@ -25,23 +19,21 @@ import {
   mayLearnFrom,
   membershipIn,
   type PeerAnswer,
-  type StartFacts,
 } from "./cluster_choice.ts";
 import { logReading } from "./credentials.ts";
 import { CredentialsWatch } from "./credentials_watch.ts";
 import { type DiskMemory, readMemory, remember } from "./disk_memory.ts";
 import { ID_DEFAULT, type NodeFlags } from "../config/flags.ts";
-import { candidateOf } from "./founding.ts";
 import { KnownPeersFile, type NotedClaim } from "./known_peers.ts";
 import { ListedStrangers } from "./listed_strangers.ts";
 import { type NodeLog, type NodeOptions, type RunningNode, startNode } from "./node.ts";
-import { type NodeStore, openNodeStore, outdatedError } from "./node_store.ts";
-import { HOST_DEFAULT, ownAddress } from "../config/own_address.ts";
-import { requireOwnUrl, untilHostResolves } from "./own_url.ts";
+import { openNodeStore, outdatedError } from "./node_store.ts";
+import { ownAddress } from "../config/own_address.ts";
+import { untilHostResolves } from "./own_url.ts";
 import { decideStart, type NodeSetup } from "./start_decision.ts";
 import { StartError } from "./start_error.ts";
+import { type Findings, StartInquiry } from "./start_inquiry.ts";
 import { openWaitingServer, type WaitingServer } from "./waiting_server.ts";
-import { freePortOn } from "../system/ports.ts";
 
 interface RunnerOptions extends NodeOptions {
   readonly flags: NodeFlags;
@@ -55,26 +47,16 @@ interface RunnerOptions extends NodeOptions {
   readonly onFailed: (error: unknown) => void;
 }
 
-/** What a life has found out, for the next one. */
-interface Findings {
-  /** The answer of members that claim this node, which has acknowledged no write. */
-  readonly claim?: PeerAnswer | undefined;
-  /** The answer of a peer that has moved. It may be starting again too, and not answer twice. */
-  readonly moved?: PeerAnswer | undefined;
-  /** Why the disk must be set aside. */
-  readonly outdated?: string;
-}
-
-const ASK_AGAIN_MS = 250;
 /** The time between two looks for peers that `--peers` lists at a new address. */
 const LOOK_AGAIN_MS = 2_000;
 /** The least time between two checks of one caller's claim. */
 const CHECK_AGAIN_MS = 1_000;
 
 export class NodeRunner {
-  private flags: NodeFlags;
-  private log: NodeLog;
-  private readonly knownPeers: KnownPeersFile;
+  flags: NodeFlags;
+  log: NodeLog;
+  readonly knownPeers: KnownPeersFile;
+  private readonly inquiry = new StartInquiry(this);
   private readonly credentials: CredentialsWatch;
   /** Null while the node starts. */
   private node: RunningNode | null = null;
@@ -89,7 +71,7 @@ export class NodeRunner {
     | null = null;
   private hasCorrectedAddress = false;
 
-  constructor(private options: RunnerOptions) {
+  constructor(public options: RunnerOptions) {
     this.flags = options.flags;
     this.knownPeers = new KnownPeersFile(options.kv);
     this.log = options.openLog(this.likelyId);
@@ -133,7 +115,7 @@ export class NodeRunner {
   }
 
   /** The node's id as far as it is known without the store. */
-  private get likelyId(): string {
+  get likelyId(): string {
     return this.flags.id ?? this.knownPeers.read().id ?? ID_DEFAULT;
   }
 
@@ -146,7 +128,7 @@ export class NodeRunner {
       file: this.options.file,
       outdated,
       isUnused: claim !== undefined,
-      whyNoRefill: () => this.whyNoRefill(),
+      whyNoRefill: () => this.inquiry.whyNoRefill(),
     });
     const { store } = opened;
     try {
@@ -155,7 +137,7 @@ export class NodeRunner {
       const waiting = this.waiting = await this.openWhileWaiting(disk);
       // The files may have been read again while the port was opened.
       waiting?.useCredentials(this.options);
-      const setup = await this.decide(opened, disk, { claim, moved }, waiting).finally(() =>
+      const setup = await this.inquiry.decide(opened, disk, { claim, moved }, waiting).finally(() =>
         waiting?.close()
       );
       if (setup.self.id !== this.likelyId) this.log = this.options.openLog(setup.self.id);
@@ -197,81 +179,13 @@ export class NodeRunner {
     const { flags } = this;
     if (flags.peers === undefined || hasCluster({ flags, disk }, this.likelyId)) return null;
     // A start that is refused whatever the peers say must not open the port.
-    const facts = this.factsOf(disk, undefined);
+    const facts = this.inquiry.factsOf(disk, undefined);
     const decision = decideStart(facts);
     if (decision.kind === "refuse") throw new StartError(decision.reason);
     if (flags.port === 0) this.flags = { ...flags, port: facts.freePort };
     const address = ownAddress(this.flags, disk.lastStart?.address ?? {});
     const { likelyId: id, knownPeers, log } = this;
     return await openWaitingServer(this.options, address, { id, flags, knownPeers, log });
-  }
-
-  private async decide(
-    opened: NodeStore,
-    disk: DiskMemory,
-    { claim, moved }: Findings,
-    waiting: WaitingServer | null,
-  ): Promise<NodeSetup> {
-    const { options, likelyId, knownPeers } = this;
-    const { id, urls, hasJoined } = knownPeers.read();
-    const wasJoined = hasJoined === true && id === likelyId && urls.length > 0;
-    const forPeers = `waiting for a peer of '${likelyId}' to answer, as its store is empty. To ` +
-      `found a new cluster instead, delete ${knownPeers.path} and start again`;
-    for (const told = new Set<string>();;) {
-      const facts = this.flags.peers === undefined
-        ? this.factsOf(disk, claim ?? await this.ask(disk))
-        : {
-          ...this.factsOf(disk, undefined),
-          answers: claim
-            ? [claim]
-            : [...await this.askListed(waiting !== null), ...moved ? [moved] : []],
-          callers: await this.askCallers(waiting),
-        };
-      let decision = decideStart(facts);
-      if (decision.kind === "start" && decision.formerUrl !== null) {
-        decision = decideStart({
-          ...facts,
-          occupant: await identityAt(decision.formerUrl, options),
-        });
-      }
-      if (decision.kind === "refuse") throw new StartError(decision.reason);
-      // A member that has lost its store must not found a cluster, which would call its keys absent.
-      const veto = opened.isReplacement || wasJoined ? forPeers : waiting?.whyNoFounding() ?? null;
-      if (decision.kind === "start" && decision.role === "founder" && veto !== null) {
-        decision = { kind: "wait", reason: veto };
-      }
-      if (decision.kind === "start") {
-        if (waiting === null || waiting.candidate === null) {
-          await requireOwnUrl(decision, { flags: this.flags, disk, log: this.log }, this.options);
-          return decision;
-        }
-        // The founder may have lost its disk since it answered, and found again on this node's word
-        // that it has no cluster. So the node stops saying that, and acts only on later answers.
-        waiting.candidate = null;
-        continue;
-      }
-      if (waiting !== null) waiting.candidate = candidateOf(this.flags, likelyId, disk.dataId);
-      const { reason, topic = reason } = decision;
-      if (!told.has(topic)) this.log.info(reason);
-      told.add(topic);
-      await pause(ASK_AGAIN_MS);
-    }
-  }
-
-  private get listedUrls(): string[] {
-    return this.flags.peers?.filter(({ id }) => id !== this.likelyId).map(({ url }) => url) ?? [];
-  }
-
-  /** A node that needs an answer also asks the peers that it had before its store was lost. */
-  private askListed(needsAnswer: boolean): Promise<PeerAnswer[]> {
-    const urls = new Set([...this.listedUrls, ...needsAnswer ? this.knownPeers.read().urls : []]);
-    const options = { ...this.options, ...!needsAnswer && { timeoutMs: OPTIONAL_ANSWER_MS } };
-    return Promise.all([...urls].map((url) => askCluster(url, options)));
-  }
-
-  private askCallers(waiting: WaitingServer | null): Promise<PeerAnswer[]> {
-    const urls = waiting?.callers.flatMap(({ url }) => url ?? []) ?? [];
-    return Promise.all(urls.map((url) => askCluster(url, this.options)));
   }
 
   /**
@@ -303,40 +217,6 @@ export class NodeRunner {
       const findings = { moved: answers[moved.indexOf(found)] };
       return this.restart(service, `'${found.id}' has moved to ${found.url}`, () => findings);
     }
-  }
-
-  private factsOf(disk: DiskMemory, answer: PeerAnswer | undefined): StartFacts {
-    const { options: { file, secret, kvToken } } = this;
-    const id = this.flags.id ?? disk.fixed?.id ?? this.likelyId;
-    const flags = { ...this.flags, id };
-    const freePort = flags.port === 0 ? freePortOn(flags.host ?? HOST_DEFAULT) : 0;
-    const [hasSecret, hasKvToken] = [secret !== null, kvToken !== null];
-    return { flags, hasSecret, hasKvToken, disk, file, answer, freePort };
-  }
-
-  /** Asks the node of `--join`. A store that knows no peers asks those that it had before it. */
-  private async ask(disk: DiskMemory): Promise<PeerAnswer | undefined> {
-    const { flags: { join }, options } = this;
-    const joined = join === undefined ? undefined : await askCluster(join, options);
-    if (joined?.kind === "cluster" || options.file !== undefined || disk.membership !== null) {
-      return joined;
-    }
-    return await askClusterOf(this.likelyId, this.knownPeers.read().urls, options) ?? joined;
-  }
-
-  private async whyNoRefill(): Promise<NoRefill | null> {
-    const { likelyId: id, flags: { join }, options } = this;
-    const listed = options.file?.members.filter((member) => member.id !== id) ?? [];
-    const urls = new Set([
-      ...join === undefined ? [] : [join],
-      ...listed.map(({ url }) => url),
-      ...this.listedUrls,
-      ...this.knownPeers.read().urls,
-    ]);
-    if (urls.size === 0) return { reason: "the node knows no peer to refill it", isFinal: true };
-    const cluster = await askClusterOf(id, [...urls], options);
-    if (cluster !== undefined) return await whyNoRefill(id, cluster, options);
-    return { reason: `no peer answers that knows '${id}'`, isFinal: options.file?.config.n === 1 };
   }
 
   private watch(service: NodeService, { self, role, remembered }: NodeSetup): void {
@@ -387,7 +267,7 @@ export class NodeRunner {
     const membership = { marks: [], ...started.membership, state: replica.durableMembership };
     const disk = { ...started, membership, holdsWrites: holdsWrites() };
     const emptiness = { isEmpty: peers !== null && isEmpty(), peers: peers ?? [] };
-    const facts = { ...this.factsOf(disk, claim), disk, answer: claim, ...emptiness };
+    const facts = { ...this.inquiry.factsOf(disk, claim), disk, answer: claim, ...emptiness };
     const why = `the cluster of ${url} lists it as a member, and it holds no writes of its own`;
     // A request that was under way may still succeed while the node stops.
     switch (reactToClaim(facts, id)) {
@@ -438,8 +318,4 @@ export class NodeRunner {
       await this.live(found);
     }).catch(this.options.onFailed);
   }
-}
-
-function pause(ms: number): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, ms));
 }

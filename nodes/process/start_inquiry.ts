@@ -1,0 +1,166 @@
+/** Gathers the facts for `start_decision.ts` from a node's peers, until they allow a start. */
+import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
+import {
+  askCluster,
+  askClusterOf,
+  identityAt,
+  type NoRefill,
+  OPTIONAL_ANSWER_MS,
+  whyNoRefill,
+} from "./ask_peers.ts";
+import type { PeerAnswer, StartFacts } from "./cluster_choice.ts";
+import type { DiskMemory } from "./disk_memory.ts";
+import type { NodeFlags } from "../config/flags.ts";
+import { candidateOf } from "./founding.ts";
+import type { KnownPeersFile } from "./known_peers.ts";
+import type { NodeLog, NodeOptions } from "./node.ts";
+import type { NodeStore } from "./node_store.ts";
+import { HOST_DEFAULT } from "../config/own_address.ts";
+import { requireOwnUrl } from "./own_url.ts";
+import { decideStart, type NodeSetup } from "./start_decision.ts";
+import { StartError } from "./start_error.ts";
+import type { WaitingServer } from "./waiting_server.ts";
+import { freePortOn } from "../system/ports.ts";
+import { setTimeout as pause } from "node:timers/promises";
+
+const ASK_AGAIN_MS = 250;
+
+/** What a life has found out, for the next one. */
+export interface Findings {
+  /** The answer of members that claim this node, which has acknowledged no write. */
+  readonly claim?: PeerAnswer | undefined;
+  /** The answer of a peer that has moved. It may be starting again too, and not answer twice. */
+  readonly moved?: PeerAnswer | undefined;
+  /** Why the disk must be set aside. */
+  readonly outdated?: string;
+}
+
+/** The runner's state. It can change while the node waits, as when credentials are read again. */
+interface RunnerState {
+  readonly flags: NodeFlags;
+  readonly options: NodeOptions & { readonly file: InitialClusterConfig | undefined };
+  readonly log: NodeLog;
+  readonly knownPeers: KnownPeersFile;
+  readonly likelyId: string;
+}
+
+export class StartInquiry {
+  constructor(private readonly runner: RunnerState) {}
+
+  async decide(
+    opened: NodeStore,
+    disk: DiskMemory,
+    { claim, moved }: Findings,
+    waiting: WaitingServer | null,
+  ): Promise<NodeSetup> {
+    const { options, likelyId, knownPeers } = this.runner;
+    const { id, urls, hasJoined } = knownPeers.read();
+    const wasJoined = hasJoined === true && id === likelyId && urls.length > 0;
+    const forPeers = `waiting for a peer of '${likelyId}' to answer, as its store is empty. To ` +
+      `found a new cluster instead, delete ${knownPeers.path} and start again`;
+    for (const told = new Set<string>();;) {
+      const facts = this.runner.flags.peers === undefined
+        ? this.factsOf(disk, claim ?? await this.ask(disk))
+        : {
+          ...this.factsOf(disk, undefined),
+          answers: claim
+            ? [claim]
+            : [...await this.askListed(waiting !== null), ...moved ? [moved] : []],
+          callers: await this.askCallers(waiting),
+        };
+      let decision = decideStart(facts);
+      if (decision.kind === "start" && decision.formerUrl !== null) {
+        decision = decideStart({
+          ...facts,
+          occupant: await identityAt(decision.formerUrl, options),
+        });
+      }
+      if (decision.kind === "refuse") throw new StartError(decision.reason);
+      // A member that has lost its store must not found a cluster, which would call its keys absent.
+      const veto = opened.isReplacement || wasJoined ? forPeers : waiting?.whyNoFounding() ?? null;
+      if (decision.kind === "start" && decision.role === "founder" && veto !== null) {
+        decision = { kind: "wait", reason: veto };
+      }
+      if (decision.kind === "start") {
+        if (waiting === null || waiting.candidate === null) {
+          await requireOwnUrl(
+            decision,
+            { flags: this.runner.flags, disk, log: this.runner.log },
+            this.runner.options,
+          );
+          return decision;
+        }
+        // The founder may have lost its disk since it answered, and found again on this node's word
+        // that it has no cluster. So the node stops saying that, and acts only on later answers.
+        waiting.candidate = null;
+        continue;
+      }
+      if (waiting !== null) {
+        waiting.candidate = candidateOf(this.runner.flags, likelyId, disk.dataId);
+      }
+      const { reason, topic = reason } = decision;
+      if (!told.has(topic)) this.runner.log.info(reason);
+      told.add(topic);
+      await pause(ASK_AGAIN_MS);
+    }
+  }
+
+  private get listedUrls(): string[] {
+    return this.runner.flags.peers?.filter(({ id }) => id !== this.runner.likelyId).map(({ url }) =>
+      url
+    ) ?? [];
+  }
+
+  /** A node that needs an answer also asks the peers that it had before its store was lost. */
+  private askListed(needsAnswer: boolean): Promise<PeerAnswer[]> {
+    const urls = new Set([
+      ...this.listedUrls,
+      ...needsAnswer ? this.runner.knownPeers.read().urls : [],
+    ]);
+    const options = {
+      ...this.runner.options,
+      ...!needsAnswer && { timeoutMs: OPTIONAL_ANSWER_MS },
+    };
+    return Promise.all([...urls].map((url) => askCluster(url, options)));
+  }
+
+  private askCallers(waiting: WaitingServer | null): Promise<PeerAnswer[]> {
+    const urls = waiting?.callers.flatMap(({ url }) => url ?? []) ?? [];
+    return Promise.all(urls.map((url) => askCluster(url, this.runner.options)));
+  }
+
+  factsOf(disk: DiskMemory, answer: PeerAnswer | undefined): StartFacts {
+    const { options: { file, secret, kvToken } } = this.runner;
+    const id = this.runner.flags.id ?? disk.fixed?.id ?? this.runner.likelyId;
+    const flags = { ...this.runner.flags, id };
+    const freePort = flags.port === 0 ? freePortOn(flags.host ?? HOST_DEFAULT) : 0;
+    const [hasSecret, hasKvToken] = [secret !== null, kvToken !== null];
+    return { flags, hasSecret, hasKvToken, disk, file, answer, freePort };
+  }
+
+  /** Asks the node of `--join`. A store that knows no peers asks those that it had before it. */
+  private async ask(disk: DiskMemory): Promise<PeerAnswer | undefined> {
+    const { flags: { join }, options } = this.runner;
+    const joined = join === undefined ? undefined : await askCluster(join, options);
+    if (joined?.kind === "cluster" || options.file !== undefined || disk.membership !== null) {
+      return joined;
+    }
+    return await askClusterOf(this.runner.likelyId, this.runner.knownPeers.read().urls, options) ??
+      joined;
+  }
+
+  async whyNoRefill(): Promise<NoRefill | null> {
+    const { likelyId: id, flags: { join }, options } = this.runner;
+    const listed = options.file?.members.filter((member) => member.id !== id) ?? [];
+    const urls = new Set([
+      ...join === undefined ? [] : [join],
+      ...listed.map(({ url }) => url),
+      ...this.listedUrls,
+      ...this.runner.knownPeers.read().urls,
+    ]);
+    if (urls.size === 0) return { reason: "the node knows no peer to refill it", isFinal: true };
+    const cluster = await askClusterOf(id, [...urls], options);
+    if (cluster !== undefined) return await whyNoRefill(id, cluster, options);
+    return { reason: `no peer answers that knows '${id}'`, isFinal: options.file?.config.n === 1 };
+  }
+}
