@@ -55,7 +55,7 @@ const CHARACTERS_MAX = 128 * 1_048_576;
 /** If a session with pending calls is silent for this long and two round trips, a new one is tried. */
 const SILENCE_MS = 1_000;
 const SWEEP_MS = 100;
-/** How long a sweep lets answers be read. A timer of 0 ms may run again before any socket is polled. */
+/** How long a sweep lets answers be read. */
 const READ_MS = 10;
 /** After a failed attempt to connect, calls wait this long and share the next attempt. */
 const RECONNECT_MS = 10;
@@ -222,12 +222,14 @@ export class PeerLink {
   }
 
   /**
-   * After a pause of the whole process, timers run before the answers that have arrived are read. The
-   * time is taken first, because a pause can also come between the two timers.
+   * Each turn of the event loop runs its due timers, and only then reads the sockets. So after a pause
+   * of the whole process, a sweep would give up on answers that have long arrived. One timer does not
+   * help: after a second pause, or a busy turn, it is due as the next turn begins. With two timers, a
+   * whole turn lies between now and the sweep. The time is taken first, as further pauses can come.
    */
   private sweepSoon(): void {
     const now = performance.now();
-    this.sweeper = setTimeout(() => this.sweep(now), READ_MS);
+    this.sweeper = setTimeout(() => this.sweeper = setTimeout(() => this.sweep(now), READ_MS));
   }
 
   /** Fails late calls. It is coarse, because callers have timers of their own. */

@@ -250,16 +250,23 @@ Deno.test("an answer that comes in time counts, although this process was paused
   const ask = (timeoutMs: number) =>
     new Promise<CallAnswer>((resolve) => client.call("n2", get("k"), timeoutMs, resolve));
   equal((await ask(60_000)).kind, "reply");
-  for (const [i, isSweepDue] of [false, true].entries()) {
+  const { link } = client["peers"].get("n2");
+  const beginSweep = () => {
+    clearTimeout(link.sweeper);
+    link.sweepSoon();
+  };
+  for (
+    const [i, sweepBegins] of ["by itself", "before the pause", "between two pauses"].entries()
+  ) {
     const answer = ask(100);
     await new Promise((resolve) => setImmediate(resolve));
-    if (isSweepDue) {
-      const { link } = client["peers"].get("n2");
-      clearTimeout(link.sweeper);
-      link.sweepSoon();
-    }
+    if (sweepBegins === "before the pause") beginSweep();
     pause(300, () => Atomics.load(answers, 0) === 2 + i);
-    deepEqual(await answer, { kind: "reply", reply: { status: "stored" } });
+    if (sweepBegins === "between two pauses") {
+      beginSweep();
+      pause(50);
+    }
+    deepEqual(await answer, { kind: "reply", reply: { status: "stored" } }, sweepBegins);
   }
   client.close();
   peer.terminate();
