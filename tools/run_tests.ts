@@ -16,6 +16,7 @@ import { stripVTControlCharacters } from "node:util";
 import { HEAP_GROWTH_FLAG } from "../cluster/launcher/node_runtime.ts";
 import { plural } from "../lib/text/format.ts";
 import { bypassProxyForLoopback } from "../nodes/http/loopback_proxy.ts";
+import { SHARED_FOLDER_VARIABLE } from "../tests/support/made_once.ts";
 import { TEST_SEED } from "../tests/support/seed.ts";
 import { codeToSaveCpuTime, takeCpuMs } from "./batch_cpu_time.ts";
 import { claimPortShare } from "./port_shares.ts";
@@ -194,6 +195,9 @@ async function main(): Promise<number> {
     isStopped = true;
     running.forEach(({ pid }) => terminateTree(pid));
   });
+  const shared = await Deno.makeTempDir({ prefix: "t-" });
+  addEventListener("unload", () => Deno.removeSync(shared, { recursive: true }));
+  Deno.env.set(SHARED_FOLDER_VARIABLE, shared);
   if (given.length === 0) return runLanes(files.filter((file) => suiteOf(file) === suite));
   return runGiven(given, files.filter((file) => suiteOf(file) !== suite));
 }

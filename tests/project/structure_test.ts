@@ -131,6 +131,7 @@ const ROOMS: Readonly<Record<string, readonly string[]>> = {
     "tests/support/browser.ts",
     "tests/dashboard/dashboard_process.ts",
     "tests/support/live_cluster.ts",
+    "tests/support/made_once.ts",
     "tests/support/seed.ts",
     "tests/support/until.ts",
     "cli",

@@ -1,5 +1,6 @@
 /** The programs of released versions, for tests of upgrades. They come from the repository's history. */
 import { join } from "node:path";
+import { madeOnce } from "../support/made_once.ts";
 import { PROJECT } from "../support/sources.ts";
 
 /** The commits that were released, the oldest first. */
@@ -16,9 +17,6 @@ export type Release = typeof RELEASES[number];
 /** That release and all later ones. */
 export const releasesFrom = (first: Release): Release[] => RELEASES.slice(RELEASES.indexOf(first));
 
-/** Deno compiles a release anew for each directory, so the tests of a file share one. */
-const checkouts = new Map<Release, Promise<string>>();
-
 /**
  * Runs `work` with a temporary directory that has the files of a release, which it must not change. A
  * program in it uses the release's own `deno.json` and `deno.lock`.
@@ -27,14 +25,11 @@ export async function withRelease(
   commit: Release,
   work: (project: string) => Promise<void>,
 ): Promise<void> {
-  const checkout = checkouts.get(commit) ?? checkOut(commit);
-  checkouts.set(commit, checkout);
-  await work(await checkout);
+  // Deno compiles a release anew for each directory, so all tests share one.
+  await work(await madeOnce(commit, (project) => checkOut(commit, project)));
 }
 
-async function checkOut(commit: Release): Promise<string> {
-  const project = await Deno.makeTempDir({ prefix: "dynamo-test-" });
-  addEventListener("unload", () => Deno.removeSync(project, { recursive: true }));
+async function checkOut(commit: Release, project: string): Promise<void> {
   const archive = join(project, "release.tar");
   const failure = await failureOf("git", ["archive", `--output=${archive}`, commit], PROJECT);
   if (failure !== null) {
@@ -54,7 +49,6 @@ async function checkOut(commit: Release): Promise<string> {
       `Cannot fetch the packages of release ${commit}, which needs a network once: ${fetching}`,
     );
   }
-  return project;
 }
 
 /** Null if the program succeeds. */

@@ -4,6 +4,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { brotliDecompressSync } from "node:zlib";
 import { RECORDS, recordWork } from "../../tools/record_release_work.ts";
+import { madeOnce } from "../support/made_once.ts";
 import { PROJECT } from "../support/sources.ts";
 import { Checkout } from "../survey/checkout.ts";
 import { FIXTURES, releases } from "../survey/released_names.ts";
@@ -18,14 +19,7 @@ export function readJson(...parts: string[]) {
 /** Kinds that no recorded release has yet. */
 const UNRELEASED: readonly string[] = [];
 
-let recording: Promise<string> | undefined;
-
-async function recordThisVersion(): Promise<string> {
-  const dir = await Deno.makeTempDir({ prefix: "dynamo-test-" });
-  addEventListener("unload", () => Deno.removeSync(dir, { recursive: true }));
-  await recordWork(new Checkout(PROJECT, dir), dir);
-  return dir;
-}
+const thisVersion = () => madeOnce("saved", (dir) => recordWork(new Checkout(PROJECT, dir), dir));
 
 /**
  * Declares a test for each release that made this file. What a program of the recorder makes is also
@@ -42,8 +36,7 @@ export function testEach(
     Deno.test(`${release}: ${title}`, () => test(join(FIXTURES, release)));
   }
   if (file in RECORDS) {
-    Deno.test(`this version: ${title}`, async () =>
-      test(await (recording ??= recordThisVersion())));
+    Deno.test(`this version: ${title}`, async () => test(await thisVersion()));
   }
 }
 

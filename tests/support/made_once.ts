@@ -1,0 +1,39 @@
+/**
+ * What takes long to make, and several batches of tests only read: the package, and the releases.
+ * The runner gives all its batches one folder for that. Without it, a process has a folder of its own.
+ */
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+
+export const SHARED_FOLDER_VARIABLE = "TEST_SHARED_FOLDER";
+
+let ownFolder: string | undefined;
+
+function sharedFolder(): string {
+  return Deno.env.get(SHARED_FOLDER_VARIABLE) ?? (ownFolder ??= temporaryFolder());
+}
+
+function temporaryFolder(): string {
+  const folder = Deno.makeTempDirSync({ prefix: "dynamo-test-" });
+  addEventListener("unload", () => Deno.removeSync(folder, { recursive: true }));
+  return folder;
+}
+
+/**
+ * The folder of this name, which `make` has filled. The first caller runs `make` on an empty folder,
+ * and the others wait for it. If `make` fails, the next caller tries again, and so gets the error too.
+ */
+export async function madeOnce(
+  name: string,
+  make: (folder: string) => Promise<void>,
+): Promise<string> {
+  const folder = join(sharedFolder(), name);
+  using lock = await Deno.open(`${folder}.lock`, { create: true, write: true });
+  await lock.lock(true);
+  if (existsSync(`${folder}.done`)) return folder;
+  if (existsSync(folder)) await Deno.remove(folder, { recursive: true });
+  await Deno.mkdir(folder);
+  await make(folder);
+  await Deno.writeTextFile(`${folder}.done`, "");
+  return folder;
+}
