@@ -1,7 +1,7 @@
 /**
- * `deno task test`, `test:long` and `test:outside`: fetches what the tests need, and runs them. With
- * `--long` it runs the files named `*_long_test.ts`, with `--outside` those named `*_outside_test.ts`,
- * and with neither all the rest.
+ * `deno task test`, `test:long`, `test:release` and `test:outside`: fetches what the tests need, and
+ * runs them. With `--long` it runs the files named `*_long_test.ts`, likewise with `--release` and
+ * `--outside`, and without a flag all the rest.
  * Other arguments go to one `deno test`: `deno task test lib/dynamo --filter merge`.
  *
  * Types are not checked. Without arguments, batches of files run side by side in lanes. Each lane
@@ -164,7 +164,7 @@ async function runGiven(given: readonly string[], otherSuites: readonly string[]
   if (idle.length === 0) return 0;
   fail(
     `No test ran in '${idle.join("', '")}': there is none, or all were filtered out or ignored. ` +
-      "Long and outside tests need their own task, or the name of their file.",
+      "Long, release and outside tests need their own task, or the name of their file.",
   );
 }
 
@@ -175,7 +175,7 @@ function reportLeftOut(count: number): void {
 
 async function main(): Promise<number> {
   bypassProxyForLoopback();
-  const suite = Deno.args[0]?.match(/^--(long|outside)$/)?.[1] ?? "quick";
+  const suite = Deno.args[0]?.match(/^--(long|release|outside)$/)?.[1] ?? "quick";
   const given = Deno.args.slice(suite === "quick" ? 0 : 1);
   const files = projectFiles().filter(isTest);
   await fetchPackages();
@@ -185,7 +185,7 @@ async function main(): Promise<number> {
   // other's.
   const v8Flags = [HEAP_GROWTH_FLAG, Deno.env.get("DENO_V8_FLAGS")].filter(Boolean);
   Deno.env.set("DENO_V8_FLAGS", v8Flags.join());
-  const browser = suite === "outside" ? null : await chromium();
+  const browser = suite === "quick" || suite === "long" ? await chromium() : null;
   if (browser !== null) Deno.env.set("CHROMIUM_PATH", browser);
   else if (suite === "long") fail(`The long tests need Chromium. ${CHROMIUM_ADVICE}`);
   // Ctrl-C also reaches the tests. They stop what they have started, and this process waits for

@@ -29,7 +29,7 @@ const COMPUTING = [
 /** It takes minutes, and by its name would come last and run alone. */
 const STARTED_FIRST = "cli/choose_long_test.ts";
 /** Each of these files takes seconds, so only a few share a batch. */
-const WHOLE_SYSTEM = /^(tests\/\w+|cli|nodes\/process)\/[^/]+$|_(long|outside)_test\.ts$/;
+const WHOLE_SYSTEM = /^(tests\/\w+|cli|nodes\/process)\/[^/]+$|_(long|release|outside)_test\.ts$/;
 const WHOLE_SYSTEM_FILES_MAX = 4;
 
 /** The files that share one `deno test`, and one isolate. */
@@ -44,9 +44,9 @@ interface Plan {
 
 export const isTest = (file: string): boolean => /_test\.tsx?$/.test(file);
 
-/** Which task runs a test file: `test`, `test:long` or `test:outside`. */
+/** Which task runs a test file: `test`, `test:long`, `test:release` or `test:outside`. */
 export function suiteOf(file: string): string {
-  return file.match(/_(long|outside)_test\.tsx?$/)?.[1] ?? "quick";
+  return file.match(/_(long|release|outside)_test\.tsx?$/)?.[1] ?? "quick";
 }
 
 /** The TypeScript files, by their sorted paths from the project's root. */

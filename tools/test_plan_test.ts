@@ -25,8 +25,14 @@ Deno.test("test plan: the README's command covers every room, a cluster of proce
 });
 
 Deno.test("test plan: the end of a file's name chooses its task", () => {
-  const files = ["a_test.ts", "a_long_test.ts", "a_outside_test.ts", "long_run_test.ts"];
-  assert.deepEqual(files.map(suiteOf), ["quick", "long", "outside", "quick"]);
+  const files = [
+    "a_test.ts",
+    "a_long_test.ts",
+    "a_release_test.ts",
+    "a_outside_test.ts",
+    "long_run_test.ts",
+  ];
+  assert.deepEqual(files.map(suiteOf), ["quick", "long", "release", "outside", "quick"]);
 });
 
 Deno.test("test plan: a run that ends badly is a failure, whatever it has printed", () => {

@@ -13,6 +13,7 @@ export const RELEASES = [
   "86f67dd0",
 ] as const;
 export type Release = typeof RELEASES[number];
+export const LATEST = RELEASES.at(-1) as Release;
 
 /** That release and all later ones. */
 export const releasesFrom = (first: Release): Release[] => RELEASES.slice(RELEASES.indexOf(first));

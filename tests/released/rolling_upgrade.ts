@@ -1,0 +1,277 @@
+/** A rolling upgrade and its way back: hand-started nodes are replaced one by one, under load. */
+import assert from "node:assert/strict";
+import { dirname, join } from "node:path";
+import { ClusterView } from "../../cluster/client/cluster_view.ts";
+import { AvailabilityMeter } from "../../cluster/soak/availability.ts";
+import { HandStartedCluster } from "../../cluster/soak/hand_started_cluster.ts";
+import { Ledger } from "../../cluster/soak/ledger.ts";
+import { clientOf, errorOf } from "../../cluster/soak/probes.ts";
+import { SetClient, SetKeys } from "../../cluster/soak/set_client.ts";
+import { verify } from "../../cluster/soak/verify.ts";
+import { DynamoClient } from "../../lib/client/client.ts";
+import { SeededRandom } from "../../lib/random/seeded.ts";
+import { untilConverged } from "../../cluster/client/convergence.ts";
+import { nodeProgram } from "../../cluster/launcher/node_program.ts";
+import { statusOf, withDirectory } from "../support/live_cluster.ts";
+import { until } from "../support/until.ts";
+import { operatorOf } from "../support/operator.ts";
+import { type Release, releasesFrom, withRelease } from "./released.ts";
+import { put } from "../support/rest_calls.ts";
+
+const CLIENTS = 4;
+const SETTLE_MS = 60_000;
+
+/** The releases to which the tests also go back, and which then import an export of this version. */
+const PREVIOUS = releasesFrom("e82594cd");
+/** These list keys, as this version does. */
+const LISTING = releasesFrom("86f67dd0");
+
+export function testUpgrade(release: Release): void {
+  const goesBack = PREVIOUS.includes(release);
+  Deno.test(`upgrade: three nodes of ${release} are upgraded one by one, and lose no write`, async (t) => {
+    await withRelease(release, async (project) => {
+      const released = join(project, "cli", "node.ts");
+      await t.step(
+        goesBack ? "the founder first, and all go back" : "the founder first",
+        () =>
+          upgrade(release, released, ["n1", "n2", "n3"], goesBack ? ["n1", "n4", "n2", "n3"] : []),
+      );
+      await t.step("the founder last", () => upgrade(release, released, ["n3", "n2", "n1"], []));
+    });
+  });
+}
+
+export function testHints(release: Release): void {
+  Deno.test(`upgrade: hints pass between ${release} and this version, in both directions`, async () => {
+    await withRelease(release, async (project) => {
+      const current = await nodeProgram();
+      // Without anti-entropy, a key that nobody reads reaches its owner only as a hint.
+      const config = { n: 3, partitions: 8, antiEntropyIntervalMs: 600_000 };
+      const program = join(project, "cli", "node.ts");
+      const cluster = await HandStartedCluster.start({
+        program,
+        nodes: 4,
+        config,
+        onOutput: () => {},
+      });
+      try {
+        const ledger = new Ledger();
+        await underLoad(cluster, ledger, async () => {
+          // All stand-ins of n1 are old, and all of n4 are new. n4 is down twice: first it stays old.
+          for (const id of ["n1", "n2", "n3"]) await missWrites(cluster, id, current);
+          await missWrites(cluster, "n4", program);
+          await missWrites(cluster, "n4", current);
+        });
+        await assertNothingLost(cluster, ledger);
+        assert.equal((await operatorOf(cluster).json(0, "status")).lostRanges, 0);
+      } finally {
+        await cluster.close();
+      }
+    });
+  });
+}
+
+/** Writes to a node's keys while it is down, starts it as `program`, and waits until it has them. */
+async function missWrites(cluster: HandStartedCluster, id: string, program: string): Promise<void> {
+  const node = cluster.member(id);
+  const other = cluster.member(id === "n1" ? "n2" : "n1");
+  await node.end("SIGKILL");
+  const hinted: string[] = [];
+  await until(`stand-ins take writes for ${id}`, async () => {
+    const key = crypto.randomUUID();
+    const { status, json } = await put(other.url, key, key, { query: "w=3" });
+    if (status === 200 && json.hints.some((hint) => hint.for === id)) hinted.push(key);
+    return hinted.length === 10;
+  });
+  node.program = program;
+  await cluster.start(node);
+  await untilAllAreUp(cluster);
+  for (const key of hinted) {
+    const isHeld = () => cluster.client.record(node.url, key).then(Boolean, () => false);
+    await until(`${id} gets the hint of ${key}`, isHeld);
+  }
+  const view = new ClusterView(cluster);
+  await until("no hint is left", async () => await view.hints() === 0);
+}
+
+/** After the upgrade, the nodes of `back` return to the release. n4 has joined as this version. */
+async function upgrade(
+  release: Release,
+  released: string,
+  order: string[],
+  back: string[],
+): Promise<void> {
+  const current = await nodeProgram();
+  const output: string[] = [];
+  const cluster = await HandStartedCluster.start({
+    program: released,
+    nodes: 3,
+    config: { n: 3, partitions: 8 },
+    onOutput: (id, line) => void output.push(`${id} | ${line}`),
+  });
+  try {
+    const ledger = new Ledger();
+    let exported = "";
+    await underLoad(cluster, ledger, async () => {
+      for (const [upgraded, id] of order.entries()) {
+        await restartAs(current, id, cluster, ledger);
+        await assertAllServe(cluster, `after ${id}`);
+        await assertMultiplexWorks(cluster, id);
+        const oldNodes = order.length - 1 - upgraded;
+        await assertListsOrSaysWhy(cluster, id, LISTING.includes(release) ? 0 : oldNodes);
+        assert.equal((await operatorOf(cluster).json(0, "status")).lostRanges, 0);
+        if (upgraded > 0) continue;
+        // The founder admits the new node: it is new in one order, and old in the other.
+        await cluster.join(current);
+        await cluster.untilJoined();
+        await untilAllAreUp(cluster);
+        await assertAllServe(cluster, "after the join");
+      }
+      if (back.length > 0) exported = await exportOf(cluster);
+      for (const id of back) {
+        await restartAs(released, id, cluster, ledger);
+        await assertAllServe(cluster, `after ${id} went back`);
+      }
+      await untilMoreWrites(ledger);
+    });
+    await assertNothingLost(cluster, ledger);
+    await assertAllServe(cluster, "at the end");
+    await assertOneClusterId(cluster);
+    if (back.length > 0) {
+      await assertImports(join(dirname(released), "admin.ts"), cluster, exported);
+    }
+  } catch (error) {
+    console.error(`Output of the nodes:\n${output.slice(-40).join("\n")}`);
+    throw error;
+  } finally {
+    await cluster.close();
+  }
+}
+
+async function exportOf(cluster: HandStartedCluster): Promise<string> {
+  const { code, out, err } = await operatorOf(cluster).run("export", "--out", "-");
+  assert.equal(code, 0, err);
+  return out;
+}
+
+/** `admin` is the program of a release. */
+function assertImports(admin: string, cluster: HandStartedCluster, exported: string) {
+  return withDirectory(async (directory) => {
+    const file = join(directory, "export.jsonl");
+    await Deno.writeTextFile(file, exported);
+    const { success, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
+      args: ["run", "-A", admin, "import", "--in", file, "--url", cluster.founder.url, "--json"],
+      env: { DYNAMO_SECRET_FILE: cluster.secretFile },
+      cwd: dirname(admin),
+    }).output();
+    assert.ok(success, new TextDecoder().decode(stderr));
+    const keysIn = (lines: string) => JSON.parse(lines.trim().split("\n").at(-1)).keys;
+    assert.ok(keysIn(exported) > 0);
+    assert.equal(keysIn(new TextDecoder().decode(stdout)), keysIn(exported));
+  });
+}
+
+/** A node of 0.4.0 or earlier refuses the batch, and gets its calls one by one. */
+async function assertMultiplexWorks({ nodes }: HandStartedCluster, step: string): Promise<void> {
+  for (const { id, url } of nodes) {
+    const client = new DynamoClient({ nodes: [url], multiplex: true });
+    const puts = [1, 2].map((i) => client.put(`batch ${step} ${id} ${i}`, "v"));
+    for (const { error } of await Promise.all(puts)) assert.equal(error, undefined);
+  }
+}
+
+/** One step of a rolling change. Writes are acknowledged before the stop, and while the node is down. */
+async function restartAs(program: string, id: string, cluster: HandStartedCluster, ledger: Ledger) {
+  await untilMoreWrites(ledger);
+  const node = cluster.member(id);
+  await node.end("SIGTERM");
+  await untilMoreWrites(ledger);
+  node.program = program;
+  await cluster.start(node);
+  const isReady = async () => await statusOf(`${node.url}/ready?quorum`) === 200;
+  await until(`${id} is ready for quorums`, isReady);
+  await untilAllAreUp(cluster);
+}
+
+async function underLoad(cluster: HandStartedCluster, ledger: Ledger, work: () => Promise<void>) {
+  const meter = new AvailabilityMeter(cluster, 2);
+  const keys = new SetKeys("set", 32);
+  const nodes = () => cluster.nodes.map(({ url }) => url);
+  const done = new AbortController();
+  const clients = Array.from({ length: CLIENTS }, (_, index) => {
+    const random = SeededRandom.from(`upgrade ${index}`);
+    const options = { index, nodes, keys, ledger, random, meter: meter.client(), history: null };
+    return new SetClient(options).run(done.signal);
+  });
+  try {
+    await work();
+  } finally {
+    done.abort();
+    await Promise.all(clients);
+    meter.close();
+  }
+}
+
+async function untilMoreWrites({ counts }: Ledger): Promise<void> {
+  const enough = counts.acknowledged + 5 * CLIENTS;
+  await until("the clients' writes are acknowledged", () => counts.acknowledged >= enough);
+}
+
+export async function untilAllAreUp(cluster: HandStartedCluster): Promise<void> {
+  const view = new ClusterView(cluster);
+  const ids = cluster.nodes.map(({ id }) => id);
+  for (const id of ids) {
+    await until(`${id} believes that all others are up`, async () => {
+      const { peers, recovery } = await view.status(id);
+      return recovery.status === "settled" &&
+        ids.every((peer) => peer === id || peers[peer]?.up === true);
+    });
+  }
+}
+
+/** What is put through any node reaches all three owners, and every node reads it from all three. */
+export async function assertAllServe(cluster: HandStartedCluster, when: string): Promise<void> {
+  for (const writer of cluster.nodes) {
+    const key = `${when}, through ${writer.id}`;
+    assert.equal(errorOf(await clientOf(writer).put(key, key, { w: 3, sloppy: false })), null, key);
+    for (const reader of cluster.nodes) {
+      const read = await clientOf(reader).get(key, { r: 3, sloppy: false });
+      const told = `${key}, read through ${reader.id}: ${errorOf(read) ?? "no single value"}`;
+      assert.ok(read.outcome === "ok" && read.found === true, told);
+      assert.equal(new TextDecoder().decode(read.value), key);
+    }
+  }
+}
+
+/** An upgrade exposes no key. The secret lists them once R owners of each range can list. */
+async function assertListsOrSaysWhy(cluster: HandStartedCluster, id: string, unableNodes: number) {
+  const { url } = cluster.member(id);
+  assert.equal(await statusOf(`${url}/kv`), 403);
+  const client = new DynamoClient({
+    nodes: [url],
+    token: await Deno.readTextFile(cluster.secretFile),
+  });
+  const listing = Array.fromAsync(client.keys({ prefix: `after ${id},` }));
+  if (unableNodes > 1) await assert.rejects(listing, /earlier release.*finish the upgrade/);
+  else assert.equal((await listing).length, cluster.nodes.length);
+}
+
+async function assertNothingLost(cluster: HandStartedCluster, ledger: Ledger): Promise<void> {
+  const view = new ClusterView(cluster);
+  const compare = async () => {
+    for (const id of view.running) await view.antiEntropy(id);
+  };
+  const convergence = await untilConverged(view, ledger.written, SETTLE_MS, compare);
+  const { lost, surfaced, strangers } = await verify(view, ledger);
+  assert.deepEqual({ lost, surfaced, strangers }, { lost: [], surfaced: [], strangers: [] });
+  assert.ok(convergence.converged, JSON.stringify(convergence));
+}
+
+async function assertOneClusterId(cluster: HandStartedCluster): Promise<void> {
+  const clusterIdOf = async (id: string) =>
+    (await cluster.client.ask(cluster.node(id), "GET /status")).clusterId;
+  await until("all nodes report the same clusterId", async () => {
+    const ids = await Promise.all(cluster.nodes.map(({ id }) => clusterIdOf(id)));
+    return ids.every((id) => typeof id === "string" && id !== "" && id === ids[0]);
+  });
+}
