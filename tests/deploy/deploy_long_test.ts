@@ -1,9 +1,9 @@
 /**
  * The command lines and variables in `deploy/` make a cluster. They run as processes, on the package that
- * the container file's own line builds. Each node gets a loopback address, and a directory for its paths.
+ * the container file's own line installs. Each node gets a loopback address, and a directory for its paths.
  */
 import assert from "node:assert/strict";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { freePorts } from "../../nodes/system/ports.ts";
 import {
   composeLaunches,
@@ -14,11 +14,10 @@ import {
   statefulSet,
   unitLaunch,
 } from "./deploy_files.ts";
-import { fingerprintOf, outputOf } from "../package/installed_package.ts";
+import { fingerprintOf, outputOf, packed } from "../package/installed_package.ts";
 import { withDirectory } from "../support/live_cluster.ts";
 import { until } from "../support/until.ts";
-import { copyCheckout, runTask, type Task } from "../support/new_machine.ts";
-import { PROJECT } from "../support/sources.ts";
+import { runTask, type Task } from "../support/new_machine.ts";
 
 const SECRET = "a-secret-of-tests";
 const TOKEN = "a-token-of-tests";
@@ -115,10 +114,10 @@ class Machines implements AsyncDisposable {
 const addressOf = (node: number): string => `127.0.0.${node + 2}`;
 
 async function setUp(root: string): Promise<void> {
-  await copyCheckout(PROJECT, join(root, "src"));
-  const [build = ""] = linesAfter("RUN ", deployFile("Dockerfile"));
-  await outputOf(join(root, "src"), "sh", "-c", build.replace(PREFIX, join(root, "prefix")));
-  await Deno.remove(join(root, "src"), { recursive: true });
+  const [installing] = linesAfter("RUN npm pack && ", deployFile("Dockerfile"));
+  assert.ok(installing !== undefined, "the container must have what `npm pack` makes");
+  const { file } = await packed();
+  await outputOf(dirname(file), "sh", "-c", installing.replace(PREFIX, join(root, "prefix")));
   await Deno.writeTextFile(join(root, "secret"), SECRET);
   await Deno.writeTextFile(join(root, "token"), TOKEN);
   const request =

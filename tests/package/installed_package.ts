@@ -4,6 +4,8 @@ import { createHash } from "node:crypto";
 import { delimiter, join } from "node:path";
 import process from "node:process";
 import { pathToFileURL } from "node:url";
+import { VERSION } from "../../nodes/system/version.ts";
+import { madeOnce } from "../support/made_once.ts";
 import { copyCheckout, runTask, type Task } from "../support/new_machine.ts";
 import { PROJECT } from "../support/sources.ts";
 
@@ -64,6 +66,19 @@ export async function pack(clone: string, npm = ownNpm): Promise<string> {
   const file = await succeeded(npm(clone, "pack", "--silent", "--pack-destination=.."));
   assert.equal(await outputOf(clone, "git", "status", "--porcelain"), "");
   return file.trim();
+}
+
+/**
+ * The file that `npm pack` makes of a fresh clone of this checkout, once for all tests. The clone is then
+ * moved, so that nothing in the package can depend on its place.
+ */
+export async function packed(): Promise<{ readonly file: string; readonly clone: string }> {
+  const folder = await madeOnce("package", async (folder) => {
+    await makeClone(join(folder, "clone"));
+    await pack(join(folder, "clone"));
+    await Deno.rename(join(folder, "clone"), join(folder, "moved"));
+  });
+  return { file: join(folder, `dynamo-simulator-${VERSION}.tgz`), clone: join(folder, "moved") };
 }
 
 /**

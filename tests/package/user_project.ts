@@ -1,22 +1,21 @@
 /** A user's project with the built exports installed, and the programs that the docs show. */
 import assert from "node:assert/strict";
 import { join, resolve } from "node:path";
-import { buildExports } from "../../tools/build_exports.ts";
+import { outputOf, packed } from "./installed_package.ts";
 import { PROJECT } from "../support/sources.ts";
 
 export const RUNTIMES = ["node", "deno"] as const;
 type Runtime = typeof RUNTIMES[number];
 
-/** Builds the exports into the folder's `node_modules`. Returns the folder of the built files. */
+/** Unpacks the package into the folder's `node_modules`. Returns the folder of its exports. */
 export async function installExports(project: string): Promise<string> {
   const name = "dynamo-simulator";
   const installed = join(project, "node_modules", name);
-  const built = join(installed, "dist", "lib");
-  await buildExports(built);
-  await Deno.copyFile(join(PROJECT, "package.json"), join(installed, "package.json"));
+  await Deno.mkdir(installed, { recursive: true });
+  await outputOf(installed, "tar", "-xzf", (await packed()).file, "--strip-components=1");
   const users = { type: "module", dependencies: { [name]: "*" } };
   await Deno.writeTextFile(join(project, "package.json"), JSON.stringify(users));
-  return built;
+  return join(installed, "dist", "lib");
 }
 
 /** Runs a module in the project, and returns the lines that it prints. It must end by itself, with 0. */
