@@ -116,22 +116,38 @@ export async function endsWithTest(user: Installed): Promise<void> {
 const examplesIn = (folder: string) =>
   [...Deno.readDirSync(join(folder, "examples"))].map(({ name }) => name).toSorted();
 
+/** The manuals of several releases show many programs unchanged, and each runs only once. */
+const passed = new Set<string>();
+
+async function runOnce(program: readonly string[], run: () => Promise<void>): Promise<void> {
+  const key = JSON.stringify(program);
+  if (!passed.has(key)) await run();
+  passed.add(key);
+}
+
 /** These files check their own results. */
 async function runsFiles({ cwd }: Installed, folder: string, TMPDIR: string): Promise<void> {
   for (const name of examplesIn(folder).filter((name) => name.endsWith(".mjs"))) {
     const copy = join(cwd, name);
     await Deno.copyFile(join(folder, "examples", name), copy);
-    const task = runTask("node", { args: [copy], cwd, env: { TMPDIR } });
-    assert.equal((await task.ended).code, 0, `${name}: ${task.stdout()}${task.stderr()}`);
+    const code = await Deno.readTextFile(copy);
+    const imported = [...code.matchAll(/"(\.\/[^"]+)"/g)]
+      .map(([, file = ""]) => Deno.readTextFileSync(join(folder, "examples", file)));
+    await runOnce([name, code, ...imported], async () => {
+      const task = runTask("node", { args: [copy], cwd, env: { TMPDIR } });
+      assert.equal((await task.ended).code, 0, `${name}: ${task.stdout()}${task.stderr()}`);
+    });
   }
 }
 
 async function assertPrint(user: Installed, examples: Example[], TMPDIR: string): Promise<void> {
   assert.notDeepEqual(examples, []);
   for (const { code, prints } of examples) {
-    const task = startProgram(user, NODE, code, { TMPDIR });
-    assert.equal((await task.ended).code, 0, task.stderr());
-    assert.equal(task.stdout(), prints.map((line) => `${line}\n`).join(""));
+    await runOnce([code], async () => {
+      const task = startProgram(user, NODE, code, { TMPDIR });
+      assert.equal((await task.ended).code, 0, task.stderr());
+      assert.equal(task.stdout(), prints.map((line) => `${line}\n`).join(""));
+    });
   }
 }
 
