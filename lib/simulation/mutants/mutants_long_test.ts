@@ -21,17 +21,25 @@ const LIKELY_SEEDS: Readonly<Record<string, number>> = {
   "new-version-only": 190,
   "quorum-ignored": 23,
   "late-means-absent": 23,
-  "delete-reads-one": 35,
+  "delete-reads-one": 39,
   "budget-starves-quorum": 58,
   "doubt-forgotten": 40,
-  "ranges-inherited": 177,
   "copy-goes-with-hint": 27,
   "listing-without-tombstones": 51,
   "listing-past-short-answer": 61,
+  "eras-pass-a-loss": 25,
+  "forward-carried-out-twice": 150,
+  "forward-retried": 19,
+  "incarnation-forgotten": 2,
+  "left-with-ranges": 13,
+  "missing-disks-uncounted": 8,
+  "removed-data-forgotten": 17,
+  "snapshots-uncompared": 9,
+  "stand-ins-promoted": 23,
 };
 
-/** A seed for which the checker catches the mutant; undefined if no seed does. */
-function seedThatCatches(mutant: Mutant): number | undefined {
+/** The scenario of a seed in which the checker catches the mutant; undefined if no seed has one. */
+function scenarioThatCatches(mutant: Mutant): Scenario | undefined {
   const isLikely = (seed: number) => Number(seed === LIKELY_SEEDS[mutant.name]);
   const seeds = Array.from({ length: mutant.seeds }, (_, i) => i + 1);
   for (const seed of seeds.toSorted((a, b) => isLikely(b) - isLikely(a))) {
@@ -46,7 +54,7 @@ function seedThatCatches(mutant: Mutant): number | undefined {
         `seed ${seed} of '${mutant.name}' is stopped by another assert: ${found.message}`,
       );
     }
-    return seed;
+    return scenario;
   }
   return undefined;
 }
@@ -56,13 +64,12 @@ for (const mutant of MUTANTS) {
     ? mutant.caughtBy
     : `the assert that ${mutant.invariant}`;
   Deno.test(`mutant ${mutant.name} is caught by ${by} within ${mutant.seeds} seeds`, () => {
-    const seed = seedThatCatches(mutant);
-    assert.notEqual(seed, undefined, `no seed from 1 to ${mutant.seeds} shows '${mutant.name}'`);
-    const scenario = scenarioFor(mutant, seed ?? 0);
+    const scenario = scenarioThatCatches(mutant);
+    assert.ok(scenario, `no seed from 1 to ${mutant.seeds} shows '${mutant.name}'`);
     assert.deepEqual(
       runScenario(scenario).violations,
       [],
-      `seed ${seed} also fails without the mutant`,
+      `seed ${scenario.seed} also fails without the mutant`,
     );
   });
 }
