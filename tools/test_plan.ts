@@ -2,32 +2,10 @@
 import { join, matchesGlob, resolve, sep } from "node:path";
 import { pathToFileURL } from "node:url";
 import { PROJECT } from "./set_up.ts";
+import { COMPUTING, LONGEST } from "./test_costs.ts";
 
 /** What lies at the top of a checkout and is not part of the repository. */
 export const NOT_SOURCE = [".git", "node_modules", "data", "dist", "out", "tmp"];
-/** Tests that start no cluster and no browser, and expect no answer in time. */
-const COMPUTING = [
-  "lib/",
-  "islands/",
-  "components/",
-  "contract/",
-  "nodes/storage/",
-  "tools/mutate/",
-  "tools/yardstick/",
-  "cli/bench/",
-  "cli/exercise_long_test.ts",
-  "cli/experiment/own_file_long_test.ts",
-  "cli/pbs_test.ts",
-  "cli/simulate_long_test.ts",
-  "tests/project/house_rules_test.ts",
-  "tests/simulator/overload_",
-  "tests/package/packed_files_long_test.ts",
-  "tests/project/plain_deno_test_long_test.ts",
-  "tests/simulator/porcupine_long_test.ts",
-  "tests/project/structure_test.ts",
-];
-/** It takes minutes, and by its name would come last and run alone. */
-const STARTED_FIRST = "cli/choose_long_test.ts";
 /** Each of these files takes seconds, so only a few share a batch. */
 const WHOLE_SYSTEM = /^(tests\/\w+|cli|nodes\/process)\/[^/]+$|_(long|release|outside)_test\.ts$/;
 const WHOLE_SYSTEM_FILES_MAX = 4;
@@ -58,7 +36,7 @@ export function projectFiles(folder = ""): string[] {
   }).toSorted();
 }
 
-/** Short batches come last, so that the lanes end at about the same time. */
+/** The longest batches come first, so that the lanes end at about the same time. */
 export function planOf(files: readonly string[]): Plan {
   const computes = (file: string) => COMPUTING.some((place) => file.startsWith(place));
   return {
@@ -68,14 +46,24 @@ export function planOf(files: readonly string[]): Plan {
 }
 
 function batchesOf(files: readonly string[]): Batch[] {
-  const slow = files.filter((file) => WHOLE_SYSTEM.test(file)).toReversed()
-    .sort((a, b) => Number(b === STARTED_FIRST) - Number(a === STARTED_FIRST));
-  const inTurn = Map.groupBy(slow, (_, i) => Math.floor(i / WHOLE_SYSTEM_FILES_MAX));
+  const alone = files.filter((file) => LONGEST.includes(file)).map((file) => [file]);
+  const others = files.filter((file) => !LONGEST.includes(file));
+  const inTurn = Map.groupBy(
+    others.filter((file) => WHOLE_SYSTEM.test(file)),
+    (_, i) => Math.floor(i / WHOLE_SYSTEM_FILES_MAX),
+  );
   const byRoom = Map.groupBy(
-    files.filter((file) => !WHOLE_SYSTEM.test(file)),
+    others.filter((file) => !WHOLE_SYSTEM.test(file)),
     (file) => file.split("/").slice(0, -1).slice(0, 2).join("/"),
   );
-  return [...inTurn.values(), ...byRoom.values()];
+  return [...alone, ...inTurn.values(), ...byRoom.values()].sort((a, b) => rankOf(a) - rankOf(b));
+}
+
+function rankOf([file = ""]: Batch): number {
+  const place = LONGEST.includes(file) || WHOLE_SYSTEM.test(file)
+    ? LONGEST.indexOf(file)
+    : LONGEST.findIndex((folder) => file.startsWith(folder));
+  return place === -1 ? LONGEST.length : place;
 }
 
 /**

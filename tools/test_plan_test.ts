@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { COMPUTING, LONGEST } from "./test_costs.ts";
 import { countsOf, isTest, planOf, projectFiles, suiteOf } from "./test_plan.ts";
 
 Deno.test("test plan: every test file is in exactly one batch", () => {
@@ -8,6 +9,19 @@ Deno.test("test plan: every test file is in exactly one batch", () => {
   assert.deepEqual([...waiting, ...computing].flat().toSorted(), files);
   assert.ok(waiting.flat().includes("tests/store/cluster_test.ts"));
   assert.ok(computing.flat().includes("lib/simulation/regressions_test.ts"));
+});
+
+Deno.test("test plan: the lists of costs name only tests that exist", () => {
+  const files = projectFiles().filter(isTest);
+  const isUnused = (place: string) => !files.some((file) => file.startsWith(place));
+  assert.deepEqual([...COMPUTING, ...LONGEST].filter(isUnused), []);
+});
+
+Deno.test("test plan: the longest start first, and a long file has a batch of its own", () => {
+  const files = projectFiles().filter(isTest);
+  const planFor = (suite: string) => planOf(files.filter((file) => suiteOf(file) === suite));
+  assert.deepEqual(planFor("long").waiting.slice(0, 2), [[LONGEST[0]], [LONGEST[1]]]);
+  assert.ok(planFor("quick").computing[0].includes("lib/simulation/regressions_test.ts"));
 });
 
 Deno.test("test plan: the README's command covers every room, a cluster of processes and a page", () => {

@@ -1,0 +1,97 @@
+/** What the runner must know of the tests' costs. It prints the times by which these lists are kept. */
+
+/**
+ * The starts of the paths of tests that use the processor nearly all the time. They take no port, start
+ * no browser, and expect no answer in time, so they can run at a low priority.
+ */
+export const COMPUTING: readonly string[] = [
+  "lib/",
+  "islands/",
+  "components/",
+  "contract/",
+  "nodes/storage/",
+  "server/pages/",
+  "tools/mutate",
+  "tools/yardstick/",
+  "cli/bench/",
+  "cli/exercise/ladder_test.ts",
+  "cli/exercise_long_test.ts",
+  "cli/experiment/",
+  "cli/fuzz/",
+  "cli/grade_files_long_test.ts",
+  "cli/pbs_test.ts",
+  "cli/simulate_long_test.ts",
+  "tests/core/",
+  "tests/course/lesson_pictures_test.ts",
+  "tests/course/lesson_player_test.ts",
+  "tests/docs/lab_long_test.ts",
+  "tests/package/packed_files_long_test.ts",
+  "tests/project/",
+  "tests/released/experiments_long_test.ts",
+  "tests/released/messages_long_test.ts",
+  "tests/released/migration_",
+  "tests/released/package_long_test.ts",
+  "tests/simulator/overload_",
+  "tests/simulator/porcupine_long_test.ts",
+  "tests/simulator/simulated_storage_test.ts",
+  "tests/simulator/snapshots_test.ts",
+];
+
+/**
+ * These start first, in this order. A file gets a batch of its own, and a folder stands for the batch
+ * of its unit tests. Each group is in the order of its times.
+ */
+export const LONGEST: readonly string[] = [
+  // Long tests that wait, from about a minute of wall time on.
+  "tests/package/package_long_test.ts",
+  "tests/released/upgrade_long_test.ts",
+  "tests/docs/commands_long_test.ts",
+  "tests/course/lessons_page_long_test.ts",
+  "cli/choose_long_test.ts",
+  "tests/recovery/recovery_long_test.ts",
+  "tests/recovery/advice_long_test.ts",
+  "tests/laboratory/stage_page_long_test.ts",
+  "tests/operations/operator_acts_long_test.ts",
+  "tests/released/data_long_test.ts",
+  "tests/network/network_long_test.ts",
+  "tests/dashboard/membership_long_test.ts",
+  "tests/dashboard/experiments_long_test.ts",
+  "tests/released/work_long_test.ts",
+  "tests/package/offline_long_test.ts",
+  "tests/dashboard/looks_long_test.ts",
+  "cli/grade_long_test.ts",
+  "tests/released/interface_long_test.ts",
+  "tests/course/lesson_pictures_page_long_test.ts",
+  "tests/laboratory/site_long_test.ts",
+  "tests/operations/prometheus_alerts_long_test.ts",
+  "tests/operations/autoscale_long_test.ts",
+  "tests/laboratory/workbench_page_long_test.ts",
+  "tests/deploy/deploy_long_test.ts",
+  "tests/package/exports_long_test.ts",
+  "tests/released/way_back_long_test.ts",
+  "cli/bench_long_test.ts",
+  "cli/soak_long_test.ts",
+  // Long tests that compute, from about 40 s of CPU time on.
+  "islands/stage/why_is_true_long_test.ts",
+  "lib/simulation/mutants/mutants_long_test.ts",
+  "lib/simulation/world/background_long_test.ts",
+  "lib/experiments/catalogue/catalogue_long_test.ts",
+  "cli/grade_files_long_test.ts",
+  "lib/simulation/explore/explore_long_test.ts",
+  "lib/simulation/scenario/swarm_long_test.ts",
+  "tests/released/messages_long_test.ts",
+  "tests/project/plain_deno_test_long_test.ts",
+  "cli/simulate_long_test.ts",
+  "tests/simulator/overload_recovery_long_test.ts",
+  // Unit tests that wait, and then those that compute.
+  "nodes/rpc/",
+  "nodes/rest/",
+  "cluster/launcher/",
+  "lib/simulation/",
+  "lib/experiments/",
+  "islands/stage/",
+  "nodes/storage/",
+  "lib/choose/",
+  "lib/own_code/",
+  "lib/dynamo/",
+];
