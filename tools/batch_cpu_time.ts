@@ -1,7 +1,8 @@
 /**
- * The CPU time of a batch of tests, with that of the programs that its tests have started and waited
- * for. Deno does not tell a parent what its child has used, so the batch writes its own count to a
- * file as it ends. Only Linux has that count, in `/proc/self/stat`.
+ * The CPU time of a batch of tests, with that of the programs that its tests have started and
+ * waited for. Chromium does not wait for its renderers, so their time is missing. Deno does not
+ * tell a parent what its child has used, so the batch writes its own count to a file as it ends.
+ * Only Linux has that count, in `/proc/self/stat`.
  */
 import { existsSync } from "node:fs";
 

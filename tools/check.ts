@@ -27,9 +27,10 @@ const checks = [
   ["lint", "--quiet"],
   ["check", "--quiet", DEVELOPMENT_LOCK, ...source],
 ];
-for (const args of checks) {
+// The type checker uses one core, and takes the longest.
+await Promise.all(checks.map(async (args) => {
   const code = await run([Deno.execPath(), ...args]);
   if (code !== 0) errors.push(`deno ${args[0]} has found something: see above`);
-}
+}));
 for (const error of errors) console.error(`error: ${error}`);
 Deno.exit(errors.length === 0 ? 0 : 1);
