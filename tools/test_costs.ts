@@ -86,7 +86,6 @@ export const LONGEST: readonly string[] = [
   // Unit tests that wait, and then those that compute.
   "nodes/rpc/",
   "nodes/rest/",
-  "cluster/launcher/",
   "lib/simulation/",
   "lib/experiments/",
   "islands/stage/",

@@ -4,9 +4,7 @@ import { givePartitions } from "../dynamo/ring/rebalance.ts";
 import { Ring } from "../dynamo/ring/ring.ts";
 import { SeededRandom } from "../random/seeded.ts";
 import { initialConfigOf } from "../simulation/world/cluster.ts";
-import { runPoint } from "../experiments/runner.ts";
 import { adviceFor } from "./advice.ts";
-import { CHOOSE } from "../experiments/catalogue/choose.ts";
 import { predictor } from "./forwarded_wars.ts";
 import { latencyOfRun, quantileOf, shareOf } from "../stats/intervals.ts";
 import { readQuestion } from "./question.ts";
@@ -101,38 +99,6 @@ Deno.test("choose: if nothing fits, following the answer gives a cluster", () =>
   );
   assert.match(answerFor(advise({ rate: "1e9", nodeRate: "1" })), /use stronger nodes/);
   assert.throws(() => readQuestion({ fresh: "99" }), /'fresh' must be a number from 0 to 1/);
-});
-
-Deno.test("choose: the simulated cluster passes, and each check fails for a worse run", async () => {
-  const prepared = CHOOSE.prepare("simulated", { ...ZONE, latency: "exp(0.1)", p99Ms: "110" });
-  const { rows } = await runPoint(prepared, 0, "1", new AbortController().signal);
-  const failed = (figure, measured) =>
-    prepared.checks(
-      rows.map((row) =>
-        row.figure === figure ? { ...row, measured, low: measured, high: measured } : row
-      ),
-      {},
-    ).flatMap(({ passed }, i) => passed ? [] : [i]);
-  assert.deepEqual([prepared.checks(rows, {}).length, failed("", 0)], [6, []]);
-  assert.deepEqual(
-    [failed("refused", 0.001), failed("kept", 0.99), failed("fresh", 0.9), failed("putP99Ms", 140)],
-    [[0], [1], [2, 5], [3, 4]],
-  );
-  const changed = (fields) =>
-    prepared.checks(rows.map((row) => row.figure === "putP99Ms" ? { ...row, ...fields } : row), {});
-  const unsure = changed({ measured: 140, low: 100, high: 180 });
-  assert.deepEqual(unsure.map(({ passed }) => passed), Array(5).fill(true), "no tick for the p99");
-  const heavy = changed({ predicted: 200, predictedLow: 100, predictedHigh: 300 });
-  assert.ok(heavy.every(({ passed }) => passed), "the model has a sampling error too");
-});
-
-Deno.test("choose: an alternative that does not survive shows it in the simulator", async () => {
-  const given = { latency: "10" };
-  assert.equal(nameOf(advise(given).alternatives[0]), "1 node, 1/1/1 sloppy");
-  const { signal } = new AbortController();
-  const { rows } = await runPoint(CHOOSE.prepare("simulated", given), 1, "1", signal);
-  const last = (name) => rows.findLast(({ figure }) => figure === name).measured;
-  assert.deepEqual([last("refused"), last("kept")], [1, 0]);
 });
 
 Deno.test("choose: intervals have their textbook ends", () => {

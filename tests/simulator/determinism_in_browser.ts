@@ -1,4 +1,4 @@
-/** The script that `determinism_test.ts` runs in a browser. */
+/** The script that `determinism_long_test.ts` runs in a browser. */
 
 import { runScenario } from "../../lib/simulation/run.ts";
 import { parseScenario } from "../../lib/simulation/scenario/scenario.ts";

@@ -6,9 +6,10 @@ import { adviceFor } from "../../choose/advice.ts";
 import { CHOOSE } from "./choose.ts";
 import { readQuestion } from "../../choose/question.ts";
 import { figuresOf, trialOf } from "./choose_trial.ts";
-import { commandFor } from "../../choose/words.ts";
+import { commandFor, nameOf } from "../../choose/words.ts";
 
 const advise = (given) => adviceFor(readQuestion(given));
+const ZONE = { zones: "3", zoneLatency: "50", survive: "zone" };
 
 Deno.test("choose: on a slow network, the limit of open requests is raised, and slow ones count", async () => {
   const given = { latency: "400", rate: "20000", nodeRate: "10000" };
@@ -36,4 +37,36 @@ Deno.test("choose: queues count, and the scenario has the asked load", () => {
   assert.ok(calm.fresh.high - calm.fresh.low < 0.02, "keys are read back");
   assert.ok(Math.abs(calm.putMeanMs.measured / advice.best.calm.putMeanMs - 1) < 0.15);
   assert.ok(calm.putP99Ms.measured > 0.6, "the messages alone take 0.4 ms");
+});
+
+Deno.test("choose: the simulated cluster passes, and each check fails for a worse run", async () => {
+  const prepared = CHOOSE.prepare("simulated", { ...ZONE, latency: "exp(0.1)", p99Ms: "110" });
+  const { rows } = await runPoint(prepared, 0, "1", new AbortController().signal);
+  const failed = (figure, measured) =>
+    prepared.checks(
+      rows.map((row) =>
+        row.figure === figure ? { ...row, measured, low: measured, high: measured } : row
+      ),
+      {},
+    ).flatMap(({ passed }, i) => passed ? [] : [i]);
+  assert.deepEqual([prepared.checks(rows, {}).length, failed("", 0)], [6, []]);
+  assert.deepEqual(
+    [failed("refused", 0.001), failed("kept", 0.99), failed("fresh", 0.9), failed("putP99Ms", 140)],
+    [[0], [1], [2, 5], [3, 4]],
+  );
+  const changed = (fields) =>
+    prepared.checks(rows.map((row) => row.figure === "putP99Ms" ? { ...row, ...fields } : row), {});
+  const unsure = changed({ measured: 140, low: 100, high: 180 });
+  assert.deepEqual(unsure.map(({ passed }) => passed), Array(5).fill(true), "no tick for the p99");
+  const heavy = changed({ predicted: 200, predictedLow: 100, predictedHigh: 300 });
+  assert.ok(heavy.every(({ passed }) => passed), "the model has a sampling error too");
+});
+
+Deno.test("choose: an alternative that does not survive shows it in the simulator", async () => {
+  const given = { latency: "10" };
+  assert.equal(nameOf(advise(given).alternatives[0]), "1 node, 1/1/1 sloppy");
+  const { signal } = new AbortController();
+  const { rows } = await runPoint(CHOOSE.prepare("simulated", given), 1, "1", signal);
+  const last = (name) => rows.findLast(({ figure }) => figure === name).measured;
+  assert.deepEqual([last("refused"), last("kept")], [1, 0]);
 });
