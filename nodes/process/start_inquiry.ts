@@ -1,4 +1,5 @@
 /** Gathers the facts for `start_decision.ts` from a node's peers, until they allow a start. */
+import { setTimeout as pause } from "node:timers/promises";
 import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
 import {
   askCluster,
@@ -21,7 +22,6 @@ import { decideStart, type NodeSetup } from "./start_decision.ts";
 import { StartError } from "./start_error.ts";
 import type { WaitingServer } from "./waiting_server.ts";
 import { freePortOn } from "../system/ports.ts";
-import { setTimeout as pause } from "node:timers/promises";
 
 const ASK_AGAIN_MS = 250;
 
@@ -83,11 +83,8 @@ export class StartInquiry {
       }
       if (decision.kind === "start") {
         if (waiting === null || waiting.candidate === null) {
-          await requireOwnUrl(
-            decision,
-            { flags: this.runner.flags, disk, log: this.runner.log },
-            this.runner.options,
-          );
+          const { flags, log } = this.runner;
+          await requireOwnUrl(decision, { flags, disk, log }, this.runner.options);
           return decision;
         }
         // The founder may have lost its disk since it answered, and found again on this node's word
@@ -106,21 +103,15 @@ export class StartInquiry {
   }
 
   private get listedUrls(): string[] {
-    return this.runner.flags.peers?.filter(({ id }) => id !== this.runner.likelyId).map(({ url }) =>
-      url
-    ) ?? [];
+    const { flags, likelyId } = this.runner;
+    return flags.peers?.filter(({ id }) => id !== likelyId).map(({ url }) => url) ?? [];
   }
 
   /** A node that needs an answer also asks the peers that it had before its store was lost. */
   private askListed(needsAnswer: boolean): Promise<PeerAnswer[]> {
-    const urls = new Set([
-      ...this.listedUrls,
-      ...needsAnswer ? this.runner.knownPeers.read().urls : [],
-    ]);
-    const options = {
-      ...this.runner.options,
-      ...!needsAnswer && { timeoutMs: OPTIONAL_ANSWER_MS },
-    };
+    const { knownPeers, options: usual } = this.runner;
+    const urls = new Set([...this.listedUrls, ...needsAnswer ? knownPeers.read().urls : []]);
+    const options = { ...usual, ...!needsAnswer && { timeoutMs: OPTIONAL_ANSWER_MS } };
     return Promise.all([...urls].map((url) => askCluster(url, options)));
   }
 
@@ -145,8 +136,8 @@ export class StartInquiry {
     if (joined?.kind === "cluster" || options.file !== undefined || disk.membership !== null) {
       return joined;
     }
-    return await askClusterOf(this.runner.likelyId, this.runner.knownPeers.read().urls, options) ??
-      joined;
+    const { likelyId, knownPeers } = this.runner;
+    return await askClusterOf(likelyId, knownPeers.read().urls, options) ?? joined;
   }
 
   async whyNoRefill(): Promise<NoRefill | null> {

@@ -90,17 +90,15 @@ export class RecordLoader {
     address: Address,
     fromDisk: boolean,
   ): Promise<StoredRecord | UnreadableRecord | null> {
+    const log = this.documents.table.records;
     let frame: Uint8Array | null = null;
     try {
-      frame = await this.documents.table.records.read(address, fromDisk);
+      frame = await log.read(address, fromDisk);
       const document = frame && await this.documents.complete(address, frame);
       return document && this.#recordOf(document);
     } catch (error) {
       if (!(error instanceof UnreadableFrame)) throw storageErrorOf(error);
-      if (
-        frame !== null &&
-        !isSameFrame(frame, await this.documents.table.records.read(address, fromDisk))
-      ) {
+      if (frame !== null && !isSameFrame(frame, await log.read(address, fromDisk))) {
         // The record was written meanwhile.
         return await this.readForScan(address, fromDisk);
       }
