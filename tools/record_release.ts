@@ -3,7 +3,7 @@
  * From then on the tests fail if any of it stops working. Run it once for each release, as it is in
  * that release:
  *
- *     deno run -A tools/record_release.ts NAME DIRECTORY_WITH_THE_RELEASE
+ *     deno run -A --lock=tools/deno.lock tools/record_release.ts NAME DIRECTORY_WITH_THE_RELEASE
  */
 import { join, resolve } from "node:path";
 import { withDirectory } from "../tests/support/live_cluster.ts";
