@@ -1,5 +1,5 @@
 /** The RPC client and the RPC server together, over real sockets. */
-import { deepEqual, equal, match } from "node:assert/strict";
+import { deepEqual, equal, match, notEqual } from "node:assert/strict";
 import type { PeerRequest } from "../../lib/dynamo/types/peer_messages.ts";
 import { RpcClient } from "./client.ts";
 import type { CallAnswer } from "./peer_caller.ts";
@@ -11,7 +11,8 @@ import {
   SECRET,
   startPeer,
 } from "./testing/rpc_peer.ts";
-import { pause } from "../../tests/support/until.ts";
+import { stoppedClock } from "../../tests/support/stopped_clock.ts";
+import { PATIENCE_MS } from "../../tests/support/until.ts";
 
 interface Pair {
   readonly client: RpcClient;
@@ -243,25 +244,30 @@ async function withSilentPeer(use: (client: RpcClient) => Promise<void>): Promis
 
 Deno.test("an answer that comes in time counts, although this process was paused until later", async () => {
   const peer = new Worker(new URL("testing/peer_worker.ts", import.meta.url), { type: "module" });
-  const { url, answers } = await new Promise((resolve) =>
-    peer.onmessage = ({ data }) => resolve(data)
-  );
+  const nextMessage = () => new Promise((resolve) => peer.onmessage = ({ data }) => resolve(data));
+  const { url, allowed, answered } = await nextMessage();
+  // Only the pauses make a call late, however slow the machine is.
+  using clock = stoppedClock();
+  const pause = (ms: number) => {
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
+    clock.nowMs += ms;
+  };
   const client = clientOf(url);
-  const ask = (timeoutMs: number) =>
-    new Promise<CallAnswer>((resolve) => client.call("n2", get("k"), timeoutMs, resolve));
-  equal((await ask(60_000)).kind, "reply");
-  const { link } = client["peers"].get("n2");
   const beginSweep = () => {
+    const { link } = client["peers"].get("n2");
     clearTimeout(link.sweeper);
     link.sweepSoon();
   };
   for (
     const [i, sweepBegins] of ["by itself", "before the pause", "between two pauses"].entries()
   ) {
-    const answer = ask(100);
-    await new Promise((resolve) => setImmediate(resolve));
+    const answer = new Promise<CallAnswer>((resolve) => client.call("n2", get("k"), 100, resolve));
+    await nextMessage();
     if (sweepBegins === "before the pause") beginSweep();
-    pause(300, () => Atomics.load(answers, 0) === 2 + i);
+    Atomics.add(allowed, 0, 1);
+    Atomics.notify(allowed, 0);
+    notEqual(Atomics.wait(answered, 0, i, PATIENCE_MS), "timed-out");
+    pause(300);
     if (sweepBegins === "between two pauses") {
       beginSweep();
       pause(50);

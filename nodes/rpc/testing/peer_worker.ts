@@ -1,29 +1,39 @@
 /**
- * A peer in a thread of its own, which answers while the test's thread is paused. Posts its URL, and a
- * shared count of the answers that have reached the caller's socket. The server does not tell when it
+ * A peer in a thread of its own, which answers only while the test's thread is paused. It posts its URL
+ * and two shared counts, and then a message for each call. The test raises `allowed` to let a call be
+ * answered. `answered` rises when the answer is in the caller's socket. The server does not tell when it
  * has written an answer, so a relay in front of it does the counting.
  */
 import { startPeer } from "./rpc_peer.ts";
 
-const answers = new Int32Array(new SharedArrayBuffer(4));
-const peer = new URL(startPeer((_request, answer) => answer({ status: "stored" })).url);
-const relay = Deno.listen({ hostname: "127.0.0.1", port: 0 });
+const post = (self as unknown as { postMessage(message: unknown): void }).postMessage.bind(self);
+const allowed = new Int32Array(new SharedArrayBuffer(4));
+const answered = new Int32Array(new SharedArrayBuffer(4));
+let calls = 0;
 
-async function serveOneCaller(): Promise<void> {
-  const caller = await relay.accept();
-  const server = await Deno.connect({ hostname: peer.hostname, port: Number(peer.port) });
+const { url } = startPeer((_request, answer) => {
+  post("called");
+  Atomics.wait(allowed, 0, calls++);
+  answer({ status: "stored" });
+});
+
+async function relay(caller: Deno.TcpConn): Promise<void> {
+  const server = await Deno.connect({ hostname: "127.0.0.1", port: Number(new URL(url).port) });
   for (const connection of [caller, server]) connection.setNoDelay(true);
-  // The test ends this thread, whatever has become of its connection.
   caller.readable.pipeTo(server.writable).catch(() => {});
   const writer = caller.writable.getWriter();
   let passed = "";
   for await (const bytes of server.readable) {
     await writer.write(bytes);
     passed += String.fromCharCode(...bytes);
-    Atomics.store(answers, 0, passed.match(/"stored".*\n/g)?.length ?? 0);
+    if (!/"stored".*\n/.test(passed)) continue;
+    passed = "";
+    Atomics.add(answered, 0, 1);
+    Atomics.notify(answered, 0);
   }
 }
 
-serveOneCaller().catch(() => {});
-const url = `http://127.0.0.1:${relay.addr.port}`;
-(self as unknown as { postMessage(message: object): void }).postMessage({ url, answers });
+const listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
+post({ url: `http://127.0.0.1:${listener.addr.port}`, allowed, answered });
+// The caller may close a connection at any time.
+for await (const caller of listener) relay(caller).catch(() => {});
