@@ -57,6 +57,8 @@ const SILENCE_MS = 1_000;
 const SWEEP_MS = 100;
 /** How long a sweep lets answers be read. */
 const READ_MS = 10;
+/** Deno mostly reads a waiting answer in the first turn. On a loaded machine it has taken four. */
+const READ_TURNS = 10;
 /** After a failed attempt to connect, calls wait this long and share the next attempt. */
 const RECONNECT_MS = 10;
 
@@ -224,12 +226,19 @@ export class PeerLink {
   /**
    * Each turn of the event loop runs its due timers, and only then reads the sockets. So after a pause
    * of the whole process, a sweep would give up on answers that have long arrived. One timer does not
-   * help: after a second pause, or a busy turn, it is due as the next turn begins. With two timers, a
-   * whole turn lies between now and the sweep. The time is taken first, as further pauses can come.
+   * help: after a second pause, or a busy turn, it is due as the next turn begins. The time is taken
+   * first, as further pauses can come.
    */
   private sweepSoon(): void {
     const now = performance.now();
-    this.sweeper = setTimeout(() => this.sweeper = setTimeout(() => this.sweep(now), READ_MS));
+    this.sweeper = setTimeout(() => this.sweepAfter(READ_TURNS, now), READ_MS);
+  }
+
+  /** While a call seems late, its answer gets up to so many further turns to be read. */
+  private sweepAfter(turns: number, now: number): void {
+    const seemsLate = [...this.pending.entries()].some(([, { deadline }]) => deadline <= now);
+    if (turns === 0 || !seemsLate) return this.sweep(now);
+    this.sweeper = setTimeout(() => this.sweepAfter(turns - 1, now));
   }
 
   /** Fails late calls. It is coarse, because callers have timers of their own. */
