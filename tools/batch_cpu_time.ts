@@ -1,6 +1,6 @@
 /**
  * The CPU time of a batch of tests, with that of the programs that its tests have started and
- * waited for. Chromium does not wait for its renderers, so their time is missing. Deno does not
+ * waited for. The time of Chromium's renderers is missing from that count. Deno does not
  * tell a parent what its child has used, so the batch writes its own count to a file as it ends.
  * Only Linux has that count, in `/proc/self/stat`.
  */

@@ -59,10 +59,14 @@ function batchesOf(files: readonly string[]): Batch[] {
   return [...alone, ...inTurn.values(), ...byRoom.values()].sort((a, b) => rankOf(a) - rankOf(b));
 }
 
+/**
+ * The batch's place in `LONGEST`. A folder there stands only for its unit tests: `lib/simulation/` must
+ * not put that folder's shorter long tests first.
+ */
 function rankOf([file = ""]: Batch): number {
-  const place = LONGEST.includes(file) || WHOLE_SYSTEM.test(file)
+  const place = WHOLE_SYSTEM.test(file)
     ? LONGEST.indexOf(file)
-    : LONGEST.findIndex((folder) => file.startsWith(folder));
+    : LONGEST.findIndex((start) => file.startsWith(start));
   return place === -1 ? LONGEST.length : place;
 }
 

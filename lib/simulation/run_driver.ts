@@ -3,7 +3,8 @@
  *
  * 1. safety: clients send requests while faults occur;
  * 2. healing: all faults end, and requests in progress may finish;
- * 3. liveness: the owners of every key must become equal within a time limit (see `healing.ts`).
+ * 3. liveness: the owners of every key must become equal within a time limit
+ *    (see `liveness_rounds.ts` and `healing.ts`).
  */
 import { resolveOptions } from "../dynamo/requests/request_options.ts";
 import { Ring } from "../dynamo/ring/ring.ts";

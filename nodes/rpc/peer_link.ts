@@ -57,7 +57,7 @@ const SILENCE_MS = 1_000;
 const SWEEP_MS = 100;
 /** How long a sweep lets answers be read. */
 const READ_MS = 10;
-/** Deno mostly reads a waiting answer in the first turn. On a loaded machine it has taken four. */
+/** Deno does not promise to read a socket between two timers, so a late answer gets many turns. */
 const READ_TURNS = 10;
 /** After a failed attempt to connect, calls wait this long and share the next attempt. */
 const RECONNECT_MS = 10;
