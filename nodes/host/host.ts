@@ -45,8 +45,11 @@ type Answer = (reply: Reply) => void;
 const TIMER_MS_MIN = 5;
 /** If a timer rings so late, this process was paused. */
 const PAUSE_MS = 50;
-/** After a pause nothing is due for so long. */
-const GRACE_MS = 50;
+/**
+ * After a pause nothing is due for so many of the shortest delays: 50 ms on an idle node. The grace counts
+ * turns of the event loop and not time, because a second pause would use up the time with nothing read.
+ */
+const GRACE_TURNS = 10;
 /** A node that is always busy must see its timers too, so a grace is not followed by the next one. */
 const GRACES_APART_MS = 1_000;
 /** The longest delay of setTimeout, in ms. A longer one is split into several. */
@@ -73,7 +76,8 @@ export class Host {
   private timer: ReturnType<typeof setTimeout> | undefined;
   /** Both in ms of `performance.now()`. `ringsAt` is infinite while no timer is set. */
   private ringsAt = Infinity;
-  private graceEnds = -Infinity;
+  private lastInGrace = -Infinity;
+  private graceTurnsLeft = 0;
   private stopped = false;
 
   /**
@@ -365,7 +369,7 @@ export class Host {
     // Under load a request comes first after a pause, and the replica replaces its overdue timer.
     this.beginGraceIfPaused(now);
     const dueMs = Math.ceil((at - this.now()) / 1_000);
-    const waitMs = Math.max(TIMER_MS_MIN, dueMs, Math.ceil(this.graceEnds - now));
+    const waitMs = this.graceTurnsLeft > 0 ? TIMER_MS_MIN : Math.max(TIMER_MS_MIN, dueMs);
     this.ringsAt = now + waitMs;
     if (waitMs > TIMER_MS_MAX) {
       this.timer = setTimeout(() => this.setTimer(id, at), TIMER_MS_MAX);
@@ -373,7 +377,13 @@ export class Host {
   }
 
   private ring(id: number, at: Micros): void {
-    if (this.beginGraceIfPaused(performance.now())) return this.setTimer(id, at);
+    const now = performance.now();
+    this.beginGraceIfPaused(now);
+    if (this.graceTurnsLeft > 0) {
+      this.graceTurnsLeft--;
+      this.lastInGrace = now;
+      return this.setTimer(id, at);
+    }
     this.ringsAt = Infinity;
     this.deliver({ kind: "timer", id });
   }
@@ -381,11 +391,10 @@ export class Host {
   /**
    * After a pause of the process, timers run before anything is read. So at first the answers are read
    * that came meanwhile, and peers that were paused too can answer: otherwise they would count as silent.
-   * Returns whether a grace has begun.
    */
-  private beginGraceIfPaused(now: number): boolean {
-    if (now - this.ringsAt <= PAUSE_MS || now - this.graceEnds <= GRACES_APART_MS) return false;
-    this.graceEnds = now + GRACE_MS;
-    return true;
+  private beginGraceIfPaused(now: number): void {
+    if (now - this.ringsAt <= PAUSE_MS || now - this.lastInGrace <= GRACES_APART_MS) return;
+    this.graceTurnsLeft = GRACE_TURNS;
+    this.lastInGrace = now;
   }
 }

@@ -186,9 +186,11 @@ Deno.test("a new timer replaces the old one", async () => {
 });
 
 Deno.test("after a pause of the process, answers that came meanwhile are read before a timer rings", async () => {
-  const sent = await Deno.makeTempFile();
-  const args = ["-c", 'read question; echo answer; echo >"$0"', sent];
-  const peer = new Deno.Command("sh", { args, stdin: "piped", stdout: "piped" }).spawn();
+  // The peer answers when the file has a question, and then empties it. So the test asks and pauses
+  // within one turn, and no timer can ring in between.
+  const question = await Deno.makeTempFile();
+  const args = ["-c", 'until [ -s "$0" ]; do sleep 0.01; done; echo answer; : >"$0"', question];
+  const peer = new Deno.Command("sh", { args, stdout: "piped" }).spawn();
   const answers = peer.stdout.getReader();
   const peers: PeerCaller = {
     call: async (_to, _request, _timeoutMs, answer) => {
@@ -212,15 +214,28 @@ Deno.test("after a pause of the process, answers that came meanwhile are read be
   );
   const host = new Host(replica, storeWith({}), peers, fail, () => {}, () => 0);
   host.client({ method: "get", key: "k" }, () => {});
-  const question = peer.stdin.getWriter();
-  await question.write(new TextEncoder().encode("\n"));
-  pause(200, () => Deno.statSync(sent).size > 0);
+  Deno.writeTextFileSync(question, "?");
+  pause(200, () => Deno.statSync(question).size === 0);
   await until(replica, "timer");
   deepEqual(replica.events.map(({ kind }) => kind), ["client", "reply", "timer"]);
-  await question.close();
   await answers.cancel();
   await peer.status;
-  await Deno.remove(sent);
+  await Deno.remove(question);
+});
+
+Deno.test("a second pause does not use up the grace: a message that needs four turns comes first", async () => {
+  const replica = new ScriptedReplica((event) =>
+    event.kind === "client" ? [{ kind: "timer", id: event.id, at: 0 }] : []
+  );
+  const host = new Host(replica, storeWith({}), NO_PEERS, fail, () => {}, () => 0);
+  host.client({ method: "get", key: "k" }, () => {});
+  for (let turn = 0; turn < 4; turn++) {
+    pause(100);
+    await new Promise((resolve) => setTimeout(resolve));
+  }
+  host.peer("n2", { method: "replica.get", key: "k" }, () => {});
+  await until(replica, "timer");
+  deepEqual(replica.events.map(({ kind }) => kind), ["client", "peer", "timer"]);
 });
 
 Deno.test("a pause is also noticed if a request replaces the overdue timer before it rings", async () => {
