@@ -2,9 +2,9 @@
 import { type Command, Option } from "commander";
 import { existsSync } from "node:fs";
 import { dirname, isAbsolute, join, resolve } from "node:path";
-import { DATE_ORDERS, type LineError } from "../lib/tables/measurements.ts";
-import type { CurveOptions } from "../lib/readers/curve_csv.ts";
 import { CURVE_FILE, parseCurve } from "../lib/random/load_curve.ts";
+import type { CurveOptions } from "../lib/readers/curve_csv.ts";
+import { DATE_ORDERS, type LineError } from "../lib/tables/measurements.ts";
 import { readUserFile } from "../nodes/system/user_file.ts";
 import { writeAll } from "./options.ts";
 import { addTableFlags, refuseTable } from "./table_flags.ts";

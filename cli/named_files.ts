@@ -1,10 +1,10 @@
 /** Reads the files that a scenario or an experiment names, and says what was taken from each. */
 import { dirname, resolve } from "node:path";
+import { Fields } from "../lib/config/fields.ts";
+import type { CurveOptions } from "../lib/readers/curve_csv.ts";
 import type { FileFields } from "../lib/readers/file_fields.ts";
 import { FILE_FIELDS, type FileField, type Files } from "../lib/readers/named_files.ts";
 import { LineError } from "../lib/tables/measurements.ts";
-import type { CurveOptions } from "../lib/readers/curve_csv.ts";
-import { Fields } from "../lib/config/fields.ts";
 import { readUserFile } from "../nodes/system/user_file.ts";
 import { writeAll } from "./options.ts";
 import { refuseTable } from "./table_flags.ts";

@@ -3,6 +3,10 @@
  * and quorums, by the WARS model of "Probabilistically Bounded Staleness" (VLDB 2012).
  */
 import { Option } from "commander";
+import { type Legs, parseLegs, PROFILES, SpecError } from "../lib/random/latency.ts";
+import { describeSamples, type SamplesSummary } from "../lib/readers/latencies/samples.ts";
+import type { SampleOptions } from "../lib/tables/measurements.ts";
+import { tableLines } from "../lib/text/table.ts";
 import { caveats, OWN_COORDINATOR, PATHS } from "../lib/wars/advice.ts";
 import { runWarsOnWorkers, TRIALS_MAX } from "../lib/wars/pool.ts";
 import {
@@ -13,8 +17,6 @@ import {
   type Target,
 } from "../lib/wars/quorum_choice.ts";
 import { type WarsReport, warsReport } from "../lib/wars/report.ts";
-import type { SampleOptions } from "../lib/tables/measurements.ts";
-import { describeSamples, type SamplesSummary } from "../lib/readers/latencies/samples.ts";
 import {
   allQuorums,
   type Quorum,
@@ -24,8 +26,6 @@ import {
   type WarsModel,
   type WarsTally,
 } from "../lib/wars/wars.ts";
-import { type Legs, parseLegs, PROFILES, SpecError } from "../lib/random/latency.ts";
-import { tableLines } from "../lib/text/table.ts";
 import { childUrl } from "../nodes/system/installation.ts";
 import { userCommand } from "./dynamo/user_command.ts";
 import {

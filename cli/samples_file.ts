@@ -1,8 +1,8 @@
 /** Files of measured latencies, and the flags that say how to read them. */
 import { type Command, InvalidArgumentError, Option } from "commander";
-import { type SampleOptions, TIME_SPANS } from "../lib/tables/measurements.ts";
-import { readSamples, SamplesError } from "../lib/readers/latencies/samples.ts";
 import { TIME_UNITS, type TimeUnit, timeUnitNamed } from "../lib/random/duration.ts";
+import { readSamples, SamplesError } from "../lib/readers/latencies/samples.ts";
+import { type SampleOptions, TIME_SPANS } from "../lib/tables/measurements.ts";
 import { readUserFile } from "../nodes/system/user_file.ts";
 import { EXIT_REFUSED, fail } from "./options.ts";
 import { addTableFlags, refuseTable } from "./table_flags.ts";

@@ -1,8 +1,8 @@
 /** What is asked for when a run is started, and the plan that is made from it. */
-import { experimentNamed } from "../lib/experiments/catalogue/catalogue.ts";
-import { customExperiment } from "../lib/experiments/questions/custom_experiment.ts";
-import type { Engine } from "../lib/experiments/experiment.ts";
 import { formatValue, type ParameterError, type ParameterValue } from "../lib/config/parameters.ts";
+import { experimentNamed } from "../lib/experiments/catalogue/catalogue.ts";
+import type { Engine } from "../lib/experiments/experiment.ts";
+import { customExperiment } from "../lib/experiments/questions/custom_experiment.ts";
 import type { RunPlan } from "../lib/experiments/run_plan.ts";
 
 interface PlanRequest {

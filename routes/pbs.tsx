@@ -8,8 +8,8 @@ import {
   questionOf,
   SEED,
 } from "../islands/pbs/pbs_model.ts";
-import { runWars } from "../lib/wars/wars.ts";
 import { SeededRandom } from "../lib/random/seeded.ts";
+import { runWars } from "../lib/wars/wars.ts";
 import { define, type RouteContext } from "../server/define.ts";
 import type { PageResponse } from "../server/fresh/fresh.ts";
 import { readForm } from "../server/pages/forms.ts";

@@ -4,8 +4,8 @@
  */
 import { join } from "node:path";
 import { LESSONS } from "../server/pages/lessons.ts";
-import { launchBrowser } from "../tests/support/browser.ts";
 import { startDashboard } from "../tests/dashboard/dashboard_process.ts";
+import { launchBrowser } from "../tests/support/browser.ts";
 import { PROJECT } from "./set_up.ts";
 
 const VIEWPORT = { width: 540, height: 360 };

@@ -4,8 +4,8 @@
  */
 import { join } from "node:path";
 import type { Page } from "playwright-core";
-import { launchBrowser } from "../tests/support/browser.ts";
 import { startDashboard } from "../tests/dashboard/dashboard_process.ts";
+import { launchBrowser } from "../tests/support/browser.ts";
 import { fail, PROJECT, run } from "./set_up.ts";
 
 const VIEWPORT = { width: 1280, height: 720 };

@@ -1,8 +1,8 @@
 /** The speed of the WARS model on one core, with N=3 and one quorum, as in `deno task pbs`. */
 import process from "node:process";
-import { runWars } from "../../lib/wars/wars.ts";
 import { parseLegs } from "../../lib/random/latency.ts";
 import { SeededRandom } from "../../lib/random/seeded.ts";
+import { runWars } from "../../lib/wars/wars.ts";
 
 export interface ModelRow {
   readonly legs: string;

@@ -1,9 +1,9 @@
 /** Reads the file that a student saved at `/learn`: the work as JSON, or only the answers as CSV. */
 import { WORK_FORMAT } from "../../islands/lesson/progress.ts";
-import { readCsv } from "../../lib/tables/csv.ts";
-import { fileText } from "../../lib/file_text.ts";
 import { Fields } from "../../lib/config/fields.ts";
+import { fileText } from "../../lib/file_text.ts";
 import { parseJsonText } from "../../lib/simulation/scenario/json_text.ts";
+import { readCsv } from "../../lib/tables/csv.ts";
 
 /** An answer, or an attempt at a task. The fields besides `lesson` are checked when it is judged. */
 export interface Entry {

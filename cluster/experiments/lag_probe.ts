@@ -2,11 +2,11 @@
 import { attemptHttp } from "../../lib/client/http.ts";
 import { rounded } from "../../lib/experiments/experiment.ts";
 import type { Lag } from "../../lib/experiments/figures/lag.ts";
-import { LatencyRecorder } from "../../lib/stats/histogram.ts";
 import { legDelayMs, LEGS, parseDistribution, parseLegs } from "../../lib/random/latency.ts";
 import { SeededRandom } from "../../lib/random/seeded.ts";
 import { ZoneLatency } from "../../lib/random/zone_latency.ts";
 import type { Scenario } from "../../lib/simulation/scenario/scenario.ts";
+import { LatencyRecorder } from "../../lib/stats/histogram.ts";
 import type { RunningCluster } from "../launcher/launcher.ts";
 
 const APART_MS = 25;

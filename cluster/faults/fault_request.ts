@@ -1,9 +1,9 @@
 /** The faults that processes can have, and the body of `PUT /faults` that follows from them. */
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
+import { CLIENTS, isLinkFault, type MachineFault } from "../../lib/faults/faults.ts";
 import type { LastingLinkFault } from "../../lib/node_api/faults.ts";
 import { DISK_SLOW_MS_MAX } from "../../lib/node_api/limits.ts";
 import { parseDistribution } from "../../lib/random/latency.ts";
-import { CLIENTS, isLinkFault, type MachineFault } from "../../lib/faults/faults.ts";
 import type { Scenario } from "../../lib/simulation/scenario/scenario.ts";
 import type { FaultRequest } from "../../nodes/faults/fault_settings.ts";
 import type { UnsupportedKind } from "./support.ts";

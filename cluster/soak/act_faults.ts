@@ -1,6 +1,6 @@
 /** Translates the acts of a soak that last for a while into the scenario's faults. */
-import type { SeededRandom } from "../../lib/random/seeded.ts";
 import { type FaultName, kindsNamed } from "../../lib/faults/fault_aliases.ts";
+import type { SeededRandom } from "../../lib/random/seeded.ts";
 import { drawFault, plainDice } from "../../lib/simulation/scenario/swarm_faults.ts";
 import type { ProcessFault } from "../faults/fault_request.ts";
 

@@ -13,8 +13,8 @@ import {
   withZones,
 } from "../../lib/choose/question.ts";
 import { answerFor, assumptionsFor, commandFor, partsFor } from "../../lib/choose/words.ts";
-import type { SummaryPart } from "../../lib/experiments/experiment.ts";
 import { ParameterError } from "../../lib/config/parameters.ts";
+import type { SummaryPart } from "../../lib/experiments/experiment.ts";
 import { commandLine, quoted } from "../../lib/text/command.ts";
 
 export type ChoiceView =

@@ -1,6 +1,6 @@
 /** The changes that a task allows. The page offers only these, and the judge refuses any other. */
-import type { Fault } from "../../lib/faults/faults.ts";
 import type { Fields } from "../../lib/config/fields.ts";
+import type { Fault } from "../../lib/faults/faults.ts";
 import type { Scenario } from "../../lib/simulation/scenario/scenario.ts";
 import { operationsOf } from "../../lib/simulation/scenario/script.ts";
 import {

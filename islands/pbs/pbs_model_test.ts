@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { runWars } from "../../lib/wars/wars.ts";
 import { SeededRandom } from "../../lib/random/seeded.ts";
+import { runWars } from "../../lib/wars/wars.ts";
 import { latencyFromSamples } from "./measured_samples.ts";
 import {
   answerOf,

@@ -1,8 +1,8 @@
 /** All R and W of one N, each with its figures and whether it meets the target. */
 import { Table } from "../../components/table.tsx";
+import { formatMs } from "../../lib/text/format.ts";
 import type { QuorumFigures } from "../../lib/wars/quorum_choice.ts";
 import type { Quorum } from "../../lib/wars/wars.ts";
-import { formatMs } from "../../lib/text/format.ts";
 import { type PbsAnswer, percent } from "./pbs_model.ts";
 
 interface QuorumGridProps {

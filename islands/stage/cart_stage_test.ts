@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { describeNode } from "../../components/stage/scene.ts";
 import { runScenario } from "../../lib/simulation/run.ts";
-import { staged } from "./testing/time_machine.ts";
 import { EXAMPLES } from "../time_machine/examples.ts";
 import { Scenes } from "../time_machine/scene.ts";
 import { storyOf, troubleOf } from "../time_machine/story.ts";
 import { figuresOf } from "./figures.ts";
 import { ACTS_MAX, FIRST_PLOT, PlotError, queryOf, readPlot, turned } from "./plot.ts";
+import { staged } from "./testing/time_machine.ts";
 
 /** The page after these clicks, such as `split add.Ann`. */
 async function after(clicks: string, query = "", isStill = true) {

@@ -1,6 +1,6 @@
 /** What the clients of a run have met up to an instant, each with the latest example. */
-import { quantileOf } from "../../lib/stats/intervals.ts";
 import type { Mark, MarkKind } from "../../lib/simulation/time_machine/marks.ts";
+import { quantileOf } from "../../lib/stats/intervals.ts";
 import { formatCount, formatMs } from "../../lib/text/format.ts";
 import type { OperationView, RunView } from "../time_machine/protocol.ts";
 

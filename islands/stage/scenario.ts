@@ -1,7 +1,7 @@
 /** The scenario that a plot stands for. The same plot always gives the same run. */
 import type { NodeAct } from "../../components/stage/node_acts.ts";
-import { SeededRandom } from "../../lib/random/seeded.ts";
 import type { Fault } from "../../lib/faults/faults.ts";
+import { SeededRandom } from "../../lib/random/seeded.ts";
 import type { ScenarioInput } from "../../lib/simulation/scenario/scenario.ts";
 import type { ScriptedOperation } from "../../lib/simulation/workload/workload_plan.ts";
 import { listed } from "../../lib/text/format.ts";

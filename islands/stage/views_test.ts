@@ -11,9 +11,9 @@ import { beliefsOf } from "../pictures/gossip.tsx";
 import { hasArrived, keyMovesOf } from "../pictures/key_moves.ts";
 import { comparisonsFor, treesOf } from "../pictures/trees.ts";
 import { versionsOf } from "../pictures/versions.tsx";
-import { staged } from "./testing/time_machine.ts";
 import { Scenes } from "../time_machine/scene.ts";
 import { STOCK } from "./stock.ts";
+import { staged } from "./testing/time_machine.ts";
 import { ViewPanel, ViewTabs } from "./view_tabs.tsx";
 import { readView, VIEWS } from "./views.ts";
 

@@ -3,8 +3,8 @@
  * at the end of the scenario's list, so the latest can be taken back. An edit near the end of
  * the run makes the run longer.
  */
-import type { MessageLeg } from "../../lib/random/latency.ts";
 import type { Fault } from "../../lib/faults/faults.ts";
+import type { MessageLeg } from "../../lib/random/latency.ts";
 import type { Scenario } from "../../lib/simulation/scenario/scenario.ts";
 import { operationsOf } from "../../lib/simulation/scenario/script.ts";
 import { withRoomFor } from "../../lib/simulation/time_machine/room.ts";

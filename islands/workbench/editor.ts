@@ -1,8 +1,8 @@
 /** The question while it is edited: by controls, as JSON, or by dropped files. */
 import { batch, computed, signal } from "@preact/signals";
 import type { RunView } from "../../contract/run_api.ts";
-import type { Value } from "../../lib/experiments/questions/varied.ts";
 import { Fields, ScenarioError } from "../../lib/config/fields.ts";
+import type { Value } from "../../lib/experiments/questions/varied.ts";
 import { parseJsonText } from "../../lib/simulation/scenario/json_text.ts";
 import type { Bench } from "./bench.ts";
 import { type Control, controlsOf } from "./controls.ts";

@@ -1,5 +1,4 @@
 /** What `choose` is asked: a network, a load and targets. */
-import { forAllMessages, parseLegs, SpecError } from "../random/latency.ts";
 import {
   choice,
   decimal,
@@ -9,6 +8,7 @@ import {
   readParameters,
   type Values,
 } from "../config/parameters.ts";
+import { forAllMessages, parseLegs, SpecError } from "../random/latency.ts";
 
 /** From the mildest to the worst. */
 export const FAILURES = ["none", "node", "zone"] as const;

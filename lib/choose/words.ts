@@ -1,8 +1,8 @@
 /** The advice in sentences and tables, the same in a terminal and on the page. */
 import { clusterConfig } from "../dynamo/types/config.ts";
+import type { Row, SummaryPart } from "../tables/rows.ts";
 import { commandLine, quoted } from "../text/command.ts";
 import { formatCount, formatMs, formatShare, formatSpan, listed, plural } from "../text/format.ts";
-import type { Row, SummaryPart } from "../tables/rows.ts";
 import {
   type Advice,
   type Candidate,

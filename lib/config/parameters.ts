@@ -3,11 +3,11 @@
  * `--set name=value` and the dashboard's forms supply text. An error names the parameter, its value
  * and what is allowed.
  */
-import type { ParameterInput } from "./parameter_input.ts";
 import { N_MAX } from "../dynamo/types/config.ts";
 import { withoutUnit } from "../random/duration.ts";
 import { parseLegs, SpecError } from "../random/latency.ts";
 import { CURVE_FORMAT, parseCurve } from "../random/load_curve.ts";
+import type { ParameterInput } from "./parameter_input.ts";
 
 /** What is wrong with one parameter; null: with the request as a whole. */
 interface ParameterIssue {

@@ -1,7 +1,7 @@
 /** Finds the experiment of a run: in the catalogue, or described by the run itself. */
 import { experimentNamed, prepare } from "./catalogue/catalogue.ts";
-import { customExperiment } from "./questions/custom_experiment.ts";
 import type { Experiment, Prepared } from "./experiment.ts";
+import { customExperiment } from "./questions/custom_experiment.ts";
 import type { RunPlan } from "./run_plan.ts";
 
 /** Throws `ParameterError`. */

@@ -5,9 +5,9 @@
  * simulator (clogging, pauses, faulty sectors). A fault has a start time, and many have a duration. Every
  * number has a bound.
  */
+import { Fields, ScenarioError } from "../config/fields.ts";
 import { NAME_PATTERN, NAME_RULE } from "../dynamo/types/config.ts";
 import { MESSAGE_LEGS, type MessageLeg } from "../random/latency.ts";
-import { Fields, ScenarioError } from "../config/fields.ts";
 
 /** What happens to a message that meets a partition. */
 export type CutMode =

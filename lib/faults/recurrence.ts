@@ -4,9 +4,9 @@
  * Nobody knows beforehand how long a run takes, so occurrences are drawn as they are asked for. They
  * depend on the scenario alone. So a driver, its clients and the checkers all find the same ones.
  */
+import { type Fields, ScenarioError } from "../config/fields.ts";
 import { pick } from "../dynamo/types/random.ts";
 import { SeededRandom } from "../random/seeded.ts";
-import { type Fields, ScenarioError } from "../config/fields.ts";
 import {
   ANY_NODE,
   DURATION_MS_MAX,

@@ -1,7 +1,7 @@
 /** What a load found, for the cluster's page and the report: a sentence, warnings and a table. */
-import { formatCount, plural } from "../text/format.ts";
 import type { Cell } from "../experiments/experiment.ts";
 import type { LoadFigures } from "../experiments/workload/tally.ts";
+import { formatCount, plural } from "../text/format.ts";
 import type { LoadFindings } from "./load_run.ts";
 import { measuredText, msText, percentText } from "./text.ts";
 import type { ThresholdResult } from "./thresholds.ts";

@@ -4,8 +4,8 @@
  * refuses at once must not look fast. So each figure is the higher of two: that of all operations, and
  * that of the successful ones.
  */
-import { LatencyRecorder, type LatencySummary, RECORDED_MS_MAX } from "../stats/histogram.ts";
 import { type LoadFigures, type RequestOutcome, Tally } from "../experiments/workload/tally.ts";
+import { LatencyRecorder, type LatencySummary, RECORDED_MS_MAX } from "../stats/histogram.ts";
 
 /** Null if nothing succeeded. */
 export function higherOf(ofSuccesses: number | null, ofAll: number | null): number | null {

@@ -1,7 +1,7 @@
 /** What is left of a load test: one JSON object, from which tables, plots and the HTML page are made. */
 import type { Cell, Row } from "../experiments/experiment.ts";
-import { rowsToCsv } from "../tables/csv.ts";
 import type { LoadFigures } from "../experiments/workload/tally.ts";
+import { rowsToCsv } from "../tables/csv.ts";
 import type { LoadFindings } from "./load_run.ts";
 import type { LoadedCluster } from "./loaded_cluster.ts";
 import type { LoadSettings } from "./settings.ts";

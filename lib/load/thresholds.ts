@@ -1,6 +1,6 @@
 /** Limits that a load must keep: `p99<50ms`, `get.p99.9<=0.2s`, `errors<0.1%`, `rate>450`. */
-import { durationMs } from "../random/duration.ts";
 import { isRead, type Operation } from "../experiments/workload/mixes.ts";
+import { durationMs } from "../random/duration.ts";
 import { LoadTally } from "./load_tally.ts";
 
 type Comparison = "<" | "<=" | ">" | ">=";

@@ -3,8 +3,8 @@
  * too many seconds, neighbours are merged and the intervals are twice as long from then on. So a load
  * of any length has a bounded number of points.
  */
-import { LatencyRecorder } from "../stats/histogram.ts";
 import type { Operation } from "../experiments/workload/mixes.ts";
+import { LatencyRecorder } from "../stats/histogram.ts";
 import { higherOf } from "./load_tally.ts";
 
 export interface LoadPoint {

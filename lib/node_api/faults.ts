@@ -1,12 +1,12 @@
 /** The bodies of `/faults`. `nodes/faults/fault_settings.ts` says what the faults do. */
 import * as z from "zod";
-import { MESSAGE_LEGS } from "../random/latency.ts";
 import {
   CUT_MODES,
   DURATION_MS_MAX,
   type LinkFault as TimedLinkFault,
   PRIORITY_CHANGES_MAX,
 } from "../faults/faults.ts";
+import { MESSAGE_LEGS } from "../random/latency.ts";
 import {
   checkedByHandler,
   type FieldsOf,

@@ -3,10 +3,10 @@
  * hangs on a request: it begins with that request or just after it, and stays with it when others go.
  */
 import { pick, shuffled } from "../dynamo/types/random.ts";
-import { SeededRandom } from "../random/seeded.ts";
-import { faultsAt } from "../simulation/aim/acts.ts";
 import { CLIENTS, type Fault, FAULT_KINDS, type FaultKind, FAULTS } from "../faults/faults.ts";
 import { US_PER_MS, usOf } from "../faults/link_rules.ts";
+import { SeededRandom } from "../random/seeded.ts";
+import { faultsAt } from "../simulation/aim/acts.ts";
 import { chance, drawFault, integer, plainDice } from "../simulation/scenario/swarm_faults.ts";
 import type { ScriptedOperation } from "../simulation/workload/workload_plan.ts";
 import { membersOf } from "./cluster.ts";

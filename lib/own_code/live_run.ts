@@ -3,11 +3,11 @@
  * its own and is added to the scenario, so the scenario repeats the run without the program.
  */
 import { routerOf } from "../client/ambient.ts";
+import { Fields } from "../config/fields.ts";
 import { EventQueue } from "../dynamo/util/event_queue.ts";
 import { type Fault, FAULTS_MAX, readFault } from "../faults/faults.ts";
 import { US_PER_MS, usOf } from "../faults/link_rules.ts";
 import { Run, type RunResult } from "../simulation/run.ts";
-import { Fields } from "../config/fields.ts";
 import type { Scenario } from "../simulation/scenario/scenario.ts";
 import type { Operation } from "../simulation/workload/history.ts";
 import { readScripted, type ScriptedOperation } from "../simulation/workload/workload_plan.ts";

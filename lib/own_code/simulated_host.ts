@@ -3,10 +3,12 @@ import { bytesOfBase64 as decoded } from "../client/base64.ts";
 import type { ClientHost, Reply } from "../client/host.ts";
 import type { NodeRequest } from "../client/http.ts";
 import { type Refusal, refused } from "../client/results.ts";
+import { ScenarioError } from "../config/fields.ts";
 import type { ClientReply, ErrorReply } from "../dynamo/types/client_messages.ts";
 import { VALUE_BYTES_MAX } from "../dynamo/types/config.ts";
 import type { ListReply } from "../dynamo/types/listing.ts";
 import type { CausalContext, Version } from "../dynamo/versions/versions.ts";
+import { DURATION_MS_MAX } from "../faults/faults.ts";
 import { allowOf, wrongMethod } from "../node_api/http/allow.ts";
 import {
   CACHE_CONTROL,
@@ -37,8 +39,6 @@ import {
 import { LIST_PATH, listAnswer, readListRequest } from "../node_api/http/listing.ts";
 import { type Target, TargetError, targetOf } from "../node_api/http/request_target.ts";
 import type { SeededRandom } from "../random/seeded.ts";
-import { DURATION_MS_MAX } from "../faults/faults.ts";
-import { ScenarioError } from "../config/fields.ts";
 import type { Operation } from "../simulation/workload/history.ts";
 import type { ScriptedOperation } from "../simulation/workload/workload_plan.ts";
 import { charactersOf, textIn } from "../text/bytes.ts";

@@ -14,12 +14,12 @@ import {
   nameOf,
   numbersOf,
 } from "../tables/columns.ts";
-import { type Format, formatOf } from "./latencies/formats.ts";
 import { type DateOrder, LineError, type SampleOptions } from "../tables/measurements.ts";
 import { plainText, readTable, type Table } from "../tables/table.ts";
-import { refusalOf } from "./latencies/unknown_format.ts";
 import { curveColumns, timeText } from "./curve_columns.ts";
 import { type TimeCell, timesOf } from "./curve_times.ts";
+import { type Format, formatOf } from "./latencies/formats.ts";
+import { refusalOf } from "./latencies/unknown_format.ts";
 
 /** What the user says where a file is ambiguous. */
 export interface CurveOptions extends Omit<SampleOptions, "unit" | "times"> {

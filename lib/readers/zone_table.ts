@@ -1,6 +1,6 @@
 /** Finds the cells of a table of latencies between regions: a grid, or one pair a row. */
-import type { CsvLine } from "../tables/csv.ts";
 import { hasShortUnit, isMissing, isQuantity, namesLatency, wordsOf } from "../tables/cells.ts";
+import type { CsvLine } from "../tables/csv.ts";
 import { LineError } from "../tables/measurements.ts";
 import { someOf } from "./file_fields.ts";
 import { SEPARATORS, trialCells } from "./text_rows.ts";

@@ -3,8 +3,8 @@
  * with every acknowledged write that has survived. What the findings say of the cost is measured too.
  */
 import assert from "node:assert/strict";
-import { TEST_SEED } from "../../tests/support/seed.ts";
 import { SimulatedSite } from "../../tests/simulator/simulated_site.ts";
+import { TEST_SEED } from "../../tests/support/seed.ts";
 import { positionOf } from "../dynamo/ring/position.ts";
 import { below } from "../dynamo/types/random.ts";
 import { risksOf } from "../health/risks.ts";

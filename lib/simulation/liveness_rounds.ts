@@ -1,4 +1,5 @@
 /** The rounds of a run's liveness phase: what each round reads, and whether another must follow. */
+import { copyFields } from "../copy_fields.ts";
 import { acceptLoss } from "./cluster_view.ts";
 import { divergentKeys, hintsHeld, keysToRead, longPasts, tombstonesLeft } from "./healing.ts";
 import type { Scenario } from "./scenario/scenario.ts";
@@ -6,7 +7,6 @@ import { mustReap, unrest, unsettled } from "./unfinished.ts";
 import type { PlannedOperation } from "./workload/clients.ts";
 import { switchOffStranded } from "./world/membership_orders.ts";
 import type { World } from "./world/world.ts";
-import { copyFields } from "../copy_fields.ts";
 
 export class LivenessRounds {
   /** The number of rounds so far. */

@@ -2,8 +2,8 @@
  * The one rule for columns, of latencies or of loads. A column is taken unasked only if it is the only
  * one with a fitting name, or the only one that could be meant. Otherwise the user must say.
  */
-import type { CsvLine } from "./csv.ts";
 import { headOf, isMissing, isQuantity, numberOf, quantityOf, wordsOf } from "./cells.ts";
+import type { CsvLine } from "./csv.ts";
 import { LineError } from "./measurements.ts";
 import { requireFewColumns, type Table } from "./table.ts";
 

@@ -4,8 +4,8 @@
  * Cells take many times the memory of their text. So a table keeps only its first rows, and reads the
  * others again for each scan.
  */
-import { CsvError, type CsvLine, readCsv } from "./csv.ts";
 import { countsUp, headOf, isMissing, isQuantity, namesAllLegs, namesLatency } from "./cells.ts";
+import { CsvError, type CsvLine, readCsv } from "./csv.ts";
 import { LineError } from "./measurements.ts";
 import { shareOf } from "./percentiles.ts";
 

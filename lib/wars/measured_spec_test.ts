@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { parseLegs, SPEC_CHARACTERS_MAX } from "../random/latency.ts";
 import { SeededRandom } from "../random/seeded.ts";
-import { measuredSpec } from "./measured_spec.ts";
 import { readSamples } from "../readers/latencies/samples.ts";
+import { measuredSpec } from "./measured_spec.ts";
 import { allQuorums, runWars } from "./wars.ts";
 
 /** Four columns with long tails, as measured in production. */

@@ -16,8 +16,8 @@
 import type { Legs } from "../random/latency.ts";
 import { LEGS } from "../random/latency.ts";
 import type { SeededRandom } from "../random/seeded.ts";
-import { requireWhole } from "../whole_numbers.ts";
 import { QuantileSketch } from "../stats/quantile_sketch.ts";
+import { requireWhole } from "../whole_numbers.ts";
 import { type BlockSampler, blockSampler } from "./block_sampler.ts";
 import { kthMean, kthQuantile, type Replicas } from "./order_statistics.ts";
 import { RandomWords } from "./random_words.ts";

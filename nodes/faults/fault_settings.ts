@@ -8,11 +8,11 @@
  * `links` are faults of single links, written as in a scenario (`link_faults.ts`). `partition` and
  * `links` may name members and the nodes listed in `strangers`, for example a node that joins later.
  */
+import { ScenarioError } from "../../lib/config/fields.ts";
 import { ConfigError, requireOneOf } from "../../lib/dynamo/types/config.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { NodeApi, Shape } from "../../lib/node_api/routes.ts";
 import { parseLegs, SpecError } from "../../lib/random/latency.ts";
-import { ScenarioError } from "../../lib/config/fields.ts";
 import { readLinkFaults } from "./link_faults.ts";
 
 export type FaultSettings = Omit<Shape<"Faults">, "injected">;

@@ -3,11 +3,11 @@
  * `--allow-faults` has this object.
  */
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
+import type { InTransit } from "../../lib/faults/link_rules.ts";
+import type { NetworkCounters } from "../../lib/faults/network.ts";
 import type { LastingLinkFault } from "../../lib/node_api/faults.ts";
 import { type Legs, parseLegs } from "../../lib/random/latency.ts";
 import type { SeededRandom } from "../../lib/random/seeded.ts";
-import type { InTransit } from "../../lib/faults/link_rules.ts";
-import type { NetworkCounters } from "../../lib/faults/network.ts";
 import { type FaultSettings, NO_FAULTS } from "./fault_settings.ts";
 import { LinkFaults, type VerdictHandlers } from "./link_faults.ts";
 

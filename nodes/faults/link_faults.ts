@@ -5,13 +5,13 @@
  * A node judges the calls that it makes and their answers. When every node of a cluster has the same
  * faults, each message between them is judged exactly once.
  */
+import { Fields, ScenarioError } from "../../lib/config/fields.ts";
+import { LINK_KINDS, type LinkFault, readFault } from "../../lib/faults/faults.ts";
+import { type InTransit, ruleOf } from "../../lib/faults/link_rules.ts";
+import { Network, type NetworkCounters } from "../../lib/faults/network.ts";
 import type { LastingLinkFault } from "../../lib/node_api/faults.ts";
 import { parseDistribution, parseLegs } from "../../lib/random/latency.ts";
 import type { SeededRandom } from "../../lib/random/seeded.ts";
-import { LINK_KINDS, type LinkFault, readFault } from "../../lib/faults/faults.ts";
-import { type InTransit, ruleOf } from "../../lib/faults/link_rules.ts";
-import { Fields, ScenarioError } from "../../lib/config/fields.ts";
-import { Network, type NetworkCounters } from "../../lib/faults/network.ts";
 
 const LINK_FAULTS_MAX = 64;
 

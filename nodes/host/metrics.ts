@@ -14,8 +14,8 @@ import {
   withDeprecatedFields,
 } from "../../lib/deprecated_names.ts";
 import type { Counters } from "../../lib/dynamo/counters.ts";
-import type { Durations } from "../../lib/stats/latency_counts.ts";
 import { WARNING_CODES } from "../../lib/health/warnings.ts";
+import type { Durations } from "../../lib/stats/latency_counts.ts";
 import { VERSION } from "../system/version.ts";
 import { ownLosses } from "./loss.ts";
 import type { NodeService } from "./node_service.ts";

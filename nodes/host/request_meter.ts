@@ -6,6 +6,7 @@
 import { LoadCounter } from "../../lib/autoscale/load_counter.ts";
 import type { ClientReply, ClientRequest } from "../../lib/dynamo/types/client_messages.ts";
 import type { Observation } from "../../lib/dynamo/types/observations.ts";
+import type { Shape } from "../../lib/node_api/routes.ts";
 import {
   addDuration,
   BOUNDS_MS,
@@ -13,7 +14,6 @@ import {
   type LatencyCounts,
   latencyCounts,
 } from "../../lib/stats/latency_counts.ts";
-import type { Shape } from "../../lib/node_api/routes.ts";
 
 /** The upper bounds of Prometheus' buckets, ms: some of {@link BOUNDS_MS}. */
 const METRIC_BOUNDS_MS: readonly number[] = [

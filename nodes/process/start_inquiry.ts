@@ -1,6 +1,9 @@
 /** Gathers the facts for `start_decision.ts` from a node's peers, until they allow a start. */
 import { setTimeout as pause } from "node:timers/promises";
 import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
+import type { NodeFlags } from "../config/flags.ts";
+import { HOST_DEFAULT } from "../config/own_address.ts";
+import { freePortOn } from "../system/ports.ts";
 import {
   askCluster,
   askClusterOf,
@@ -11,17 +14,14 @@ import {
 } from "./ask_peers.ts";
 import type { PeerAnswer, StartFacts } from "./cluster_choice.ts";
 import type { DiskMemory } from "./disk_memory.ts";
-import type { NodeFlags } from "../config/flags.ts";
 import { candidateOf } from "./founding.ts";
 import type { KnownPeersFile } from "./known_peers.ts";
 import type { NodeLog, NodeOptions } from "./node.ts";
 import type { NodeStore } from "./node_store.ts";
-import { HOST_DEFAULT } from "../config/own_address.ts";
 import { requireOwnUrl } from "./own_url.ts";
 import { decideStart, type NodeSetup } from "./start_decision.ts";
 import { StartError } from "./start_error.ts";
 import type { WaitingServer } from "./waiting_server.ts";
-import { freePortOn } from "../system/ports.ts";
 
 const ASK_AGAIN_MS = 250;
 

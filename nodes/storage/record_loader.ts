@@ -5,8 +5,8 @@ import { type Document, isSameFrame, type KvDocuments } from "./deno_kv/kv_docum
 import { storageErrorOf } from "./deno_kv/kv_errors.ts";
 import { type Address, positionAt } from "./format/record_address.ts";
 import { type Manifest, UnreadableFrame } from "./format/record_frame.ts";
-import type { RecordMemory } from "./record_memory.ts";
 import { joinRecord } from "./format/record_values.ts";
+import type { RecordMemory } from "./record_memory.ts";
 import { type RecordStore, StorageError, type UnreadableRecord } from "./storage.ts";
 
 interface LoadingStore extends Pick<RecordStore, "load"> {

@@ -2,10 +2,10 @@
 import { z } from "@hono/zod-openapi";
 import { isUnsupported, UNSUPPORTED } from "../../cluster/faults/support.ts";
 import { DIRECTIONS, DISK_FAULTS, LINK_FAULTS } from "../../contract/api.ts";
-import { DISK_SLOW_MS_MAX } from "../../lib/node_api/limits.ts";
+import { Fields, ScenarioError } from "../../lib/config/fields.ts";
 import { type FaultName, kindsNamed } from "../../lib/faults/fault_aliases.ts";
 import { FAULT_KINDS, FAULTS, LINK_KINDS, readFault } from "../../lib/faults/faults.ts";
-import { Fields, ScenarioError } from "../../lib/config/fields.ts";
+import { DISK_SLOW_MS_MAX } from "../../lib/node_api/limits.ts";
 import { suggestion } from "../../lib/text/suggestion.ts";
 import { ClusterParams, formatValue, mustBe, numberFrom, oneOf, text } from "./schemas.ts";
 

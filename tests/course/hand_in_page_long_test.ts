@@ -6,8 +6,8 @@ import { LADDER } from "../../cli/exercise/ladder.ts";
 import type { Lesson } from "../../islands/lesson/lesson.ts";
 import { LESSONS } from "../../server/pages/lessons.ts";
 import { checkPage, hydrated, testInBrowser } from "../dashboard/dashboard_session.ts";
-import { grade } from "./hand_ins.ts";
 import { withDirectory } from "../support/live_cluster.ts";
+import { grade } from "./hand_ins.ts";
 
 const button = (page: Page, name: string | RegExp) =>
   page.getByRole("button", { name, exact: true });

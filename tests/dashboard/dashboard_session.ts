@@ -4,8 +4,8 @@ import axe from "axe-core";
 import type { Browser, BrowserContext, Page } from "playwright-core";
 import type { TabId } from "../../islands/cluster/cluster_model.ts";
 import { browserTest, launchBrowser } from "../support/browser.ts";
-import { type Dashboard, startDashboard } from "./dashboard_process.ts";
 import { PATIENCE_MS } from "../support/until.ts";
+import { type Dashboard, startDashboard } from "./dashboard_process.ts";
 
 interface Session {
   readonly dashboard: Dashboard;

@@ -1,5 +1,7 @@
 /** The cluster that `deno task start` brings along, in a real browser. */
 import assert from "node:assert/strict";
+import { runOwn } from "../support/programs.ts";
+import { until } from "../support/until.ts";
 import { startDashboard } from "./dashboard_process.ts";
 import {
   get,
@@ -11,8 +13,6 @@ import {
   startLoad,
   testInBrowser,
 } from "./dashboard_session.ts";
-import { runOwn } from "../support/programs.ts";
-import { until } from "../support/until.ts";
 
 testInBrowser("the demo cluster", [], {
   "siblings are shown side by side with their history, and one write reconciles them": async (

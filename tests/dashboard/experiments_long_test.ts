@@ -1,9 +1,9 @@
 /** Experiments in a real browser, with the processes that compute them. */
 import assert from "node:assert/strict";
 import type { Page } from "playwright-core";
+import { runOwn } from "../support/programs.ts";
 import { startDashboard } from "./dashboard_process.ts";
 import { checkFirstScreen, checkPage, hydrated, inBrowser } from "./dashboard_session.ts";
-import { runOwn } from "../support/programs.ts";
 
 const LOOKS = [
   { name: "light", colorScheme: "light" as const, viewport: { width: 1280, height: 860 } },

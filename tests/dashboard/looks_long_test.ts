@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { jsonInit } from "../../contract/ask_api.ts";
 import { TABS } from "../../islands/cluster/cluster_model.ts";
+import { until } from "../support/until.ts";
 import {
   checkLightAndDark,
   get,
@@ -13,7 +14,6 @@ import {
   putSibling,
   startLoad,
 } from "./dashboard_session.ts";
-import { until } from "../support/until.ts";
 
 Deno.test("axe finds no violation, and no content is too wide, in light, dark and narrow windows", async () => {
   await inBrowser([], async ({ open, dashboard }) => {

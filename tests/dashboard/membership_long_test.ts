@@ -4,8 +4,8 @@ import type { Page } from "playwright-core";
 import type { ClusterDetail } from "../../contract/api.ts";
 import { Ring } from "../../lib/dynamo/ring/ring.ts";
 import { formatRanges, formatShare, plural } from "../../lib/text/format.ts";
-import { checkPage, get, hydrated, inBrowser, openTab } from "./dashboard_session.ts";
 import { until } from "../support/until.ts";
+import { checkPage, get, hydrated, inBrowser, openTab } from "./dashboard_session.ts";
 
 const ACCEPT_LOSS = ".lost summary:has-text('Accept the loss')";
 const inMenu = (label: string) => `.node-menu button:text-is('${label}')`;

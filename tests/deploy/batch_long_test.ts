@@ -2,10 +2,10 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { shardOf } from "../../cli/shards.ts";
-import { verdictOf } from "./deploy_files.ts";
 import { withDirectory } from "../support/live_cluster.ts";
 import { runOwn } from "../support/programs.ts";
 import { PROJECT } from "../support/sources.ts";
+import { verdictOf } from "./deploy_files.ts";
 
 function dynamo(cwd: string, [name, ...args]: readonly string[], index?: number) {
   const env = { SLURM_ARRAY_TASK_ID: "", JOB_COMPLETION_INDEX: `${index ?? ""}` };

@@ -5,10 +5,10 @@
  */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { broken, deployFile } from "./deploy_files.ts";
-import { type Kubectl, withControlPlane } from "./kubernetes.ts";
 import { withDirectory } from "../support/live_cluster.ts";
 import { until } from "../support/until.ts";
+import { broken, deployFile } from "./deploy_files.ts";
+import { type Kubectl, withControlPlane } from "./kubernetes.ts";
 
 interface Pod {
   readonly metadata: { name: string; deletionTimestamp?: string; labels: Record<string, string> };

@@ -5,10 +5,10 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { stringify } from "yaml";
-import { broken, deployFile, statefulSet, verdictOf } from "./deploy_files.ts";
-import { withApiServer } from "./kubernetes.ts";
 import { withDirectory } from "../support/live_cluster.ts";
 import { PROJECT } from "../support/sources.ts";
+import { broken, deployFile, statefulSet, verdictOf } from "./deploy_files.ts";
+import { withApiServer } from "./kubernetes.ts";
 
 Deno.test("deploy: docker-compose accepts its file, and no broken copy", () =>
   withDirectory(async (directory) => {

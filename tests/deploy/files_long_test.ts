@@ -3,8 +3,8 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { validate } from "dockerfile-utils";
 import { VERSION } from "../../nodes/system/version.ts";
-import { broken, deployFile, verdictOf } from "./deploy_files.ts";
 import { withDirectory } from "../support/live_cluster.ts";
+import { broken, deployFile, verdictOf } from "./deploy_files.ts";
 
 Deno.test("deploy: dockerfile-utils accepts the container file, and no broken copy", () => {
   const file = deployFile("Dockerfile");

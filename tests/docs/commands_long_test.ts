@@ -8,10 +8,10 @@
  */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { assertAsCommented, commandsIn, DocsShell, DYNAMO } from "./docs_shell.ts";
 import { withDirectory } from "../support/live_cluster.ts";
 import { isRun, type Page, pageOf, pages } from "../support/markdown.ts";
 import { PROJECT } from "../support/sources.ts";
+import { assertAsCommented, commandsIn, DocsShell, DYNAMO } from "./docs_shell.ts";
 
 const PAGES = await pages();
 /** Its commands need the accidents that `recovery_long_test.ts` causes. */

@@ -4,11 +4,11 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { Page } from "playwright-core";
 import { preparePlan } from "../../lib/experiments/prepare.ts";
-import { rowsToCsv } from "../../lib/tables/csv.ts";
 import type { RunPlan } from "../../lib/experiments/run_plan.ts";
 import { runPoint } from "../../lib/experiments/runner.ts";
-import { launchBrowser } from "../support/browser.ts";
+import { rowsToCsv } from "../../lib/tables/csv.ts";
 import { checkPage, hydrated } from "../dashboard/dashboard_session.ts";
+import { launchBrowser } from "../support/browser.ts";
 import { runOwn } from "../support/programs.ts";
 import { filesBelow } from "../support/sources.ts";
 

@@ -2,10 +2,10 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { nodeProgram } from "../../cluster/launcher/node_program.ts";
-import { withDirectory } from "../support/live_cluster.ts";
-import { whyNoHosts } from "./hosts.ts";
 import { withRelease } from "../released/released.ts";
+import { withDirectory } from "../support/live_cluster.ts";
 import { PROJECT } from "../support/sources.ts";
+import { whyNoHosts } from "./hosts.ts";
 
 const obstacle = await whyNoHosts();
 if (obstacle !== null) {

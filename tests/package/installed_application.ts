@@ -1,10 +1,10 @@
 /** Runs the tests of `tests/application`, with real libraries and runners, where the package is installed. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { type Installed, outputOf } from "./installed_package.ts";
-import { EXAMPLES_NEED } from "./installed_testing.ts";
 import { runTask } from "../support/new_machine.ts";
 import { PROJECT } from "../support/sources.ts";
+import { type Installed, outputOf } from "./installed_package.ts";
+import { EXAMPLES_NEED } from "./installed_testing.ts";
 import { examplesOf } from "./user_project.ts";
 
 const LIBRARIES = [

@@ -3,10 +3,10 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { VERSION } from "../../nodes/system/version.ts";
 import { untilRunning } from "../dashboard/dashboard_process.ts";
-import { fingerprintOf, type Installed } from "./installed_package.ts";
 import { isAlive } from "../support/live_cluster.ts";
-import { until } from "../support/until.ts";
 import type { Task } from "../support/new_machine.ts";
+import { until } from "../support/until.ts";
+import { fingerprintOf, type Installed } from "./installed_package.ts";
 
 export const SCRIPT_WARNING = /warn.*script/i;
 

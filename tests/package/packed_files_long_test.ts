@@ -1,9 +1,9 @@
 /** Which files of a checkout reach the package, a container's build and Git. */
 import { deepEqual, ok } from "node:assert/strict";
 import { dirname, join, matchesGlob } from "node:path";
-import { outputOf } from "./installed_package.ts";
 import { withDirectory } from "../support/live_cluster.ts";
 import { PROJECT } from "../support/sources.ts";
+import { outputOf } from "./installed_package.ts";
 
 const SHIPPED = /^((docs|examples|deploy|tests\/transcripts)\/|(\w+\.md|LICENSE|package\.json)$)/;
 const CREDENTIALS = ["secret", "token", "key.pem", "tls.key", ".env"];

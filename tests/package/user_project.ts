@@ -1,8 +1,8 @@
 /** A user's project with the built exports installed, and the programs that the docs show. */
 import assert from "node:assert/strict";
 import { join, resolve } from "node:path";
-import { outputOf, packed } from "./installed_package.ts";
 import { PROJECT } from "../support/sources.ts";
+import { outputOf, packed } from "./installed_package.ts";
 
 export const RUNTIMES = ["node", "deno"] as const;
 type Runtime = typeof RUNTIMES[number];

@@ -7,9 +7,9 @@ import { cpSync, rmSync } from "node:fs";
 import { dirname } from "node:path";
 import { STEPS } from "../../lib/health/steps.ts";
 import { DAY_MS, makeCertificate } from "../../nodes/rpc/testing/make_certificate.ts";
-import { AdvisedCluster, ALL, SECRET } from "./advised_cluster.ts";
 import { withDirectory } from "../support/live_cluster.ts";
 import { until } from "../support/until.ts";
+import { AdvisedCluster, ALL, SECRET } from "./advised_cluster.ts";
 
 const IN_SIMULATOR = [
   ...["down", "ranges-lost", "ranges-in-doubt", "recovering", "copying", "cut-off"],

@@ -12,10 +12,10 @@ import { readResult } from "../../lib/experiments/report/result.ts";
 import { runPoint } from "../../lib/experiments/runner.ts";
 import { withDirectory } from "../support/live_cluster.ts";
 import { pageOf } from "../support/markdown.ts";
-import { releasesFrom } from "./released.ts";
-import { readJson } from "./released_fixtures.ts";
 import { PROJECT } from "../support/sources.ts";
 import { FIXTURES, releases } from "../survey/released_names.ts";
+import { releasesFrom } from "./released.ts";
+import { readJson } from "./released_fixtures.ts";
 
 const fileOf = (release: string) => join(FIXTURES, release, "experiments.json.br");
 

@@ -10,8 +10,8 @@ import { readReply } from "../../nodes/rpc/client.ts";
 import { STORED_MEMBERSHIP } from "../../nodes/rpc/membership_guards.ts";
 import { validateParams } from "../../nodes/rpc/message_guards.ts";
 import { RpcWriter } from "../../nodes/rpc/messages.ts";
-import { RELEASES, withRelease } from "./released.ts";
 import { PROJECT } from "../support/sources.ts";
+import { RELEASES, withRelease } from "./released.ts";
 
 const SEEDS = Deno.env.get("MESSAGE_SEEDS") ?? "20";
 const writer = new RpcWriter(null);

@@ -1,8 +1,8 @@
 /** The migration of a store file of format 1, killed at each of its steps. */
 import assert from "node:assert/strict";
 import { dirname, join } from "node:path";
-import { assertOpensWhole, rowsOf, withLoneStore } from "./released_data.ts";
 import { PROJECT } from "../support/sources.ts";
+import { assertOpensWhole, rowsOf, withLoneStore } from "./released_data.ts";
 
 const KILLED = join(PROJECT, "nodes", "storage", "migration", "testing", "killed_migration.ts");
 

@@ -3,9 +3,9 @@ import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import ts from "typescript";
+import { installExports, runIn, RUNTIMES } from "../package/user_project.ts";
 import { withDirectory } from "../support/live_cluster.ts";
 import { FIXTURES, releases } from "../survey/released_names.ts";
-import { installExports, runIn, RUNTIMES } from "../package/user_project.ts";
 
 const CLIENT = "dynamo-simulator/client";
 const OPTIONS: ts.CompilerOptions = {

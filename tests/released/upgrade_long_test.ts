@@ -4,8 +4,8 @@
  */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { HandStartedCluster } from "../../cluster/soak/hand_started_cluster.ts";
 import { nodeProgram } from "../../cluster/launcher/node_program.ts";
+import { HandStartedCluster } from "../../cluster/soak/hand_started_cluster.ts";
 import { withSite } from "../../nodes/process/site_under_test.ts";
 import { until } from "../support/until.ts";
 import { LATEST, withRelease } from "./released.ts";

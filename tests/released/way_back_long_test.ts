@@ -4,9 +4,9 @@ import { join } from "node:path";
 import { ClusterView } from "../../cluster/client/cluster_view.ts";
 import { nodeProgram } from "../../cluster/launcher/node_program.ts";
 import { HandStartedCluster } from "../../cluster/soak/hand_started_cluster.ts";
-import { releasesFrom, withRelease } from "./released.ts";
 import { get, put } from "../support/rest_calls.ts";
 import { until } from "../support/until.ts";
+import { releasesFrom, withRelease } from "./released.ts";
 
 const IDS = ["n1", "n2", "n3"];
 const KEYS = Array.from({ length: 20 }, (_, i) => `k${i}`);

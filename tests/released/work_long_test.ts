@@ -6,11 +6,11 @@ import { answersCsv, answersIn, isSolved, workFile } from "../../islands/lesson/
 import { pbsAddress, pbsState } from "../../islands/pbs/pbs_model.ts";
 import { staged, timeMachine } from "../../islands/stage/testing/time_machine.ts";
 import { readLink, readLinkedLesson } from "../../islands/time_machine/link.ts";
-import { readCsv } from "../../lib/tables/csv.ts";
 import { mutantNamed } from "../../lib/simulation/mutants/mutants.ts";
 import { runScenario } from "../../lib/simulation/run.ts";
 import { parseScenario } from "../../lib/simulation/scenario/scenario.ts";
 import { editable } from "../../lib/simulation/time_machine/timeline.ts";
+import { readCsv } from "../../lib/tables/csv.ts";
 import { grade, handIn } from "../course/hand_ins.ts";
 import { withDirectory } from "../support/live_cluster.ts";
 import { assertKeeps, readJson, testEach } from "./released_fixtures.ts";

@@ -7,8 +7,8 @@ import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { DynamoClient } from "../../lib/client/client.ts";
 import { inDirectory, start } from "../../nodes/process/node_under_test.ts";
-import { PROJECT } from "../support/sources.ts";
 import { runIn } from "../package/user_project.ts";
+import { PROJECT } from "../support/sources.ts";
 
 /** Larger than an entry of Deno KV, so that it takes several rows. */
 const VALUE = "0123456789".repeat(20_000);

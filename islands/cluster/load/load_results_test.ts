@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import type { PlotSpec } from "../../../lib/experiments/experiment.ts";
+import { plotSvg } from "../../../lib/experiments/report/plot_svg.ts";
 import { loadAnswer, loadWarnings } from "../../../lib/load/answer.ts";
 import { drawnLoad, loadPlots } from "../../../lib/load/plots.ts";
-import { plotSvg } from "../../../lib/experiments/report/plot_svg.ts";
 import { runOf } from "../../../tests/dashboard/page_examples.ts";
 import { type MeasuredLoad, ratioAnswer, ratioTable } from "./load_tables.ts";
 

@@ -1,8 +1,8 @@
-import { CartStage } from "../cart_stage.ts";
-import { readPlot } from "../plot.ts";
 import type { FromWorker, ToWorker } from "../../time_machine/protocol.ts";
 import { type TimelineScope, TimelineServer } from "../../time_machine/server.ts";
 import { type TimelinePort, TimeMachine } from "../../time_machine/time_machine.ts";
+import { CartStage } from "../cart_stage.ts";
+import { readPlot } from "../plot.ts";
 
 /** A time machine whose worker runs in this thread, and what it takes to wait for it. */
 export function timeMachine() {

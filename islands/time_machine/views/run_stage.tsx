@@ -7,10 +7,10 @@ import type { NodeActs } from "../../../components/stage/node_acts.ts";
 import { Partitions } from "../../../components/stage/partitions.tsx";
 import { Stage } from "../../../components/stage/stage.tsx";
 import { Ring } from "../../../lib/dynamo/ring/ring.ts";
-import { LossNote } from "./loss_note.tsx";
 import type { Side } from "../protocol.ts";
 import { differingNodes, keysToShow, Scenes } from "../scene.ts";
 import type { RunProps, TimeMachine } from "../time_machine.ts";
+import { LossNote } from "./loss_note.tsx";
 
 interface RunStageProps extends RunProps {
   readonly side?: Side;

@@ -5,6 +5,9 @@ import {
   FITTED_PROCESSING_MS,
   ORIGINAL,
 } from "../../../lib/experiments/catalogue/table_1_original.ts";
+import { ONE_LEG } from "../../../lib/experiments/engines/workload_engines.ts";
+import type { Cell, Experiment, Row } from "../../../lib/experiments/experiment.ts";
+import { FIGURES } from "../../../lib/experiments/figures/figures.ts";
 import { customExperiment } from "../../../lib/experiments/questions/custom_experiment.ts";
 import { type Definition, readDefinition } from "../../../lib/experiments/questions/definition.ts";
 import {
@@ -13,10 +16,6 @@ import {
   tabledFigures,
 } from "../../../lib/experiments/questions/summary.ts";
 import { labelOf, placeOf } from "../../../lib/experiments/questions/varied.ts";
-import { ONE_LEG } from "../../../lib/experiments/engines/workload_engines.ts";
-import type { Cell, Experiment, Row } from "../../../lib/experiments/experiment.ts";
-import { FIGURES } from "../../../lib/experiments/figures/figures.ts";
-import { rowsToCsv } from "../../../lib/tables/csv.ts";
 import { legendOf, readable } from "../../../lib/experiments/report/estimates.ts";
 import {
   answerOf,
@@ -25,6 +24,7 @@ import {
   resultOf,
 } from "../../../lib/experiments/report/result.ts";
 import { RELEASE } from "../../../lib/simulation/scenario/release.ts";
+import { rowsToCsv } from "../../../lib/tables/csv.ts";
 import { formatMs } from "../../../lib/text/format.ts";
 import { linkTo } from "../../time_machine/link.ts";
 import type { Checked } from "./check.ts";

@@ -18,8 +18,8 @@ import {
   type Versioning,
 } from "../versions/versions.ts";
 import type { DiskLatency } from "./disk_latency.ts";
-import { type HintBook, hintOf, hintsBeyond, withHint } from "./hints.ts";
 import { FormerActors } from "./former_actors.ts";
+import { type HintBook, hintOf, hintsBeyond, withHint } from "./hints.ts";
 import type { Change } from "./record_changes.ts";
 import type { Applied, Work } from "./record_work.ts";
 import { type SiblingBounds, siblingRefusal } from "./sibling_limits.ts";

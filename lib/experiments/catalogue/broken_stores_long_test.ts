@@ -7,10 +7,10 @@ import { mutantNamed } from "../../simulation/mutants/mutants.ts";
 import { type FaultHook, stateless } from "../../simulation/world/fault_hook.ts";
 import { Processes } from "../../simulation/world/processes.ts";
 import { Simulation } from "../../simulation/world/simulation.ts";
+import { WarsTally } from "../../wars/wars.ts";
 import { SimulatedCluster } from "../engines/simulated_cluster.ts";
 import type { Check, Row } from "../experiment.ts";
 import { runPoint } from "../runner.ts";
-import { WarsTally } from "../../wars/wars.ts";
 import { CATALOGUE, prepare } from "./catalogue.ts";
 
 /** Plants a bug, and returns the function that removes it. */

@@ -3,10 +3,10 @@
  * plots. Where a small size is enough, it must also pass its own checks.
  */
 import assert from "node:assert/strict";
-import { RELEASE } from "../../simulation/scenario/release.ts";
-import { type Engine, isCheckOf } from "../experiment.ts";
 import { ParameterError } from "../../config/parameters.ts";
+import { RELEASE } from "../../simulation/scenario/release.ts";
 import { columnsOf } from "../../tables/csv.ts";
+import { type Engine, isCheckOf } from "../experiment.ts";
 import { plotSvg } from "../report/plot_svg.ts";
 import { answerOf, type PointResult, type Result, resultOf } from "../report/result.ts";
 import { runPoint } from "../runner.ts";

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
+import { adviceFor } from "../../choose/advice.ts";
+import { readQuestion } from "../../choose/question.ts";
+import { commandFor, nameOf } from "../../choose/words.ts";
 import { Run } from "../../simulation/run.ts";
 import { formatScenario, parseScenarioText } from "../../simulation/scenario/scenario.ts";
 import { runPoint } from "../runner.ts";
-import { adviceFor } from "../../choose/advice.ts";
 import { CHOOSE } from "./choose.ts";
-import { readQuestion } from "../../choose/question.ts";
 import { figuresOf, trialOf } from "./choose_trial.ts";
-import { commandFor, nameOf } from "../../choose/words.ts";
 
 const advise = (given) => adviceFor(readQuestion(given));
 const ZONE = { zones: "3", zoneLatency: "50", survive: "zone" };

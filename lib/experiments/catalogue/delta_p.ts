@@ -1,4 +1,14 @@
 /** The original Dynamo Simulator's Figures 1 and 2: P(reading the last write) by time since it. */
+import {
+  choices,
+  decimals,
+  integer,
+  latencies,
+  quorums,
+  quorumsOf,
+  requireNodes,
+} from "../../config/parameters.ts";
+import { kFreshness } from "../../wars/quorum_formulas.ts";
 import { liveTimedReads } from "../engines/live_timed_reads.ts";
 import { repairConfig, REPAIRS } from "../engines/repairs.ts";
 import { simulateTimedReads } from "../engines/simulated_timed_reads.ts";
@@ -11,17 +21,7 @@ import {
   rounded,
   type Row,
 } from "../experiment.ts";
-import {
-  choices,
-  decimals,
-  integer,
-  latencies,
-  quorums,
-  quorumsOf,
-  requireNodes,
-} from "../../config/parameters.ts";
 import { tVisibilityMs } from "../figures/staleness.ts";
-import { kFreshness } from "../../wars/quorum_formulas.ts";
 import { latestReplyShare, shareWithin, type TimedReads } from "../workload/timed_reads.ts";
 
 const NORMAL = "normal(50,25)";

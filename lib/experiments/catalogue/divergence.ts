@@ -1,4 +1,5 @@
 /** Dynamo section 6.3: how many versions of a shopping cart its readers see. */
+import { decimal, integer, latency, requireAtMost } from "../../config/parameters.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
 import { SimulatedCluster, type Steps } from "../engines/simulated_cluster.ts";
 import {
@@ -11,7 +12,6 @@ import {
   rounded,
   type Row,
 } from "../experiment.ts";
-import { decimal, integer, latency, requireAtMost } from "../../config/parameters.ts";
 
 const VERSIONS_SHOWN = 4;
 

@@ -7,6 +7,7 @@
  * The experiment imitates the rule by the clock: after the grace time it removes the tombstones
  * from the disk of each running node and restarts it, so that its Merkle trees do not contain them.
  */
+import { decimals, integer } from "../../config/parameters.ts";
 import { positionOf } from "../../dynamo/ring/position.ts";
 import { SimulatedCluster, type Steps } from "../engines/simulated_cluster.ts";
 import {
@@ -17,7 +18,6 @@ import {
   numberIn,
   type Row,
 } from "../experiment.ts";
-import { decimals, integer } from "../../config/parameters.ts";
 
 const RULES = ["by-the-clock", "by-everybody's-word"] as const;
 const SETTLE_MS = 120_000;

@@ -1,12 +1,12 @@
 /** The parameters of `elasticity`, and one run of one policy. */
 import type { Policy } from "../../autoscale/policy.ts";
 import { mean } from "../../autoscale/signal.ts";
+import { curve, decimal, integer, integers, type Values } from "../../config/parameters.ts";
 import { parseCurve } from "../../random/load_curve.ts";
 import type { FaultHook } from "../../simulation/world/fault_hook.ts";
 import { PARTITIONS, REPLICAS, runDays, SAMPLES_PER_DAY } from "../engines/simulated_days.ts";
 import type { Moment } from "../engines/simulated_scaling.ts";
 import { type Findings, type PointContext, rounded, type Row } from "../experiment.ts";
-import { curve, decimal, integer, integers, type Values } from "../../config/parameters.ts";
 
 export const SCALED = ["reactive", "predictive"] as const;
 export const POLICIES = ["static peak", "static mean", ...SCALED] as const;

@@ -2,6 +2,7 @@
  * The trade-off of the failure detector's phi (Hayashibara et al., 2004): how soon a dead node is
  * noticed, against how often a live node is suspected. Some messages are lost all the time.
  */
+import { decimal, decimals, flag, integer, integers } from "../../config/parameters.ts";
 import { SimulatedCluster } from "../engines/simulated_cluster.ts";
 import {
   type Check,
@@ -12,7 +13,6 @@ import {
   rounded,
   type Row,
 } from "../experiment.ts";
-import { decimal, decimals, flag, integer, integers } from "../../config/parameters.ts";
 
 const KINDS = ["fixed", "adaptive"] as const;
 

@@ -3,6 +3,7 @@
  * is the rumour: a node knows it once a state with that incarnation reaches it. In the model, each
  * node calls one random peer in synchronous rounds, push-pull.
  */
+import { flag, integer, integers } from "../../config/parameters.ts";
 import type { StateLine } from "../../dynamo/gossip/gossip_core.ts";
 import type { Event } from "../../dynamo/types/events.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
@@ -16,7 +17,6 @@ import {
   rounded,
   type Row,
 } from "../experiment.ts";
-import { flag, integer, integers } from "../../config/parameters.ts";
 
 /** Rounds of push-pull, up to a constant (Doerr and Kostrygin, ICALP 2017). */
 const pushPull = (n: number) =>

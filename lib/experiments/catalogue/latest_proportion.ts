@@ -1,10 +1,6 @@
 /**
  * The original Dynamo Simulator's Figure 6: the share of a get's R replies with the latest value.
  */
-import { liveTimedReads } from "../engines/live_timed_reads.ts";
-import { repairConfig, REPAIRS } from "../engines/repairs.ts";
-import { simulateTimedReads } from "../engines/simulated_timed_reads.ts";
-import { checkAtLeast, defineExperiment, numberIn, rounded, type Row } from "../experiment.ts";
 import {
   choice,
   decimals,
@@ -14,6 +10,10 @@ import {
   quorumsOf,
   requireNodes,
 } from "../../config/parameters.ts";
+import { liveTimedReads } from "../engines/live_timed_reads.ts";
+import { repairConfig, REPAIRS } from "../engines/repairs.ts";
+import { simulateTimedReads } from "../engines/simulated_timed_reads.ts";
+import { checkAtLeast, defineExperiment, numberIn, rounded, type Row } from "../experiment.ts";
 import { latestReplyShare, shareWithin } from "../workload/timed_reads.ts";
 import { trendChecks } from "./trend.ts";
 

@@ -8,13 +8,13 @@
  * starts at 6/7 instead of 1. This store deals partitions out so that neighbours differ (`dealt`),
  * which avoids this. The fourth line shows it.
  */
+import { choices, integer, integers, requireAtMost } from "../../config/parameters.ts";
 import { makeInitialRing } from "../../dynamo/ring/initial_ring.ts";
 import { boundaryOf } from "../../dynamo/ring/position.ts";
 import { Ring } from "../../dynamo/ring/ring.ts";
 import type { Partitioning, RingMember, RingState } from "../../dynamo/ring/ring_state.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
 import { checkAtMost, defineExperiment, numberIn, rounded, type Row } from "../experiment.ts";
-import { choices, integer, integers, requireAtMost } from "../../config/parameters.ts";
 
 const STRATEGIES = [
   "random-tokens",

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { numberIn, type Row } from "../experiment.ts";
 import { readParameters } from "../../config/parameters.ts";
+import { numberIn, type Row } from "../experiment.ts";
 import { runPoint } from "../runner.ts";
 import { LOAD_IMBALANCE } from "./load_imbalance.ts";
 

@@ -3,6 +3,7 @@
  * add numbers to a set under one key: they read it and write it back. Then the partition heals, and
  * the set must contain all acknowledged numbers.
  */
+import { choices, decimal, integer } from "../../config/parameters.ts";
 import type { ClusterConfig } from "../../dynamo/types/config.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
 import { SimulatedCluster, type Steps } from "../engines/simulated_cluster.ts";
@@ -15,7 +16,6 @@ import {
   rounded,
   type Row,
 } from "../experiment.ts";
-import { choices, decimal, integer } from "../../config/parameters.ts";
 
 const NODES = 5;
 const HEAL_MS = 60_000;

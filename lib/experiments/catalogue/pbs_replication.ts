@@ -1,8 +1,8 @@
 /** PBS section 5.7: how more replicas affect staleness at R = W = 1. */
-import { parseLegs } from "../../random/latency.ts";
-import { checkAtLeast, defineExperiment, numberIn, rounded, type Row } from "../experiment.ts";
 import { integer, integers, latencies } from "../../config/parameters.ts";
+import { parseLegs } from "../../random/latency.ts";
 import { WARS_N_MAX } from "../../wars/wars.ts";
+import { checkAtLeast, defineExperiment, numberIn, rounded, type Row } from "../experiment.ts";
 import { trendChecks } from "./trend.ts";
 import { shareSlack, TRIALS_BOUNDS, warsTrials } from "./wars_trials.ts";
 

@@ -1,4 +1,5 @@
 /** Who should coordinate a request, who should choose that node, and whom a get should ask. */
+import { choices, decimal, integer, latency, requireAtMost } from "../../config/parameters.ts";
 import { COORDINATOR_CHOICES, READ_FANOUTS } from "../../dynamo/types/config.ts";
 import {
   type Check,
@@ -11,7 +12,6 @@ import {
   type Row,
   type SummaryPart,
 } from "../experiment.ts";
-import { choices, decimal, integer, latency, requireAtMost } from "../../config/parameters.ts";
 import { CHOOSERS, RoutingTrial, SITUATIONS, type Variant } from "./routing_trial.ts";
 
 const NAMES = {

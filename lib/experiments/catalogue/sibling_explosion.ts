@@ -3,6 +3,7 @@
  * per server cannot express "after mine, concurrent with yours" and keeps all versions. A dotted
  * version vector can.
  */
+import { choices, integer } from "../../config/parameters.ts";
 import type { CausalContext } from "../../dynamo/versions/versions.ts";
 import { SimulatedCluster, type Steps } from "../engines/simulated_cluster.ts";
 import {
@@ -13,7 +14,6 @@ import {
   numberIn,
   type Row,
 } from "../experiment.ts";
-import { choices, integer } from "../../config/parameters.ts";
 
 const KEY = "cart";
 

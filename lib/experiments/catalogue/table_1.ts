@@ -1,5 +1,14 @@
 /** The original Dynamo Simulator's table: the latency of gets and puts by R and W. */
+import {
+  decimal,
+  integer,
+  latency,
+  quorums,
+  quorumsOf,
+  requireNodes,
+} from "../../config/parameters.ts";
 import { parseLegs } from "../../random/latency.ts";
+import { scaledLegs } from "../../wars/scaled_legs.ts";
 import { modelWorkload } from "../engines/modelled_workload.ts";
 import { ONE_LEG, runPlan } from "../engines/workload_engines.ts";
 import {
@@ -13,15 +22,6 @@ import {
   rounded,
   type Row,
 } from "../experiment.ts";
-import {
-  decimal,
-  integer,
-  latency,
-  quorums,
-  quorumsOf,
-  requireNodes,
-} from "../../config/parameters.ts";
-import { scaledLegs } from "../../wars/scaled_legs.ts";
 import type { WorkloadPlan } from "../workload/workload_plan.ts";
 import { rankedBy } from "./sentences.ts";
 import {

@@ -3,7 +3,20 @@
  * Does the model predict what the protocol does? The model's coordinator is a replica, as in this
  * store.
  */
+import {
+  decimal,
+  integer,
+  latencies,
+  type Quorums,
+  quorums,
+  quorumsOf,
+  requireNodes,
+  type Values,
+} from "../../config/parameters.ts";
 import { parseLegs } from "../../random/latency.ts";
+import type { LatencyRecorder } from "../../stats/histogram.ts";
+import { scaledLegs } from "../../wars/scaled_legs.ts";
+import type { WarsTally } from "../../wars/wars.ts";
 import { liveTimedReads } from "../engines/live_timed_reads.ts";
 import { simulateTimedReads } from "../engines/simulated_timed_reads.ts";
 import {
@@ -15,20 +28,7 @@ import {
   rounded,
   type Row,
 } from "../experiment.ts";
-import {
-  decimal,
-  integer,
-  latencies,
-  type Quorums,
-  quorums,
-  quorumsOf,
-  requireNodes,
-  type Values,
-} from "../../config/parameters.ts";
-import type { LatencyRecorder } from "../../stats/histogram.ts";
 import { tVisibilityMs } from "../figures/staleness.ts";
-import { scaledLegs } from "../../wars/scaled_legs.ts";
-import type { WarsTally } from "../../wars/wars.ts";
 import { shareWithin, type TimedReads } from "../workload/timed_reads.ts";
 import { warsTrials } from "./wars_trials.ts";
 

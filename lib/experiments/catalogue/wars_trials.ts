@@ -1,5 +1,4 @@
 /** Runs WARS within a point of an experiment, block by block, and reports progress. */
-import type { PointContext } from "../experiment.ts";
 import {
   BLOCK_TRIALS,
   requireModel,
@@ -7,6 +6,7 @@ import {
   type WarsModel,
   type WarsTally,
 } from "../../wars/wars.ts";
+import type { PointContext } from "../experiment.ts";
 
 export const TRIALS_BOUNDS = { least: 1_000, most: 4_000_000_000 } as const;
 

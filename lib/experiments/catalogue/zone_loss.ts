@@ -1,4 +1,12 @@
 /** What the loss of one zone of three costs, by quorums and placement. */
+import {
+  choices,
+  integer,
+  latency,
+  quorums,
+  quorumsOf,
+  requireNodes,
+} from "../../config/parameters.ts";
 import { clusterConfig } from "../../dynamo/types/config.ts";
 import { legDelayMs, MESSAGE_LEGS, parseLegs } from "../../random/latency.ts";
 import { SeededRandom } from "../../random/seeded.ts";
@@ -13,14 +21,6 @@ import {
   type Row,
   type SummaryPart,
 } from "../experiment.ts";
-import {
-  choices,
-  integer,
-  latency,
-  quorums,
-  quorumsOf,
-  requireNodes,
-} from "../../config/parameters.ts";
 import { percentRange, rankedBy } from "./sentences.ts";
 import {
   PLACEMENTS,

@@ -1,8 +1,8 @@
 /** One cluster in three zones takes writes, loses a zone with its disks, and is asked again. */
+import { quorumsOf } from "../../config/parameters.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
 import { SimulatedCluster, type Steps } from "../engines/simulated_cluster.ts";
 import { rounded, type Row } from "../experiment.ts";
-import { quorumsOf } from "../../config/parameters.ts";
 
 export const ZONES = 3;
 /** What precedes the loss: nothing, a node of another zone is down, or the zone is cut off. */

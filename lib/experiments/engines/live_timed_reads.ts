@@ -2,9 +2,9 @@
  * Timed reads on real processes, over HTTP and in real time. Timers are inexact, so every read
  * records its actual age. Compare it with the model at that age.
  */
+import type { Quorums } from "../../config/parameters.ts";
 import type { ClusterConfig } from "../../dynamo/types/config.ts";
 import type { PointContext } from "../experiment.ts";
-import type { Quorums } from "../../config/parameters.ts";
 import { StalenessHistory } from "../figures/staleness.ts";
 import { type AtTime, repliesOf, TimedReads } from "../workload/timed_reads.ts";
 import type { LiveCluster } from "./live_cluster.ts";

@@ -1,6 +1,6 @@
 /** Runs a scenario on a point's engine: in the simulator, or on real processes. */
-import { noLostWrite } from "../../simulation/checkers/no_lost_write.ts";
 import { US_PER_MS } from "../../faults/link_rules.ts";
+import { noLostWrite } from "../../simulation/checkers/no_lost_write.ts";
 import { areEqual, divergentKeys, hintsHeld, holdingsOf } from "../../simulation/healing.ts";
 import { Run } from "../../simulation/run.ts";
 import type { Scenario } from "../../simulation/scenario/scenario.ts";

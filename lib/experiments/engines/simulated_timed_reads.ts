@@ -2,10 +2,10 @@
  * Timed reads in virtual time. Read repair, hints and anti-entropy are off by default. A read then
  * sees only what the write itself has sent, as in the WARS model (`coordinator: replica`).
  */
+import type { Quorums } from "../../config/parameters.ts";
 import type { ClusterConfig } from "../../dynamo/types/config.ts";
 import type { CausalContext } from "../../dynamo/versions/versions.ts";
 import { SeededRandom } from "../../random/seeded.ts";
-import type { Quorums } from "../../config/parameters.ts";
 import { StalenessHistory } from "../figures/staleness.ts";
 import { type AtTime, repliesOf, TimedReads } from "../workload/timed_reads.ts";
 import { SimulatedCluster, type Steps, type WriteDone } from "./simulated_cluster.ts";

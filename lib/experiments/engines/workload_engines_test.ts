@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
+import { readParameters } from "../../config/parameters.ts";
 import { SeededRandom } from "../../random/seeded.ts";
 import type { Engine, PointContext } from "../experiment.ts";
-import { readParameters } from "../../config/parameters.ts";
 import { WORKLOAD_PARAMETERS, workloadOf, type WorkloadPlan } from "../workload/workload_plan.ts";
 import type { LiveClusterPlan } from "./live_cluster.ts";
 import { ONE_LEG, runPlan } from "./workload_engines.ts";

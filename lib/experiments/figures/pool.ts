@@ -1,8 +1,8 @@
 /** The figures of several runs together, with their 95% intervals. */
-import { type Cell, rounded, type Row } from "../experiment.ts";
-import { BEYOND_MIN, TOO_FEW } from "../report/estimates.ts";
 import { BUCKETS_MAX, type LatencyRecorder } from "../../stats/histogram.ts";
 import { type Estimate, overRuns, shareOf } from "../../stats/intervals.ts";
+import { type Cell, rounded, type Row } from "../experiment.ts";
+import { BEYOND_MIN, TOO_FEW } from "../report/estimates.ts";
 import { type Figure, FIGURE_NAMES, FIGURES, valueOf } from "./figures.ts";
 import type { Kind, Sample } from "./measured_run.ts";
 

@@ -4,8 +4,10 @@
  *
  * docs/questions.md has an example and explains the fields. Every error names the field.
  */
-import { ConfigError } from "../../dynamo/types/config.ts";
 import { Fields, ScenarioError } from "../../config/fields.ts";
+import { ParameterError, quorumsOf } from "../../config/parameters.ts";
+import { ConfigError } from "../../dynamo/types/config.ts";
+import { FILE_FIELDS, type Files, readFiles, withFiles } from "../../readers/named_files.ts";
 import { parseScenario, type Scenario } from "../../simulation/scenario/scenario.ts";
 import { operationsOf } from "../../simulation/scenario/script.ts";
 import {
@@ -13,8 +15,6 @@ import {
   ignoredSettings,
   unusedSettings,
 } from "../../simulation/scenario/unused_settings.ts";
-import { FILE_FIELDS, type Files, readFiles, withFiles } from "../../readers/named_files.ts";
-import { ParameterError, quorumsOf } from "../../config/parameters.ts";
 import { type Bound, readBound } from "./bounds.ts";
 import { type OwnPlot, readPlots } from "./plots.ts";
 import {

@@ -1,6 +1,7 @@
 /** Collects the runs of one point, and makes its rows and the series that the plots need. */
 import { endOf } from "../../faults/faults.ts";
 import { recurs, withOccurrences } from "../../faults/recurrence.ts";
+import { roundStep } from "../../stats/histogram.ts";
 import { type Findings, rounded, type Row } from "../experiment.ts";
 import {
   ALL_KINDS,
@@ -10,7 +11,6 @@ import {
   type Span,
 } from "../figures/measured_run.ts";
 import { figuresOf, newPools, type Pools } from "../figures/pool.ts";
-import { roundStep } from "../../stats/histogram.ts";
 import type { OwnPlot } from "./plots.ts";
 import type { Point } from "./varied.ts";
 

@@ -1,6 +1,6 @@
 /** The files that show a result: for a directory, or as downloads. */
-import type { Experiment } from "../experiment.ts";
 import { rowsToCsv } from "../../tables/csv.ts";
+import type { Experiment } from "../experiment.ts";
 import { plotSvg } from "./plot_svg.ts";
 import { reportHtml } from "./report_html.ts";
 import type { Result } from "./result.ts";

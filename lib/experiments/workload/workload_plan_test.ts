@@ -1,10 +1,10 @@
 /** One plan on two engines, and the meaning of its parameters. */
 import assert from "node:assert/strict";
+import { readParameters } from "../../config/parameters.ts";
 import { SeededRandom } from "../../random/seeded.ts";
 import { modelWorkload } from "../engines/modelled_workload.ts";
 import { SimulatedCluster } from "../engines/simulated_cluster.ts";
 import { simulateWorkload } from "../engines/simulated_workload.ts";
-import { readParameters } from "../../config/parameters.ts";
 import { Tally } from "./tally.ts";
 import { modified } from "./values.ts";
 import { WORKLOAD_PARAMETERS, workloadOf, type WorkloadPlan } from "./workload_plan.ts";

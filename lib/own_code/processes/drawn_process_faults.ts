@@ -3,9 +3,9 @@
  * messages, so each fault hangs on one: it comes just before the message passes, or a little later.
  */
 import { pick } from "../../dynamo/types/random.ts";
-import { SeededRandom } from "../../random/seeded.ts";
 import { DURATION_MS_MAX, type Fault, type FaultKind } from "../../faults/faults.ts";
 import { US_PER_MS } from "../../faults/link_rules.ts";
+import { SeededRandom } from "../../random/seeded.ts";
 import { chance, integer } from "../../simulation/scenario/swarm_faults.ts";
 import { processId } from "./process_faults.ts";
 import type { Occasion } from "./processes.ts";

@@ -3,8 +3,8 @@
  * `process shop` in place of a node, so both fit in one list. They are no part of a run's scenario, which
  * repeats the requests without the application.
  */
-import { type Fault, readFault } from "../../faults/faults.ts";
 import { Fields } from "../../config/fields.ts";
+import { type Fault, readFault } from "../../faults/faults.ts";
 import { faultSentence } from "../../simulation/time_machine/fault_sentence.ts";
 import { formatSpan, listed } from "../../text/format.ts";
 

@@ -22,10 +22,10 @@ import {
   seriesBy,
   type Subject,
 } from "../../tables/columns.ts";
-import type { Format } from "./formats.ts";
 import { LineError } from "../../tables/measurements.ts";
 import { shareOf, spansTail } from "../../tables/percentiles.ts";
 import type { Table } from "../../tables/table.ts";
+import type { Format } from "./formats.ts";
 
 const STATISTIC =
   /\b(mean|avg|average|mittelwert|med(ian)?|m(in|ax)(imum)?|std ?(dev)?|stdev|sum|t?p ?\d\d+|\d+th|percentile|quantile)\b/;

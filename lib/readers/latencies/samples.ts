@@ -4,10 +4,10 @@
  * says what it has read, and refuses a file that it could read in two ways.
  */
 import { empiricalDistribution, type Leg, type Legs, legsFrom } from "../../random/latency.ts";
-import { wordFor } from "../../text/format.ts";
-import { formatOf } from "./formats.ts";
 import { LineError, type Measurements, type SampleOptions } from "../../tables/measurements.ts";
 import { plainText, readTable } from "../../tables/table.ts";
+import { wordFor } from "../../text/format.ts";
+import { formatOf } from "./formats.ts";
 import { tableSamples } from "./table_samples.ts";
 import { percentileList } from "./tool_readers.ts";
 import { refusalOf } from "./unknown_format.ts";

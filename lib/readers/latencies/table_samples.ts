@@ -10,11 +10,11 @@ import {
   lineOf,
   nameOf,
 } from "../../tables/columns.ts";
-import type { Format } from "./formats.ts";
-import { labelColumn, latencyColumns } from "./latency_columns.ts";
 import { LineError, type Measurements, type SampleOptions } from "../../tables/measurements.ts";
 import { fromPercentiles, shareOf, spansTail } from "../../tables/percentiles.ts";
 import type { Table } from "../../tables/table.ts";
+import type { Format } from "./formats.ts";
+import { labelColumn, latencyColumns } from "./latency_columns.ts";
 
 interface Cell {
   readonly line: number;

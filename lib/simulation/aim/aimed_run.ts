@@ -7,9 +7,9 @@ import {
   timeoutMsMax,
 } from "../../dynamo/types/config.ts";
 import { pick } from "../../dynamo/types/random.ts";
+import type { FaultKind } from "../../faults/faults.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
 import { WRITEABLE_FAULTS } from "../checkers/always_writeable.ts";
-import type { FaultKind } from "../../faults/faults.ts";
 import type { Run, RunOptions } from "../run.ts";
 import { parseScenario } from "../scenario/scenario.ts";
 import { chance, drawDisk, integer } from "../scenario/swarm_faults.ts";

@@ -9,8 +9,8 @@
  * Where a list has an entry twice, that is drawn twice as often.
  */
 import { pick } from "../../dynamo/types/random.ts";
-import type { SeededRandom } from "../../random/seeded.ts";
 import type { FaultKind } from "../../faults/faults.ts";
+import type { SeededRandom } from "../../random/seeded.ts";
 import { chance, integer } from "../scenario/swarm_faults.ts";
 import { MOMENTS, type Sign } from "./moments.ts";
 import { type Draft, FORMS, type Harm, type Plot, timed } from "./plot.ts";

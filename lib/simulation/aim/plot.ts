@@ -1,7 +1,7 @@
 /** A plot says what happens in an aimed run, without naming a node. `grammar.ts` draws one. */
 import { pick } from "../../dynamo/types/random.ts";
-import type { SeededRandom } from "../../random/seeded.ts";
 import type { FaultKind } from "../../faults/faults.ts";
+import type { SeededRandom } from "../../random/seeded.ts";
 import { integer } from "../scenario/swarm_faults.ts";
 import type { Sign } from "./moments.ts";
 import type { Role } from "./roles.ts";

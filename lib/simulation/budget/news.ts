@@ -15,9 +15,9 @@
  */
 import type { NodeId } from "../../dynamo/types/ids.ts";
 import { KNOBS } from "../../dynamo/types/knobs.ts";
-import { parseDistribution } from "../../random/latency.ts";
 import { endOf, isMembershipFault } from "../../faults/faults.ts";
 import { usOf } from "../../faults/link_rules.ts";
+import { parseDistribution } from "../../random/latency.ts";
 import type { Entry } from "../record/fault_log.ts";
 import type { Scenario } from "../scenario/scenario.ts";
 import { OPERATION_US_MAX } from "../world/disk_operations.ts";

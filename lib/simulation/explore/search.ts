@@ -10,6 +10,7 @@
  * nodes commute, so a late event may arrive only right after another event at its node: anywhere else
  * would give the same state (sleep sets, Godefroid 1996).
  */
+import { US_PER_MS } from "../../faults/link_rules.ts";
 import { blindDeletes } from "../checkers/blind_deletes.ts";
 import { distinctCopies } from "../checkers/distinct_copies.ts";
 import { durableBeforeTold } from "../checkers/durable_before_told.ts";
@@ -20,7 +21,6 @@ import type { Checker, Violation } from "../checkers/mod.ts";
 import { oneOwnerList } from "../checkers/one_owner_list.ts";
 import { quorumReads } from "../checkers/quorum_reads.ts";
 import { uniqueDots } from "../checkers/unique_dots.ts";
-import { US_PER_MS } from "../../faults/link_rules.ts";
 import { Run } from "../run.ts";
 import { parseScenario, type Scenario } from "../scenario/scenario.ts";
 import { type Deviation, isCallOrReply } from "../world/event_order.ts";

@@ -1,8 +1,8 @@
 /** What the simulator did to nodes, and which calls it delivered. It notes nothing that a node has said. */
+import { copyFields } from "../../copy_fields.ts";
 import type { Effect, Event } from "../../dynamo/types/events.ts";
 import type { NodeId } from "../../dynamo/types/ids.ts";
 import { usOf } from "../../faults/link_rules.ts";
-import { copyFields } from "../../copy_fields.ts";
 
 type Message = "ask" | "answer" | "round" | "notice" | "listing";
 

@@ -2,13 +2,13 @@
  * The range registers and fences that have been on any disk of a run: who owned each point of the
  * ring, under which epoch, and since when. Checkers use it to judge quorums while owners change.
  */
+import { copyFields } from "../../copy_fields.ts";
 import type { MembershipDocument } from "../../dynamo/membership/membership_state.ts";
 import { isWithin } from "../../dynamo/ring/ownership.ts";
 import { type Position, positionOf } from "../../dynamo/ring/position.ts";
 import type { Ring } from "../../dynamo/ring/ring.ts";
 import type { RangeRegister } from "../../dynamo/ring/ring_state.ts";
 import type { NodeId } from "../../dynamo/types/ids.ts";
-import { copyFields } from "../../copy_fields.ts";
 
 interface LoggedRegister extends RangeRegister {
   /** The node whose disk had it first, and the virtual µs. */

@@ -4,8 +4,8 @@
  */
 import type { Event } from "../../dynamo/types/events.ts";
 import type { Observation } from "../../dynamo/types/observations.ts";
-import type { MessageLeg } from "../../random/latency.ts";
 import type { Fault } from "../../faults/faults.ts";
+import type { MessageLeg } from "../../random/latency.ts";
 import type { Operation } from "../workload/history.ts";
 import type { TracedMessage, Tracer } from "../world/tracer.ts";
 import { describeContent, describeEvent } from "./describe.ts";

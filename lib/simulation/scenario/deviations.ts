@@ -1,7 +1,7 @@
 /** Reads the deviations of an ordered run. `world/event_order.ts` says what they do. */
+import type { Fields } from "../../config/fields.ts";
 import { readFault } from "../../faults/faults.ts";
 import { type Deviation, DEVIATION_KINDS } from "../world/event_order.ts";
-import type { Fields } from "../../config/fields.ts";
 
 export const DEVIATIONS_MAX = 1_000;
 

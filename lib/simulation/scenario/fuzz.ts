@@ -1,9 +1,9 @@
 /**
  * Runs of many seeds: the outcome of one seed, as JSON that a worker can send, and the summary of all.
  */
+import type { FaultKind } from "../../faults/faults.ts";
 import type { BudgetCounts } from "../budget/budget.ts";
 import type { Violation } from "../checkers/mod.ts";
-import type { FaultKind } from "../../faults/faults.ts";
 import { noSometimes, SOMETIMES_NAMES, type SometimesCounts } from "../report/sometimes.ts";
 import type { OutcomeCounts, Run } from "../run.ts";
 import { type SwarmLimits, swarmRun } from "./swarm.ts";

@@ -2,9 +2,9 @@
  * A random fault of a given kind, at a random time of a run.
  */
 import { below, pick, shuffled } from "../../dynamo/types/random.ts";
+import { CUT_MODES, type Fault, type FaultKind, type Links } from "../../faults/faults.ts";
 import { MESSAGE_LEGS } from "../../random/latency.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
-import { CUT_MODES, type Fault, type FaultKind, type Links } from "../../faults/faults.ts";
 
 /** The random generator, and the nodes and times that a fault can have. */
 export interface FaultDice {

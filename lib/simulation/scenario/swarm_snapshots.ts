@@ -4,9 +4,9 @@
  */
 import type { ClusterConfig } from "../../dynamo/types/config.ts";
 import { pick } from "../../dynamo/types/random.ts";
+import { type Fault, FAULT_KINDS, FAULTS } from "../../faults/faults.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
 import { drawSettings, QUORUMS } from "../aim/aimed_run.ts";
-import { type Fault, FAULT_KINDS, FAULTS } from "../../faults/faults.ts";
 import { OPERATION_US_MAX } from "../world/disk_operations.ts";
 import { parseScenario, type Scenario } from "./scenario.ts";
 import { chance, drawDisk, drawFault, integer, plainDice } from "./swarm_faults.ts";

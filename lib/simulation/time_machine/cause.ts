@@ -3,9 +3,9 @@
  * change counts only if the anomaly is then gone, so nothing that merely happened at the same time is
  * blamed.
  */
+import { ScenarioError } from "../../config/fields.ts";
 import { ConfigError } from "../../dynamo/types/config.ts";
 import { CLIENTS, endOf, type Fault, FAULTS } from "../../faults/faults.ts";
-import { ScenarioError } from "../../config/fields.ts";
 import { parseScenario, type Scenario } from "../scenario/scenario.ts";
 import { operationsOf } from "../scenario/script.ts";
 import type { Operation } from "../workload/history.ts";

@@ -1,6 +1,6 @@
 /** Faults as the reasons in a sentence with "because". The evidence tells them in full. */
-import { listed, plural } from "../../text/format.ts";
 import type { Fault } from "../../faults/faults.ts";
+import { listed, plural } from "../../text/format.ts";
 import { faultSentence } from "./fault_sentence.ts";
 
 /** A sentence with more reasons is too hard to read. */

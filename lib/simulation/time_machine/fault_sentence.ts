@@ -1,6 +1,4 @@
 /** A fault as a sentence, for people who have not read the fields of a scenario file. */
-import type { MessageLeg } from "../../random/latency.ts";
-import { formatSpan, listed } from "../../text/format.ts";
 import {
   CLIENTS,
   type CutMode,
@@ -8,6 +6,8 @@ import {
   type Fault,
   type Links,
 } from "../../faults/faults.ts";
+import type { MessageLeg } from "../../random/latency.ts";
+import { formatSpan, listed } from "../../text/format.ts";
 
 const LEG_NAMES: Readonly<Record<MessageLeg, string>> = {
   W: "writes",

@@ -7,8 +7,8 @@ import type { RequestProgress } from "../../dynamo/types/client_messages.ts";
 import type { Effect, Event } from "../../dynamo/types/events.ts";
 import type { Observation } from "../../dynamo/types/observations.ts";
 import type { Siblings } from "../../dynamo/versions/versions.ts";
-import { describeFault } from "../faults/fault_driver.ts";
 import type { Fault } from "../../faults/faults.ts";
+import { describeFault } from "../faults/fault_driver.ts";
 import type { TracedMessage, Tracer } from "../world/tracer.ts";
 import { faultEndSentence, faultSentence } from "./fault_sentence.ts";
 

@@ -1,11 +1,11 @@
 /** What the clients of a mixed workload ask for, and when: drawn, or taken from a trace. */
+import { copyFields } from "../../copy_fields.ts";
+import { US_PER_MS, usOf } from "../../faults/link_rules.ts";
 import { distributionOf } from "../../random/distribution.ts";
 import { type KeyChooser, keyChooser } from "../../random/keys.ts";
 import { type Distribution, parseDistribution } from "../../random/latency.ts";
 import { type LoadCurve, parseCurve } from "../../random/load_curve.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
-import { US_PER_MS, usOf } from "../../faults/link_rules.ts";
-import { copyFields } from "../../copy_fields.ts";
 import { operationsIn, rowsOf, type TraceRow } from "./trace.ts";
 import { type Act, ACTS, ACTS_WITH_VALUE, type MixedWorkload } from "./workload_plan.ts";
 

@@ -9,9 +9,9 @@ import { type Position, positionOf } from "../../dynamo/ring/position.ts";
 import type { Boot, DiskCondition, DiskState } from "../../dynamo/types/boot.ts";
 import type { NodeId } from "../../dynamo/types/ids.ts";
 import type { HintChange, KeyPlace, StoredRecord } from "../../dynamo/types/records.ts";
+import { US_PER_MS } from "../../faults/link_rules.ts";
 import type { Distribution } from "../../random/latency.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
-import { US_PER_MS } from "../../faults/link_rules.ts";
 import { type Corruption, damageInScan, DiskDamage } from "./disk_damage.ts";
 import {
   type ChangeRequest,

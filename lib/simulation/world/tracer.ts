@@ -3,8 +3,8 @@ import type { RequestProgress } from "../../dynamo/types/client_messages.ts";
 import type { Effect, Event } from "../../dynamo/types/events.ts";
 import type { Observation } from "../../dynamo/types/observations.ts";
 import type { PeerRequest } from "../../dynamo/types/peer_messages.ts";
-import type { MessageLeg } from "../../random/latency.ts";
 import type { Fault } from "../../faults/faults.ts";
+import type { MessageLeg } from "../../random/latency.ts";
 import type { Operation } from "../workload/history.ts";
 
 /** A message as a tracer sees it. Its sending and its arrival have the same `id`. */

@@ -1,8 +1,8 @@
 /** Reads the pages of a log, keeps them in memory, and repairs those whose heads are damaged. */
-import type { LogExtent } from "./commit_mark.ts";
 import type { GroupReader } from "../deno_kv/group_reader.ts";
-import { PageCache } from "./page_cache.ts";
 import { isIntact } from "../format/record_frame.ts";
+import type { LogExtent } from "./commit_mark.ts";
+import { PageCache } from "./page_cache.ts";
 import {
   changesIn,
   earlierHeads,

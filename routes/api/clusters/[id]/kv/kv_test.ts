@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { request } from "node:http";
 import { Readable } from "node:stream";
-import { BreakingNode } from "../../../../../tests/store/breaking_node.ts";
 import { dashboardFixture } from "../../../../../tests/dashboard/dashboard_fixture.ts";
+import { BreakingNode } from "../../../../../tests/store/breaking_node.ts";
 
 async function started() {
   const fixture = dashboardFixture();
