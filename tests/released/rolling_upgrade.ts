@@ -106,6 +106,7 @@ async function upgrade(
   const cluster = await HandStartedCluster.start({
     program: released,
     nodes: 3,
+    // With faster gossip, a node that has just started on a busy machine would count as down.
     config: { n: 3, partitions: 8 },
     onOutput: (id, line) => void output.push(`${id} | ${line}`),
   });
@@ -233,7 +234,8 @@ export async function untilAllAreUp(cluster: HandStartedCluster): Promise<void> 
 export async function assertAllServe(cluster: HandStartedCluster, when: string): Promise<void> {
   for (const writer of cluster.nodes) {
     const key = `${when}, through ${writer.id}`;
-    assert.equal(errorOf(await clientOf(writer).put(key, key, { w: 3, sloppy: false })), null, key);
+    const error = errorOf(await clientOf(writer).put(key, key, { w: 3, sloppy: false }));
+    assert.equal(error, null, `${key}: ${error}`);
     for (const reader of cluster.nodes) {
       const read = await clientOf(reader).get(key, { r: 3, sloppy: false });
       const told = `${key}, read through ${reader.id}: ${errorOf(read) ?? "no single value"}`;
