@@ -17,6 +17,19 @@ const OPTIONS: ts.CompilerOptions = {
   module: ts.ModuleKind.NodeNext,
 };
 
+const HOST = ts.createCompilerHost(OPTIONS);
+const declarations = new Map<string, ts.SourceFile | undefined>();
+
+/** Declarations do not change, and parsing TypeScript's own takes most of a program's time. */
+function programOf(files: readonly string[]): ts.Program {
+  const getSourceFile: ts.CompilerHost["getSourceFile"] = (file, ...rest) => {
+    if (files.includes(file)) return HOST.getSourceFile(file, ...rest);
+    if (!declarations.has(file)) declarations.set(file, HOST.getSourceFile(file, ...rest));
+    return declarations.get(file);
+  };
+  return ts.createProgram(files, OPTIONS, { ...HOST, getSourceFile });
+}
+
 /**
  * `Public` drops private members, with which no two classes are compatible. It also turns methods into
  * functions, because TypeScript lets the parameters of a method become narrower.
@@ -50,7 +63,7 @@ function comparison(released: string, entry: string, exported: readonly ts.Symbo
 const isValue = ({ flags }: ts.Symbol): boolean => (flags & ts.SymbolFlags.Value) !== 0;
 
 function exportsOf(file: string): ts.Symbol[] {
-  const program = ts.createProgram([file], OPTIONS);
+  const program = programOf([file]);
   const checker = program.getTypeChecker();
   const module = checker.getSymbolAtLocation(program.getSourceFile(file) as ts.SourceFile);
   return checker.getExportsOfModule(module as ts.Symbol).map((each) =>
@@ -62,7 +75,7 @@ function exportsOf(file: string): ts.Symbol[] {
 function errorsOf(project: string, modules: readonly string[]): string[][] {
   const files = modules.map((_, i) => join(project, `module${i}.ts`));
   for (const [i, file] of files.entries()) Deno.writeTextFileSync(file, modules[i]);
-  const all = ts.getPreEmitDiagnostics(ts.createProgram(files, OPTIONS));
+  const all = ts.getPreEmitDiagnostics(programOf(files));
   // An error in the declarations counts for every module.
   const concerns = (file: string, at = "") => at === file || !files.includes(at);
   return files.map((file) =>
