@@ -191,15 +191,19 @@ async function main(): Promise<number> {
   // Ctrl-C also reaches the tests. They stop what they have started, and this process waits for
   // them.
   Deno.addSignalListener("SIGINT", () => isStopped = true);
-  Deno.addSignalListener("SIGTERM", () => {
-    isStopped = true;
-    running.forEach(({ pid }) => terminateTree(pid));
-  });
+  for (const signal of ["SIGTERM", "SIGHUP"] as const) {
+    Deno.addSignalListener(signal, () => {
+      isStopped = true;
+      running.forEach(({ pid }) => terminateTree(pid));
+    });
+  }
   const shared = await Deno.makeTempDir({ prefix: "t-" });
   addEventListener("unload", () => Deno.removeSync(shared, { recursive: true }));
   Deno.env.set(SHARED_FOLDER_VARIABLE, shared);
-  if (given.length === 0) return runLanes(files.filter((file) => suiteOf(file) === suite));
-  return runGiven(given, files.filter((file) => suiteOf(file) !== suite));
+  if (given.length > 0) return runGiven(given, files.filter((file) => suiteOf(file) !== suite));
+  const chosen = files.filter((file) => suiteOf(file) === suite);
+  if (chosen.length === 0) fail(`There is no file of ${suite} tests in ${PROJECT}`);
+  return runLanes(chosen);
 }
 
 if (import.meta.main) Deno.exit(await main());

@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { withDirectory } from "../tests/support/live_cluster.ts";
 import { copyCheckout } from "../tests/support/new_machine.ts";
+import { until } from "../tests/support/until.ts";
 import { PROJECT } from "./set_up.ts";
 import { isTest, projectFiles, WITHOUT_BROWSER } from "./test_plan.ts";
 
@@ -28,14 +30,21 @@ const CASES = [
   ["cli --filter god", 2, /No test ran in 'cli'/],
   ["lib cli/page_test.ts", 2, /CHROMIUM_PATH.*No test ran in 'cli\/page_test.ts'/s],
   ["nodes lib", 2, /No test ran in 'nodes'/],
+  ["--release", 2, /no file of release tests/],
 ] as const;
+
+/** A copy of the project that has only these tests. */
+async function projectWith(directory: string, files: Record<string, string>): Promise<string> {
+  const cwd = join(directory, "project");
+  await copyCheckout(PROJECT, cwd);
+  for (const file of projectFiles().filter(isTest)) await Deno.remove(join(cwd, file));
+  for (const [file, text] of Object.entries(files)) Deno.writeTextFileSync(join(cwd, file), text);
+  return cwd;
+}
 
 Deno.test("the test task runs what its arguments name, and fails if that is nothing", (t) =>
   withDirectory(async (directory) => {
-    const cwd = join(directory, "project");
-    await copyCheckout(PROJECT, cwd);
-    for (const file of projectFiles().filter(isTest)) await Deno.remove(join(cwd, file));
-    for (const [file, text] of Object.entries(FILES)) Deno.writeTextFileSync(join(cwd, file), text);
+    const cwd = await projectWith(directory, FILES);
     for (const [given, expected, pattern] of CASES) {
       await t.step(given, async () => {
         const args = ["task", "test", ...given.split(" ")];
@@ -44,5 +53,25 @@ Deno.test("the test task runs what its arguments name, and fails if that is noth
         assert.match(new TextDecoder().decode(stdout) + new TextDecoder().decode(stderr), pattern);
         assert.equal(code, expected);
       });
+    }
+  }));
+
+const HANGS = `Deno.test("hangs", () => {
+  Deno.writeTextFileSync("begun", "");
+  return new Promise((resolve) => setTimeout(resolve, 60_000));
+});`;
+
+Deno.test("a run that is ended, also by a closed terminal, leaves no temporary folder", () =>
+  withDirectory(async (directory) => {
+    const cwd = await projectWith(directory, { "lib/hang_release_test.ts": HANGS });
+    const [begun, TMPDIR] = [join(cwd, "begun"), join(directory, "tmp")];
+    await Deno.mkdir(TMPDIR);
+    for (const signal of ["SIGTERM", "SIGHUP"] as const) {
+      const args = ["run", "-A", "tools/run_tests.ts", "--release"];
+      await using run = new Deno.Command(Deno.execPath(), { args, cwd, env: { TMPDIR } }).spawn();
+      await until("the test has begun", () => existsSync(begun));
+      run.kill(signal);
+      assert.deepEqual([(await run.status).code, [...Deno.readDirSync(TMPDIR)]], [130, []], signal);
+      await Deno.remove(begun);
     }
   }));

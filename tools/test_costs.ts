@@ -1,8 +1,8 @@
 /** What the runner must know of the tests' costs. It prints the times by which these lists are kept. */
 
 /**
- * The starts of the paths of tests that use the processor nearly all the time. They take no port, start
- * no browser, and expect no answer in time, so they can run at a low priority.
+ * The starts of the paths of tests that use the processor nearly all the time. They need no lane's share
+ * of the ports, start no browser, and expect no answer in time, so they can run at a low priority.
  */
 export const COMPUTING: readonly string[] = [
   "lib/",

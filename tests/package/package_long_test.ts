@@ -80,6 +80,7 @@ function runsNode({ start }: Installed): Promise<void> {
 }
 
 Deno.test("package: Deno's tasks work in a clone that npm has installed and packed", async () => {
+  // The clone is shared, but the other tests only read its `dist`, which this leaves alone.
   const { clone } = await packed();
   await outputOf(clone, "npm", "install", "--ignore-scripts", "--no-audit");
   assert.match(await outputOf(clone, "npx", "--yes", "deno@2.9", "task", "pbs", "-h"), /Usage/);
