@@ -1,4 +1,4 @@
-/** A cluster on five hosts through faults and changes. The hosts are network namespaces: see `network/`. */
+/** A cluster on five hosts through faults and changes. The hosts are network namespaces: see `hosts.ts`. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { nodeProgram } from "../../cluster/launcher/node_program.ts";

@@ -1,6 +1,6 @@
 /**
- * What `network_long_test.ts` runs in its namespace, with the node programs of the last release and of
- * this version as arguments. Clients add elements to sets all the while, and a ledger has each outcome.
+ * What `network_long_test.ts` runs in its namespace, with the node programs of 04a3087 and of this
+ * version as arguments. Clients add elements to sets all the while, and a ledger has each outcome.
  */
 import assert from "node:assert/strict";
 import { Ledger, setOfText } from "../../cluster/soak/ledger.ts";

@@ -12,6 +12,7 @@ import { launchBrowser } from "../support/browser.ts";
 import { releasesFrom, withRelease } from "../released/released.ts";
 import { PROJECT } from "../support/sources.ts";
 import { type Example, examplesOf, installExports, runIn, RUNTIMES } from "./user_project.ts";
+import { programOf } from "./typescript_program.ts";
 
 const TOKEN = "the-token-of-this-test";
 const LOOPBACK = { hostname: "127.0.0.1", port: 0, onListen: () => {} };
@@ -281,7 +282,7 @@ async function loadsWithRequire(project: string): Promise<void> {
 
 function errorsOf(files: readonly string[], options: ts.CompilerOptions): string[] {
   const all = { strict: true, noEmit: true, types: [], skipDefaultLibCheck: true, ...options };
-  return ts.getPreEmitDiagnostics(ts.createProgram(files, all))
+  return ts.getPreEmitDiagnostics(programOf(files, all))
     .map(({ messageText, file }) =>
       `${ts.flattenDiagnosticMessageText(messageText, " ")} (${file?.fileName})`
     );

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import ts from "typescript";
+import { programOf } from "../package/typescript_program.ts";
 import { installExports, runIn, RUNTIMES } from "../package/user_project.ts";
 import { withDirectory } from "../support/live_cluster.ts";
 import { FIXTURES, releases } from "../survey/released_names.ts";
@@ -16,19 +17,6 @@ const OPTIONS: ts.CompilerOptions = {
   skipDefaultLibCheck: true,
   module: ts.ModuleKind.NodeNext,
 };
-
-const HOST = ts.createCompilerHost(OPTIONS);
-const declarations = new Map<string, ts.SourceFile | undefined>();
-
-/** Declarations do not change, and parsing TypeScript's own takes most of a program's time. */
-function programOf(files: readonly string[]): ts.Program {
-  const getSourceFile: ts.CompilerHost["getSourceFile"] = (file, ...rest) => {
-    if (files.includes(file)) return HOST.getSourceFile(file, ...rest);
-    if (!declarations.has(file)) declarations.set(file, HOST.getSourceFile(file, ...rest));
-    return declarations.get(file);
-  };
-  return ts.createProgram(files, OPTIONS, { ...HOST, getSourceFile });
-}
 
 /**
  * `Public` drops private members, with which no two classes are compatible. It also turns methods into
@@ -63,7 +51,7 @@ function comparison(released: string, entry: string, exported: readonly ts.Symbo
 const isValue = ({ flags }: ts.Symbol): boolean => (flags & ts.SymbolFlags.Value) !== 0;
 
 function exportsOf(file: string): ts.Symbol[] {
-  const program = programOf([file]);
+  const program = programOf([file], OPTIONS);
   const checker = program.getTypeChecker();
   const module = checker.getSymbolAtLocation(program.getSourceFile(file) as ts.SourceFile);
   return checker.getExportsOfModule(module as ts.Symbol).map((each) =>
@@ -75,7 +63,7 @@ function exportsOf(file: string): ts.Symbol[] {
 function errorsOf(project: string, modules: readonly string[]): string[][] {
   const files = modules.map((_, i) => join(project, `module${i}.ts`));
   for (const [i, file] of files.entries()) Deno.writeTextFileSync(file, modules[i]);
-  const all = ts.getPreEmitDiagnostics(programOf(files));
+  const all = ts.getPreEmitDiagnostics(programOf(files, OPTIONS));
   // An error in the declarations counts for every module.
   const concerns = (file: string, at = "") => at === file || !files.includes(at);
   return files.map((file) =>
