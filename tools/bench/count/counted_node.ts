@@ -69,6 +69,7 @@ export class CountedNode {
   async close(): Promise<void> {
     sendSignal(this.child, "SIGKILL");
     await this.child.status;
+    await this.input.abort();
   }
 
   private tell(line: string): Promise<void> {
