@@ -50,6 +50,8 @@ const PAUSE_MS = 50;
  * turns of the event loop and not time, because a second pause would use up the time with nothing read.
  */
 const GRACE_TURNS = 10;
+/** A node that is late more often than this in one grace is busy and not paused: the grace ends. */
+const GRACE_PAUSES_MAX = 3;
 /** A node that is always busy must see its timers too, so a grace is not followed by the next one. */
 const GRACES_APART_MS = 1_000;
 /** The longest delay of setTimeout, in ms. A longer one is split into several. */
@@ -78,6 +80,7 @@ export class Host {
   private ringsAt = Infinity;
   private lastInGrace = -Infinity;
   private graceTurnsLeft = 0;
+  private gracePauses = 0;
   private stopped = false;
 
   /**
@@ -367,7 +370,7 @@ export class Host {
     clearTimeout(this.timer);
     const now = performance.now();
     // Under load a request comes first after a pause, and the replica replaces its overdue timer.
-    this.beginGraceIfPaused(now);
+    this.noticePause(now);
     const dueMs = Math.ceil((at - this.now()) / 1_000);
     const waitMs = this.graceTurnsLeft > 0 ? TIMER_MS_MIN : Math.max(TIMER_MS_MIN, dueMs);
     this.ringsAt = now + waitMs;
@@ -378,13 +381,13 @@ export class Host {
 
   private ring(id: number, at: Micros): void {
     const now = performance.now();
-    this.beginGraceIfPaused(now);
+    this.noticePause(now);
+    this.ringsAt = Infinity;
     if (this.graceTurnsLeft > 0) {
       this.graceTurnsLeft--;
       this.lastInGrace = now;
       return this.setTimer(id, at);
     }
-    this.ringsAt = Infinity;
     this.deliver({ kind: "timer", id });
   }
 
@@ -392,9 +395,13 @@ export class Host {
    * After a pause of the process, timers run before anything is read. So at first the answers are read
    * that came meanwhile, and peers that were paused too can answer: otherwise they would count as silent.
    */
-  private beginGraceIfPaused(now: number): void {
-    if (now - this.ringsAt <= PAUSE_MS || now - this.lastInGrace <= GRACES_APART_MS) return;
-    this.graceTurnsLeft = GRACE_TURNS;
+  private noticePause(now: number): void {
+    if (now - this.ringsAt <= PAUSE_MS) return;
+    if (this.graceTurnsLeft === 0) {
+      if (now - this.lastInGrace <= GRACES_APART_MS) return;
+      [this.graceTurnsLeft, this.gracePauses] = [GRACE_TURNS, 0];
+    }
+    if (++this.gracePauses > GRACE_PAUSES_MAX) this.graceTurnsLeft = 0;
     this.lastInGrace = now;
   }
 }

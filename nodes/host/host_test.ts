@@ -230,12 +230,28 @@ Deno.test("a second pause does not use up the grace: a message that needs four t
   const host = new Host(replica, storeWith({}), NO_PEERS, fail, () => {}, () => 0);
   host.client({ method: "get", key: "k" }, () => {});
   for (let turn = 0; turn < 4; turn++) {
-    pause(100);
+    if (turn < 2) pause(100);
     await new Promise((resolve) => setTimeout(resolve));
   }
   host.peer("n2", { method: "replica.get", key: "k" }, () => {});
   await until(replica, "timer");
   deepEqual(replica.events.map(({ kind }) => kind), ["client", "peer", "timer"]);
+});
+
+Deno.test("a node whose turns are all slow is busy, and its timer waits only three of them", async () => {
+  const replica = new ScriptedReplica((event) =>
+    event.kind === "client" ? [{ kind: "timer", id: event.id, at: 0 }] : []
+  );
+  const host = new Host(replica, storeWith({}), NO_PEERS, fail, () => {}, () => 0);
+  host.client({ method: "get", key: "k" }, () => {});
+  let turns = 0;
+  for (; replica.events.length === 1; turns++) {
+    // It is due after the host's timer.
+    const nextTurn = new Promise((resolve) => setTimeout(resolve, 20));
+    pause(100);
+    await nextTurn;
+  }
+  deepEqual(turns, 4);
 });
 
 Deno.test("a pause is also noticed if a request replaces the overdue timer before it rings", async () => {
