@@ -68,6 +68,15 @@ interface Result extends Counts, BatchTime {
 const running = new Set<Deno.ChildProcess>();
 let isStopped = false;
 
+/** The terminal or pipe may be gone. The run must still end its tests, clean up and give its code. */
+function print(text: string): void {
+  try {
+    console.log(text);
+  } catch {
+    // Nobody reads it.
+  }
+}
+
 function startTests(args: readonly string[], options: Deno.CommandOptions): Deno.ChildProcess {
   const child = new Deno.Command(Deno.execPath(), {
     args: [...TEST, ...SANITIZERS, ...args],
@@ -102,7 +111,7 @@ async function runLane(queue: Batch[], isComputing: boolean): Promise<Result[]> 
     const time = { batch, wallMs: performance.now() - startMs, cpuMs: takeCpuMs(cpuFile) };
     const output = [stdout, stderr].map((bytes) => new TextDecoder().decode(bytes)).join("")
       .replaceAll(relative(PROJECT, module), nameOf(batch));
-    console.log(`${output.trimEnd()}\n${timeLine(time)}`);
+    print(`${output.trimEnd()}\n${timeLine(time)}`);
     results.push({ ...time, output, ...countsOf(stripVTControlCharacters(output), success) });
   }
   await Deno.remove(TMPDIR, { recursive: true });
@@ -110,7 +119,7 @@ async function runLane(queue: Batch[], isComputing: boolean): Promise<Result[]> 
 }
 
 /** Resolves with the exit code. */
-async function runLanes(files: readonly string[]): Promise<number> {
+async function runLanes(suite: string, files: readonly string[]): Promise<number> {
   const startMs = performance.now();
   const { waiting, computing } = planOf(files);
   const compute = () => runLane(computing, true);
@@ -118,14 +127,14 @@ async function runLanes(files: readonly string[]): Promise<number> {
   const lanes = [compute(), ...Array.from({ length: LANES }, waitThenCompute)];
   const results = (await Promise.all(lanes)).flat();
   if (isStopped) return EXIT_STOPPED;
-  console.log(`\n${slowestLines(results, performance.now() - startMs).join("\n")}`);
+  print(`\n${slowestLines(results, performance.now() - startMs).join("\n")}`);
   for (const { batch, output } of results.filter(({ failed }) => failed > 0)) {
     const lines = stripVTControlCharacters(output).split("\n");
     const [errors, names] = [lines.indexOf(" ERRORS "), lines.indexOf(" FAILURES ")];
     const reasons = errors < 0
       ? ["These files ended badly, or ran no test:", ...batch]
       : lines.slice(errors + 1, names).slice(0, REASON_LINES);
-    console.log(
+    print(
       ["\nFailed:", SEED_NOTE, ...reasons, ...lines.slice(names < 0 ? -REASON_LINES : names)].join(
         "\n",
       ),
@@ -133,7 +142,10 @@ async function runLanes(files: readonly string[]): Promise<number> {
   }
   const total = (count: keyof Counts) => results.reduce((sum, each) => sum + each[count], 0);
   reportLeftOut(total("leftOut"));
-  console.log(`\n${total("passed")} passed, ${total("failed")} failed`);
+  if (total("passed") + total("failed") === 0) {
+    fail(`No test ran: there is no ${suite} test, or all were ignored.`);
+  }
+  print(`\n${total("passed")} passed, ${total("failed")} failed`);
   return total("failed") === 0 ? 0 : 1;
 }
 
@@ -152,11 +164,15 @@ async function runGiven(given: readonly string[], otherSuites: readonly string[]
   if (ports === null) return EXIT_STOPPED;
   const child = startTests([`--ignore=${ignored}`, ...args], { env: ports.env, stdout: "piped" });
   const [shown, kept] = child.stdout.tee();
-  await shown.pipeTo(Deno.stdout.writable, { preventClose: true });
+  // As in `print`. To cancel one half of a tee would wait for the other, which is read only afterwards.
+  await shown.pipeTo(Deno.stdout.writable, { preventClose: true, preventCancel: true }).catch(
+    () => {},
+  );
   const output = stripVTControlCharacters(await new Response(kept).text());
   const { code } = await child.status;
+  if (isStopped) return EXIT_STOPPED;
   if (code !== 0) {
-    console.log(SEED_NOTE);
+    print(SEED_NOTE);
     return code;
   }
   reportLeftOut(countsOf(output, true).leftOut);
@@ -170,7 +186,7 @@ async function runGiven(given: readonly string[], otherSuites: readonly string[]
 
 function reportLeftOut(count: number): void {
   if (count === 0) return;
-  console.log(`\nLeft out for want of a browser: ${plural(count, "test")}. ${CHROMIUM_ADVICE}`);
+  print(`\nLeft out for want of a browser: ${plural(count, "test")}. ${CHROMIUM_ADVICE}`);
 }
 
 async function main(): Promise<number> {
@@ -201,9 +217,7 @@ async function main(): Promise<number> {
   addEventListener("unload", () => Deno.removeSync(shared, { recursive: true }));
   Deno.env.set(SHARED_FOLDER_VARIABLE, shared);
   if (given.length > 0) return runGiven(given, files.filter((file) => suiteOf(file) !== suite));
-  const chosen = files.filter((file) => suiteOf(file) === suite);
-  if (chosen.length === 0) fail(`There is no file of ${suite} tests in ${PROJECT}`);
-  return runLanes(chosen);
+  return runLanes(suite, files.filter((file) => suiteOf(file) === suite));
 }
 
 if (import.meta.main) Deno.exit(await main());

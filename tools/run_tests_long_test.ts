@@ -13,6 +13,7 @@ const FILES = {
   "cli/empty_test.ts": "",
   "cli/page_test.ts": `Deno.test("page ${WITHOUT_BROWSER}", { ignore: ${true} }, () => {});`,
   "nodes/slow_long_test.ts": 'Deno.test("good node", () => {});',
+  "cli/ignored_outside_test.ts": `Deno.test("outside", { ignore: ${true} }, () => {});`,
   "server/bad_long_test.ts": 'Deno.test("bad", () => Promise.reject());',
 };
 const CASES = [
@@ -30,7 +31,8 @@ const CASES = [
   ["cli --filter god", 2, /No test ran in 'cli'/],
   ["lib cli/page_test.ts", 2, /CHROMIUM_PATH.*No test ran in 'cli\/page_test.ts'/s],
   ["nodes lib", 2, /No test ran in 'nodes'/],
-  ["--release", 2, /no file of release tests/],
+  ["--release", 2, /No test ran: there is no release test/],
+  ["--outside", 2, /No test ran: there is no outside test/],
 ] as const;
 
 /** A copy of the project that has only these tests. */
@@ -66,12 +68,25 @@ Deno.test("a run that is ended, also by a closed terminal, leaves no temporary f
     const cwd = await projectWith(directory, { "lib/hang_release_test.ts": HANGS });
     const [begun, TMPDIR] = [join(cwd, "begun"), join(directory, "tmp")];
     await Deno.mkdir(TMPDIR);
-    for (const signal of ["SIGTERM", "SIGHUP"] as const) {
-      const args = ["run", "-A", "tools/run_tests.ts", "--release"];
-      await using run = new Deno.Command(Deno.execPath(), { args, cwd, env: { TMPDIR } }).spawn();
-      await until("the test has begun", () => existsSync(begun));
-      run.kill(signal);
-      assert.deepEqual([(await run.status).code, [...Deno.readDirSync(TMPDIR)]], [130, []], signal);
-      await Deno.remove(begun);
+    for (const given of [[], ["lib/hang_release_test.ts"]]) {
+      for (const signal of ["SIGTERM", "SIGHUP"] as const) {
+        const args = ["run", "-A", "tools/run_tests.ts", "--release", ...given];
+        await using run = new Deno.Command(Deno.execPath(), {
+          args,
+          cwd,
+          env: { TMPDIR },
+          stdout: "piped",
+        }).spawn();
+        await until("the test has begun", () => existsSync(begun));
+        // Like a terminal that is gone, this pipe takes no more output.
+        await run.stdout.cancel();
+        run.kill(signal);
+        assert.deepEqual(
+          [(await run.status).code, [...Deno.readDirSync(TMPDIR)]],
+          [130, []],
+          signal,
+        );
+        await Deno.remove(begun);
+      }
     }
   }));
