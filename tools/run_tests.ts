@@ -162,7 +162,8 @@ async function runGiven(given: readonly string[], otherSuites: readonly string[]
   const ignored = [...NOT_SOURCE, ...NEED_PACKAGE, ...otherSuites.filter((file) => !isGiven(file))];
   using ports = await claimPortShare(() => !isStopped);
   if (ports === null) return EXIT_STOPPED;
-  const child = startTests([`--ignore=${ignored}`, ...args], { env: ports.env, stdout: "piped" });
+  const env = { TMPDIR: await Deno.makeTempDir({ prefix: "t-" }), ...ports.env };
+  const child = startTests([`--ignore=${ignored}`, ...args], { env, stdout: "piped" });
   const [shown, kept] = child.stdout.tee();
   // As in `print`. To cancel one half of a tee would wait for the other, which is read only afterwards.
   await shown.pipeTo(Deno.stdout.writable, { preventClose: true, preventCancel: true }).catch(
@@ -170,6 +171,7 @@ async function runGiven(given: readonly string[], otherSuites: readonly string[]
   );
   const output = stripVTControlCharacters(await new Response(kept).text());
   const { code } = await child.status;
+  await Deno.remove(env.TMPDIR, { recursive: true });
   if (isStopped) return EXIT_STOPPED;
   if (code !== 0) {
     print(SEED_NOTE);

@@ -59,6 +59,7 @@ Deno.test("the test task runs what its arguments name, and fails if that is noth
   }));
 
 const HANGS = `Deno.test("hangs", () => {
+  Deno.makeTempDirSync();
   Deno.writeTextFileSync("begun", "");
   return new Promise((resolve) => setTimeout(resolve, 60_000));
 });`;
