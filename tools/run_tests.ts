@@ -171,7 +171,9 @@ async function runGiven(given: readonly string[], otherSuites: readonly string[]
   );
   const output = stripVTControlCharacters(await new Response(kept).text());
   const { code } = await child.status;
-  await Deno.remove(env.TMPDIR, { recursive: true });
+  // A failed test may have named a file there, such as the scenario of a seed.
+  const isNeeded = code !== 0 && !isStopped && [...Deno.readDirSync(env.TMPDIR)].length > 0;
+  if (!isNeeded) await Deno.remove(env.TMPDIR, { recursive: true });
   if (isStopped) return EXIT_STOPPED;
   if (code !== 0) {
     print(SEED_NOTE);

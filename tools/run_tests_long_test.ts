@@ -3,6 +3,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { withDirectory } from "../tests/support/live_cluster.ts";
 import { copyCheckout } from "../tests/support/new_machine.ts";
+import { runProgram } from "../tests/support/programs.ts";
 import { until } from "../tests/support/until.ts";
 import { PROJECT } from "./set_up.ts";
 import { isTest, projectFiles, WITHOUT_BROWSER } from "./test_plan.ts";
@@ -90,4 +91,15 @@ Deno.test("a run that is ended, also by a closed terminal, leaves no temporary f
         await Deno.remove(begun);
       }
     }
+  }));
+
+Deno.test("a named run that fails keeps the files that its test has saved", () =>
+  withDirectory(async (TMPDIR) => {
+    const saves =
+      'Deno.test("saves", () => { throw new Error(`see ${Deno.makeTempFileSync()}.`); });';
+    const cwd = await projectWith(TMPDIR, { "lib/saves_test.ts": saves });
+    const args = ["task", "test", "lib/saves_test.ts"];
+    const { code, out } = await runProgram(Deno.execPath(), args, { cwd, env: { TMPDIR } });
+    const [, file] = /Error: see (\S+)\./.exec(out);
+    assert.deepEqual([code, existsSync(file)], [1, true]);
   }));
