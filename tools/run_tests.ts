@@ -165,7 +165,8 @@ async function runGiven(given: readonly string[], otherSuites: readonly string[]
   const env = { TMPDIR: await Deno.makeTempDir({ prefix: "t-" }), ...ports.env };
   const child = startTests([`--ignore=${ignored}`, ...args], { env, stdout: "piped" });
   const [shown, kept] = child.stdout.tee();
-  // As in `print`. To cancel one half of a tee would wait for the other, which is read only afterwards.
+  // The output may be closed, as by `| head`. `shown` must not be cancelled then: that would wait for
+  // `kept`, which is read only afterwards, and so hang.
   await shown.pipeTo(Deno.stdout.writable, { preventClose: true, preventCancel: true }).catch(
     () => {},
   );

@@ -46,8 +46,9 @@ const TIMER_MS_MIN = 5;
 /** If a timer rings so late, this process was paused. */
 const PAUSE_MS = 50;
 /**
- * After a pause nothing is due for so many of the shortest delays: 50 ms on an idle node. The grace counts
- * turns of the event loop and not time, because a second pause would use up the time with nothing read.
+ * After a pause, the replica's timer is held back for a grace of so many turns of the event loop. Each
+ * takes at least `TIMER_MS_MIN`, so the grace is 50 ms on an idle node. It counts turns and not time,
+ * because a second pause would use up the time before any answer is read.
  */
 const GRACE_TURNS = 10;
 /** A node that is late more often than this in one grace is busy and not paused: the grace ends. */
@@ -76,10 +77,12 @@ export class Host {
   private hasListenerFailed = false;
   private watchers = 0;
   private timer: ReturnType<typeof setTimeout> | undefined;
-  /** Both in ms of `performance.now()`. `ringsAt` is infinite while no timer is set. */
+  /** In ms of `performance.now()`; infinite while no timer is set. */
   private ringsAt = Infinity;
+  /** When the node was last in a grace, by the same clock. */
   private lastInGrace = -Infinity;
   private graceTurnsLeft = 0;
+  /** The pauses in the current grace, with the one that began it. */
   private gracePauses = 0;
   private stopped = false;
 
