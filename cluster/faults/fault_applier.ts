@@ -50,6 +50,7 @@ export class FaultApplier {
   private active: readonly ProcessFault[] = [];
   private readonly progress = new Map<NodeId, Progress>();
   private readonly backups = new Map<ProcessFault, DiskCopy>();
+  private bandwidth: { readonly bytesPerSecond: number } | null = null;
   private backupsTaken = 0;
   private callsOpen = 0;
   private closed = false;
@@ -90,6 +91,12 @@ export class FaultApplier {
       return backup.take();
     };
     this.progressOf(fault.node).outages.push({ how: "stop", changeDisk, isBrief: true });
+    return this.reconcile();
+  }
+
+  /** Limits what each node sends to each peer, whichever faults are active. Throws like {@link set}. */
+  limitBandwidth(bytesPerSecond: number): Promise<void> {
+    this.bandwidth = { bytesPerSecond };
     return this.reconcile();
   }
 
@@ -174,7 +181,8 @@ export class FaultApplier {
       return progress.hasPaused ? this.cluster.pause(id) : this.cluster.resume(id);
     }
     if (state !== "running") return null;
-    const request = requestFor(id, this.active, this.options.disk);
+    const faults = requestFor(id, this.active, this.options.disk);
+    const request = this.bandwidth === null ? faults : { ...faults, ...this.bandwidth };
     const json = JSON.stringify(request);
     if (json === (progress.injected?.pid === pid ? progress.injected.json : "null")) return null;
     return this.cluster.setFaults(id, request).then(

@@ -98,6 +98,12 @@ export class ScenarioFaults {
     for (const recurrence of recurrencesOf(scenario)) this.recur(recurrence, 0);
   }
 
+  /** Gives the links the scenario's bandwidth, which healing does not lift. */
+  async limitBandwidth(): Promise<void> {
+    const { bytesPerSecond } = this.options.scenario.network;
+    if (bytesPerSecond !== undefined) await this.applier.limitBandwidth(bytesPerSecond);
+  }
+
   private recur(recurrence: Recurrence, index: number): void {
     const fault = recurrence.occurrence(index);
     this.schedule(fault);

@@ -32,6 +32,8 @@ interface ScenarioClientsOptions {
   readonly sender: RequestSender;
   /** The time since the run began, µs. */
   readonly nowUs: () => number;
+  /** The load waits for it, also if there is nothing to preload. */
+  readonly afterPreload?: () => Promise<void>;
 }
 
 export class ScenarioClients {
@@ -58,10 +60,11 @@ export class ScenarioClients {
 
   /** Runs the workload. After `signal` aborts, no operation starts, and those in progress are completed. */
   async run(signal: AbortSignal): Promise<void> {
-    const { workload } = this.options.scenario;
+    const { scenario: { workload }, afterPreload } = this.options;
     this.over = signal.aborted;
     signal.addEventListener("abort", () => this.over = true, { once: true });
     if (workload.kind === "script") {
+      await afterPreload?.();
       await Promise.all(workload.operations.map(async (planned) => {
         await this.until(planned.atUs, signal);
         if (!this.over) await this.carryOut(planned.client, planned);
@@ -70,6 +73,7 @@ export class ScenarioClients {
     }
     this.history.measuredFrom = Infinity;
     await Promise.all(Array.from({ length: PRELOADS_AT_ONCE }, () => this.preload()));
+    await afterPreload?.();
     const fromUs = this.drawing.beginLoad(this.history, this.options.nowUs());
     const ended = AbortSignal.any([signal, this.allBegun.signal]);
     await Promise.all(

@@ -177,7 +177,8 @@ async function carryOut(
     clientLinks,
     clientDelays(scenario, random.child("clients")),
   );
-  const clients = new ScenarioClients({ scenario, world: followed, sender, nowUs });
+  const afterPreload = (): Promise<void> => faults.limitBandwidth();
+  const clients = new ScenarioClients({ scenario, world: followed, sender, nowUs, afterPreload });
   clients.history.listener = historyListener ?? null;
   const ended = new AbortController();
   const asked = signal === undefined ? ended.signal : AbortSignal.any([ended.signal, signal]);

@@ -243,6 +243,7 @@ export function isMembershipFault(fault: Fault): fault is MembershipFault {
 }
 
 export const FAULTS_MAX = 10_000;
+export const BYTES_PER_SECOND_MAX = 1e12;
 /** The longest duration in a scenario: a virtual day. */
 export const DURATION_MS_MAX = 86_400_000;
 /** The most that a node's clock can be set forward or back. Clocks start later than that. */
@@ -299,7 +300,7 @@ function readBody(
       return { kind, ...lasts(), ...links(fields, ends), stepMs, changes: readChanges(fields) };
     }
     case "bandwidth": {
-      const bytesPerSecond = fields.integer("bytesPerSecond", 1, 1e12);
+      const bytesPerSecond = fields.integer("bytesPerSecond", 1, BYTES_PER_SECOND_MAX);
       return { kind, ...lasts(), ...links(fields, ends), bytesPerSecond };
     }
     case "clog":

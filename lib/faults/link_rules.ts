@@ -196,7 +196,7 @@ class PriorityRule implements LinkRule {
 }
 
 /** The messages of a link wait for each other. A queue that is too long drops further ones. */
-class BandwidthRule implements LinkRule {
+export class BandwidthRule implements LinkRule {
   private readonly freeAt = new Map<string, number>();
 
   constructor(private readonly links: Links, private readonly bytesPerSecond: number) {}

@@ -6,7 +6,14 @@
  */
 import { type Distribution, legDelayMs, type Legs, type MessageLeg } from "../random/latency.ts";
 import type { SeededRandom } from "../random/seeded.ts";
-import { type InTransit, type LinkRule, PASS, usOf, type Verdict } from "./link_rules.ts";
+import {
+  BandwidthRule,
+  type InTransit,
+  type LinkRule,
+  PASS,
+  usOf,
+  type Verdict,
+} from "./link_rules.ts";
 import type { ZoneLatency } from "../random/zone_latency.ts";
 
 /** Most messages held back at once. Further ones are dropped. */
@@ -47,6 +54,8 @@ export class Network<T> {
   /** The rules that have done something to a message. */
   readonly felt = new Set<number>();
   private readonly rules = new Map<number, LinkRule>();
+  /** The bandwidth of the links themselves, which is no fault and is never lifted. */
+  private bandwidth: LinkRule | null = null;
   private held: Held<T>[] = [];
 
   constructor(
@@ -60,6 +69,7 @@ export class Network<T> {
     Object.assign(copy.counters, this.counters);
     for (const [id, rule] of this.rules) copy.rules.set(id, rule.clone());
     for (const id of this.felt) copy.felt.add(id);
+    copy.bandwidth = this.bandwidth?.clone() ?? null;
     copy.held = [...this.held];
     return copy;
   }
@@ -86,7 +96,7 @@ export class Network<T> {
 
   /** Without rules every message passes, so callers need not describe it. */
   get hasRules(): boolean {
-    return this.rules.size > 0;
+    return this.rules.size > 0 || this.bandwidth !== null;
   }
 
   /** Applies all rules to the message. A message that a rule holds is kept until the rule is lifted. */
@@ -113,11 +123,23 @@ export class Network<T> {
       }
     }
     if (laterUs > 0) this.counters.delayed++;
+    // The bandwidth comes last, so that a message which a fault holds back uses its link only once.
+    const carried = this.bandwidth?.judge(message, now) ?? PASS;
+    if (carried.kind === "drop") {
+      this.counters.dropped++;
+      return carried;
+    }
+    if (carried.kind === "deliver") laterUs += carried.laterUs;
     if (copyAfterUs !== undefined) {
       this.counters.duplicated++;
       return { kind: "deliver", laterUs, copyAfterUs };
     }
     return laterUs === 0 ? PASS : { kind: "deliver", laterUs };
+  }
+
+  /** Limits each link between two nodes, in each direction, from now on. */
+  limitBandwidth(bytesPerSecond: number): void {
+    this.bandwidth = new BandwidthRule({}, bytesPerSecond);
   }
 
   addRule(id: number, rule: LinkRule): void {

@@ -1,6 +1,7 @@
 /** The bodies of `/faults`. `nodes/faults/fault_settings.ts` says what the faults do. */
 import * as z from "zod";
 import {
+  BYTES_PER_SECOND_MAX,
   CUT_MODES,
   DURATION_MS_MAX,
   type LinkFault as TimedLinkFault,
@@ -51,7 +52,7 @@ const LINK_FIELDS: { [F in LastingLinkFault as F["kind"]]: FieldsOf<Omit<F, "kin
     changes: wholeNumber(0, PRIORITY_CHANGES_MAX),
     ...ends,
   },
-  "bandwidth": { bytesPerSecond: wholeNumber(1, 1e12), ...ends },
+  "bandwidth": { bytesPerSecond: wholeNumber(1, BYTES_PER_SECOND_MAX), ...ends },
   "clog": ends,
   "partition": {
     groups: z.array(distinct(givenId)).min(2).describe("Groups that have no node in common"),
@@ -94,6 +95,9 @@ export const faultSettings = z.object({
       "makes and their answers, so set them on every node",
     example: [{ kind: "loss", from: ["n1"], to: ["n2"], legs: ["W"], probability: 0.5 }],
   }),
+  bytesPerSecond: wholeNumber(1, BYTES_PER_SECOND_MAX).describe(
+    "The most that this node sends to each peer, in calls and answers together",
+  ).exactOptional(),
 });
 
 export const Faults = faultSettings.extend({

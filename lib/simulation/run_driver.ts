@@ -131,7 +131,7 @@ export class RunDriver implements Driver {
     if (workload.kind === "mix") {
       this.history.measuredFrom = Infinity;
       this.preload(world);
-    }
+    } else this.limitBandwidth(world);
     this.endSafetyWhenIdle(world);
   }
 
@@ -189,10 +189,16 @@ export class RunDriver implements Driver {
       this.startOperation(world, 0, put);
     }
     if (this.pending.size > 0) return;
+    this.limitBandwidth(world);
     // A put of the preload that took no time must not count as measured.
     const atUs = this.clients.beginLoad(this.history, world.now + Math.sign(this.history.size));
     for (let i = 0; i < this.scenario.workload.clients; i++) this.think(world, i, atUs);
     this.endSafetyWhenIdle(world);
+  }
+
+  private limitBandwidth({ router }: World): void {
+    const { bytesPerSecond } = this.scenario.network;
+    if (bytesPerSecond !== undefined) router.network.limitBandwidth(bytesPerSecond);
   }
 
   private think(world: World, client: number, fromUs: number): void {

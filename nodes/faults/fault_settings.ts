@@ -7,6 +7,9 @@
  * calls to them (`out`), their calls to this node (`in`), or `both`. Nobody is told of a lost message.
  * `links` are faults of single links, written as in a scenario (`link_faults.ts`). `partition` and
  * `links` may name members and the nodes listed in `strangers`, for example a node that joins later.
+ *
+ * `bytesPerSecond` applies to all that this node sends. Its calls to a peer and its answers to that
+ * peer share one link, so only the sender can make them wait for each other.
  */
 import { ScenarioError } from "../../lib/config/fields.ts";
 import { ConfigError, requireOneOf } from "../../lib/dynamo/types/config.ts";
@@ -51,6 +54,7 @@ export function readFaults(
       partition: partition && { nodes, direction: partition.direction ?? "both" },
       disk: { slowMs, failing, operations, full },
       links: readLinkFaults(request.links ?? [], [...linkEnds, ...strangers]),
+      ...request.bytesPerSecond !== undefined && { bytesPerSecond: request.bytesPerSecond },
     };
   } catch (error) {
     if (error instanceof SpecError) throw new ConfigError(`latency: ${error.message}`);

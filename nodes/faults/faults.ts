@@ -26,6 +26,7 @@ export class Faults {
   private readonly chance: LinkFaults;
   private readonly links: LinkFaults;
   private readonly incoming: LinkFaults;
+  private readonly outgoing: LinkFaults;
   private diskFailures = 0;
   /** Extra latency; null: none. */
   legs: Legs | null = null;
@@ -35,6 +36,7 @@ export class Faults {
     this.chance = new LinkFaults(random.child("chance"));
     this.links = new LinkFaults(random.child("links"));
     this.incoming = new LinkFaults(random.child("incoming"));
+    this.outgoing = new LinkFaults(random.child("outgoing"));
   }
 
   get settings(): FaultSettings {
@@ -69,7 +71,7 @@ export class Faults {
   set(settings: FaultSettings): void {
     this.current = settings;
     this.legs = settings.latency === null ? null : parseLegs(settings.latency);
-    const { drop, duplicate, partition, links } = settings;
+    const { drop, duplicate, partition, links, bytesPerSecond } = settings;
     const self = [this.self];
     const chance: LastingLinkFault[] = drop > 0 ? [{ kind: "loss", probability: drop }] : [];
     if (duplicate > 0) {
@@ -77,6 +79,7 @@ export class Faults {
     }
     this.chance.set(chance);
     this.links.set(links);
+    this.outgoing.set(bytesPerSecond ? [{ kind: "bandwidth", from: self, bytesPerSecond }] : []);
     const { nodes = [], direction } = partition ?? {};
     const there = { kind: "partition-oneway", from: self, to: nodes, how: "drop" } as const;
     const back = { kind: "partition-oneway", from: nodes, to: self, how: "drop" } as const;
@@ -87,12 +90,17 @@ export class Faults {
 
   /** Decides what happens to a message of a call that this node makes. */
   judge(message: InTransit, handlers: VerdictHandlers): void {
-    judgeInTurn([this.cut, this.chance, this.links], message, handlers);
+    judgeInTurn([this.cut, this.chance, this.links, this.outgoing], message, handlers);
   }
 
   /** Decides what happens to a peer's call that has arrived here. */
   judgeIncoming(message: InTransit, handlers: VerdictHandlers): void {
     this.incoming.judge(message, handlers);
+  }
+
+  /** Decides what happens to this node's answer to a peer's call. */
+  judgeAnswer(message: InTransit, handlers: VerdictHandlers): void {
+    this.outgoing.judge(message, handlers);
   }
 
   diskFails(access: "loads" | "stores"): boolean {

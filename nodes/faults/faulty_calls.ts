@@ -133,9 +133,12 @@ export class FaultyCaller implements PeerCaller {
   }
 }
 
-/** Loses peers' calls that a partition keeps out: their callers get no answer, not a refusal. */
+/**
+ * Loses peers' calls that a partition keeps out: their callers get no answer, not a refusal. Answers
+ * wait for their link if the node's bandwidth is limited.
+ */
 export class FaultyListener {
-  private readonly lost = new DelayLine();
+  private readonly delays = new DelayLine();
 
   /** `patienceMs` is the longest time that a caller waits for an answer. */
   constructor(
@@ -147,19 +150,25 @@ export class FaultyListener {
 
   readonly handle: PeerHandler = (from, request, answer) => {
     if (this.faults.isNone) return this.inner(from, request, answer);
-    const [leg] = PEER_METHODS[request.method].legs;
+    const [leg, back] = PEER_METHODS[request.method].legs;
     // The transport counts a call until it is answered. By then its caller has stopped waiting.
     const error = refusal("overloaded", "the call was lost by a fault set at /faults");
     const endLater = () =>
-      this.lost.after(this.patienceMs, () => answer({ status: "error", error }));
+      this.delays.after(this.patienceMs, () => answer({ status: "error", error }));
+    const sendBack = (reply: PeerReply): void =>
+      this.faults.judgeAnswer({ from: this.self, to: from, leg: back, content: reply }, {
+        deliver: (laterMs) => this.delays.after(laterMs, () => answer(reply)),
+        refuse: endLater,
+        lose: endLater,
+      });
     this.faults.judgeIncoming({ from, to: this.self, leg, content: request }, {
-      deliver: () => this.inner(from, request, answer),
+      deliver: () => this.inner(from, request, sendBack),
       refuse: endLater,
       lose: endLater,
     });
   };
 
   close(): void {
-    this.lost.close();
+    this.delays.close();
   }
 }

@@ -83,6 +83,7 @@ function hasOnly({ faults }: Scenario, kinds: readonly FaultKind[]): boolean {
  */
 function isFast({ config, network, disk, capacity, knobs }: Scenario): boolean {
   if ((capacity ?? knobs?.forwardsMax ?? knobs?.changesPerKeyMax) !== undefined) return false;
+  if (network.bytesPerSecond !== undefined) return false;
   const legs = parseLegs(network.latency);
   const { far = legs } = legs;
   const slowestMs = Math.max(

@@ -104,6 +104,8 @@ export function gapsDuring(key: string, from: number, until: number, evidence: E
  */
 export function isRefillOverdue(key: string, at: number, evidence: Evidence): boolean {
   const { news, rings, writes, scenario: { config, capacity, disk, faults, network } } = evidence;
+  // On narrow links, a refill may wait behind the clients' traffic for any length of time.
+  if (network.bytesPerSecond !== undefined) return false;
   const { R, S, other, remoteMs, far } = parseLegs(network.latency);
   const diskMs = parseDistribution(disk.load).mean() + parseDistribution(disk.store).mean();
   const queueMs = capacity ? 1_000 * capacity.queueMax / capacity.stepsPerSecond : 0;

@@ -10,6 +10,7 @@ import type { RingMember } from "../../dynamo/ring/ring_state.ts";
 import { type ClusterConfig, clusterConfig, ConfigError } from "../../dynamo/types/config.ts";
 import { KNOBS, type Knobs } from "../../dynamo/types/knobs.ts";
 import {
+  BYTES_PER_SECOND_MAX,
   CLOCK_OFFSET_MS_MAX,
   clocksMs,
   DURATION_MS_MAX,
@@ -50,6 +51,11 @@ export interface Scenario {
     readonly clients: string;
     /** In place of both, between the zones that it names. */
     readonly zones?: ZoneSpecs;
+    /**
+     * The bandwidth of each link between two nodes, in each direction. It holds from the end of the
+     * preload on. Unlike a fault, it also holds while the cluster heals.
+     */
+    readonly bytesPerSecond?: number;
   };
   /** The latencies of a load and a store, in ms. */
   readonly disk: { readonly load: string; readonly store: string };
@@ -89,6 +95,7 @@ export interface ScenarioInput {
     readonly latency?: string;
     readonly clients?: string;
     readonly zones?: ZoneSpecs;
+    readonly bytesPerSecond?: number;
   };
   readonly disk?: { readonly load?: string; readonly store?: string };
   readonly capacity?: Capacity;
@@ -134,6 +141,7 @@ export function parseScenario(input: unknown, ownFields: readonly string[] = [])
       latency: network.legs("latency", "1"),
       clients: network.latency("clients", "0"),
       ...zones && { zones: zonesInUse(zones, { nodes, spares }, workload.zone) },
+      ...network.has("bytesPerSecond") && { bytesPerSecond: readBandwidth(fields, network) },
     },
     disk: {
       load: disk.latency("load", DISK_DEFAULT.load),
@@ -177,6 +185,13 @@ function readVersion(fields: Fields): void {
   if (version > SCENARIO_VERSION) {
     fields.fail("version", `at most ${SCENARIO_VERSION}, the newest that this program knows`);
   }
+}
+
+function readBandwidth(scenario: Fields, network: Fields): number {
+  if (scenario.has("order")) {
+    network.fail("bytesPerSecond", "left out with `order`, as its messages take no time");
+  }
+  return network.integer("bytesPerSecond", 1, BYTES_PER_SECOND_MAX);
 }
 
 function readCapacity(scenario: Fields): Capacity {

@@ -29,6 +29,7 @@ function feltUntilMs(fault: Fault): number {
 
 /** How long a slow update takes with the latencies of the scenario. */
 function roomMs({ network, disk, config }: Scenario): number {
+  if (network.bytesPerSecond !== undefined) return Math.max(ROOM_MS_MIN, 2 * config.timeoutMs);
   const random = SeededRandom.from("room");
   const slowest = (draw: () => number) => Math.max(...Array.from({ length: DRAWS }, draw));
   const legs = parseLegs(network.latency);
