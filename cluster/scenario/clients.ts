@@ -170,6 +170,7 @@ export class ScenarioClients {
     const ended = this.history.end(operation.id, { endedAt: nowUs(), ...end });
     const again = this.drawing.failOver(ended, planned, this.history);
     if (again !== null && !this.over) return await this.send(client, again, kind, context);
+    this.drawing.ended(ended);
     if (seen !== null) {
       this.seen[this.drawing.keeperOf(client)]?.set(key, { ...seen, from: operation.id });
     }

@@ -31,7 +31,7 @@ export const KEY_PATTERNS = [
 export type KeyPattern = typeof KEY_PATTERNS[number];
 export const KEY_PREFIX = "key-";
 
-interface KeyOptions {
+export interface KeyOptions {
   /** The name of a key is `prefix` and a number. */
   readonly prefix?: string;
   /** Zipf's exponent, for ranks that follow the law exactly. Without it, they are drawn as YCSB does. */
@@ -40,12 +40,12 @@ interface KeyOptions {
   readonly hotKeys?: number;
   /** `hot-set`: the share of requests for hot keys, 0 … 1. */
   readonly hotShare?: number;
-  /** Whether a new key is chosen only once its insert is acknowledged, as in YCSB. */
+  /** Whether a new key is chosen only once its insert has succeeded. */
   readonly awaitsInserts?: boolean;
 }
 
 /** The exponent of YCSB. */
-const ZIPFIAN_THETA = 0.99;
+export const ZIPFIAN_THETA = 0.99;
 const HOT_SHARE = 0.9;
 const usualHotKeys = (count: number): number => Math.max(1, Math.round(count / 100));
 const COUNT_MAX = 1e9;
@@ -141,13 +141,17 @@ export function zipfian(count: number, options: KeyOptions = {}): KeyChooser {
  * Keys inserted later are not chosen.
  */
 function scrambledZipfian(count: number, options: KeyOptions): KeyChooser {
-  const ranks = new ZipfRanks(options.skew);
+  return new Chooser(count, options, hashedRanks(count, options.skew));
+}
+
+/** Draws one of YCSB's ten billion ranks, and hashes it onto 0 … count - 1. */
+export function hashedRanks(
+  count: number,
+  skew: number | undefined,
+): (random: FloatSource) => number {
+  const ranks = new ZipfRanks(skew);
   ranks.setSum(YCSB_RANKS, YCSB_ZETA);
-  return new Chooser(
-    count,
-    options,
-    (random) => Number(fnv64(ranks.draw(random, YCSB_RANKS)) % BigInt(count)),
-  );
+  return (random) => Number(fnv64(ranks.draw(random, YCSB_RANKS)) % BigInt(count));
 }
 
 /**
@@ -221,13 +225,14 @@ class Chooser implements KeyChooser {
  * Draws zipfian ranks in constant time (Gray et al., "Quickly Generating Billion-Record Synthetic
  * Databases", SIGMOD 1994, section 3.2). The normalising sum is extended as keys are inserted.
  */
-class ZipfRanks {
+export class ZipfRanks {
   private readonly alpha = 1 / (1 - ZIPFIAN_THETA);
   private count = 0;
   private zeta = 0;
   private eta = 0;
 
-  constructor(private readonly skew: number | undefined) {}
+  /** With `fittedCount`, the formula keeps the shape for that many ranks while their number grows. */
+  constructor(private readonly skew: number | undefined, private readonly fittedCount?: number) {}
 
   /** A rank in 0 … count - 1; 0 is the most popular. */
   draw(random: FloatSource, count: number): number {
@@ -255,7 +260,8 @@ class ZipfRanks {
     this.count = count;
     this.zeta = zeta;
     const zetaOfTwo = 1 + 0.5 ** ZIPFIAN_THETA;
-    this.eta = (1 - (2 / count) ** (1 - ZIPFIAN_THETA)) / (1 - zetaOfTwo / this.zeta);
+    const fitted = this.fittedCount ?? count;
+    this.eta = (1 - (2 / fitted) ** (1 - ZIPFIAN_THETA)) / (1 - zetaOfTwo / this.zeta);
   }
 }
 

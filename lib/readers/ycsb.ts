@@ -4,6 +4,7 @@ import { formatShare, listed, plural } from "../text/format.ts";
 import { LineError } from "../tables/measurements.ts";
 import { plainText } from "../tables/table.ts";
 import { type FileFields, leftOut } from "./file_fields.ts";
+import { INSERT_ROOM, INSERT_ROOM_MAX } from "../random/ycsb_keys.ts";
 import { VALUE_BYTES_MIN } from "../simulation/workload/workload_plan.ts";
 
 const CORE_PROPERTY = /^((record|operation)count|(read|update|insert|scan)proportion)$/;
@@ -55,6 +56,12 @@ class Properties {
     return Number(text) <= max ? Number(text) : this.refuse(name, `at most ${max}`);
   }
 
+  /** Java takes any other text than "true" as false. */
+  flag(name: string, usual: boolean): boolean {
+    const text = this.text(name, "");
+    return this.#given.has(name) ? text.toLowerCase() === "true" : usual;
+  }
+
   refuse(name: string, rule: string): never {
     const { line = 1, value = "" } = this.#given.get(name) ?? {};
     throw new LineError(line, `${name} must be ${rule}: it is '${value}'`);
@@ -75,16 +82,25 @@ export function readYcsb(text: string): FileFields {
   }
   const keys = file.count("recordcount");
   const count = file.count("operationcount");
-  const { acts, inserts, scans, scale, shares } = mixOf(file);
+  const mix = mixOf(file);
+  const { acts, inserts, scans, scale, shares } = mix;
   const operations = count && Math.max(1, Math.round(count * scale));
-  const bytes = file.count("fieldcount", 10) * file.count("fieldlength", 100);
+  const fieldCount = file.count("fieldcount", 10);
+  const bytes = fieldCount * file.count("fieldlength", 100);
   const valueBytes = Math.min(Math.max(bytes, VALUE_BYTES_MIN), VALUE_BYTES_MAX);
   const pattern = patternOf(file, keys);
-  const [clients, rate] = [file.count("threadcount"), file.number("target")];
+  const clients = file.count("threadcount");
+  const rate = rounded(file.number("target") * scale);
+  const needsRoom = pattern.pattern === "scrambled-zipfian" && inserts > 0;
+  const room = needsRoom ? insertRoomOf(mix, count, operations) : INSERT_ROOM;
+  const readsPart = !file.flag("readallfields", true) && fieldCount > 1;
+  const writesPart = !file.flag("writeallfields", false) && fieldCount > 1 && mix.overwrites;
   const fields = {
     ...aboveZero({ keys, operations, valueBytes, inserts, clients, rate }),
     acts,
     ...pattern,
+    coreWorkload: true,
+    ...room !== INSERT_ROOM && { insertRoom: Math.min(room, INSERT_ROOM_MAX) },
     preload: true,
     sharedContexts: true,
   };
@@ -92,6 +108,10 @@ export function readYcsb(text: string): FileFields {
     `Each write stores a whole record of ${plural(valueBytes, "byte")}`,
     bytes !== valueBytes && `that is the nearest possible size to the file's ${bytes}`,
     "update" in acts && "a read-modify-write counts as two operations",
+    rate > 0 && `the target gives a rate of ${Number(rate.toPrecision(6))} a second`,
+    "hotKeys" in pattern && `the hot set has ${plural(Number(pattern.hotKeys), "key")}`,
+    "skew" in pattern && `the skew is ${pattern.skew}, although YCSB itself always uses 0.99`,
+    clients === 0 && "the scenario sets the number of clients, where YCSB would have one thread",
     file.defaults.length > 0 && `YCSB's defaults give ${listed(file.defaults)}`,
   ];
   const about = [
@@ -100,6 +120,12 @@ export function readYcsb(text: string): FileFields {
     `${assumed.filter(Boolean).join("; ")}.`,
     leftOut([
       scans > 0 && `scans, which are ${formatShare(scans)} of the file's operations`,
+      readsPart && "reads of a single field",
+      writesPart && "updates of a single field",
+      "update" in acts && "the write of a read-modify-write whose read has failed",
+      rate > 0 &&
+      "YCSB's even pace (operations begin at random times, and do not wait for a free thread)",
+      room > INSERT_ROOM_MAX && "a part of the zipfian range (make the proportions add up to 1)",
       file.unread.size > 0 &&
       `${plural(file.unread.size, "property", "properties")} (${listed([...file.unread])})`,
     ]),
@@ -112,9 +138,29 @@ function aboveZero(numbers: Record<string, number>): Record<string, number> {
   return Object.fromEntries(Object.entries(numbers).filter(([, value]) => value > 0));
 }
 
+/** Removes the noise of binary fractions, which a saved scenario would show. */
+function rounded(value: number): number {
+  return Number(value.toPrecision(12));
+}
+
+/**
+ * YCSB sizes its zipfian range by `insertproportion` as written, even if the proportions do not add
+ * up to 1. The scenario gets the size for each insert, so that it also fits other `operations`.
+ */
+function insertRoomOf(mix: Mix, count: number, operations: number): number {
+  const { insertWeight, totalWeight, scale } = mix;
+  if (count === 0) return rounded(INSERT_ROOM * totalWeight);
+  const expected = operations / scale * insertWeight / totalWeight;
+  return rounded(Math.floor(count * insertWeight * INSERT_ROOM) / expected);
+}
+
 interface Mix {
   readonly acts: Record<string, number>;
   readonly inserts: number;
+  readonly insertWeight: number;
+  readonly totalWeight: number;
+  /** True if some operation changes an existing record. */
+  readonly overwrites: boolean;
   readonly scans: number;
   /** The scenario's operations for each of YCSB's. */
   readonly scale: number;
@@ -128,7 +174,7 @@ function mixOf(file: Properties): Mix {
   const inserts = file.number("insertproportion");
   const modifies = file.number("readmodifywriteproportion");
   const scans = file.number("scanproportion");
-  const puts = Number((updates + inserts).toPrecision(12));
+  const puts = rounded(updates + inserts);
   const kept = reads + puts + modifies;
   if (kept === 0) {
     throw new RangeError(
@@ -140,6 +186,9 @@ function mixOf(file: Properties): Mix {
   return {
     acts: aboveZero({ get: reads, "put-with-context": puts, update: modifies }),
     inserts: inserts && inserts / (updates + inserts),
+    insertWeight: inserts,
+    totalWeight: kept + scans,
+    overwrites: updates + modifies > 0,
     scans: scans / (kept + scans),
     scale: (kept + modifies) / (kept + scans),
     shares: listed(Object.entries(named).map(([name, n]) => `${formatShare(n / kept)} ${name}`)),

@@ -12,6 +12,7 @@ Deno.test("YCSB: defaults apply and are named, as are unread properties", () => 
     valueBytes: 1000,
     acts: { get: 0.95, "put-with-context": 0.05 },
     pattern: "uniform",
+    coreWorkload: true,
     preload: true,
     sharedContexts: true,
   });
@@ -22,6 +23,8 @@ Deno.test("YCSB: Java's syntax, and each optional field", () => {
   const cases: [string, string, unknown][] = [
     ["! note \\\nthreadcount : 1\\\n  6", "clients", 16],
     ["target 50", "rate", 50],
+    ["target=50\nreadmodifywriteproportion=1", "rate", 75],
+    ["target=50\nscanproportion=3", "rate", 12.5],
     ["recordcount=9000000000", "keys", 9e9],
     ["operationcount=0", "operations", undefined],
     ["fieldcount=1\nfieldlength=2", "valueBytes", 8],
@@ -34,6 +37,19 @@ Deno.test("YCSB: Java's syntax, and each optional field", () => {
   ];
   for (const [text, name, value] of cases) assert.equal(read(text).fields[name], value, text);
   assert.match(read("scanproportion=3").about, /scans, which are 75/);
+});
+
+Deno.test("YCSB: each behaviour that a run does not follow is named", () => {
+  const cases: [string, RegExp][] = [
+    ["readallfields=True", /YCSB would have one thread.*Nothing was left out/],
+    ["readallfields=false", /Left out: reads of a single field/],
+    ["writeallfields=false", /Left out: updates of a single field/],
+    ["target=5", /Left out: YCSB's even pace/],
+    ["readmodifywriteproportion=1", /Left out: the write of a read-modify-write/],
+    ["requestdistribution=zipfian\ninsertproportion=900", /Left out: a part of the zipfian/],
+    ["insertstart=5\nmaxexecutiontime=9", /Left out: .*insertstart and maxexecutiontime/],
+  ];
+  for (const [text, about] of cases) assert.match(read("writeallfields=true", text).about, about);
 });
 
 Deno.test("YCSB: refusals name the cause", () => {

@@ -308,6 +308,7 @@ export class RunDriver implements Driver {
       this.send(world, client, again, operation.kind, known, then);
       return;
     }
+    this.clients.ended(operation);
     if (this.history.isPreloading) return this.preload(world);
     const isRead = operation.outcome === "ok";
     if (then !== null && (isRead || then.putsAnyway) && this.phase === "safety") {

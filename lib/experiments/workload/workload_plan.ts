@@ -113,7 +113,7 @@ interface PlannedLoads {
 export function loadsOf(plan: WorkloadPlan): PlannedLoads {
   const { arrivals, operations: count, warmUp, valueBytes } = plan;
   // One chooser for all phases: a key inserted in one of them can be read in the next.
-  const keys = keyChooser(plan.pattern, plan.keys);
+  const keys = keyChooser(plan.pattern, plan.keys, { awaitsInserts: true });
   const fill: LoadOptions = {
     mix: [{ operation: "put", share: 1 }],
     arrivals: { kind: "closed", concurrency: FILLERS },

@@ -7,7 +7,7 @@ import { SimulatedCluster } from "../engines/simulated_cluster.ts";
 import { simulateWorkload } from "../engines/simulated_workload.ts";
 import { Tally } from "./tally.ts";
 import { modified } from "./values.ts";
-import { WORKLOAD_PARAMETERS, workloadOf, type WorkloadPlan } from "./workload_plan.ts";
+import { loadsOf, WORKLOAD_PARAMETERS, workloadOf, type WorkloadPlan } from "./workload_plan.ts";
 
 const LATENCY = "uniform(0,20);other=uniform(0,10)";
 
@@ -87,4 +87,14 @@ Deno.test("a read-modify-write keeps half of the value read, of siblings the lon
   assert.equal(modified([], "1234"), "1234");
   assert.equal(modified(["abcd"], "1234"), "12cd");
   assert.equal(modified(["ab", "abcdef", "zzzzzz"], "1234"), "12zzzz");
+});
+
+Deno.test("workload plan: D reads a new key only after its insert", () => {
+  const [{ keys }] = loadsOf(planOf({ workload: "D" })).phases;
+  const random = SeededRandom.from(1);
+  const key = keys.insert();
+  const isRead = () => Array.from({ length: 200 }, () => keys.next(random)).includes(key);
+  assert.equal(isRead(), false);
+  keys.acknowledge(key);
+  assert.equal(isRead(), true);
 });

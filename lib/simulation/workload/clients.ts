@@ -105,6 +105,11 @@ export class Clients {
     return this.routed(world, index, nowUs, act === "update" && !mayUpdate ? "get" : act, key);
   }
 
+  /** Call it when an operation has ended, and does not fail over. A new key may be waiting for that. */
+  ended({ key }: Operation): void {
+    this.demand?.ended(key);
+  }
+
   /** The get that follows this operation at once; null if none does. */
   readBack(world: Pick<World, "ring">, ended: Operation): PlannedOperation | null {
     const { workload } = this.scenario;

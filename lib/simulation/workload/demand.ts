@@ -6,13 +6,14 @@ import { type KeyChooser, keyChooser } from "../../random/keys.ts";
 import { type Distribution, parseDistribution } from "../../random/latency.ts";
 import { type LoadCurve, parseCurve } from "../../random/load_curve.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
+import { INSERT_ROOM, YcsbKeys } from "../../random/ycsb_keys.ts";
 import { operationsIn, rowsOf, type TraceRow } from "./trace.ts";
 import { type Act, ACTS, ACTS_WITH_VALUE, type MixedWorkload } from "./workload_plan.ts";
 
 export class Demand {
   private readonly think: Distribution;
   private readonly curve: LoadCurve | undefined;
-  private readonly chooser: KeyChooser | undefined;
+  private chooser: KeyChooser | undefined;
   /** Maps find a key faster if it is always the same string, not an equal one. */
   private readonly keyNames: string[] = [];
   private readonly rows: readonly TraceRow[] | undefined;
@@ -22,11 +23,11 @@ export class Demand {
   private beganUs = 0;
 
   constructor(readonly workload: MixedWorkload) {
-    const { think, rate, clients, curve, pattern, keys, trace } = workload;
+    const { think, rate, clients, curve, trace } = workload;
     const perMs = rate && rate / 1_000 / clients / operationsPerAct(workload);
     this.think = perMs ? distributionOf({ kind: "exp", rate: perMs }) : parseDistribution(think);
     this.curve = curve === undefined ? undefined : parseCurve(curve);
-    this.chooser = pattern && keyChooser(pattern, keys, { ...workload, prefix: "k" });
+    this.chooser = chooserOf(workload);
     this.rows = trace && rowsOf(trace);
   }
 
@@ -36,6 +37,7 @@ export class Demand {
       "rows",
       "keyNames",
     ]);
+    if (this.chooser instanceof YcsbKeys) copy.chooser = this.chooser.clone();
     while ((copy.chooser?.count ?? 0) < (this.chooser?.count ?? 0)) copy.chooser?.insert();
     return copy;
   }
@@ -68,6 +70,10 @@ export class Demand {
     return { act, key: isInsert ? chooser.insert() : chooser.next(random) };
   }
 
+  ended(key: string): void {
+    if (this.chooser instanceof YcsbKeys) this.chooser.ended(key);
+  }
+
   /** The time until a client's next operation; infinite if the trace has none left for it. */
   pauseUs(random: SeededRandom, nowUs: number): number {
     const { curve, rows, workload: { rate, curveMs = 0 } } = this;
@@ -82,6 +88,17 @@ export class Demand {
     const endUs = spanUs * curve.positionOf(curve.areaTo(sinceUs / spanUs) + us / spanUs);
     return Math.max(0, Math.round(endUs - sinceUs));
   }
+}
+
+function chooserOf(workload: MixedWorkload): KeyChooser | undefined {
+  const { pattern, keys, operations, acts, inserts = 0, insertRoom = INSERT_ROOM } = workload;
+  if (pattern === undefined) return undefined;
+  const options = { ...workload, prefix: "k" };
+  // YCSB has no plain zipfian, so that pattern is always the scenario's own.
+  if (!workload.coreWorkload || pattern === "zipfian") return keyChooser(pattern, keys, options);
+  const putShare = weightOf(["put", "put-with-context"], acts) / weightOf(ACTS, acts);
+  const expected = operations / operationsPerAct(workload) * putShare * inserts;
+  return new YcsbKeys(pattern, keys, { ...options, newKeys: Math.round(insertRoom * expected) });
 }
 
 /** A rate also counts the put of an update, and the get that reads a put back. */

@@ -11,7 +11,7 @@ import { parseCurve } from "../../random/load_curve.ts";
 import { charactersOf } from "../../text/bytes.ts";
 import { DURATION_MS_MAX } from "../../faults/faults.ts";
 import { type Fields, ID, ZONE_RULE } from "../../config/fields.ts";
-import { defaultsOf, KEY_PATTERNS, type KeyPattern } from "../../random/keys.ts";
+import { type KeyPlan, readKeys } from "./key_plan.ts";
 import { operationsIn, readTraceField, type Trace } from "./trace.ts";
 
 export type Act =
@@ -62,18 +62,10 @@ interface ClientSettings {
   readonly sharedContexts?: boolean;
 }
 
-export interface MixedWorkload extends ClientSettings {
+export interface MixedWorkload extends ClientSettings, KeyPlan {
   readonly kind: "mix";
   /** The total number of operations of all clients, without those of the preload and the warm-up. */
   readonly operations: number;
-  readonly keys: number;
-  /** How keys are drawn, with the options of `lib/random/keys.ts`. Without it, evenly. */
-  readonly pattern?: KeyPattern;
-  readonly skew?: number;
-  readonly hotKeys?: number;
-  readonly hotShare?: number;
-  /** The share of the puts that write a new key. */
-  readonly inserts?: number;
   /** Gives the acts and the keys, and without a `rate` their times. */
   readonly trace?: Trace;
   /** Each key is written once at the start of the run. */
@@ -153,9 +145,7 @@ export type WorkloadPlan = MixedWorkload | ScriptedWorkload;
 export const CLIENTS_MAX = 10_000;
 export const OPERATIONS_MAX = 10_000_000;
 export const VALUE_BYTES_MIN = 8;
-const KEYS_MAX = 1_000_000;
 const OPTIONS_MAX = 64;
-const SKEW_MAX = 10;
 /** Virtual time counts µs. */
 const RATE_MAX = 1_000_000;
 
@@ -240,23 +230,6 @@ function readMix(fields: Fields, config: ClusterConfig) {
     options: options.length === 0 ? [{}] : options,
     ...trace && { trace },
   };
-}
-
-type KeyField = "keys" | "pattern" | "skew" | "hotKeys" | "hotShare" | "inserts";
-
-function readKeys(fields: Fields): Pick<MixedWorkload, KeyField> {
-  const keys = fields.integer("keys", 1, KEYS_MAX, 64);
-  const given = {
-    ...fields.has("skew") && { skew: fields.number("skew", 0, SKEW_MAX) },
-    ...fields.has("hotKeys") && { hotKeys: fields.integer("hotKeys", 1, keys) },
-    ...fields.has("hotShare") && { hotShare: fields.probability("hotShare") },
-    ...fields.has("inserts") && { inserts: fields.probability("inserts") },
-  };
-  if (!fields.has("pattern") && Object.keys(given).length === 0) return { keys };
-  const isHot = "hotKeys" in given || "hotShare" in given;
-  const implied = "skew" in given ? "zipfian" : isHot ? "hot-set" : "uniform";
-  const pattern = fields.oneOf("pattern", KEY_PATTERNS, implied);
-  return { keys, pattern, ...defaultsOf(pattern, keys), ...given };
 }
 
 function readOpenLoop(fields: Fields): Pick<MixedWorkload, "openLoop" | "rate"> {

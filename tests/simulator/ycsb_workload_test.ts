@@ -1,0 +1,119 @@
+/** A YCSB file draws as YCSB does. The expected shares are from 400 runs of its CoreWorkload. */
+import assert from "node:assert/strict";
+import { ScenarioClients } from "../../cluster/scenario/clients.ts";
+import { SeededRandom } from "../../lib/random/seeded.ts";
+import { readYcsb } from "../../lib/readers/ycsb.ts";
+import { Run } from "../../lib/simulation/run.ts";
+import {
+  formatScenario,
+  parseScenario,
+  parseScenarioText,
+} from "../../lib/simulation/scenario/scenario.ts";
+import { Demand } from "../../lib/simulation/workload/demand.ts";
+
+const FILE = "recordcount=100 operationcount=1000 fieldlength=1 " +
+  "readproportion=0.8 updateproportion=0 insertproportion=0.2 requestdistribution=";
+
+function scenarioOf(rest: string, own = {}, faults = []) {
+  const { fields } = readYcsb((FILE + rest).replaceAll(" ", "\n"));
+  const network = { latency: "all=exp(0.2)" };
+  return parseScenario({ nodes: 3, network, faults, workload: { ...fields, ...own } });
+}
+
+const numberOf = ({ key }) => Number(key.slice(1));
+const isNewRead = (operation) => operation.kind === "get" && numberOf(operation) >= 100;
+
+/** The reads of ten runs of one client. `age` counts back from the newest key. */
+function readsOf(rest: string, own = {}) {
+  const { workload } = scenarioOf(rest, own);
+  const random = SeededRandom.from(1);
+  const reads = [];
+  for (let run = 0; run < 10; run++) {
+    const demand = new Demand(workload);
+    let newest = workload.keys - 1;
+    for (let sent = 0; sent < workload.operations;) {
+      const drawn = demand.next(random);
+      const number = numberOf(drawn);
+      if (drawn.act === "get") reads.push({ number, age: newest - number });
+      else newest = Math.max(newest, number);
+      demand.ended(drawn.key);
+      sent += drawn.act === "update" ? 2 : 1;
+    }
+  }
+  return reads;
+}
+
+function assertShare(reads, test, expected: number): void {
+  const share = reads.filter(test).length / reads.length;
+  const error = Math.sqrt(expected * (1 - expected) / reads.length);
+  assert.ok(Math.abs(share - expected) <= 5 * error, `${test}: ${share}, not ${expected}`);
+}
+
+function assertAwaitsInserts(operations): void {
+  const reads = operations.filter(isNewRead);
+  const puts = operations.filter(({ kind }) => kind === "put");
+  assert.ok(reads.length > 20);
+  for (const read of reads) {
+    const earlier = puts.filter((put) => numberOf(put) <= numberOf(read));
+    assert.ok(earlier.every(({ endedAt }) => endedAt <= read.startedAt), read.key);
+  }
+}
+
+function operationsOf(run: Run) {
+  while (run.driver.phase === "safety" && !run.isDone) run.step();
+  return run.driver.history.operations;
+}
+
+Deno.test("YCSB: each distribution gives inserted keys their share", () => {
+  for (const [name, share] of Object.entries({ uniform: 0, hotspot: 0, zipfian: 0.44 })) {
+    assertShare(readsOf(name), ({ number }) => number >= 100, share);
+  }
+  const latest = readsOf("latest");
+  assertShare(latest, ({ age }) => age === 0, 0.168);
+  assertShare(latest, ({ age }) => age === 2, 0.009);
+});
+
+Deno.test("YCSB: zipfian has the same hottest key, which depends on the exact range", () => {
+  const uneven =
+    "operationcount=777 readmodifywriteproportion=0.33 scanproportion=0.1 updateproportion=0.2";
+  const cases = [
+    ["recordcount=1000 insertproportion=0", {}, 144, 0.038],
+    ["operationcount=50", { operations: 1_000 }, 39, 0.101],
+    [uneven, {}, 132, 0.063],
+  ];
+  for (const [rest, own, hottest, share] of cases) {
+    assertShare(readsOf(`zipfian ${rest}`, own), ({ number }) => number === hottest, share);
+  }
+});
+
+Deno.test("YCSB: few keys and a steep skew still give keys that exist", () => {
+  for (const name of ["latest", "zipfian", "zipfian zipfianconstant=10"]) {
+    for (const keys of [1, 2, 3]) {
+      const reads = readsOf(name, { keys, operations: 30 });
+      assertShare(reads, ({ number, age }) => number >= 0 && age >= 0, 1);
+    }
+  }
+});
+
+Deno.test("YCSB: reads await inserts, also in a clone and from a saved file", () => {
+  const faults = [{ kind: "crash", node: "n1", atMs: 0, downMs: 60_000 }];
+  const scenario = scenarioOf("latest", { operations: 200, failover: true }, faults);
+  assert.deepEqual(parseScenarioText(formatScenario(scenario)), scenario);
+  const run = Run.start(scenario);
+  while (run.driver.history.measured < 100) run.step();
+  const copy = run.clone();
+  assertAwaitsInserts(operationsOf(run));
+  assert.deepEqual(operationsOf(copy), operationsOf(run));
+});
+
+Deno.test("YCSB: the clients of real nodes await inserts, and a failed one holds nothing up", async () => {
+  let nowUs = 0;
+  const clients = new ScenarioClients({
+    scenario: scenarioOf("latest", { operations: 200 }),
+    world: {},
+    sender: { send: () => Promise.resolve({ kind: "refused" }) },
+    nowUs: () => nowUs++,
+  });
+  await clients.run(new AbortController().signal);
+  assertAwaitsInserts(clients.history.operations);
+});
