@@ -18,10 +18,9 @@ export function quorumsOf(instant: Instant) {
   }
   const isAcknowledged = write.endedAt <= at && write.outcome === "ok";
   // A read that began before the acknowledgement may have asked a node before the write came.
-  const since = isAcknowledged ? write.endedAt : write.startedAt;
-  const get = begun.findLast(({ kind, startedAt, endedAt }) =>
-    kind === "get" && startedAt >= since && endedAt <= at
-  );
+  const begunBefore = isAcknowledged ? write.begunByEnd : write.id;
+  const gets = begun.filter(({ kind, id }) => kind === "get" && id > begunBefore);
+  const get = gets.findLast(({ endedAt }) => endedAt <= at);
   const written = isAcknowledged
     ? write.acks
     : holdersOf(instant, write.id).map(({ node }) => node);
@@ -42,7 +41,7 @@ export function quorumsOf(instant: Instant) {
         ? "The sets do not overlap."
         : `The sets overlap in ${shared}.`
     }`;
-  const latest = begun.findLast(({ kind, startedAt }) => kind === "get" && startedAt >= since);
+  const latest = gets.at(-1);
   const requests = [write.id, ...latest === undefined ? [] : [latest.id]];
   return { written, read, requests, words: (first + second).trim() };
 }

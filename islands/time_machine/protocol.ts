@@ -92,6 +92,8 @@ export interface OperationView {
   readonly returned: readonly number[];
   readonly startedAt: number;
   readonly endedAt: number;
+  /** How many operations had begun when this one ended. It orders those of one microsecond. */
+  readonly begunByEnd: number;
   readonly node: string;
   readonly outcome: string;
   /** Negative for the simulator's own reads after the end of the faults. */

@@ -226,6 +226,7 @@ function operationView(operation: Operation, { things, requests }: Timeline): Op
     returned,
     startedAt,
     endedAt,
+    begunByEnd: operation.begunByEnd,
     node,
     outcome,
     client,

@@ -2,7 +2,7 @@
 import { clusterConfig } from "../../dynamo/types/config.ts";
 import { US_PER_MS } from "../../faults/link_rules.ts";
 import { parseScenario, type Scenario } from "../../simulation/scenario/scenario.ts";
-import type { Operation } from "../../simulation/workload/history.ts";
+import { type Operation, precedes } from "../../simulation/workload/history.ts";
 import type { Engine } from "../experiment.ts";
 import type { ScenarioOutcome } from "../engines/live_scenario.ts";
 import { type Advice, p99Of, type Shape } from "../../choose/advice.ts";
@@ -121,9 +121,10 @@ export function figuresOf(
     const timesOf = (kind: string): [Estimate, Estimate] =>
       latencyOfRun(counted.filter((each) => each.kind === kind && !hasError(each)).map(tookMs));
     const [[getMeanMs, getP99Ms], [putMeanMs, putP99Ms]] = [timesOf("get"), timesOf("put")];
-    const readBacks = counted.filter(({ kind, key, startedAt, outcome }) => {
-      const sinceUs = startedAt - (putsOf.get(key)?.endedAt ?? Infinity);
-      return kind === "get" && outcome === "ok" && sinceUs >= 0 && sinceUs < US_PER_MS;
+    const readBacks = counted.filter((get) => {
+      const put = putsOf.get(get.key);
+      if (get.kind !== "get" || get.outcome !== "ok" || put === undefined) return false;
+      return precedes(put, get) && get.startedAt - put.endedAt < US_PER_MS;
     });
     const fresh = readBacks.filter(({ key, returned }) =>
       returned.includes(putsOf.get(key)?.id ?? 0)

@@ -3,6 +3,7 @@
  * failures. A configuration is on the *Pareto front* when no other is better in one of p99,
  * staleness and availability without being worse in another.
  */
+import { precedes } from "../../simulation/workload/history.ts";
 import { repairConfig, REPAIRS } from "../engines/repairs.ts";
 import {
   checkAtMost,
@@ -104,6 +105,8 @@ export const TUNING = defineExperiment({
     colorAbout: "on the Pareto front or not",
     xLabel: "99th percentile, ms",
     yLabel: "% of reads stale",
+    placeOf: ({ configuration }) => `${configuration}`,
+    served: (rows) => rows,
   }],
   validate({ quorums }) {
     for (const each of quorums) {
@@ -202,7 +205,7 @@ function judgedReads({ operations, causality, stale }: MeasuredRun): Judged[] {
   return operations.flatMap(({ id, kind, outcome, key, startedAt, returned }) => {
     if (kind !== "get" || outcome !== "ok") return [];
     const puts = causality.byKey.get(key)?.puts.filter((put) =>
-      put.outcome === "ok" && put.endedAt < startedAt
+      put.outcome === "ok" && precedes(put, { id })
     ) ?? [];
     if (puts.length === 0) {
       return [];

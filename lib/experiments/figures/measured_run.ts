@@ -156,9 +156,7 @@ function measuredOperations(history: History): Operation[] {
   return history.operations
     .filter(({ id, kind, healing }) => !healing && kind !== "list" && !repeated.has(id))
     .map((each) =>
-      each.repeats === 0
-        ? each
-        : { ...each, startedAt: (history.attemptsOf(each).at(-1) ?? each).startedAt }
+      each.repeats === 0 ? each : { ...each, startedAt: history.firstAttemptOf(each).startedAt }
     )
     .filter(({ startedAt }) => startedAt >= history.measuredFrom);
 }

@@ -11,7 +11,7 @@
  *
  * A put that overlaps the delete in time may survive, because the delete's read need not see it.
  */
-import type { Operation } from "../workload/history.ts";
+import { type Operation, precedes } from "../workload/history.ts";
 import {
   type Checker,
   type Evidence,
@@ -60,5 +60,5 @@ export const blindDeletes: Checker = {
  * Whether the write had ended when the read began, and their quorums overlap. A delete reads too.
  */
 export function meets(write: Operation, read: Operation, evidence: Evidence): boolean {
-  return write.endedAt < read.startedAt && write.options.w + read.options.r > ownersCount(evidence);
+  return precedes(write, read) && write.options.w + read.options.r > ownersCount(evidence);
 }

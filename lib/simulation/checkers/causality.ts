@@ -157,17 +157,22 @@ export function writesByKey(history: History): Map<string, KeyWrites> {
  */
 export class Deleted {
   private readonly seen: ReadonlySet<number>;
-  private readonly blindUntil: number;
+  private readonly lastBlindlyDeleted: number;
 
   constructor(causality: Causality, deletes: readonly Operation[]) {
     this.seen = causality.pastOf(deletes.filter((each) => !each.blind).map((each) => each.id));
-    this.blindUntil = deletes.filter((each) => each.blind)
-      .reduce((latest, each) => Math.max(latest, endOfEffects(each)), -1);
+    this.lastBlindlyDeleted = deletes.filter((each) => each.blind)
+      .reduce((latest, each) => Math.max(latest, lastInReach(each)), 0);
   }
 
   has(write: Operation): boolean {
-    return this.seen.has(write.id) || write.startedAt < this.blindUntil;
+    return this.seen.has(write.id) || write.id <= this.lastBlindlyDeleted;
   }
+}
+
+/** The id of the last write that a delete without a context may remove. One without an answer may yet come. */
+export function lastInReach(deletion: Operation): number {
+  return deletion.outcome === "ok" ? deletion.begunByEnd : Infinity;
 }
 
 /** The time after which the operation cannot take effect; infinite unless it has succeeded. */

@@ -12,7 +12,7 @@
  * 2. n4 hands v to n1, so v is back.
  * 3. A client deletes the key again, and at the end nothing looks wrong.
  */
-import type { Operation } from "../workload/history.ts";
+import { type Operation, precedes } from "../workload/history.ts";
 import {
   type Checker,
   type Evidence,
@@ -60,6 +60,6 @@ export const deletedStaysDeleted: Checker = {
 /** Whether the write's quorum and the quorum of the delete's read share a node. */
 function mustHaveRead(deletion: Operation, put: Operation, evidence: Evidence): boolean {
   return !put.options.sloppy && !deletion.options.sloppy &&
-    put.outcome === "ok" && put.endedAt <= deletion.startedAt &&
+    put.outcome === "ok" && precedes(put, deletion) &&
     put.options.w + deletion.options.r > ownersCount(evidence);
 }

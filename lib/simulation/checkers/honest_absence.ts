@@ -15,7 +15,7 @@
 import { positionOf } from "../../dynamo/ring/position.ts";
 import { endOf } from "../../faults/faults.ts";
 import { usOf } from "../../faults/link_rules.ts";
-import type { Operation } from "../workload/history.ts";
+import { type Operation, precedes } from "../workload/history.ts";
 import { type Checker, type Evidence, type Finding, isExact, labelOf } from "./checker.ts";
 import { gapsDuring, steadyOwners } from "./copies.ts";
 
@@ -134,7 +134,7 @@ function hasLostRecord(node: string, read: Operation, evidence: Evidence): boole
   const { record: { copies }, news, writes } = evidence;
   const { key, startedAt, endedAt } = read;
   const { puts = [], deletes = [] } = writes.get(key) ?? {};
-  if (deletes.some((each) => each.outcome !== "failed" && each.startedAt < endedAt)) return false;
+  if (deletes.some((each) => each.outcome !== "failed" && !precedes(read, each))) return false;
   const isDamaged = puts.flatMap((put) => copies.woundsOf(put)).some((wound) =>
     wound.node === node && wound.how === "damaged" && wound.from < startedAt &&
     news.next("swap", node, wound.from) > endedAt

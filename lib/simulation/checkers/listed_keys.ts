@@ -12,7 +12,7 @@
 import { positionOf } from "../../dynamo/ring/position.ts";
 import { isBelow, ZERO } from "../../dynamo/ring/span.ts";
 import type { ListReply } from "../../dynamo/types/listing.ts";
-import { asGetOf, type Operation } from "../workload/history.ts";
+import { asGetOf, type Operation, precedes } from "../workload/history.ts";
 import { meets } from "./blind_deletes.ts";
 import type { KeyWrites } from "./causality.ts";
 import { type Checker, type Evidence, type Finding, isExact, labelOf } from "./checker.ts";
@@ -69,7 +69,7 @@ function checkNamed(read: Operation, { puts, deletes }: KeyWrites, evidence: Evi
   const seen = [...puts, ...deletes].filter((write) => mustSee(read, write, evidence));
   const about = [read.id];
   for (const put of puts) {
-    if (put.outcome === "failed" || put.startedAt > read.endedAt) continue;
+    if (put.outcome === "failed" || precedes(read, put)) continue;
     const by = seen.find((write) =>
       evidence.causality.covers(write.id, put.id) || (write.blind && mustSee(write, put, evidence))
     );

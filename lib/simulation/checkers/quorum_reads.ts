@@ -11,8 +11,8 @@
  * is not required: one read may see a write in progress, and the next may miss it. A put may also
  * be missing if a delete may have removed it.
  */
-import type { Operation } from "../workload/history.ts";
-import { type Causality, endOfEffects } from "./causality.ts";
+import { type History, type Operation, precedes } from "../workload/history.ts";
+import { type Causality, lastInReach } from "./causality.ts";
 import {
   type Checker,
   type Evidence,
@@ -21,6 +21,9 @@ import {
   labelOf,
   ownersCount,
 } from "./checker.ts";
+
+/** Gives the operation whose start counts as the start of the read. */
+type StartOf = (read: Operation) => Operation;
 
 export const quorumReads: Checker = {
   name: "quorum-reads",
@@ -51,7 +54,8 @@ export const quorumReads: Checker = {
 
 /**
  * Reads that missed an acknowledged write, whatever the quorums: the first operation of each
- * finding is the read, the last one the write.
+ * finding is the read, the last one the write. As for its latency, a read that has failed over
+ * began with its first attempt.
  */
 export function staleReads(
   { history, writes, causality }: Pick<Evidence, "history" | "writes" | "causality">,
@@ -59,12 +63,49 @@ export function staleReads(
   const successful = history.operations
     .filter((each) => each.kind === "get" && each.outcome === "ok" && !each.healing);
   const readsByKey = Map.groupBy(successful, (each) => each.key);
+  const startOf: StartOf = (read) => history.firstAttemptOf(read);
   return [...writes].flatMap(([key, { puts, deletes }]) => {
     const acknowledged = [...puts, ...deletes].filter((each) => each.outcome === "ok");
-    return checkReads(readsByKey.get(key) ?? [], acknowledged, deletes, causality).map(([first]) =>
-      first as Finding
-    );
+    const reads = readsByKey.get(key) ?? [];
+    const misses = checkReads(reads, acknowledged, deletes, causality, startOf)
+      .map(([first]) => first as Finding);
+    const stale = new Set(misses.map(({ operations }) => operations?.[0]));
+    const others = reads.filter(({ id }) => !stale.has(id));
+    return misses.concat(missedBlindDeletes(others, deletes, history));
   });
+}
+
+/**
+ * The reads that returned a value although a delete without a context came between its put and the
+ * read. Such a delete supersedes nothing in the history, so {@link checkReads} cannot find them.
+ */
+function missedBlindDeletes(
+  reads: readonly Operation[],
+  deletes: readonly Operation[],
+  history: History,
+): Finding[] {
+  const toCome = deletes.filter(({ blind, outcome }) => blind && outcome === "ok")
+    .sort((a, b) => b.begunByEnd - a.begunByEnd);
+  if (toCome.length === 0) return [];
+  const startOf: StartOf = (read) => history.firstAttemptOf(read);
+  const findings: Finding[] = [];
+  // Of the deletes that precede a read, the one that began last follows the most puts.
+  let latest: Operation | undefined;
+  for (const read of reads.toSorted((a, b) => startOf(a).id - startOf(b).id)) {
+    while (toCome.length > 0 && precedes(toCome.at(-1) as Operation, startOf(read))) {
+      const ended = toCome.pop() as Operation;
+      if (latest === undefined || ended.id > latest.id) latest = ended;
+    }
+    const deletion = latest;
+    if (deletion === undefined) continue;
+    const deleted = read.returned.map((id) => history.get(id))
+      .find((put) => put.outcome === "ok" && precedes(put, deletion));
+    if (deleted === undefined) continue;
+    const what = `returned write #${deleted.id}, although ${labelOf(deletion)}, ` +
+      "which followed it, was acknowledged before the read began";
+    findings.push(findingOf(read, [deleted.id, deletion.id], what));
+  }
+  return findings;
 }
 
 /**
@@ -80,18 +121,18 @@ export function checkReads(
   acknowledged: readonly Operation[],
   deletes: readonly Operation[],
   causality: Causality,
+  startOf: StartOf = (read) => read,
 ): Finding[][] {
   const findings: Finding[][] = [];
-  const byEnd = acknowledged.toSorted((a, b) => a.endedAt - b.endedAt);
-  const byStart = reads.toSorted((a, b) => a.startedAt - b.startedAt);
+  const byEnd = acknowledged.toSorted((a, b) => a.begunByEnd - b.begunByEnd);
+  const byStart = reads.toSorted((a, b) => startOf(a).id - startOf(b).id);
   const frontier = new Set<Operation>();
   let next = 0;
   const oldest = oldestReturnedFrom(byStart);
   for (const [i, read] of byStart.entries()) {
     for (; next < byEnd.length; next++) {
       const write = byEnd[next] as Operation;
-      // If the write ended in the very µs in which the read began, their order is unknown.
-      if (write.endedAt >= read.startedAt) break;
+      if (!precedes(write, startOf(read))) break;
       for (const other of frontier) {
         // Reads return no tombstones, so a delete may never be superseded, and a hot key's deletes
         // would pile up in the frontier. A delete can go once it is older than every value that the
@@ -155,7 +196,7 @@ function mayBeDeleted(
   causality: Causality,
 ): boolean {
   return deletes.some((each) =>
-    each.outcome !== "failed" && each.startedAt < read.endedAt &&
-    (each.blind ? endOfEffects(each) > write.startedAt : causality.covers(each.id, write.id))
+    each.outcome !== "failed" && !precedes(read, each) &&
+    (each.blind ? write.id <= lastInReach(each) : causality.covers(each.id, write.id))
   );
 }

@@ -16,6 +16,7 @@ import {
 } from "../../dynamo/versions/versions.ts";
 import type { Holding } from "../healing.ts";
 import { describeValue } from "../report/describe.ts";
+import { precedes } from "../workload/history.ts";
 import { type Checker, type Evidence, type Finding, isExact, labelOf } from "./checker.ts";
 
 export const uniqueDots: Checker = {
@@ -59,7 +60,7 @@ function foreignValues({ record, history, nodes }: Evidence): Finding[] {
   const read = history.operations.filter((each) => each.kind === "get").flatMap((get) => {
     const others = get.returned.filter((id) => {
       const writer = history.get(id);
-      return writer.key !== get.key || writer.startedAt > get.endedAt;
+      return writer.key !== get.key || precedes(get, writer);
     });
     if (others.length === 0 && get.foreign.length === 0) return [];
     const what = [...get.foreign.map(described), ...others.map((id) => `write #${id}`)].join(

@@ -5,7 +5,7 @@
  * changes, so it is read once.
  */
 import type { Run } from "../run.ts";
-import type { Operation } from "../workload/history.ts";
+import { type Operation, precedes } from "../workload/history.ts";
 import { CLOCK_START_US, type Machine, type Route } from "../world/machine.ts";
 import type { Task } from "../world/tasks.ts";
 import { hashOfText, Mixer, printOf, type StatePrint } from "./state_print.ts";
@@ -156,8 +156,8 @@ export class WorldPrint {
         ended++;
         continue;
       }
-      for (const { endedAt } of history.operations) {
-        mixer.add(endedAt < operation.startedAt ? 1 : 2);
+      for (const other of history.operations) {
+        mixer.add(precedes(other, operation) ? 1 : 2);
       }
     }
     if (ended !== this.ended) {
@@ -179,7 +179,7 @@ function printOfMachine({ replica, disk, boot, pauses, isGone }: Machine): State
 function hashOfOperation(operation: Operation): number {
   let hash = operations.get(operation);
   if (hash === undefined) {
-    const { startedAt: _started, endedAt: _ended, ...rest } = operation;
+    const { startedAt: _started, endedAt: _ended, begunByEnd: _begun, ...rest } = operation;
     hash = printOf(rest).hash | 0;
     operations.set(operation, hash);
   }

@@ -2,7 +2,7 @@
 import type { ClusterConfig } from "../../dynamo/types/config.ts";
 import { formatSpan, plural } from "../../text/format.ts";
 import type { Scenario } from "../scenario/scenario.ts";
-import type { Operation } from "../workload/history.ts";
+import { type Operation, precedes } from "../workload/history.ts";
 import type { ScriptedOperation } from "../workload/workload_plan.ts";
 import { type Change, firstHalfOf, placeOf } from "./cause.ts";
 import { withRoomFor } from "./room.ts";
@@ -46,10 +46,11 @@ export function readingFirst(
   writer: string,
 ): Change[] {
   const after = (Number.isFinite(earlier.endedAt) ? earlier.endedAt : earlier.startedAt) + SPARE_US;
-  const { startedAt } = firstHalfOf(later, timeline);
+  const first = firstHalfOf(later, timeline);
+  const { startedAt } = first;
   const reasons = [
     ...startedAt < after
-      ? [`the two ${startedAt <= earlier.endedAt ? "overlapped" : "were too close"} in time`]
+      ? [`the two ${precedes(earlier, first) ? "were too close" : "overlapped"} in time`]
       : [],
     ...later.act === "update" ? [] : [`${writer} did not read just before writing`],
   ];

@@ -5,7 +5,7 @@
 import { listed } from "../../text/format.ts";
 import { Causality, hadSeen } from "../checkers/causality.ts";
 import { staleReads } from "../checkers/quorum_reads.ts";
-import type { Operation } from "../workload/history.ts";
+import { type Operation, precedes } from "../workload/history.ts";
 import { type Anomaly, counterpartOf, Experiments, firstHalfOf, type Guess } from "./cause.ts";
 import { faultClause, faultReasons } from "./cause_words.ts";
 import { AFTERMATH_US, type Mark } from "./marks.ts";
@@ -159,7 +159,7 @@ export class Why {
     const waiting = readingFirst(timeline, pair, words.writer(later));
     // Writers that overlap in time, or do not read, need no fault to miss each other.
     const isRace = later.act !== "update" ||
-      firstHalfOf(later, timeline).startedAt <= earlier.endedAt;
+      !precedes(earlier, firstHalfOf(later, timeline));
     const guesses = knew === "had"
       ? saferSettings(timeline)
       : isRace
@@ -286,8 +286,8 @@ export class Why {
     return operations.every((operation) => {
       const same = counterpartOf(operation, this.timeline, other);
       return same !== undefined &&
-        other.operations.every(({ key, startedAt, endedAt }) =>
-          key !== same.key || startedAt > same.endedAt || Number.isFinite(endedAt)
+        other.operations.every((each) =>
+          each.key !== same.key || precedes(same, each) || Number.isFinite(each.endedAt)
         );
     });
   }

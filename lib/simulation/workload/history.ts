@@ -37,6 +37,8 @@ export interface Operation {
   readonly startedAt: number;
   /** Infinity while pending. */
   readonly endedAt: number;
+  /** How many operations had begun when this one ended; Infinity while pending. See {@link precedes}. */
+  readonly begunByEnd: number;
   readonly outcome: OperationOutcome;
   /** For puts: the written value, base64. It differs for every put. */
   readonly value: string | null;
@@ -102,6 +104,18 @@ export function isWrite({ kind }: Pick<Operation, "kind">): boolean {
   return kind === "put" || kind === "delete";
 }
 
+/**
+ * Whether `earlier` had ended when `later` began. Their times cannot tell: a client without a pause
+ * sends its get in the very microsecond in which its put was acknowledged. But all clients of a run
+ * write to one history, on real processes too, so the order of their events is known.
+ */
+export function precedes(
+  earlier: Pick<Operation, "begunByEnd">,
+  later: Pick<Operation, "id">,
+): boolean {
+  return earlier.begunByEnd < later.id;
+}
+
 /** A page of keys, seen as a get of one key in its span: the nodes of that key's slice have answered it. */
 export function asGetOf(list: Operation, key: string): Operation {
   const slice = list.listed?.slices.findLast(({ start }) => start <= positionOf(key));
@@ -149,7 +163,7 @@ export class History {
     const id = this.operations.length + 1;
     const value = start.kind === "put" ? valueOf(id, this.valueBytes, start.bytes) : null;
     if (value !== null) this.writers.set(value, id);
-    const operation = operationOf(id, start, value, PENDING);
+    const operation = operationOf(id, start, value, PENDING, Infinity);
     this.operations.push(operation);
     if (operation.repeats === 0 && !start.healing && start.startedAt >= this.measuredFrom) {
       this.measured++;
@@ -161,7 +175,8 @@ export class History {
   end(id: number, end: OperationEnd): Operation {
     const operation = this.get(id);
     if (operation.outcome !== "pending") throw new Error(`Operation ${id} ends twice`);
-    const ended = this.operations[id - 1] = operationOf(id, operation, operation.value, end);
+    const ended = operationOf(id, operation, operation.value, end, this.size);
+    this.operations[id - 1] = ended;
     this.listener?.ended(ended, this);
     return ended;
   }
@@ -170,6 +185,11 @@ export class History {
   attemptsOf(operation: Operation): Operation[] {
     const earlier = operation.repeats === 0 ? [] : this.attemptsOf(this.get(operation.repeats));
     return [operation, ...earlier];
+  }
+
+  /** The attempt with which the client began the operation. */
+  firstAttemptOf(operation: Operation): Operation {
+    return operation.repeats === 0 ? operation : this.firstAttemptOf(this.get(operation.repeats));
   }
 
   /** The put that wrote the value; undefined if no put of this run did. */
@@ -187,6 +207,7 @@ function operationOf(
   start: OperationStart,
   value: string | null,
   end: OperationEnd,
+  begunByEnd: number,
 ): Operation {
   return {
     id,
@@ -208,6 +229,7 @@ function operationOf(
     healing: start.healing,
     value,
     endedAt: end.endedAt,
+    begunByEnd,
     outcome: end.outcome,
     returned: end.returned ?? NONE,
     listed: end.listed,
