@@ -47,6 +47,7 @@ import { KINDS, MeasuredRun } from "../lib/experiments/figures/measured_run.ts";
 import { figuresOf } from "../lib/experiments/figures/pool.ts";
 import { TOO_FEW } from "../lib/experiments/report/estimates.ts";
 import { loadWarnings } from "../lib/experiments/figures/run_warnings.ts";
+import { NOT_TIMED } from "../lib/experiments/figures/timing.ts";
 
 interface Flags extends CurveOptions {
   readonly ops: number;
@@ -226,7 +227,8 @@ const PRINTED = ["operations", "throughput", "mean", "p50", "p99", "p999", TOO_F
 
 /** Latency and throughput, for each kind of operation that was measured. Warns if they mislead. */
 function figuresOfRun({ scenario, driver: { history, healedAt: healedAtUs } }: Run): Row[] {
-  const outcome = { scenario, history, healedAtUs, checks: [], work: [], convergeMs: NaN };
+  const untimed = { convergence: NOT_TIMED.unasked, recovery: NOT_TIMED.unasked };
+  const outcome = { scenario, history, healedAtUs, checks: [], work: [], ...untimed };
   const measured = new MeasuredRun(outcome, false);
   for (const warning of loadWarnings(outcome)) {
     writeAll(Deno.stderr, `warning: ${warning}\n`);

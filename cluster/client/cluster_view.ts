@@ -18,6 +18,7 @@ export interface MembershipView {
   /** Of all current and former members. */
   readonly memberStatuses: ReadonlyMap<NodeId, MemberStatus>;
   readonly ring: Ring;
+  readonly transfersLeft: number;
   /** Some ranges must still change owners, or orphaned replicas must still be dropped. */
   readonly isMoving: boolean;
 }
@@ -82,6 +83,7 @@ export class ClusterView {
       node: id,
       memberStatuses: new Map(transfers.members.map((each) => [each.id, each.memberStatus])),
       ring: new Ring(ringStateOf(ring), ring.n),
+      transfersLeft: transfers.left,
       isMoving: transfers.left > 0 || transfers.orphanedReplicas,
     };
   }

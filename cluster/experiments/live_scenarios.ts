@@ -7,10 +7,12 @@ import {
   shareDone,
 } from "../../lib/experiments/engines/live_scenario.ts";
 import type { Lag } from "../../lib/experiments/figures/lag.ts";
+import { NOT_TIMED, type Timing } from "../../lib/experiments/figures/timing.ts";
 import type { Scenario } from "../../lib/simulation/scenario/scenario.ts";
 import { untilConverged } from "../client/convergence.ts";
 import { type RunMeter, runScenarioLive, type StartedRun } from "../scenario/run.ts";
 import { LagProbe } from "./lag_probe.ts";
+import { LiveRecovery } from "./live_recovery.ts";
 import { LiveWork } from "./live_work.ts";
 import { MeasuredRun } from "../../lib/experiments/figures/measured_run.ts";
 import type { OnProgress } from "../../lib/experiments/experiment.ts";
@@ -64,9 +66,12 @@ function loadProgress(scenario: Scenario, onProgress: OnProgress): HistoryListen
 class LiveMeter implements RunMeter {
   readonly lag: LagProbe;
   private readonly work: LiveWork | null;
+  private readonly watcher: LiveRecovery | null;
+  private watching: Promise<Timing> | undefined;
   private isLoaded = false;
   private healedAtUs = 0;
-  private convergeMs = NaN;
+  private convergence: Timing = NOT_TIMED.unasked;
+  private recovery: Timing = NOT_TIMED.unasked;
 
   constructor(
     private readonly scenario: Scenario,
@@ -76,51 +81,61 @@ class LiveMeter implements RunMeter {
     const { cluster, view, clients, nowUs } = run;
     const ids = [...scenario.nodes, ...scenario.spares].map(({ id }) => id);
     this.work = extent === "all" ? new LiveWork(view, ids, nowUs) : null;
+    this.watcher = extent === "all" ? new LiveRecovery(scenario, run) : null;
     const isMeasuring = (): boolean => this.isLoaded && nowUs() >= clients.history.measuredFrom;
     this.lag = new LagProbe(cluster, scenario.network, isMeasuring);
   }
 
   get outcome(): Omit<ScenarioOutcome, "checks"> {
-    const { scenario, healedAtUs, convergeMs, run: { clients: { history } } } = this;
-    return { scenario, history, healedAtUs, convergeMs, work: this.work?.readings ?? [] };
+    const { scenario, healedAtUs, convergence, recovery, run: { clients: { history } } } = this;
+    return {
+      scenario,
+      history,
+      healedAtUs,
+      convergence,
+      recovery,
+      work: this.work?.readings ?? [],
+    };
   }
 
   async beforeLoad(): Promise<void> {
     await this.work?.read();
     this.isLoaded = true;
+    this.watching = this.watcher?.watch();
   }
 
   afterLoad(): void {
     this.isLoaded = false;
     this.healedAtUs = this.run.nowUs();
+    if (this.watcher !== null) this.watcher.healedAtUs = this.healedAtUs;
   }
 
   async afterFaults(): Promise<void> {
     if (this.work === null) return;
     // The owners of a key cannot be compared while one of them is being removed.
-    this.convergeMs = await this.timeRepair().catch(() => NaN);
+    this.convergence = await this.timeRepair().catch(() => NOT_TIMED.unreadable);
     this.work.stop();
     await this.work.read();
+    this.recovery = await this.watching ?? NOT_TIMED.unasked;
   }
 
   async close(): Promise<void> {
     this.work?.stop();
-    await this.lag.end();
+    await Promise.all([this.lag.end(), this.watching]);
   }
 
-  /** NaN also if the first comparison finds the replicas equal: that would time only the comparison. */
-  private async timeRepair(): Promise<number> {
+  /** There is no time if the first comparison finds the replicas equal: that would time only the comparison. */
+  private async timeRepair(): Promise<Timing> {
     const { view, clients: { keys }, nowUs } = this.run;
     const wait = new RepairWait(this.scenario);
     let state = await untilConverged(view, [...keys], 0);
     while (!state.converged && !this.run.signal.aborted) {
       state = await untilConverged(view, state.keysDiffering, this.scenario.config.timeoutMs);
       const tookMs = (nowUs() - this.healedAtUs) / 1_000;
-      if (state.converged) return tookMs;
-      if (wait.isOver(tookMs, state.hintsLeft > 0, () => state.keysDiffering.length)) {
-        break;
-      }
+      if (state.converged) return { ms: tookMs };
+      const why = wait.whyOver(tookMs, state.hintsLeft > 0, () => state.keysDiffering.length);
+      if (why !== null) return why;
     }
-    return NaN;
+    return NOT_TIMED.tooSoon;
   }
 }

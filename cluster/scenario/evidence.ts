@@ -170,7 +170,7 @@ function excuseWiped(
   }
 }
 
-function holdingOf(
+export function holdingOf(
   { node, record }: { readonly node: string; readonly record: HeldRecord | null },
 ): Holding {
   return { node, siblings: record?.siblings.map(versionOf) };

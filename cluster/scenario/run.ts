@@ -41,6 +41,7 @@ export interface StartedRun {
   readonly cluster: RunningCluster;
   readonly view: ClusterView;
   readonly clients: ScenarioClients;
+  readonly faults: Pick<ScenarioFaults, "isAtRest">;
   /** 0 until the load begins. */
   readonly nowUs: () => number;
   readonly signal: AbortSignal;
@@ -182,7 +183,7 @@ async function carryOut(
   clients.history.listener = historyListener ?? null;
   const ended = new AbortController();
   const asked = signal === undefined ? ended.signal : AbortSignal.any([ended.signal, signal]);
-  const meter = meterOf?.({ cluster, view, clients, nowUs, signal: asked });
+  const meter = meterOf?.({ cluster, view, clients, faults, nowUs, signal: asked });
   try {
     await meter?.beforeLoad();
     startedMs = performance.now();

@@ -2,6 +2,7 @@
 import type { CheckResult } from "../../simulation/checkers/mod.ts";
 import type { Scenario } from "../../simulation/scenario/scenario.ts";
 import type { History } from "../../simulation/workload/history.ts";
+import { NOT_TIMED, type Timing } from "../figures/timing.ts";
 import type { WorkReading } from "../figures/work.ts";
 
 /** A run that has ended: the same of a simulated and of a live one. */
@@ -14,8 +15,9 @@ export interface ScenarioOutcome {
   readonly healedAtUs: number;
   /** In the order of time. The last is from the end of `convergeMs`, or from where it was given up. */
   readonly work: readonly WorkReading[];
-  /** NaN if the replicas did not become equal by themselves, or if that was not timed. */
-  readonly convergeMs: number;
+  /** The figures `convergeMs` and `recoverMs`. */
+  readonly convergence: Timing;
+  readonly recovery: Timing;
 }
 
 /**
@@ -37,15 +39,17 @@ export class RepairWait {
 
   constructor(private readonly scenario: Scenario) {}
 
-  isOver(atMs: number, hasHints: boolean, countDiffering: () => number): boolean {
+  /** Null while the wait goes on. */
+  whyOver(atMs: number, hasHints: boolean, countDiffering: () => number): Timing | null {
     const { config, convergeWithinMs } = this.scenario;
-    if (atMs >= convergeWithinMs) return true;
-    if (config.antiEntropyIntervalMs > 0 || (hasHints && config.hintedHandoff)) return false;
+    if (atMs >= convergeWithinMs) return NOT_TIMED.late;
+    if (config.antiEntropyIntervalMs > 0 || (hasHints && config.hintedHandoff)) return null;
     // Only what is under way can change a replica, such as the refill of a disk, so it must make progress.
-    if (atMs < this.last.atMs + 2 * config.timeoutMs) return false;
+    if (atMs < this.last.atMs + 2 * config.timeoutMs) return null;
     const earlier = this.last.differing;
     this.last = { atMs, differing: countDiffering() };
-    return this.last.differing >= earlier;
+    if (this.last.differing < earlier) return null;
+    return hasHints ? NOT_TIMED.undelivered : NOT_TIMED.unrepaired;
   }
 }
 

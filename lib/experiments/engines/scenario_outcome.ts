@@ -5,13 +5,13 @@ import { areEqual, divergentKeys, hintsHeld, holdingsOf } from "../../simulation
 import { Run } from "../../simulation/run.ts";
 import type { Scenario } from "../../simulation/scenario/scenario.ts";
 import type { PointContext } from "../experiment.ts";
+import { NOT_TIMED, type Timing } from "../figures/timing.ts";
 import { type Extent, RepairWait, type ScenarioOutcome, shareDone } from "./live_scenario.ts";
+import { PRECISION, requireUnbroken, SimulatedRecovery } from "./simulated_recovery.ts";
 import { SimulatedWork } from "./simulated_work.ts";
 
 /** Steps of the simulator between two reports of progress. */
 const STEPS = 20_000;
-/** The time until the replicas are equal is too long by at most this share. */
-const PRECISION = 0.01;
 
 export async function outcomeOf(
   scenario: Scenario,
@@ -26,26 +26,27 @@ export async function outcomeOf(
   const { driver, driver: { history } } = run;
   driver.isRecorded = extent !== "load";
   const meter = new SimulatedWork(run, extent === "all");
+  const watcher = extent === "all" ? new SimulatedRecovery(run) : null;
   for (let steps = 1; driver.phase === "safety" && !run.isDone; steps++) {
     meter.readIfDue();
+    watcher?.lookIfDue();
     run.step();
     if (steps % STEPS !== 0) continue;
     context.signal.throwIfAborted();
     context.onProgress(shareDone(scenario, history));
   }
   meter.read();
-  const convergeMs = extent === "all" ? timeRepair(run) : NaN;
+  const convergence = watcher === null ? NOT_TIMED.unasked : timeRepair(run, watcher);
   const work = meter.end();
+  const recovery = watcher?.end() ?? NOT_TIMED.unasked;
   while (extent !== "load" && !run.advance(STEPS)) context.signal.throwIfAborted();
-  if (run.exception !== null) {
-    throw new Error(`the run of seed ${scenario.seed} broke off: ${run.exception}`);
-  }
+  requireUnbroken(run);
   const checks = extent === "load" ? [] : run.result([noLostWrite]).checks;
-  return { scenario, history, checks, healedAtUs: driver.healedAt, work, convergeMs };
+  return { scenario, history, checks, healedAtUs: driver.healedAt, work, convergence, recovery };
 }
 
-/** Goes on after the load until the owners of each key are equal and no hint is left. NaN if never. */
-function timeRepair(run: Run): number {
+/** Goes on after the load until the owners of each key are equal and no hint is left. */
+function timeRepair(run: Run, watcher: SimulatedRecovery): Timing {
   const { simulation, driver, scenario } = run;
   let differing: string[] = [];
   let lookUs = 0;
@@ -55,6 +56,7 @@ function timeRepair(run: Run): number {
   driver.holdsReads = true;
   try {
     for (; driver.phase === "healing" && !run.isDone; run.step()) {
+      watcher.lookIfDue();
       const nextUs = sinceUs(simulation.nextAt);
       if (nextUs <= lookUs) continue;
       lookUs = nextUs * (1 + PRECISION);
@@ -64,11 +66,12 @@ function timeRepair(run: Run): number {
       const hasHints = hintsHeld(simulation).length > 0;
       if (differing.length === 0 && !hasHints) {
         differing = compareAll();
-        if (differing.length === 0) return sinceUs() / US_PER_MS;
+        if (differing.length === 0) return { ms: sinceUs() / US_PER_MS };
       }
-      if (wait.isOver(sinceUs() / US_PER_MS, hasHints, () => compareAll().length)) break;
+      const why = wait.whyOver(sinceUs() / US_PER_MS, hasHints, () => compareAll().length);
+      if (why !== null) return why;
     }
-    return NaN;
+    return NOT_TIMED.late;
   } finally {
     driver.holdsReads = false;
   }

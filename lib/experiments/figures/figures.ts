@@ -139,6 +139,14 @@ const DEFINITIONS = {
     of: ({ tally }) => tally.latency.sdMs ?? NaN,
     overTime: "value",
   },
+  recoverMs: {
+    title: "Time to recover",
+    label: "recovery, ms",
+    about:
+      "from the end of the last fault, or the start of a change of members, until that change is complete, no hint is left, and every owner has the writes acknowledged by then, ms",
+    ...meanOfRuns("recoverMs"),
+    overTime: "nothing",
+  },
 } satisfies Record<string, Definition>;
 
 export type Figure = keyof typeof DEFINITIONS;

@@ -37,7 +37,8 @@ export interface Sample {
     | "repairBytes"
     | "hints"
     | "busiest"
-    | "convergeMs",
+    | "convergeMs"
+    | "recoverMs",
     number
   >;
 }
@@ -66,7 +67,7 @@ export class MeasuredRun {
 
   /** Of the whole run, or of a span. An operation counts where it began, and for the throughput where it ended. */
   sample(kind: Kind, span?: Span): Sample {
-    const { scenario, history, work: readings, convergeMs } = this.outcome;
+    const { scenario, history, work: readings, convergence, recovery } = this.outcome;
     const { fromUs, toUs } = span ?? { fromUs: history.measuredFrom, toUs: Infinity };
     const { untilUs, tookUs } = span ? { untilUs: toUs, tookUs: toUs - fromUs } : this.answers;
     const isOfKind = (each: Operation): boolean =>
@@ -89,7 +90,8 @@ export class MeasuredRun {
       ...this.losses(span === undefined && (kind === "put" || kind === "all")),
       ...work,
       busiest: Math.max(...working) * working.length / working.reduce((sum, each) => sum + each, 0),
-      convergeMs: span === undefined ? convergeMs : NaN,
+      convergeMs: span === undefined ? convergence.ms : NaN,
+      recoverMs: span === undefined ? recovery.ms : NaN,
     };
     for (const each of this.operations) {
       const { outcome, startedAt, endedAt } = each;

@@ -96,12 +96,17 @@ class KeyPasts {
   }
 }
 
-function pastOf(history: History, writes: Iterable<number>): Set<number> {
+/** The writes that these supersede, from the id `oldest` on. */
+export function pastOf(
+  history: History,
+  writes: Iterable<number>,
+  oldest: number = 1,
+): Set<number> {
   const past = new Set<number>();
   const open = [...writes];
   for (let id = open.pop(); id !== undefined; id = open.pop()) {
     for (const parent of history.get(id).parents) {
-      if (past.has(parent)) continue;
+      if (parent < oldest || past.has(parent)) continue;
       past.add(parent);
       open.push(parent);
     }

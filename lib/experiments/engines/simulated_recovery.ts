@@ -1,0 +1,93 @@
+/** Looks at a simulated cluster for a `RecoveryTimer`. `cluster/experiments` does so for processes. */
+import { hintsHeld, holdingsOf } from "../../simulation/healing.ts";
+import type { Run } from "../../simulation/run.ts";
+import { hasBacklog } from "../../simulation/unfinished.ts";
+import { activeReplicasOf } from "../../simulation/world/running.ts";
+import type { World } from "../../simulation/world/world.ts";
+import { type Obstacle, RecoveryTimer } from "../figures/recovery_timer.ts";
+import { NOT_TIMED, type Timing } from "../figures/timing.ts";
+
+/** The time of a repair is too long by at most this share. */
+export const PRECISION = 0.01;
+
+export class SimulatedRecovery {
+  private readonly timer: RecoveryTimer;
+  /** The next look is due at `atUs`, unless the timer has started again by then. */
+  private due = { sinceUs: NaN, atUs: 0 };
+
+  constructor(private run: Run) {
+    this.timer = new RecoveryTimer(run.scenario, run.driver.history);
+  }
+
+  /** Call it before each step. */
+  lookIfDue(): void {
+    const { timer, run: { simulation, driver } } = this;
+    const { now, nextAt = Infinity } = simulation;
+    if (nextAt === now) return;
+    // The cluster stays as it is until just before the next step.
+    if (!timer.advance(nextAt - 1, driver.phase === "safety" ? Infinity : driver.healedAt)) return;
+    const { sinceUs } = timer;
+    if (sinceUs === this.due.sinceUs && nextAt <= this.due.atUs) return;
+    this.due = { sinceUs, atUs: nextAt + PRECISION * (nextAt - sinceUs) };
+    const obstacle = this.obstacle();
+    timer.saw(now, obstacle, () => isCopying(simulation, obstacle));
+  }
+
+  /**
+   * Call it before the run's own reads repair anything. If the recovery is not over, a copy of the run
+   * waits for it, so that the wait changes no other figure.
+   */
+  end(): Timing {
+    const { timer, run: { simulation, driver } } = this;
+    if (timer.advance(simulation.now, driver.healedAt)) {
+      const copy = this.run = this.run.clone();
+      copy.driver.holdsReads = true;
+      for (
+        ;
+        timer.result === null && copy.driver.phase === "healing" && !copy.isDone;
+        copy.step()
+      ) {
+        this.lookIfDue();
+      }
+      requireUnbroken(copy);
+    }
+    return timer.result ?? NOT_TIMED.late;
+  }
+
+  private obstacle(): Obstacle | null {
+    const { timer, run: { simulation } } = this;
+    if (timer.hasChanges) {
+      if (isChanging(simulation)) return "change";
+      if (!timer.hasWantedMembers(simulation.ring)) return "refusal";
+    }
+    if (hintsHeld(simulation).length > 0) return "hints";
+    for (const key of timer.keys()) {
+      const obstacle = timer.verify(key, holdingsOf(simulation, key));
+      if (obstacle !== null) return obstacle;
+    }
+    return null;
+  }
+}
+
+export function requireUnbroken({ exception, scenario: { seed } }: Run): void {
+  if (exception !== null) throw new Error(`the run of seed ${seed} broke off: ${exception}`);
+}
+
+/** A change is complete when every member knows that all its ranges have moved. */
+function isChanging({ orders, machines }: World): boolean {
+  const rings = activeReplicasOf(machines).map(({ ring }) => ring);
+  return !orders.isIdle ||
+    rings.some(({ steps, version }) => steps.length > 0 || version !== rings[0]?.version);
+}
+
+/** Whether a write still waits in the network, a node or a disk, or a refill may yet close the gap. */
+function isCopying(world: World, obstacle: Obstacle | null): boolean {
+  const isRefilling = activeReplicasOf(world.machines)
+    .some(({ recovery }) => recovery.status !== "settled");
+  const hasWrites = world.waiting.some((task) =>
+    task.kind === "disk" ||
+    (task.kind === "delivery" && task.event.kind === "peer" &&
+      task.event.request.method === "replica.put")
+  );
+  return hasWrites || hasBacklog(world) || (obstacle === "gap" && isRefilling);
+}
