@@ -122,7 +122,6 @@ export function readYcsb(text: string): FileFields {
       scans > 0 && `scans, which are ${formatShare(scans)} of the file's operations`,
       readsPart && "reads of a single field",
       writesPart && "updates of a single field",
-      "update" in acts && "the write of a read-modify-write whose read has failed",
       rate > 0 &&
       "YCSB's even pace (operations begin at random times, and do not wait for a free thread)",
       room > INSERT_ROOM_MAX && "a part of the zipfian range (make the proportions add up to 1)",

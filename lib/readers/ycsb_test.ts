@@ -45,7 +45,7 @@ Deno.test("YCSB: each behaviour that a run does not follow is named", () => {
     ["readallfields=false", /Left out: reads of a single field/],
     ["writeallfields=false", /Left out: updates of a single field/],
     ["target=5", /Left out: YCSB's even pace/],
-    ["readmodifywriteproportion=1", /Left out: the write of a read-modify-write/],
+    ["readmodifywriteproportion=1", /Nothing was left out/],
     ["requestdistribution=zipfian\ninsertproportion=900", /Left out: a part of the zipfian/],
     ["insertstart=5\nmaxexecutiontime=9", /Left out: .*insertstart and maxexecutiontime/],
   ];

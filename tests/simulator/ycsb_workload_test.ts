@@ -9,6 +9,7 @@ import {
   parseScenario,
   parseScenarioText,
 } from "../../lib/simulation/scenario/scenario.ts";
+import { withScript } from "../../lib/simulation/scenario/script.ts";
 import { Demand } from "../../lib/simulation/workload/demand.ts";
 
 const FILE = "recordcount=100 operationcount=1000 fieldlength=1 " +
@@ -116,4 +117,20 @@ Deno.test("YCSB: the clients of real nodes await inserts, and a failed one holds
   });
   await clients.run(new AbortController().signal);
   assertAwaitsInserts(clients.history.operations);
+});
+
+Deno.test("YCSB: a read-modify-write writes although its read has failed, also as a script", () => {
+  const faults = [{ kind: "crash", node: "n1", atMs: 0, downMs: 60_000 }];
+  const puts = (scenario) =>
+    operationsOf(Run.start(scenario)).filter(({ act, kind }) => act === "update" && kind === "put");
+  for (const failover of [false, true]) {
+    const scenario = scenarioOf("uniform", {
+      keys: 10,
+      operations: 60,
+      acts: { update: 1 },
+      failover,
+    }, faults);
+    const script = withScript(scenario, operationsOf(Run.start(scenario)));
+    assert.deepEqual([puts(scenario).length, puts(script).length], [30, 30]);
+  }
 });

@@ -11,10 +11,17 @@ export function withScript(scenario: Scenario, operations: readonly Operation[])
   if (operationsOf(scenario).some(saysMore)) return scenario;
   const { clients, valueBytes, graceMs, zone, sharedContexts } = scenario.workload;
   const optional = { ...zone !== undefined && { zone }, ...sharedContexts && { sharedContexts } };
+  // Of a get that has failed over, only the last attempt has a put after it.
+  const repeated = new Set(operations.map(({ repeats }) => repeats));
+  const putsAnyway = ({ act, id }: Operation): boolean =>
+    "coreWorkload" in scenario.workload && act === "update" && !repeated.has(id);
   const script = operations
     // The get of an update makes its put follow.
     .filter((each) => !each.healing && !(each.act === "update" && each.kind === "put"))
-    .map(scriptedOperation);
+    .map((each) => ({
+      ...scriptedOperation(each),
+      ...putsAnyway(each) && { putsAnyway: true as const },
+    }));
   return {
     ...scenario,
     workload: { kind: "script", clients, valueBytes, graceMs, ...optional, operations: script },

@@ -102,7 +102,16 @@ export class Clients {
     mayUpdate = true,
   ): PlannedOperation {
     const { act, key } = this.mix.next(this.client(index).random);
-    return this.routed(world, index, nowUs, act === "update" && !mayUpdate ? "get" : act, key);
+    const planned = this.routed(
+      world,
+      index,
+      nowUs,
+      act === "update" && !mayUpdate ? "get" : act,
+      key,
+    );
+    // YCSB does not look at the outcome of a read-modify-write's read.
+    const putsAnyway = planned.act === "update" && this.mix.workload.coreWorkload;
+    return putsAnyway ? { ...planned, putsAnyway } : planned;
   }
 
   /** Call it when an operation has ended, and does not fail over. A new key may be waiting for that. */
