@@ -99,6 +99,13 @@ export class LatencyRecorder {
     return Math.min(this.histogram.getValueAtPercentile(percent) / 1_000, this.most);
   }
 
+  /** The longest latencies, at most `most` of them, the longest first. */
+  slowestMs(most: number): number[] {
+    return this.counts().slice(-most).reverse()
+      .flatMap(([us, count]) => new Array<number>(Math.min(count, most)).fill(us / 1_000))
+      .slice(0, most);
+  }
+
   summary(): LatencySummary {
     return {
       meanMs: this.meanMs,

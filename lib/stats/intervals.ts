@@ -37,6 +37,20 @@ export function overRuns(measured: number, runs: readonly number[]): Estimate {
   return { measured, low: measured - half, high: measured + half };
 }
 
+/**
+ * The upper end of an interval for an amount that comes in lumps, such as the requests that fail in
+ * outages. Runs that have met few lumps give a low amount and a small spread as well, so Student's
+ * `half` width is too short on this side. As in Wilson's interval, the end is instead the amount from
+ * which the measured one is just far enough by that amount's own spread, which grows with the lumps.
+ *
+ * The size of a lump is estimated from the spread, but is at least `lumpMin`. So if no outage was seen,
+ * the end allows for almost four.
+ */
+export function upperEnd(measured: number, half: number, lumpMin: number = 0): number {
+  const shift = Math.max(USUAL ** 2 * lumpMin, measured > 0 ? half ** 2 / measured : 0) / 2;
+  return measured + shift + Math.hypot(half, shift);
+}
+
 /** The number of samples below a quantile is binomial, so two of them enclose it. NaN without any. */
 export function quantileOf(samples: readonly number[], share: number, z: number = USUAL): Estimate {
   const sorted = Float64Array.from(samples).sort();

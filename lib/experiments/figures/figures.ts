@@ -2,6 +2,8 @@
  * The figures of a scenario's run, for both engines and all experiments. A new figure is one more entry
  * of `DEFINITIONS`. If it needs a count that `Sample` lacks, add that in `measured_run.ts`.
  */
+import { BEYOND_MIN } from "../report/estimates.ts";
+import { areFew, hasHeavyTail, RESOLUTION } from "./evidence.ts";
 import type { Sample } from "./measured_run.ts";
 
 interface Definition {
@@ -18,14 +20,20 @@ interface Definition {
   readonly overTime: "value" | "rate" | "nothing";
   /** Of a share in %: what it is a share of. */
   total?(sample: Sample): number;
-  readonly percentile?: number;
+  /** Whether its value, and so its interval, rests on too little: see `evidence.ts`. */
+  hasTooFew?(sample: Sample): boolean;
   /** It is the same for all kinds of operations. */
   readonly isOfCluster?: true;
 }
 
 function percentile(percent: number, title: string, label: string): Definition {
   const of: Definition["of"] = ({ tally }) => tally.latency.percentileMs(percent) ?? NaN;
-  return { title, label, about: label, of, overTime: "value", percentile: percent };
+  const hasTooFew = (sample: Sample): boolean => {
+    const ms = of(sample) * (1 - RESOLUTION);
+    return sample.tally.ok < Math.round(100 * BEYOND_MIN / (100 - percent)) ||
+      areFew(sample.stretches, ({ maxMs }) => maxMs >= ms);
+  };
+  return { title, label, about: label, of, overTime: "value", hasTooFew };
 }
 
 /** For a count of the whole cluster. One that differs by operation needs its own `of`. */
@@ -40,6 +48,7 @@ const DEFINITIONS = {
     about: "% of the operations that succeeded",
     of: ({ tally }) => 100 * tally.ok / tally.attempted,
     total: ({ tally }) => tally.attempted,
+    hasTooFew: ({ stretches }) => areFew(stretches, ({ failed }) => failed > 0),
     overTime: "value",
   },
   mean: {
@@ -47,6 +56,7 @@ const DEFINITIONS = {
     label: "mean, ms",
     about: "mean latency of these, ms",
     of: ({ tally }) => tally.latency.meanMs ?? NaN,
+    hasTooFew: ({ tally, stretches }) => hasHeavyTail(tally.latency, stretches, 1 / 2),
     overTime: "value",
   },
   p50: percentile(50, "Median latency", "median, ms"),
@@ -58,6 +68,7 @@ const DEFINITIONS = {
     about: "% of successful gets that missed a write acknowledged before they began",
     of: ({ counts }) => 100 * counts.staleReads / counts.reads,
     total: ({ counts }) => counts.reads,
+    hasTooFew: ({ stretches }) => areFew(stretches, ({ stale }) => stale > 0),
     overTime: "value",
   },
   lost: {
@@ -137,6 +148,7 @@ const DEFINITIONS = {
     label: "standard deviation, ms",
     about: "standard deviation, ms",
     of: ({ tally }) => tally.latency.sdMs ?? NaN,
+    hasTooFew: ({ tally, stretches }) => hasHeavyTail(tally.latency, stretches, 1 / 4),
     overTime: "value",
   },
   recoverMs: {

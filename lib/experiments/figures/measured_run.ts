@@ -5,6 +5,8 @@ import { US_PER_MS } from "../../faults/link_rules.ts";
 import type { History, Operation } from "../../simulation/workload/history.ts";
 import type { ScenarioOutcome } from "../engines/live_scenario.ts";
 import { Tally } from "../workload/tally.ts";
+import { type Stretch, stretchesOf } from "./evidence.ts";
+import { whyEmpty } from "./timing.ts";
 import { workBetween } from "./work.ts";
 import { quantileOf } from "../../stats/intervals.ts";
 
@@ -23,6 +25,9 @@ export interface Sample {
   /** The length of the span that it covers in each run; absent for whole runs. */
   readonly spanSeconds?: number;
   readonly tally: Tally;
+  /** Of whole runs under recurring faults; otherwise empty. */
+  readonly stretches: Stretch[];
+  readonly whyEmpty: Set<string>;
   readonly counts: Record<
     | "runs"
     | "seconds"
@@ -105,7 +110,11 @@ export class MeasuredRun {
       counts.versions += each.returned.length;
       if (this.stale.has(each.id)) counts.staleReads++;
     }
-    return { tally, counts, ...span && { spanSeconds: seconds } };
+    if (span !== undefined) {
+      return { tally, counts, stretches: [], whyEmpty: new Set(), spanSeconds: seconds };
+    }
+    const stretches = stretchesOf(scenario, this.operations.filter(isOfKind), this.stale);
+    return { tally, counts, stretches, whyEmpty: new Set(whyEmpty(convergence, recovery)) };
   }
 
   /** The checker counts copies, but whole puts where the faults excuse a loss. That is a loss all the same. */

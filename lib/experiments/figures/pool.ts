@@ -1,8 +1,8 @@
 /** The figures of several runs together, with their 95% intervals. */
 import { BUCKETS_MAX, type LatencyRecorder } from "../../stats/histogram.ts";
-import { type Estimate, overRuns, shareOf } from "../../stats/intervals.ts";
+import { type Estimate, overRuns, shareOf, upperEnd } from "../../stats/intervals.ts";
 import { type Cell, rounded, type Row } from "../experiment.ts";
-import { BEYOND_MIN, TOO_FEW } from "../report/estimates.ts";
+import { TOO_FEW, WHY_EMPTY } from "../report/estimates.ts";
 import { type Figure, FIGURE_NAMES, FIGURES, valueOf } from "./figures.ts";
 import type { Kind, Sample } from "./measured_run.ts";
 
@@ -13,9 +13,11 @@ class Pool {
   /** The pool keeps the sample, and may change it. */
   add(sample: Sample): void {
     this.runs.push(new Map(FIGURE_NAMES.map((name) => [name, valueOf(name, sample)])));
-    const { tally, counts } = this.total ??= sample;
+    const { tally, counts, stretches, whyEmpty } = this.total ??= sample;
     if (this.total === sample) return;
     tally.add(sample.tally);
+    for (const stretch of sample.stretches) stretches.push(stretch);
+    for (const why of sample.whyEmpty) whyEmpty.add(why);
     for (const name of Object.keys(counts) as (keyof typeof counts)[]) {
       counts[name] += sample.counts[name];
     }
@@ -47,14 +49,22 @@ class Pool {
     const measured = this.value(figure);
     const ofRuns = this.runs.map((run) => run.get(figure) as number).filter(Number.isFinite);
     const { low, high } = overRuns(measured, ofRuns);
+    const half = high - measured;
     const total = FIGURES[figure].total?.(this.sample);
-    if (total === undefined) return { measured, low: Math.max(0, low), high };
+    if (total === undefined) {
+      return { measured, low: Math.max(0, low), high: upperEnd(measured, half) };
+    }
     // Runs that have all missed a rare event agree with each other, but do not rule it out.
     const least = shareOf(total * (measured / 100), total);
+    // One more outage could take a whole stretch. The rarer outcome is the one that comes in lumps.
+    const outage = 100 / (this.sample.stretches.length || total);
+    const [from, to] = measured > 50
+      ? [100 - upperEnd(100 - measured, half, outage), high]
+      : [low, upperEnd(measured, half, outage)];
     return {
       measured,
-      low: Math.max(0, Math.min(low, 100 * least.low)),
-      high: Math.min(100, Math.max(high, 100 * least.high)),
+      low: Math.max(0, Math.min(from, 100 * least.low)),
+      high: Math.min(100, Math.max(to, 100 * least.high)),
     };
   }
 
@@ -83,16 +93,14 @@ export function newPools(): Pools {
 }
 
 export function figuresOf(sample: Sample): Row {
-  const { ok, attempted } = sample.tally;
-  const tooFew = FIGURE_NAMES.filter((name) => {
-    const { percentile } = FIGURES[name];
-    return percentile !== undefined && ok > 0 &&
-      ok < Math.round(100 * BEYOND_MIN / (100 - percentile));
-  });
+  const tooFew = FIGURE_NAMES.filter((name) =>
+    Number.isFinite(valueOf(name, sample)) && FIGURES[name].hasTooFew?.(sample)
+  );
   return {
-    operations: attempted,
+    operations: sample.tally.attempted,
     ...Object.fromEntries(FIGURE_NAMES.map((name) => [name, shown(valueOf(name, sample))])),
     [TOO_FEW]: tooFew.join(" ") || null,
+    [WHY_EMPTY]: [...sample.whyEmpty].join("; ") || null,
   };
 }
 

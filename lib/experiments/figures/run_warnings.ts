@@ -1,11 +1,14 @@
 /** Where a run has not measured what its scenario seems to ask. Only the run itself can tell. */
-import { endOf } from "../../faults/faults.ts";
+import { endOf, type Fault } from "../../faults/faults.ts";
 import { US_PER_MS, usOf } from "../../faults/link_rules.ts";
 import { recurs } from "../../faults/recurrence.ts";
 import { usualDurationMs } from "../../simulation/scenario/scenario.ts";
 import type { ScenarioOutcome } from "../engines/live_scenario.ts";
-import type { Operation } from "../../simulation/workload/history.ts";
+import { type History, type Operation, precedes } from "../../simulation/workload/history.ts";
+import { staleReads } from "../../simulation/checkers/quorum_reads.ts";
+import type { Figure } from "./figures.ts";
 import type { MeasuredRun } from "./measured_run.ts";
+import { NOT_TIMED, whyEmpty } from "./timing.ts";
 
 /** With fewer occurrences of a fault, all runs may miss its effect, and their interval is too narrow. */
 const OCCURRENCES_MIN = 10;
@@ -13,7 +16,20 @@ const EXCESS_MAX = 0.1;
 const OPERATIONS_A_PERIOD = 10;
 const PERIODS_MAX = 50;
 
-/** Warnings have no numbers of the run, so that those of all runs and points can be told once. */
+/**
+ * `asked`: the figures that the question plots or checks. Warnings have no numbers of the run, so that
+ * those of all runs and points can be told once.
+ */
+export function runWarnings(run: MeasuredRun, runs: number, asked: readonly Figure[]): string[] {
+  return [
+    ...loadWarnings(run.outcome),
+    ...servedWarnings(run),
+    ...staleWarnings(run),
+    ...faultWarnings(run.outcome, runs),
+    ...repairWarnings(run.outcome, asked),
+  ];
+}
+
 export function loadWarnings({ scenario, history, healedAtUs }: ScenarioOutcome): string[] {
   const { workload, durationMs, endWhenIdle } = scenario;
   if (workload.kind !== "mix") return [];
@@ -22,10 +38,63 @@ export function loadWarnings({ scenario, history, healedAtUs }: ScenarioOutcome)
   }
   const isCut = healedAtUs >= usOf(durationMs) && endWhenIdle &&
     durationMs === usualDurationMs(workload);
-  return isCut ? [`the load was cut off by the default durationMs, ${durationMs}`] : [];
+  const warnings = isCut ? [`the load was cut off by the default durationMs, ${durationMs}`] : [];
+  if (hasFailedPreload(history)) {
+    warnings.push(
+      "puts of the preload failed, so some keys may have no value: let faults begin after the preload, and give it enough config.timeoutMs and capacity.queueMax",
+    );
+  }
+  return warnings;
 }
 
-export function servedWarnings({ operations, outcome }: MeasuredRun): string[] {
+/** A put that has failed over counts by its last attempt. */
+function hasFailedPreload({ operations, preloaded }: History): boolean {
+  const puts = operations.slice(0, preloaded);
+  const repeated = new Set(puts.map(({ repeats }) => repeats));
+  return puts.some(({ id, outcome }) => outcome !== "ok" && !repeated.has(id));
+}
+
+/**
+ * A delete without a context that got no answer may remove a value at any later time. So from then on,
+ * no get of its key counts as stale for lacking a value. This warns if that excuses many gets.
+ */
+function staleWarnings({ outcome: { history }, causality, stale }: MeasuredRun): string[] {
+  const isOpen = ({ blind, outcome }: Operation): boolean => blind && outcome === "indeterminate";
+  const writes = new Map(
+    [...causality.byKey].filter(([, { deletes }]) => deletes.some(isOpen))
+      .map(([key, { puts, deletes }]) => [key, {
+        puts: puts.filter((put) => deletes.every((each) => !isOpen(each) || precedes(each, put))),
+        deletes: deletes.filter((each) => !isOpen(each)),
+      }]),
+  );
+  if (writes.size === 0) return [];
+  const excused = staleReads({ history, causality, writes })
+    .filter(({ operations }) => !stale.has(operations?.[0]));
+  if (excused.length <= EXCESS_MAX * stale.size) return [];
+  return [
+    "stale may be too low, as deletes without a context got no answer, and could explain any missing value: leave deletes out of workload.acts",
+  ];
+}
+
+/** The column `whyEmpty` has every reason. A warning repeats those that the question depends on. */
+function repairWarnings(
+  { convergence, recovery }: ScenarioOutcome,
+  asked: readonly Figure[],
+): string[] {
+  const isRefused = recovery === NOT_TIMED.refused;
+  const warnings = whyEmpty(
+    asked.includes("convergeMs") ? convergence : NOT_TIMED.unasked,
+    asked.includes("recoverMs") || isRefused ? recovery : NOT_TIMED.unasked,
+  );
+  if (convergence === NOT_TIMED.late) {
+    warnings.push(
+      "the run ended before its repair, so the traffic is incomplete, and lost counts copies that may yet come: raise convergeWithinMs",
+    );
+  }
+  return warnings;
+}
+
+function servedWarnings({ operations, outcome }: MeasuredRun): string[] {
   const { workload } = outcome.scenario;
   const isClosed = workload.kind === "mix" && !workload.openLoop;
   if (!isClosed || !(excessOfFailures(operations, workload.clients) > EXCESS_MAX)) return [];
@@ -57,7 +126,7 @@ function excessOfFailures(operations: readonly Operation[], clients: number): nu
     groups.reduce((sum, group) => sum + failedOf(group), 0) / groups.length;
 }
 
-export function faultWarnings(
+function faultWarnings(
   { scenario: { workload, faults }, history, healedAtUs }: ScenarioOutcome,
   runs: number,
 ): string[] {
@@ -65,6 +134,7 @@ export function faultWarnings(
   return faults.flatMap((fault, i) => {
     if (fault.atMs > toMs) return `faults[${i}] never began, as the load was over by then`;
     if (!recurs(fault)) {
+      if (usOf(endOf(fault)) > healedAtUs) return `faults[${i}] ${cutShort(fault)}`;
       const isEarly = "preload" in workload && endOf(fault) < fromMs;
       return isEarly ? `faults[${i}] was over before the measured load began` : [];
     }
@@ -72,4 +142,11 @@ export function faultWarnings(
     if (expected >= OCCURRENCES_MIN) return [];
     return `faults[${i}] is due fewer than ${OCCURRENCES_MIN} times, too seldom to tell its effect: lengthen the load`;
   });
+}
+
+function cutShort({ kind }: Fault): string {
+  const remedy = kind === "bandwidth"
+    ? "network.bytesPerSecond lasts through the repair"
+    : "to let it last, set endWhenIdle to false and durationMs to its end";
+  return `(${kind}) was cut short when the load ended, so the repair ran without it: ${remedy}`;
 }

@@ -38,3 +38,12 @@ Deno.test("stale: a get can miss a delete that had no context", async () => {
   const { rows: [get] } = await ask({ ...PARTIAL, workload });
   assert.deepEqual([get.siblings, get.stale], [0.5, 50]);
 });
+
+Deno.test("stale: a run says if a delete without an answer excuses its gets", async () => {
+  const workload = script([0, "delete-blind", "n1"], [9_000, "put", "n1"], [9_005, "get", "n2"]);
+  const faults = [{ kind: "loss", to: ["clients"], probability: 1, atMs: 0, forMs: 100 }];
+  const unsure = await ask({ ...PARTIAL, workload, faults });
+  assert.match(unsure.warnings.join(), /stale may be too low/);
+  const sure = await ask({ ...PARTIAL, workload });
+  assert.deepEqual([sure.rows[0].stale, sure.warnings], [100, undefined]);
+});

@@ -3,7 +3,8 @@ import type { Fields } from "../../config/fields.ts";
 import { type Check, type NotChecked, type Row, type Series, spoiledByLag } from "../experiment.ts";
 import { type Figure, FIGURE_NAMES } from "../figures/figures.ts";
 import { type Spoilable, whySpoiled } from "../figures/lag.ts";
-import { gapsIn, hasTooFew, TOO_FEW_NOTE } from "../report/estimates.ts";
+import { saysNever } from "../figures/timing.ts";
+import { gapsIn, hasTooFew, TOO_FEW_NOTE, WHY_EMPTY } from "../report/estimates.ts";
 import { columnNamed, OPERATION, type Point, type Value, type Varied } from "./varied.ts";
 
 /** A bound on a figure, in all rows with these cells. */
@@ -13,6 +14,12 @@ export interface Bound {
   readonly least: number;
   readonly most: number;
 }
+
+/** What a check shows for the time of a repair that did not end. */
+const NEVER: Partial<Record<Figure, string>> = {
+  convergeMs: "never equal",
+  recoverMs: "never recovered",
+};
 
 export function readBound(fields: Fields, varied: readonly Varied[]): Bound {
   const columns = [...varied.map(({ column }) => column), OPERATION];
@@ -70,10 +77,13 @@ export function checkOf(
     accepted: bounds.join(" and ") +
       (about.some((row) => hasTooFew(row, figure)) ? `; ${TOO_FEW_NOTE}` : ""),
   };
-  if (figure === "convergeMs" && values.length < about.length && outside.length === 0) {
-    // Only a simulated run, which has no lag, can tell "never" from "too soon to be timed".
-    return series.lag === undefined
-      ? { ...check, passed: most === Number.MAX_VALUE, measured: "never equal" }
+  const never = NEVER[figure];
+  if (never !== undefined && values.length < about.length && outside.length === 0) {
+    // Rows of earlier releases give no reason. For a simulated run, which has no lag, it was this one.
+    const isNever = (row: Row): boolean =>
+      WHY_EMPTY in row ? saysNever(`${row[WHY_EMPTY]}`, figure) : series.lag === undefined;
+    return about.some(isNever)
+      ? { ...check, passed: most === Number.MAX_VALUE, measured: never }
       : { name: check.name, reason: "the time could not be measured" };
   }
   if (check.passed && gapsIn(about, figure) > 0) {

@@ -10,19 +10,20 @@ import {
 } from "../experiment.ts";
 import { FIGURE_NAMES, FIGURES } from "../figures/figures.ts";
 import { MeasuredRun } from "../figures/measured_run.ts";
-import { faultWarnings, loadWarnings, servedWarnings } from "../figures/run_warnings.ts";
-import { BEYOND_MIN, TOO_FEW } from "../report/estimates.ts";
+import { runWarnings } from "../figures/run_warnings.ts";
+import { TOO_FEW, WHY_EMPTY } from "../report/estimates.ts";
 import { checkOf } from "./bounds.ts";
 import { definitionWarnings, readDefinition } from "./definition.ts";
 import { PointTables } from "./point_tables.ts";
 import { OPERATION, placeOf, type Value } from "./varied.ts";
-import { answerSentence, summaryTable } from "./summary.ts";
+import { answerSentence, plottedFigures, summaryTable } from "./summary.ts";
 import { runTimeMs } from "./run_time.ts";
 
 const COLUMNS: Experiment["columns"] = {
   [OPERATION]: "get, put or delete",
   ...Object.fromEntries(FIGURE_NAMES.map((name) => [name, FIGURES[name].about])),
-  [TOO_FEW]: `the percentiles that fewer than ${BEYOND_MIN} operations exceed`,
+  [TOO_FEW]: "the figures that rest on too few operations or outages",
+  [WHY_EMPTY]: "why the time of a repair is empty",
 };
 
 const READING =
@@ -37,6 +38,7 @@ export function customExperiment(input: unknown): Experiment {
   );
   const notes = definitionWarnings(input).map((warning) => `Note: ${warning}.`);
   const sources = [...definition.files].map(([path, { about }]) => `${path}: ${about}`);
+  const asked = [...plottedFigures(plots), ...definition.checks.map(({ figure }) => figure)];
   return defineExperiment({
     name,
     title,
@@ -69,11 +71,7 @@ export function customExperiment(input: unknown): Experiment {
         const outcome = await outcomeOf(scenario, { ...context, onProgress }, "all");
         const measured = new MeasuredRun(outcome);
         tables.add(measured);
-        warnings.push(
-          ...loadWarnings(outcome),
-          ...servedWarnings(measured),
-          ...faultWarnings(outcome, runs),
-        );
+        warnings.push(...runWarnings(measured, runs, asked));
       }
       return { ...tables.findings(), warnings: [...new Set(warnings)] };
     },

@@ -1,10 +1,12 @@
 /** How rows say that a figure is uncertain, and how tables show that. */
 import type { Cell, Row } from "../experiment.ts";
 
-/** The column that names the percentiles with fewer than {@link BEYOND_MIN} operations beyond them. */
+/** The column that names the figures which rest on fewer than {@link BEYOND_MIN} events. */
 export const TOO_FEW = "tooFew";
 export const BEYOND_MIN = 10;
-export const TOO_FEW_NOTE = "† rests on too few operations";
+export const TOO_FEW_NOTE = "† rests on too few operations or outages";
+/** The column that says why a row lacks the time of a repair. */
+export const WHY_EMPTY = "whyEmpty";
 
 export function hasTooFew(row: Row, column: string): boolean {
   return `${row[TOO_FEW]}`.split(" ").includes(column);
@@ -21,6 +23,7 @@ export function withoutQualifiers(row: Row): Row {
   if (!(TOO_FEW in row)) return row;
   const qualifiers = [
     TOO_FEW,
+    WHY_EMPTY,
     ...Object.keys(row).flatMap((name) => [`${name}Low`, `${name}High`]),
   ];
   return Object.fromEntries(Object.entries(row).filter(([name]) => !qualifiers.includes(name)));
@@ -45,6 +48,6 @@ export function legendOf(rows: readonly Row[]): string {
   const cells = rows.flatMap(Object.values).join();
   return [
     .../\d to \d/.test(cells) ? ["In brackets is the 95% interval over the runs."] : [],
-    ...cells.includes("†") ? [`${TOO_FEW_NOTE}: fewer than ${BEYOND_MIN} were slower.`] : [],
+    ...cells.includes("†") ? [`${TOO_FEW_NOTE}: lengthen the load, or add runs.`] : [],
   ].join(" ");
 }

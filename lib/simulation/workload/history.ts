@@ -137,6 +137,8 @@ export class History {
   measuredFrom = 0;
   /** The number of operations that began since then and repeat no other. */
   measured = 0;
+  /** The number of operations of the preload, which come first. */
+  preloaded = 0;
   private readonly writers = new Map<string, number>();
 
   constructor(private readonly valueBytes: number) {}
@@ -168,6 +170,7 @@ export class History {
     if (operation.repeats === 0 && !start.healing && start.startedAt >= this.measuredFrom) {
       this.measured++;
     }
+    if (this.isPreloading && !start.healing) this.preloaded++;
     this.listener?.began(operation);
     return operation;
   }

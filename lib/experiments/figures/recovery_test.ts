@@ -1,0 +1,161 @@
+import assert from "node:assert/strict";
+import { ask } from "../../../tests/support/own_results.ts";
+
+const FAST = { nodes: 3, network: { latency: "all=1" }, disk: { load: 0, store: 0 } };
+const LONG = { endWhenIdle: false, durationMs: 3_000, plots: [{ y: "recoverMs" }] };
+/** Copies for n3 that are sent between 100 and 200 ms arrive 1,001 ms later. */
+const LATE = { kind: "delay", to: ["n3"], latency: "1000", atMs: 100, forMs: 100 };
+const DEAF = { kind: "loss", to: ["n3"], probability: 1, atMs: 100, forMs: 100 };
+
+function script(...steps) {
+  const operations = steps.map(([ms, act, key = "k"]) => (
+    { atUs: 1_000 * ms, client: 0, act, key, node: "n1", options: {} }
+  ));
+  return { kind: "script", operations };
+}
+
+async function answer(file) {
+  const { series: { all: [row] }, warnings = [], checks, notChecked } = await ask(file);
+  return { ...row, warnings: warnings.join("\n"), checks, notChecked };
+}
+
+function assertNear(value, model, share = 0.011) {
+  assert.ok(value !== null && Math.abs(value - model) <= share * model, `${value} for ${model}`);
+}
+
+Deno.test("recoverMs: lasts until each owner has a write of any kind, or a successor", async () => {
+  for (const mode of ["dvv", "vector-clock", "lww"]) {
+    for (const act of ["put", "put-with-context", "delete", "delete-blind"]) {
+      const file = { ...FAST, ...LONG, config: { mode }, faults: [LATE] };
+      const steps = [[0, "put"], [150, act]];
+      assertNear((await answer({ ...file, workload: script(...steps) })).recoverMs, 952);
+      const workload = script(...steps, [500, "put-with-context"]);
+      assertNear((await answer({ ...file, workload })).recoverMs, 301);
+    }
+  }
+});
+
+Deno.test("recoverMs: does not wait for writes that were acknowledged after the fault", async () => {
+  const workload = script([0, "put"], [199, "update"], [199, "put", "other"]);
+  const row = await answer({ ...FAST, ...LONG, workload, faults: [DEAF] });
+  assert.deepEqual([row.recoverMs, row.convergeMs, row.warnings], [0, null, ""]);
+  assert.match(row.whyEmpty, /^convergeMs is empty because nothing/);
+});
+
+Deno.test("recoverMs: is timed while the load keeps a hot key's owners different", async () => {
+  for (const mode of ["dvv", "lww"]) {
+    const { recoverMs } = await answer({
+      ...FAST,
+      config: { mode, w: 1 },
+      network: { latency: "all=20" },
+      workload: {
+        clients: 1,
+        think: "5",
+        keys: 1,
+        operations: 200,
+        acts: { "put-with-context": 1 },
+      },
+      faults: [DEAF],
+    });
+    assert.ok(recoverMs >= 15 && recoverMs < 50, `${recoverMs}`);
+  }
+});
+
+Deno.test("recoverMs: counts from the last fault that began, and verifies a new disk again", async () => {
+  const file = { ...FAST, ...LONG, network: { latency: "all=10" }, workload: script([0, "put"]) };
+  const wipe = { kind: "wipe", node: "n3", atMs: 1_000, downMs: 100 };
+  const alone = await answer({ ...file, faults: [wipe] });
+  const among = await answer({ ...file, faults: [wipe, DEAF, { ...DEAF, atMs: 9_000 }] });
+  assert.ok(alone.recoverMs >= 20, `${alone.recoverMs}`);
+  assert.equal(among.recoverMs, alone.recoverMs);
+});
+
+Deno.test("recoverMs: waits for each kind of change of the members, also after the load", async () => {
+  const changes = [["join", "s1"], ["leave", "n2"], ["remove", "n2"], ["replace", "n2", "s1"]];
+  for (const [kind, node, by] of changes) {
+    const { recoverMs, convergeMs } = await answer({
+      nodes: 4,
+      spares: [{ id: "s1" }],
+      config: { gossipIntervalMs: 200, partitions: 8 },
+      network: { latency: "all=10" },
+      workload: script([100, "get"]),
+      faults: [{ kind, node, by, atMs: 100 }],
+    });
+    assert.ok(convergeMs === 0 && recoverMs > 60 && recoverMs < 10_000, `${kind} ${recoverMs}`);
+  }
+});
+
+Deno.test("recoverMs: is empty with its reason, and then meets no bound", async () => {
+  const wipes = ["n1", "n2", "n3"].map((node) => ({ kind: "wipe", node, atMs: 500, downMs: 1 }));
+  const crash = { kind: "crash", node: "n3", atMs: 0, downMs: 1_000 };
+  const puts = script(..."abcdef".split("").map((key) => [150, "put", key]));
+  const cases = [
+    [{ faults: [DEAF] }, "nothing went on repairing"],
+    [{ faults: [LATE], convergeWithinMs: 500 }, "the repair did not end"],
+    [{ faults: wipes }, "an acknowledged write is on no owner"],
+    [{ faults: wipes, config: { mode: "lww" } }, "an acknowledged write is on no owner"],
+    [{ faults: [{ kind: "disk-corrupt", node: "n3", records: 1, atMs: 500 }] }, ".* damaged"],
+    [{ faults: [crash], nodes: 4, config: { sloppy: true }, convergeWithinMs: 9_000 }, "hints"],
+    [{ faults: [{ kind: "leave", node: "n3", atMs: 0 }] }, "the cluster did not make a change"],
+  ];
+  const file = { ...FAST, ...LONG, workload: puts, checks: [{ figure: "recoverMs", most: 1e6 }] };
+  for (const [more, why] of cases) {
+    const row = await answer({ ...file, ...more });
+    assert.equal(row.recoverMs, null, why);
+    assert.match(row.warnings, new RegExp(`recoverMs is empty because ${why}`));
+    assert.partialDeepStrictEqual(row.checks, [{ passed: false, measured: "never recovered" }]);
+  }
+  const calm = await answer(file);
+  assert.deepEqual([calm.recoverMs, calm.checks, calm.notChecked.length], [null, [], 1]);
+  assert.match(calm.warnings, /no fault began/);
+});
+
+const NARROW = {
+  nodes: 2,
+  config: { n: 2, r: 1, w: 2, timeoutMs: 20_000, patienceMs: 10_000 },
+  workload: { keys: 20, preload: true, valueBytes: 30_000, operations: 1, startMs: 100 },
+};
+
+Deno.test("bandwidth: spares the preload and the clients, and lasts through the repair", async () => {
+  const row = await answer({
+    ...NARROW,
+    network: { latency: "all=0", bytesPerSecond: 400_000 },
+    workload: { ...NARROW.workload, acts: { "put-with-context": 1 }, sharedContexts: true },
+    faults: [{ kind: "wipe", node: "n2", atMs: 300, downMs: 0 }],
+    ...LONG,
+    durationMs: 301,
+  });
+  // A value has 40,000 bytes in base64, and takes a tenth of a second.
+  assertNear(row.p50, 100, 0.02);
+  assertNear(row.recoverMs, 2_000, 0.05);
+  assertNear(row.convergeMs, 2_000, 0.05);
+  assert.equal(row.warnings, "");
+});
+
+Deno.test("warnings: a fault that is cut short has a remedy that works", async () => {
+  const faults = [{ kind: "bandwidth", bytesPerSecond: 1e6, atMs: 0, forMs: 200 }, DEAF];
+  const file = { ...FAST, workload: script([150, "put"]), faults };
+  assert.match(
+    (await answer(file)).warnings,
+    /faults\[0\].* cut short.*network.bytesPerSecond.*\n.*faults\[1\].* cut short.*endWhenIdle/,
+  );
+  assert.equal((await answer({ ...file, endWhenIdle: false, durationMs: 200 })).warnings, "");
+});
+
+Deno.test("warnings: a run that ends before its repair says what that does to lost", async () => {
+  const config = { antiEntropyIntervalMs: 600_000, gossipIntervalMs: 1_000 };
+  const workload = script([150, "put"], [300, "get", "other"]);
+  const row = await answer({ ...FAST, config, workload, faults: [DEAF], convergeWithinMs: 1_000 });
+  assert.equal(row.lost, 33.33);
+  assert.match(row.warnings, /lost counts copies that may yet come/);
+});
+
+Deno.test("warnings: puts of the preload that fail, unless they succeed elsewhere", async () => {
+  const workload = { keys: 30, preload: true, operations: 10, rate: 100, acts: { get: 1 } };
+  const file = { ...FAST, faults: [{ kind: "crash", node: "n1", atMs: 0, downMs: 20 }] };
+  assert.match((await answer({ ...file, workload })).warnings, /puts of the preload failed/);
+  const cut = { kind: "partition-oneway", from: ["clients"], to: ["n1"], how: "refuse" };
+  const faults = [{ ...cut, atMs: 0, forMs: 20 }];
+  const patient = await answer({ ...FAST, faults, workload: { ...workload, failover: true } });
+  assert.equal(patient.warnings, "");
+});
