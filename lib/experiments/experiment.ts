@@ -43,8 +43,19 @@ export interface PlotSpec {
   readonly facet?: string;
   /** Further columns that split the small plots. */
   readonly subfacets?: readonly string[];
-  /** The numeric column in whose order a line joins its rows, if not in their own. */
+  /** The numeric column in whose order a line joins its rows, if not `x`. */
   readonly along?: string;
+  /** The settings of each point of the grid, by its number. A line breaks where one has no row. */
+  readonly points?: readonly Row[];
+  /** False for a row that cannot have the figure, as puts have no `stale`. Such a row is no gap. */
+  readonly applies?: (row: Row) => boolean;
+  /** A row's point in words, for notes. Without it, the facet, the colour and `x` name the point. */
+  readonly placeOf?: (row: Row) => string;
+  /**
+   * For a figure of successful operations alone: a row for each point, with the columns that name
+   * it and `served` in %. A row without the column `x` stands for a whole curve.
+   */
+  readonly served?: (rows: readonly Row[], series: Series) => readonly Row[];
   /** The rows may have the intervals and marks of `report/estimates.ts`, which are drawn. */
   readonly estimates?: true;
   /** With `estimates`: the number of a row's point, which its mark has as `data-point`. */

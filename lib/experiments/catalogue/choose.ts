@@ -78,6 +78,10 @@ export const CHOOSE = defineExperiment({
     xScale: "point",
     xLabel: "cluster",
     yLabel: "99th percentile, ms",
+    placeOf: ({ cluster, when }) => `${cluster}, ${when}`,
+    served: (rows) =>
+      rows.filter(({ figure }) => figure === "refused")
+        .map((row) => ({ ...row, served: 100 * (1 - Number(row.measured)) })),
   }],
   validate: (question) => void latencyOf(question),
   points: (_, engine) => engine === "live" ? [0] : [0, 1, 2],

@@ -62,6 +62,7 @@ export const FAILING_NODES = defineExperiment({
     facet: "operation",
     xLabel: "ms",
     yLabel: "share of operations",
+    served: (rows) => rows.map((row) => ({ ...row, served: 100 * Number(row.served ?? 1) })),
   }],
   validate({ n, r, w, nodes, failed }) {
     requireAtMost("n", n, "nodes", nodes);

@@ -77,6 +77,9 @@ export const FAILURE_RATE = defineExperiment({
       color: "figure",
       xLabel: "failures a second",
       yLabel: "ms",
+      placeOf: ({ rate }) => `${rate} a second`,
+      served: (rows) =>
+        rows.map((row) => ({ ...row, served: 100 * Number(row.acknowledged ?? 1) })),
     },
     {
       name: "acknowledged",

@@ -78,6 +78,8 @@ export const HINT_STORM = defineExperiment({
     xLabel: "ms until all hints are delivered",
     yLabel: "99th percentile of gets meanwhile, ms",
     xScale: "log",
+    along: "cap",
+    placeOf: ({ cap }) => `cap=${cap}`,
   }],
   points: ({ caps }) => [...caps],
   run(cap, { nodes, writes, stepMs, clients }, { seed, random, onProgress }) {

@@ -14,6 +14,7 @@ import { DURATION_MS_MAX } from "../../faults/faults.ts";
 import type { KeyPattern } from "../../random/keys.ts";
 import { GETS_AND_PUTS, measureLoad, nodeIds } from "../engines/scenario_load.ts";
 import { FIGURES } from "../figures/figures.ts";
+import { failureWarnings } from "./sentences.ts";
 
 const PATTERNS: readonly KeyPattern[] = ["uniform", "zipfian", "hot-set"];
 const HOT = "the patterns uniform and hot-set, a hotShare above the even one, and N below nodes";
@@ -109,7 +110,11 @@ export const HOT_KEYS = defineExperiment({
       ...pools[operation].pick("mean", "p99", "p999", "busiest"),
     }));
     const histogram = pools.get.histogram(values.bucketMs).map((row) => ({ ...point, ...row }));
-    return { rows, series: { histogram } };
+    return {
+      rows,
+      series: { histogram },
+      warnings: failureWarnings(pools.all.value("served") < 100),
+    };
   },
   claims: {
     "hot keys load the busiest node more": HOT,

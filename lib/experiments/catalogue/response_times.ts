@@ -78,6 +78,11 @@ export const RESPONSE_TIMES = defineExperiment({
     facet: "operation",
     xLabel: "ms",
     yLabel: "share of operations",
+    served: (rows) =>
+      rows.map(({ ok, failed, indeterminate, ...row }) => ({
+        ...row,
+        served: 100 * Number(ok) / (Number(ok) + Number(failed) + Number(indeterminate)),
+      })),
   }],
   validate({ quorums, nodes }) {
     requireNodes(quorums, nodes);

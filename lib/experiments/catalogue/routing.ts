@@ -13,6 +13,7 @@ import {
   type SummaryPart,
 } from "../experiment.ts";
 import { CHOOSERS, RoutingTrial, SITUATIONS, type Variant } from "./routing_trial.ts";
+import { failureWarnings } from "./sentences.ts";
 
 const NAMES = {
   "even": "even load",
@@ -138,7 +139,7 @@ export const ROUTING = defineExperiment({
     const { situation, coordinator, chooser, readFanout } = variant;
     const line = { "chosen by, fan-out": `${chooser}, ${readFanout}` };
     const figures = [{ situation, coordinator, ...line, getP99, busiest, stale }];
-    return { rows: [row], series: { figures } };
+    return { rows: [row], series: { figures }, warnings: failureWarnings(row.failed !== 0) };
   },
   claims: {
     "no request fails": null,

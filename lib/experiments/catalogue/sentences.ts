@@ -13,3 +13,8 @@ export function percentRange(...percents: number[]): string {
     .map((percent) => rounded(percent, percent > 99.9 ? 6 : 3));
   return `${[...new Set(ends)].join(" to ")}%`;
 }
+
+/** For an experiment that expects no failures, and so has no share served for its plots. */
+export function failureWarnings(hasFailures: boolean): string[] {
+  return hasFailures ? ["some requests failed, and the figures leave them out"] : [];
+}

@@ -62,6 +62,7 @@ const plotOf = (name: string, title: string, y: string) =>
     xScale: "point",
     xLabel: "N/R/W",
     yLabel: "% of gets",
+    served: (rows: readonly Row[]) => rows,
   }) as const;
 
 export const SESSION_ANOMALIES = defineExperiment({

@@ -101,7 +101,7 @@ export const TABLE_1 = defineExperiment({
     name: "means",
     title: "Mean latency by configuration",
     from: "means",
-    mark: "line",
+    mark: "dot",
     x: "configuration",
     y: "mean",
     color: "operation",
@@ -109,6 +109,12 @@ export const TABLE_1 = defineExperiment({
     published: false,
     xLabel: "N/R/W",
     yLabel: "mean latency, ms",
+    served: (rows) =>
+      rows.map(({ N, R, W, operation = null, operations, failed }) => ({
+        configuration: `${N}/${R}/${W}`,
+        operation,
+        served: 100 * Number(operations) / (Number(operations) + Number(failed)),
+      })),
   }],
   reference: ORIGINAL,
   answer(rows, values) {

@@ -31,6 +31,7 @@ import {
 import { tVisibilityMs } from "../figures/staleness.ts";
 import { shareWithin, type TimedReads } from "../workload/timed_reads.ts";
 import { warsTrials } from "./wars_trials.ts";
+import { failureWarnings } from "./sentences.ts";
 
 const PERCENTS: readonly number[] = [50, 90, 99, 99.9];
 /** Samples required beyond a percentile: with thirty, its rank is uncertain by 18%. */
@@ -174,7 +175,7 @@ export const THREE_WAYS = defineExperiment({
       reads: found.readMs.count,
       failed: found.failed,
     };
-    return { rows: [row], series: { pConsistent } };
+    return { rows: [row], series: { pConsistent }, warnings: failureWarnings(found.failed > 0) };
   },
   despiteLag: /did not succeed/,
   claims: {

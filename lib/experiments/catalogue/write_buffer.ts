@@ -4,6 +4,7 @@ import { parseLegs } from "../../random/latency.ts";
 import { checkAtLeast, defineExperiment, numberIn, rounded, type Row } from "../experiment.ts";
 import { integer, latency, requireAtMost } from "../../config/parameters.ts";
 import { measureLoad, PUTS } from "../engines/scenario_load.ts";
+import { failureWarnings } from "./sentences.ts";
 
 export const WRITE_BUFFER = defineExperiment({
   name: "write-buffer",
@@ -69,7 +70,11 @@ export const WRITE_BUFFER = defineExperiment({
       percentile: `${percentile}`,
       ms: rounded(put.latency.percentileMs(percentile)),
     }));
-    return { rows: [row], series: { percentiles } };
+    return {
+      rows: [row],
+      series: { percentiles },
+      warnings: failureWarnings(put.value("served") < 100),
+    };
   },
   claims: { "99.9th percentile, committed divided by buffered": null },
   checks({ rows, values: { n, w } }) {

@@ -1,13 +1,30 @@
 /** Reads the `plots` of an experiment's file, and chooses what they leave open. */
 import { Fields } from "../../config/fields.ts";
-import type { PlotSpec } from "../experiment.ts";
-import { FIGURE_NAMES, FIGURES, isFigure } from "../figures/figures.ts";
+import type { PlotSpec, Row } from "../experiment.ts";
+import { type Figure, FIGURE_NAMES, FIGURES, isFigure } from "../figures/figures.ts";
 import { ALL_KINDS, type Kind } from "../figures/measured_run.ts";
-import { columnNamed, labelOf, OPERATION, type Varied } from "./varied.ts";
+import { columnNamed, combinations, labelOf, OPERATION, placeOf, type Varied } from "./varied.ts";
 
 const PLOTS_MAX = 10;
 /** Values that span this factor get a logarithmic axis. */
 const LOG_SPAN = 30;
+
+/** Figures that only one kind of operation has. */
+export const ONLY_OF: Partial<Record<Figure, string>> = {
+  stale: "get",
+  siblings: "get",
+  lost: "put",
+};
+/** Figures of successful operations alone: when slow requests fail, the mean falls. */
+export const OF_SUCCESSES: readonly Figure[] = [
+  "mean",
+  "sd",
+  "p50",
+  "p99",
+  "p999",
+  "stale",
+  "siblings",
+];
 
 export interface OwnPlot extends PlotSpec {
   /** Its rows: one for each point, for each of some percentiles, or for each stretch of time. */
@@ -61,7 +78,8 @@ function readPlot(plot: Fields, name: string, varied: readonly Varied[]): OwnPlo
     );
     return values?.every(Number.isFinite) ? values : undefined;
   };
-  const along = isFigure(x) ? longestOf(varied.filter(({ column }) => free.includes(column))) : x;
+  const numeric = varied.filter(({ column }) => free.includes(column) && numbersOf(column));
+  const along = isFigure(x) ? longestOf(numeric) : x;
   const rest = free.filter((each) => each !== along);
   const [color = rest.shift(), facet = rest.shift()] = named;
   const xScale = plot.oneOf(
@@ -69,17 +87,20 @@ function readPlot(plot: Fields, name: string, varied: readonly Varied[]): OwnPlo
     ["linear", "log", "point"],
     columns.includes(x) ? scaleOf(numbersOf(x)) : "linear",
   );
+  const mark = plot.oneOf(
+    "mark",
+    columns.includes(x) ? ["line", "dot", "bar"] : ["line", "dot"],
+    "line",
+  );
+  // A line between names, such as 3/1/1 and 3/2/2, would suggest values between them.
+  const hasOrder = table !== "rows" || numbersOf(along) !== undefined;
   const spec: OwnPlot = {
     name,
     title: plot.text("title", /^.{1,100}$/s, "a text of at most 100 characters", Y_AXES[y].title),
     table,
     only,
     from: table === "rows" ? only ?? table : only === undefined ? table : `${table}-${only}`,
-    mark: plot.oneOf(
-      "mark",
-      columns.includes(x) ? ["line", "dot", "bar"] : ["line", "dot"],
-      "line",
-    ),
+    mark: mark === "line" && !hasOrder ? "dot" : mark,
     x: table === "distribution" ? "ms" : x,
     y,
     xLabel: table !== "rows" ? X_LABELS[table] : isFigure(x) ? FIGURES[x].label : labelOf(x),
@@ -89,17 +110,47 @@ function readPlot(plot: Fields, name: string, varied: readonly Varied[]): OwnPlo
     yScale: plot.oneOf("yScale", ["linear", "log"], y === "slower" ? "log" : "linear"),
     ...color !== undefined && { color, colorAbout: labelOf(color) },
     ...facet !== undefined && { facet, subfacets: rest },
-    ...along !== undefined && xScale !== "point" && numbersOf(along) && { along },
+    ...along !== undefined && (xScale !== "point" || mark === "line") && numbersOf(along) &&
+      { along },
     ...y === "within" && !plot.has("yScale") && { yDomain: [0, 100] as const },
     ...y === "served" && { yTop: 100 },
     ...table === "time" && { spans: "faults" },
     estimates: true,
   };
   plot.refuseOthers();
-  return spec;
+  return { ...spec, ...qualifiersOf(spec, varied) };
 }
 
-/** Between two figures, a line follows the setting with the most values. */
+/** What the notes of a plot need to know about its points. */
+function qualifiersOf(
+  { table, only, from, x, y }: OwnPlot,
+  varied: readonly Varied[],
+): Pick<PlotSpec, "points" | "applies" | "placeOf" | "served"> {
+  const figures = [x, y].filter(isFigure);
+  const kinds = figures.flatMap((name) => ONLY_OF[name] ?? []);
+  const applies = ({ operation }: Row): boolean =>
+    operation === "all" || kinds.every((kind) => kind === operation);
+  const served: PlotSpec["served"] = (rows, series) => {
+    if (table === "time") return series[from]?.filter(applies) ?? [];
+    if (only === "all") return series.all ?? [];
+    return rows.filter((row) => applies(row) && (only === undefined || row.operation === only));
+  };
+  const isOfSuccesses = table === "distribution" ||
+    figures.some((name) => OF_SUCCESSES.includes(name));
+  return {
+    points: combinations(varied),
+    applies,
+    placeOf: (row) => {
+      const { operation = "all" } = row;
+      const kind = operation !== "all" && `${operation}s`;
+      return [placeOf(row, varied), kind].filter(Boolean)
+        .join(", ");
+    },
+    ...isOfSuccesses && { served },
+  };
+}
+
+/** Between two figures, a line follows the numeric setting with the most values. */
 function longestOf(varied: readonly Varied[]): string | undefined {
   return varied.toSorted((a, b) => b.values.length - a.values.length)[0]?.column;
 }

@@ -11,6 +11,7 @@ import {
   type Span,
 } from "../figures/measured_run.ts";
 import { figuresOf, newPools, type Pools } from "../figures/pool.ts";
+import { BEYOND_MIN, hasTooFew, TOO_FEW } from "../report/estimates.ts";
 import type { OwnPlot } from "./plots.ts";
 import type { Point } from "./varied.ts";
 
@@ -85,12 +86,7 @@ export class PointTables {
           ...pools[kind].row(),
         }));
       case "distribution":
-        return PERCENTILES.filter((within) => pool.latency.count * (100 - within) >= 100)
-          .map((within) => ({
-            ms: rounded(pool.latency.percentileMs(within)),
-            within,
-            slower: rounded(100 - within),
-          }));
+        return distributionOf(pool);
     }
   }
 
@@ -109,6 +105,23 @@ export class PointTables {
       for (const kind of ALL_KINDS) pools[kind].add(run.sample(kind, span));
     }
   }
+}
+
+/**
+ * The end of every distribution rests on few operations. That matters where a plot magnifies the tail,
+ * so it marks only `slower`. If even the median is unsure, so is the whole curve.
+ */
+function distributionOf(pool: Pools[Kind]): Row[] {
+  const beyond = (within: number): number => pool.latency.count * rounded(100 - within) / 100;
+  const isAllUnsure = hasTooFew(pool.row(), "p50");
+  return PERCENTILES.filter((within) => pool.latency.count * (100 - within) >= 100).map((
+    within,
+  ) => ({
+    ms: rounded(pool.latency.percentileMs(within)),
+    within,
+    slower: rounded(100 - within),
+    [TOO_FEW]: isAllUnsure ? "ms" : beyond(within) < BEYOND_MIN ? "slower" : null,
+  }));
 }
 
 /** The scenario's seed and its slowest operation of a kind, which lead to an outlier in a replay. */

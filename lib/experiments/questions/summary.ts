@@ -5,7 +5,7 @@ import { type Figure, FIGURES, isFigure } from "../figures/figures.ts";
 import { columnHead } from "../report/column_heads.ts";
 import { hasTooFew, legendOf, readable } from "../report/estimates.ts";
 import type { Definition } from "./definition.ts";
-import type { OwnPlot } from "./plots.ts";
+import { OF_SUCCESSES, ONLY_OF, type OwnPlot } from "./plots.ts";
 import { labelOf, OPERATION, placeOf } from "./varied.ts";
 import { KINDS } from "../figures/measured_run.ts";
 
@@ -13,11 +13,6 @@ interface Measured {
   readonly rows: readonly Row[];
   readonly series: Series;
 }
-
-/** Figures that only one kind of operation has. */
-const ONLY_OF: Partial<Record<Figure, string>> = { stale: "get", siblings: "get", lost: "put" };
-/** Figures of successful operations alone: when slow requests fail, the mean falls. */
-const OF_SUCCESSES: readonly Figure[] = ["mean", "sd", "p50", "p99", "p999", "stale", "siblings"];
 
 /** A distribution is summed up as in the table of the original Dynamo Simulator. */
 export function plottedFigures(plots: readonly OwnPlot[]): Figure[] {

@@ -35,6 +35,7 @@ const HEADS: Readonly<Record<string, string>> = {
   percent: "share, %",
   quorums: "N/R/W",
   rate: "rate, per second",
+  recoverMs: "until recovered, ms",
   replies: "fresh replies, %",
   rounds: "until all know, intervals",
   servedWithin: "served ±, %",

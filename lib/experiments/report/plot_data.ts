@@ -1,5 +1,6 @@
 /** The rows that a plot shows. */
-import type { Cell, PlotSpec, Row, Series } from "../experiment.ts";
+import { type Cell, type PlotSpec, rounded, type Row, type Series } from "../experiment.ts";
+import { hasTooFew } from "./estimates.ts";
 
 /** The part of a result that plots show. */
 export interface Drawn {
@@ -7,6 +8,8 @@ export interface Drawn {
   readonly series: Series;
   readonly reference: { readonly rows: Row[]; readonly comparisons: { row: Row }[] } | null;
   readonly parameters?: Readonly<Record<string, unknown>>;
+  readonly warnings?: readonly string[] | undefined;
+  readonly environment?: { readonly points: { readonly done: number; readonly total: number } };
 }
 
 /** The published rows that have a measured counterpart for the same parameters. */
@@ -19,15 +22,54 @@ export function comparableRows(spec: PlotSpec, { reference, parameters = {} }: D
   );
 }
 
-export function rowsBehind({ from }: PlotSpec, { rows, series }: Drawn): readonly Row[] {
-  return from === "rows" ? rows : series[from] ?? [];
+/** The rows that a plot is about, also those that cannot be drawn. */
+export function pointRows(spec: PlotSpec, { rows, series }: Drawn): readonly Row[] {
+  const { from, x, y, along, applies } = spec;
+  const own = (from === "rows" ? rows : series[from] ?? [])
+    .filter((row) => x in row && y in row && (hasValues(spec, row) || (applies?.(row) ?? true)));
+  return along === undefined ? own : sortedBy(own, along);
 }
 
 /** The rows of a result that can be drawn. */
 export function drawnRows(spec: PlotSpec, result: Drawn): readonly Row[] {
-  const drawn = rowsBehind(spec, result).filter((row) => isDrawable(spec, row));
-  const { along } = spec;
-  return along === undefined ? drawn : drawn.sort((a, b) => Number(a[along]) - Number(b[along]));
+  return pointRows(spec, result).filter((row) => isDrawable(spec, row));
+}
+
+function sortedBy(rows: readonly Row[], column: string): Row[] {
+  return rows.toSorted((a, b) => Number(a[column]) - Number(b[column]));
+}
+
+/** The same for all rows of one colour in one small plot. */
+export function lineOf(spec: PlotSpec, row: Row): string {
+  return `${facetOf(spec, row)} ${row[spec.color ?? ""]}`;
+}
+
+/** The rows of each line in order, with a `y` of NaN wherever the line must break. */
+export function linesThrough(spec: PlotSpec, rows: readonly Row[]): Row[][] {
+  const { x, y, along = x, points = [], xScale } = spec;
+  const stops = distinct(sortedBy(points, along), along);
+  const stopOf = (row: Row): number => stops.indexOf(row[along] ?? null);
+  const ordered = xScale === "point" ? rows : sortedBy(rows, along);
+  const lines = Map.groupBy(ordered, (row) => lineOf(spec, row));
+  return [...lines.values()].map((line) =>
+    line.flatMap((row, i) => {
+      const gap = { ...row, [y]: NaN };
+      if (!isDrawable(spec, row)) return [gap];
+      return stopOf(row) - stopOf(line[i - 1] ?? row) > 1 ? [gap, row] : [row];
+    })
+  );
+}
+
+/** The point of a row in words. */
+export function placeIn(spec: PlotSpec, row: Row): string {
+  if (spec.placeOf !== undefined) return spec.placeOf(row);
+  const { x, xLabel, color = "", colorAbout = color } = spec;
+  const named = (label: string, cell: Cell = null): string => {
+    if (cell === null) return "";
+    return Number.isNaN(Number(cell)) ? `${cell}` : `${label}=${rounded(Number(cell), 7)}`;
+  };
+  return [facetOf(spec, row), named(colorAbout, row[color]), named(xLabel, row[x])]
+    .filter(Boolean).join(", ");
 }
 
 /** The name of the small plot that a row is in. A number, true or false alone would mean nothing. */
@@ -37,12 +79,18 @@ export function facetOf({ facet, subfacets = [] }: PlotSpec, row: Row): string {
     .join(", ");
 }
 
+export function hasValues({ x, y }: PlotSpec, row: Row): boolean {
+  return Number.isFinite(row[y]) && row[x] !== undefined && row[x] !== null;
+}
+
 /** A logarithmic axis cannot show 0. */
-function isDrawable(spec: PlotSpec, row: Row): boolean {
-  const y = row[spec.y];
-  const x = row[spec.x];
-  if (typeof y !== "number" || x === undefined || x === null) return false;
-  return !(spec.yScale === "log" && y <= 0) && !(spec.xScale === "log" && Number(x) <= 0);
+export function isDrawable(spec: PlotSpec, row: Row): boolean {
+  return hasValues(spec, row) && !(spec.yScale === "log" && Number(row[spec.y]) <= 0) &&
+    !(spec.xScale === "log" && Number(row[spec.x]) <= 0);
+}
+
+export function isUnsure({ x, y }: PlotSpec, row: Row): boolean {
+  return hasTooFew(row, x) || hasTooFew(row, y);
 }
 
 /** The values of a column, each once. */

@@ -1,8 +1,7 @@
 /** What a plot draws between its axes. */
 import * as Plot from "@observablehq/plot";
 import type { PlotSpec, Row } from "../experiment.ts";
-import { hasTooFew } from "./estimates.ts";
-import { distinct, facetOf } from "./plot_data.ts";
+import { distinct, facetOf, isDrawable, isUnsure, linesThrough } from "./plot_data.ts";
 
 /**
  * Mid-tones based on Okabe and Ito's palette, which people with colour blindness can distinguish.
@@ -30,20 +29,24 @@ export interface Placement {
   readonly dx?: number;
 }
 
+/** Those of the `points` that cannot be drawn break a line. */
 export function marksOf(
   spec: PlotSpec,
-  rows: readonly Row[],
+  points: readonly Row[],
   facet: Placement,
   isDashed: boolean,
 ): Plot.Markish[] {
   const { x, y, color } = spec;
+  const rows = points.filter((row) => isDrawable(spec, row));
   const stroke = color ?? COLOURS[0] as string;
   const dashes = isDashed ? { strokeDasharray: "5,4", strokeOpacity: 0.85 } : {};
   switch (spec.mark) {
     case "line": {
       const few = !isCurve(spec, rows) && rows.length <= 160;
+      const lines = linesThrough(spec, points);
+      const dotted = few ? rows : lines.flatMap((line) => lonePoints(line, y));
       const marks: Plot.Markish[] = [
-        Plot.lineY(rows, {
+        Plot.lineY(lines.flat(), {
           x,
           y,
           stroke,
@@ -53,7 +56,9 @@ export function marksOf(
           ...facet,
         }),
       ];
-      if (few) marks.push(Plot.dot(rows, { x, y, stroke, ...symbolOf(color), r: 3.5, ...facet }));
+      if (dotted.length > 0) {
+        marks.push(Plot.dot(dotted, { x, y, stroke, ...symbolOf(color), r: 3.5, ...facet }));
+      }
       return marks;
     }
     case "dot":
@@ -82,6 +87,12 @@ export function marksOf(
       ];
     }
   }
+}
+
+/** The points without a neighbour, which a line alone would not show. */
+function lonePoints(line: readonly Row[], y: string): Row[] {
+  const exists = (i: number): boolean => Number.isFinite(line[i]?.[y]);
+  return line.filter((_, i) => exists(i) && !exists(i - 1) && !exists(i + 1));
 }
 
 /** The labels are at the bottom, where most lines are not, and neighbours on different lines. */
@@ -163,30 +174,48 @@ export function publishedMarks(
   ];
 }
 
+interface Dodge {
+  /** How far a row's mark stands from the middle of its category. */
+  readonly shiftOf: (row: Row) => number;
+  /** By how much a bar is narrower than its category, on each side. */
+  readonly inset: number;
+}
+
 /**
- * Rows with their error bars. `band` is the width of a category on the x axis, if it has categories. Then
- * the colours stand side by side, as their error bars would hide each other. The `others` are dashed.
+ * `band` is the width of a category on the x axis, if it has categories. Then the colours of estimates
+ * stand side by side, as their error bars would hide each other.
  */
+export function dodgeOf(
+  { color = "", mark, estimates }: PlotSpec,
+  rows: readonly Row[],
+  band: number,
+): Dodge {
+  const colours = distinct(rows, color);
+  const step = estimates ? Math.min(band / colours.length, mark === "bar" ? Infinity : DODGE) : 0;
+  return {
+    shiftOf: (row) => (colours.indexOf(row[color] ?? null) - (colours.length - 1) / 2) * step,
+    inset: (band - step) / 2,
+  };
+}
+
+/** Rows with their error bars. The `others` are dashed. */
 export function estimateMarks(
   spec: PlotSpec,
   solid: readonly Row[],
   others: readonly Row[],
   facet: Placement,
-  band: number,
+  { shiftOf, inset }: Dodge,
 ): Plot.Markish[] {
   const { x, y, color = "", mark } = spec;
-  const isUnsure = (row: Row): boolean => hasTooFew(row, x) || hasTooFew(row, y);
-  const rows = [...solid, ...others];
-  const colours = distinct(rows, color);
-  const step = Math.min(band / colours.length, mark === "bar" ? Infinity : DODGE);
-  return colours.flatMap((colour, i) => {
+  const rows = [...solid, ...others].filter((row) => isDrawable(spec, row));
+  const unsure = rows.filter((row) => isUnsure(spec, row));
+  return distinct(rows, color).flatMap((colour) => {
     const isOwn = (row: Row): boolean => (row[color] ?? null) === colour;
     const own = rows.filter(isOwn);
-    const place = { ...facet, dx: (i - (colours.length - 1) / 2) * step };
-    const inset = (band - step) / 2;
+    const place = { ...facet, dx: shiftOf(own[0] as Row) };
     const narrow = mark === "bar" && { insetLeft: inset, insetRight: inset };
     // If all of a crowded plot is unsure, its note says so.
-    const marked = isCurve(spec, own) && rows.every(isUnsure) ? [] : own.filter(isUnsure);
+    const marked = isCurve(spec, own) && unsure.length === rows.length ? [] : unsure.filter(isOwn);
     return [
       ...marksOf(spec, solid.filter(isOwn), { ...place, ...narrow }, false),
       ...marksOf(spec, others.filter(isOwn), { ...place, ...narrow }, true),

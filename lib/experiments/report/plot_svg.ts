@@ -14,12 +14,14 @@ import {
   type Drawn,
   drawnRows,
   facetOf,
-  rowsBehind,
+  pointRows,
 } from "./plot_data.ts";
-import { gapsIn, hasTooFew } from "./estimates.ts";
+import { ABOVE_BARS, failedMarks, haloMarks } from "./plot_failures.ts";
+import { plotNotes } from "./plot_notes.ts";
 import { formatCount } from "../../text/format.ts";
 import {
   COLOURS,
+  dodgeOf,
   estimateMarks,
   labelMarks,
   marksOf,
@@ -40,6 +42,7 @@ const FACET_HEIGHT = 230;
 const FACET_HEIGHT_MANY = 160;
 /** Between two small plots, with the name of the lower one. */
 const FACET_GAP = 50;
+const FOOTNOTE_HEIGHT = 15;
 
 /** A second result in the same plot, drawn with dashes. */
 export interface Overlay {
@@ -58,12 +61,23 @@ export function plotSvg(
   const rows = drawnRows(spec, result);
   const others = overlay === undefined ? [] : drawnRows(spec, overlay.result);
   const all = [...rows, ...others];
-  if (all.length === 0) return null;
+  if (all.length === 0) {
+    // If all values are 0, only a linear axis can show them.
+    const scale = (["yScale", "xScale"] as const).find((each) => spec[each] === "log");
+    return scale ? plotSvg({ ...spec, [scale]: "linear" }, result, overlay, width) : null;
+  }
   const { document } = parseHTML("<!doctype html><html><body></body></html>");
   // Published figures are dashed too, so they are left out beside a second result.
   const published = overlay === undefined ? comparableRows(spec, result) : [];
   const isCategorical = spec.xScale === "point" || spec.mark === "bar";
   const facets = [...new Set(all.map((row) => facetOf(spec, row)))];
+  const results = overlay === undefined ? [result] : [result, overlay.result];
+  const [solid = [], dashed = []] = results.map((each) =>
+    pointRows(spec, each).filter((row) => facets.includes(facetOf(spec, row)))
+  );
+  // A point without a value keeps its place on the x axis.
+  const xs = distinct([...solid, ...dashed, ...published], spec.x)
+    .filter((x) => x !== null && (isCategorical || spec.xScale !== "log" || Number(x) > 0));
   const isFaceted = facets.length > 1;
   // Four or more small plots stand in two columns if their names fit, so that one screen holds them.
   const fitsTwice = facets.every(({ length }) => 2 * CHARACTER * length < width - 80);
@@ -80,12 +94,14 @@ export function plotSvg(
     width === WIDTH ? 64 : 48,
     10 + TICK_CHARACTER * formatCount(Math.round(highest)).length,
   );
-  const categories = isCategorical ? distinct([...all, ...published], spec.x) : [];
+  const categories = isCategorical ? xs : [];
   const nameWidth = TICK_CHARACTER * Math.max(0, ...categories.map((name) => `${name}`.length));
   const room = (width - marginLeft - 24) / across;
   const isTilted = nameWidth * categories.length > room;
   // Plot leaves a tenth of each category's room empty.
   const band = isCategorical ? 0.9 * room / (categories.length + 0.1) : 0;
+  const failed = results.flatMap((each) => failedMarks(spec, each));
+  const dodge = dodgeOf(spec, all, band);
   const spans = result.series[spec.spans ?? ""] ?? [];
   const figure = Plot.plot({
     document: document as unknown as Document,
@@ -110,15 +126,16 @@ export function plotSvg(
           ...spec.estimates &&
             {
               nice: false,
-              ...ticksAtValues(spec, distinct(all, spec.x).map(Number)),
+              ...ticksAtValues(spec, xs.map(Number)),
               insetLeft: 10,
-              zero: spec.xScale !== "log" && distinct(all, spec.x).length === 1,
+              zero: spec.xScale !== "log" && xs.length === 1,
             },
         }),
     },
     y: {
       label: spec.yLabel,
       grid: true,
+      insetTop: spec.mark === "bar" && failed.length > 0 ? ABOVE_BARS : 0,
       ...numeric(spec.yScale === "log"),
       ...extentOf(spec, all),
     },
@@ -136,9 +153,12 @@ export function plotSvg(
       : {}),
     marks: [
       ...spans.length > 0 ? spanMarks(spec, spans, rows, facet) : [],
+      // A mark that draws nothing, but makes the axis reach the points without a value.
+      Plot.ruleX(xs, { render: () => null }),
+      ...haloMarks(spec, failed, facet, dodge.shiftOf),
       ...spec.estimates
-        ? estimateMarks(spec, rows, others, facet, band)
-        : [...marksOf(spec, rows, facet, false), ...marksOf(spec, others, facet, true)],
+        ? estimateMarks(spec, solid, dashed, facet, dodge)
+        : [...marksOf(spec, solid, facet, false), ...marksOf(spec, dashed, facet, true)],
       ...publishedMarks(spec, published, facet),
       ...momentMarks(spec, all),
       ...labelMarks(spec, rows, isFaceted ? all : [], facet),
@@ -150,7 +170,14 @@ export function plotSvg(
   const note = published.length > 0
     ? "dashed: published"
     : [overlay?.note, noteOn(spec, all, result)].filter(Boolean).join("; ");
-  return standalone(svg.outerHTML, spec, all, note, width);
+  return standalone(
+    svg.outerHTML,
+    spec,
+    all,
+    note,
+    plotNotes(spec, result, overlay?.result),
+    width,
+  );
 }
 
 /** Plot would label a short axis of counts with fractions, and a logarithmic one hardly at all. */
@@ -160,15 +187,11 @@ function ticksAtValues({ xScale }: PlotSpec, ticks: number[]): Plot.ScaleOptions
 }
 
 function noteOn(spec: PlotSpec, rows: readonly Row[], result: Drawn): string {
-  const { x, y, estimates, spans = "" } = spec;
+  const { y, estimates, spans = "" } = spec;
   if (!estimates) return "";
-  const gaps = gapsIn(rowsBehind(spec, result), y);
-  const unsure = rows.filter((row) => hasTooFew(row, x) || hasTooFew(row, y)).length;
   return [
     rows.some((row) => typeof row[`${y}Low`] === "number") && "95% intervals",
-    unsure > 0 && (unsure < rows.length ? "†: too few operations" : "† all on too few operations"),
     spans in result.series && "faults shaded",
-    gaps > 0 && `${gaps} not drawn: no value`,
   ].filter(Boolean).join(", ");
 }
 
@@ -202,12 +225,13 @@ function domainOf(spec: PlotSpec, rows: readonly Row[]) {
   return spec.color === undefined ? {} : { domain: distinct(rows, spec.color) };
 }
 
-/** Adds a title and a legend, and removes the style sheet, which a page's policy may forbid. */
+/** Adds title, legend and notes, and removes the style sheet, which a page's policy may forbid. */
 function standalone(
   svg: string,
   spec: PlotSpec,
   rows: readonly Row[],
   noteText: string,
+  footnotes: readonly string[],
   width: number,
 ): string {
   const names = spec.color === undefined ? [] : distinct(rows, spec.color);
@@ -251,23 +275,45 @@ function standalone(
       escaped(line)
     }</text>`
   ).join("");
-  return `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width} ${height + top}" ` +
-    `width="${width}" height="${height + top}" role="img" aria-label="${escaped(spec.title)}" ` +
+  const foot = footOf(footnotes, top + height, width);
+  return `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width} ${foot.bottom}" ` +
+    `width="${width}" height="${foot.bottom}" role="img" aria-label="${escaped(spec.title)}" ` +
     `font-family="system-ui, sans-serif" font-size="12" fill="currentColor" color="#667">` +
     `<title>${escaped(spec.title)}</title>` +
     titles.map((line, i) =>
       `<text x="8" y="${19 + 18 * i}" font-size="15" font-weight="600">${escaped(line)}</text>`
     ).join("") +
-    `${note}${legendLabel}${legend}${inner}</svg>\n`;
+    `${note}${legendLabel}${legend}${inner}${foot.svg}</svg>\n`;
 }
 
-/** The width of a character in the legend, in the title and on an axis, rounded up. */
+/** The notes from `top` down. A screen reader skips the text in an image, but reads its `desc`. */
+function footOf(
+  notes: readonly string[],
+  top: number,
+  width: number,
+): { svg: string; bottom: number } {
+  if (notes.length === 0) return { svg: "", bottom: top };
+  let svg = `<desc>${escaped(notes.join(" "))}</desc>`;
+  let y = top + 4;
+  for (const note of notes) {
+    for (const line of linesOf(note, (width - 16) / FOOTNOTE_CHARACTER)) {
+      y += FOOTNOTE_HEIGHT;
+      svg += `<text x="8" y="${y}" font-size="11">${escaped(line)}</text>`;
+    }
+    y += 4;
+  }
+  return { svg, bottom: y + 2 };
+}
+
+/** The width of a character in the legend, in the title, on an axis and in a note, rounded up. */
 const CHARACTER = 7.4;
 const TITLE_CHARACTER = 9;
 const TICK_CHARACTER = 6;
+const FOOTNOTE_CHARACTER = 6.5;
 
 function linesOf(text: string, length: number): string[] {
-  return text.match(new RegExp(`\\S.{0,${Math.floor(length) - 1}}(?= |$)|\\S+`, "g")) ?? [];
+  const most = Math.floor(length);
+  return text.match(new RegExp(`\\S.{0,${most - 1}}(?= |$)|\\S{1,${most}}`, "gu")) ?? [];
 }
 
 interface Placed {

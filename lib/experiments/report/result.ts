@@ -143,7 +143,12 @@ export function resultOf(
   const notChecked = reason === null
     ? prepared.notChecked(rows, series)
     : [{ name: "all checks", reason }];
-  const warnings = [...lagWarnings(series.lag), ...scaleNote(prepared), ...warningsOf(inOrder)];
+  const ofPoints = warningsOf(inOrder);
+  const warnings = [...lagWarnings(series.lag), ...scaleNote(prepared), ...ofPoints.keys()];
+  // Plots name the points of a warning that does not hold for all.
+  const warned = [...ofPoints].filter(([, { length }]) => length < inOrder.length)
+    .flatMap(([warning, indices]) => indices.map((point) => ({ point, warning })));
+  if (warned.length > 0) series.warned = warned;
   return resultSchema.parse({
     experiment: experiment.name,
     engine,
@@ -173,11 +178,15 @@ function scaleNote({ engine, parameters: { liveScale = 1 } }: Prepared): string[
   ];
 }
 
-function warningsOf(points: readonly PointResult[]): string[] {
-  const alike = Map.groupBy(points.flatMap(({ warnings = [] }) => warnings), (text) => text);
-  return [...alike].map(([text, { length }]) =>
-    `At ${length} of ${plural(points.length, "point")}, ${text}.`
-  );
+/** Each warning as a sentence, with the numbers of the points that have it. */
+function warningsOf(points: readonly PointResult[]): Map<string, number[]> {
+  const texts = new Set(points.flatMap(({ warnings = [] }) => warnings));
+  return new Map([...texts].map((text) => {
+    const indices = points.filter(({ warnings }) => warnings?.includes(text)).map(({ index }) =>
+      index
+    );
+    return [`At ${indices.length} of ${plural(points.length, "point")}, ${text}.`, indices];
+  }));
 }
 
 /**

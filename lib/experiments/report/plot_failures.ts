@@ -1,0 +1,98 @@
+/**
+ * Marks the points whose figure leaves out failed requests. In an overload, two clusters can have
+ * the same p99 while one of them serves half as much.
+ */
+import * as Plot from "@observablehq/plot";
+import { type PlotSpec, rounded, type Row } from "../experiment.ts";
+import { type Drawn, drawnRows, lineOf, placeIn } from "./plot_data.ts";
+import { COLOURS, type Placement } from "./plot_marks.ts";
+
+/** In each small plot. More labels would hide the lines. */
+const LABELS_MAX = 8;
+const LABEL_WIDTH = 76;
+const LABEL_HEIGHT = 12;
+/** Where a label may stand, in pixels below its point. The first free place is taken. */
+const LABEL_OFFSETS = [-19, 19, -32, 32];
+/** The room above the bars for two lines of labels, which a neighbouring bar would hide. */
+export const ABOVE_BARS = 3 * LABEL_HEIGHT;
+
+/** The points or curves with failures, the least served first. */
+export function failedRows(spec: PlotSpec, { rows, series }: Drawn): Row[] {
+  return (spec.served?.(rows, series) ?? []).filter(({ served }) => Number(served ?? 100) < 100)
+    .sort(byServed);
+}
+
+/** The drawn rows with failures, each with `served`. A whole curve's failures mark none of its rows. */
+export function failedMarks(spec: PlotSpec, result: Drawn): Row[] {
+  const keyOf = (row: Row): string => `${placeIn(spec, row)} ${row[spec.x]}`;
+  const shares = new Map(failedRows(spec, result).map((row) => [keyOf(row), row.served]));
+  return drawnRows(spec, result).flatMap((row) => {
+    const served = shares.get(keyOf(row));
+    return served === undefined ? [] : { ...row, served };
+  });
+}
+
+export function byServed(a: Row, b: Row): number {
+  return Number(a.served) - Number(b.served);
+}
+
+/** A share of 99.98% must not become 100%. */
+export function percent({ served }: Row): string {
+  return `${rounded(Number(served), Number(served) > 99.9 ? 6 : 3)}%`;
+}
+
+/** A halo around each of the `failed` rows, and the share served beside the worst that have room. */
+export function haloMarks(
+  spec: PlotSpec,
+  failed: readonly Row[],
+  facet: Placement,
+  shiftOf: (row: Row) => number,
+): Plot.Markish[] {
+  if (failed.length === 0) return [];
+  const rows = failed.toSorted(byServed);
+  const lines = [...Map.groupBy(rows, (row) => lineOf(spec, row)).values()];
+  // Among many halos, nobody could tell whose label is whose. Then a line labels only its worst.
+  const isCrowded = lines.some(({ length }) => length > LABELS_MAX);
+  const labelled = isCrowded ? lines.map(([worst]) => worst as Row) : rows;
+  const { x, y, mark, color: fill = COLOURS[0] as string } = spec;
+  const shared = { ...facet, x, y, fill };
+  const render = apart(labelled.map(shiftOf), mark === "bar");
+  const text = (row: Row): string => `${percent(row)} served`;
+  return [
+    ...[...Map.groupBy(rows, shiftOf)].map(([dx, own]) =>
+      Plot.dot(own, { ...shared, dx, r: isCrowded && mark === "line" ? 6 : 9, fillOpacity: 0.22 })
+    ),
+    Plot.text(labelled, { ...shared, text, fontWeight: 600, render }),
+  ];
+}
+
+/** Moves each label to where it covers no other label or its point, or else leaves the label out. */
+function apart(shifts: readonly number[], areBars: boolean): Plot.RenderFunction {
+  return (index, scales, values, frame, context, next) => {
+    const x = shifts.map((shift, i) => shift + values.x?.[i]);
+    const y: number[] = Array.from(values.y ?? []);
+    // Plot moves the labels of bars to the middle of their band.
+    const middle = (scales.scales.x?.bandwidth ?? 0) / 2;
+    const left = frame.marginLeft + LABEL_WIDTH / 2 - middle;
+    const right = frame.width - frame.marginRight - LABEL_WIDTH / 4 - middle;
+    const taken = Array.from(index, (i) => ({ x: x[i] as number, y: y[i] as number, width: 12 }));
+    const isFree = (x: number, y: number): boolean =>
+      y > frame.marginTop - 6 && y < frame.height - frame.marginBottom - 6 &&
+      taken.every((box) =>
+        Math.abs(box.x - x) >= (box.width + LABEL_WIDTH) / 2 || Math.abs(box.y - y) >= LABEL_HEIGHT
+      );
+    const shown: number[] = [];
+    for (const i of index) {
+      const labelX = Math.max(left, Math.min(right, x[i] as number));
+      const heights = areBars
+        ? [frame.marginTop + 1.5 * LABEL_HEIGHT, frame.marginTop + 0.5 * LABEL_HEIGHT]
+        : LABEL_OFFSETS.map((dy) => dy + (y[i] as number));
+      const labelY = heights.find((y) => isFree(labelX, y));
+      if (labelY === undefined) continue;
+      [x[i], y[i]] = [labelX, labelY];
+      taken.push({ x: labelX, y: labelY, width: LABEL_WIDTH });
+      if (shown.push(i) === LABELS_MAX) break;
+    }
+    return next?.(shown, scales, Object.assign({}, values, { x, y }), frame, context) ?? null;
+  };
+}
