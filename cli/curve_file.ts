@@ -4,14 +4,16 @@ import { existsSync } from "node:fs";
 import { dirname, isAbsolute, join, resolve } from "node:path";
 import { CURVE_FILE, parseCurve } from "../lib/random/load_curve.ts";
 import type { CurveOptions } from "../lib/readers/curve_csv.ts";
+import { splitAbout } from "../lib/readers/file_fields.ts";
+import { type Files, fileWarnings } from "../lib/readers/named_files.ts";
 import { DATE_ORDERS, type LineError } from "../lib/tables/measurements.ts";
 import { readUserFile } from "../nodes/system/user_file.ts";
 import { writeAll } from "./options.ts";
 import { addTableFlags, refuseTable } from "./table_flags.ts";
 
 export function addCurveFlags(command: Command): Command {
-  const dates = new Option("--dates <order>", "in a curve's file, the order of 01/02/2026");
-  return addTableFlags(command, "a curve's file").addOption(dates.choices(DATE_ORDERS));
+  const dates = new Option("--dates <order>", "in a table, the order of 01/02/2026");
+  return addTableFlags(command, "a table").addOption(dates.choices(DATE_ORDERS));
 }
 
 /** A file may have any name, but `day` is a curve even if a file has that name. */
@@ -26,14 +28,30 @@ export function namesCurveFile(text: string, dir: string = "."): boolean {
 
 /** The points of the file that the text names, or else the text. Exits with 2 for a bad file. */
 export async function curveText(text: string, options: CurveOptions, dir = "."): Promise<string> {
-  if (!namesCurveFile(text, dir)) return text;
+  const { curve, doubtful } = await readCurve(text, options, dir);
+  warnOfFiles(doubtful);
+  return curve;
+}
+
+export function warnOfFiles(files: Files): void {
+  for (const warning of fileWarnings(files)) writeAll(Deno.stderr, `warning: ${warning}\n`);
+}
+
+/** `doubtful` has the file if its reader warns, so that an experiment can carry the warning. */
+async function readCurve(
+  text: string,
+  options: CurveOptions,
+  dir: string,
+): Promise<{ curve: string; doubtful: Files }> {
+  if (!namesCurveFile(text, dir)) return { curve: text, doubtful: new Map() };
   const path = isAbsolute(text) ? text : join(dir, text);
   // Its library of dates is slow to load, and most runs have no such file.
   const { readCurveCsv } = await import("../lib/readers/curve_csv.ts");
   try {
     const { curve, about } = readCurveCsv(readUserFile(path, "table"), path, options);
-    writeAll(Deno.stderr, `${about}\n`);
-    return curve;
+    const { summary, warnings } = splitAbout(about);
+    writeAll(Deno.stderr, `${summary}\n`);
+    return { curve, doubtful: new Map(warnings.length > 0 ? [[text, { about, fields: {} }]] : []) };
   } catch (error) {
     const { message, cause } = error as Error;
     const why = error instanceof RangeError ? message : `Cannot read curve '${path}': ${message}`;
@@ -46,9 +64,9 @@ export async function withCurvePoints(
   input: unknown,
   path: string,
   options: CurveOptions,
-): Promise<unknown> {
+): Promise<{ input: unknown; doubtful: Files }> {
   const workload = (input as { workload?: { curve?: unknown } } | null)?.workload;
-  if (typeof workload?.curve !== "string") return input;
-  const curve = await curveText(workload.curve, options, dirname(path));
-  return { ...input as object, workload: { ...workload, curve } };
+  if (typeof workload?.curve !== "string") return { input, doubtful: new Map() };
+  const { curve, doubtful } = await readCurve(workload.curve, options, dirname(path));
+  return { input: { ...input as object, workload: { ...workload, curve } }, doubtful };
 }

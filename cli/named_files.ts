@@ -2,7 +2,7 @@
 import { dirname, resolve } from "node:path";
 import { Fields } from "../lib/config/fields.ts";
 import type { CurveOptions } from "../lib/readers/curve_csv.ts";
-import type { FileFields } from "../lib/readers/file_fields.ts";
+import { type FileFields, splitAbout } from "../lib/readers/file_fields.ts";
 import { FILE_FIELDS, type FileField, type Files } from "../lib/readers/named_files.ts";
 import { LineError } from "../lib/tables/measurements.ts";
 import { readUserFile } from "../nodes/system/user_file.ts";
@@ -11,7 +11,7 @@ import { refuseTable } from "./table_flags.ts";
 
 /**
  * `from` is the path of the file that holds `input`. Files that it carries already are not read. Exits
- * with 2 for a bad file.
+ * with 2 for a bad file. The caller shows the files' warnings.
  */
 export async function readNamedFiles(
   input: unknown,
@@ -35,7 +35,7 @@ export async function readNamedFiles(
         const line = error instanceof LineError ? `line ${error.line}: ` : "";
         refuseTable(`Cannot read ${field} '${path}': ${line}${message}`, option);
       }
-      writeAll(Deno.stderr, `${path}: ${files.get(path)?.about}\n`);
+      writeAll(Deno.stderr, `${path}: ${splitAbout(files.get(path)?.about ?? "").summary}\n`);
     }
   }
   return files;

@@ -8,7 +8,7 @@ import { releaseNote } from "../lib/simulation/scenario/release.ts";
 import { parseScenario, type Scenario } from "../lib/simulation/scenario/scenario.ts";
 import { describeUnused, unusedSettings } from "../lib/simulation/scenario/unused_settings.ts";
 import { readUserFile } from "../nodes/system/user_file.ts";
-import { withCurvePoints } from "./curve_file.ts";
+import { warnOfFiles, withCurvePoints } from "./curve_file.ts";
 import { EXIT_REFUSED, fail, writeAll } from "./options.ts";
 import { TABLE_FLAGS } from "./table_flags.ts";
 import { withFiles } from "../lib/readers/named_files.ts";
@@ -32,8 +32,10 @@ export async function readScenarioFile(
   }
   try {
     const file = parseJsonText(text, "the scenario file");
-    const input = await withCurvePoints(file, path, curve) as Record<string, unknown>;
-    const scenario = parseScenario(withFiles(input, await readNamedFiles(input, path, curve)));
+    const { input, doubtful } = await withCurvePoints(file, path, curve);
+    const files = await readNamedFiles(input, path, curve);
+    warnOfFiles(new Map([...doubtful, ...files]));
+    const scenario = parseScenario(withFiles(input as Record<string, unknown>, files));
     // `--scenario` runs on real processes, where no trace repeats.
     const note = flag === "replay" ? releaseNote(file) : null;
     if (note !== null) writeAll(Deno.stderr, `warning: ${note}\n`);

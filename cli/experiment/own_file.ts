@@ -21,8 +21,8 @@ export async function sourceOf(
   const text = await Promise.try(readUserFile, name, "JSON file" as const).catch((error) => {
     throw new ParameterError(`Cannot read ${name}: ${error.message}`);
   });
-  const given = await withCurvePoints(parseJsonText(text, name), name, curve);
-  const files = await readNamedFiles(given, name, curve);
+  const { input: given, doubtful } = await withCurvePoints(parseJsonText(text, name), name, curve);
+  const files = new Map([...doubtful, ...await readNamedFiles(given, name, curve)]);
   const { seed, experiment: input } = splitSeed(given);
   if (files.size > 0) input.files = { ...input.files as object, ...Object.fromEntries(files) };
   for (const warning of definitionWarnings(input)) log(`warning: ${warning}`);

@@ -1,5 +1,5 @@
 /** The columns of a table that hold the times and the loads of a curve. */
-import { hasShortUnit, isQuantity, namesLatency } from "../tables/cells.ts";
+import { hasShortUnit, isQuantity, namesLatency, wordsOf } from "../tables/cells.ts";
 import {
   askedColumn,
   chooseColumn,
@@ -16,13 +16,14 @@ import type { Table } from "../tables/table.ts";
 import { hasClock, hasDate, isTime } from "./curve_times.ts";
 
 /** Names of loads, the surest first. */
-const LOAD_NAMES = [
+const LOAD_WORDS = [
   /\b(load|requests?|reqs?|[rqt]ps|ops|operations|traffic)\b/,
   /^(value|count|rate)$/,
   /\b(iops|throughput|hits|calls|queries|transactions|invocations|anfragen)\b|^sum$/,
   /\b(messages?|events?|arrivals?|reads?|writes?|gets?|puts?|users|visitors|sessions|orders)\b/,
   /\b(value|count|rate)\b/,
-].map(named);
+];
+const LOAD_NAMES = LOAD_WORDS.map(named);
 const isOther = named(
   /error|fehler|fail|[45]xx|bytes|size|cpu|memory|drop|slow|timeouts?\b|retr[iy]|throttl|reject/,
 );
@@ -30,6 +31,12 @@ const namesTime = named(
   /^(t|at|ts)$|\b((date ?)?time( ?stamp)?|date|elapsed|seconds?|minutes?|hours?|days?|(uhr)?zeit)\b/,
 );
 const namesLoad = (column: Column) => LOAD_NAMES.some((isNamed) => isNamed(column));
+
+/** True if a metric of this name may be taken unasked. */
+export function isLoadName(name: string): boolean {
+  const words = wordsOf(name);
+  return LOAD_WORDS.some((pattern) => pattern.test(words));
+}
 
 const LOADS: Subject = {
   plural: "loads",
@@ -102,5 +109,8 @@ export function curveColumns(table: Table, asked: string | undefined) {
   const others = all.filter((column) => !times.includes(column));
   const series = metricsOf(table, LOADS, asked) ?? seriesOf(table, others, times);
   const isLong = series !== undefined && (!wanted || wanted.index === series[0]?.index);
-  return { times, ...chooseColumn(table, isLong ? series : others, LOADS, asked) };
+  const { column, notes } = chooseColumn(table, isLong ? series : others, LOADS, asked);
+  const isClock = times.length === 0 && namesTime(column) && !namesLoad(column);
+  const warning = `Warning: column ${column.head} seems to hold times, not loads.`;
+  return { times, column, notes: isClock ? [...notes, warning] : notes };
 }

@@ -4,7 +4,15 @@
  */
 import { inMs } from "../random/duration.ts";
 import { CURVE_POINTS_MAX, parseCurve } from "../random/load_curve.ts";
-import { headOf, isQuantity, markOf, markShownIn, numberOf, quantityOf } from "../tables/cells.ts";
+import {
+  headOf,
+  isAmbiguous,
+  isQuantity,
+  markOf,
+  markShownIn,
+  numberOf,
+  quantityOf,
+} from "../tables/cells.ts";
 import {
   askedColumn,
   cellOf,
@@ -14,9 +22,16 @@ import {
   nameOf,
   numbersOf,
 } from "../tables/columns.ts";
-import { type DateOrder, LineError, type SampleOptions } from "../tables/measurements.ts";
+import { decimalWarnings, evidenceIn, type NumberCell } from "../tables/decimal_warning.ts";
+import { checkFirstPart } from "../tables/first_part.ts";
+import {
+  type DateOrder,
+  type DecimalMark,
+  LineError,
+  type SampleOptions,
+} from "../tables/measurements.ts";
 import { plainText, readTable, type Table } from "../tables/table.ts";
-import { curveColumns, timeText } from "./curve_columns.ts";
+import { curveColumns, isLoadName, timeText } from "./curve_columns.ts";
 import { type TimeCell, timesOf } from "./curve_times.ts";
 import { type Format, formatOf } from "./latencies/formats.ts";
 import { refusalOf } from "./latencies/unknown_format.ts";
@@ -28,6 +43,8 @@ export interface CurveOptions extends Omit<SampleOptions, "unit" | "times"> {
 
 type Point = TimeCell & { readonly load: number };
 type Timed = Point & { readonly time: number };
+/** Gives the decimal mark of a column. */
+type MarkFor = (cells: readonly NumberCell[], kind: "times" | "loads") => DecimalMark;
 
 /** Any line but two numbers, which the reader of latencies would take for a decimal comma. */
 const NO_PAIR = /^(?! *([\d.]+, *[\d.]+)? *$)/m;
@@ -51,17 +68,22 @@ export function readCurveCsv(
   try {
     const plain = plainText(text);
     const format = formatOf(plain);
+    if (format === null && options.column === undefined) {
+      checkFirstPart(plain, isLoadName, (first) => {
+        unknownText = withoutSuffixes(first);
+        requireLoads(tableOf(unknownText));
+      });
+    }
     if (format === null) unknownText = withoutSuffixes(plain);
     const table = format?.table ?? tableOf(unknownText);
     if (table.firstRows.length < 2) refuseRows(lineOf(table), table.firstRows.length);
     const { times, column, notes } = columnsIn(table, format, options.column);
-    const shown = markShownIn(table.firstRows.flatMap(({ cells }) => cells));
-    options = { ...options, decimal: options.decimal ?? shown };
+    const { markFor, warnings } = marksIn(table, options.decimal);
     const isLog = logsRequests(table, format, times, column);
-    const { points, gaps, areSums } = pointsOf(table, times, column, isLog, options);
+    const { points, gaps, areSums } = pointsOf(table, times, column, isLog, markFor);
     if (points.length < 2) refuseRows(lineOf(table), points.length);
     const isEven = times.length === 0 && gaps === 0;
-    const timed = isEven ? [] : timedPoints(points, times, table, options);
+    const timed = isEven ? [] : timedPoints(points, times, markFor, options);
     const shape = isLog ? withQuietSeconds(timed) : inOrder(timed);
     const loads = (isEven ? points : shape).map(({ load }) => load);
     const start = shape[0]?.time ?? 0;
@@ -82,13 +104,39 @@ export function readCurveCsv(
       ...isLog ? ["A second without a request has the load 0."] : [],
       ...notes,
     ].join(" ");
-    return { curve, about };
+    return { curve, about: [about, ...warnings].join("\n") };
   } catch (caught) {
     const error = caught instanceof LineError ? refusalOf(caught, unknownText, "loads") : caught;
     if (!(error instanceof LineError || error instanceof RangeError)) throw error;
     const place = error instanceof LineError ? ` at line ${error.line}` : "";
     throw new RangeError(`Cannot read curve '${name}'${place}: ${error.message}`, { cause: error });
   }
+}
+
+/** Throws {@link LineError} if the first part of a table shows that the whole is no curve. */
+function requireLoads(part: Table): void {
+  // Whether one or two names stand for series depends on the count of all rows: see `seriesOf`.
+  const mayBeSeries = ({ first }: Column): boolean =>
+    new Set(first).size <= 2 && first.some(isLoadName);
+  if (columnsOf(part).some(mayBeSeries)) return;
+  const { times, column } = curveColumns(part, undefined);
+  pointsOf(part, times, column, logsRequests(part, null, times, column), () => "point");
+}
+
+/** `markFor` adds to `warnings` whenever it has to guess. */
+function marksIn(table: Table, decimal: DecimalMark | undefined) {
+  const evidence = evidenceIn(table, decimal);
+  const warnings: string[] = [];
+  const markFor: MarkFor = (cells, kind) => {
+    const mark = decimal ?? markShownIn(evidence.nearby) ?? markOf(cells, table.separator, kind);
+    // Only ratios matter, so a reading that scales all numbers alike gives the same curve.
+    const scalesAlike = [".", ","].some((sign) =>
+      cells.every(({ digits }) => digits === "0" || isAmbiguous(digits) && digits.includes(sign))
+    );
+    if (!scalesAlike) warnings.push(...decimalWarnings(cells, mark, evidence));
+    return mark;
+  };
+  return { markFor, warnings };
 }
 
 /** Heads such as `95%` stay. A line of heads is known by a first cell without a digit. */
@@ -142,7 +190,7 @@ function pointsOf(
   times: readonly Column[],
   column: Column | null,
   isLog: boolean,
-  { decimal }: CurveOptions,
+  markFor: MarkFor,
 ) {
   // k6 writes a row for each request, and a metric may have one for each host.
   const addsUp = isLog || column?.series !== undefined && times.length > 0;
@@ -166,7 +214,7 @@ function pointsOf(
     groups.get(key)?.push({ line, text, load, digits: unit ? "NaN" : digits });
     if (groups.size > CURVE_POINTS_MAX) refuseRows(line, "more");
   });
-  const mark = decimal ?? markOf([...groups.values()].flat(), table.separator, "loads");
+  const mark = markFor([...groups.values()].flat(), "loads");
   const points = [...groups.values()].map((cells) => ({
     ...cells[0] as TimeCell,
     load: cells.reduce((sum, { line, load, digits }) => {
@@ -182,7 +230,7 @@ function pointsOf(
 function timedPoints(
   points: readonly Point[],
   [column]: readonly Column[],
-  { separator }: Table,
+  markFor: MarkFor,
   options: CurveOptions,
 ): Timed[] {
   const areDays = points.every(({ text }) => /^20\d\d(0[1-9]|1[0-2])[0-3]\d$/.test(text));
@@ -193,7 +241,7 @@ function timedPoints(
     unit: null,
     ...quantityOf(point.text),
   }));
-  const mark = options.decimal ?? markOf(cells, separator, "times");
+  const mark = markFor(cells, "times");
   const usual = headOf(column?.head ?? "").unit ?? "s";
   const dates = points.every(isNumber) ? [] : timesOf(points, options.dates);
   return cells.map(({ line, text, load, digits, unit }, i) => {

@@ -224,3 +224,8 @@ for (
     assert.match(readCurveCsv([head, ...rows].join("\n"), "c").about, /300 to 700;.* a table\./);
   });
 }
+
+Deno.test("a column of times that is taken as the loads gets a warning", () => {
+  assert.match(readCurveCsv("time\n0\n60\n120", "f").about, /Warning: column time .* times/);
+  assert.doesNotMatch(readCurveCsv("requests per hour\n0\n60\n120", "f").about, /Warning/);
+});

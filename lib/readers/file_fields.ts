@@ -2,9 +2,18 @@
 import { listed, shorten } from "../text/format.ts";
 
 export interface FileFields {
-  /** What was taken, assumed and left out, in two to four sentences without the file's name. */
+  /**
+   * What was taken, assumed and left out, in two to four sentences without the file's name. Each
+   * warning follows in a line of its own, so whatever shows or stores this text has it too.
+   */
   readonly about: string;
   readonly fields: Readonly<Record<string, unknown>>;
+}
+
+/** Takes `about` apart. The warnings lose their "Warning:" and their last full stop. */
+export function splitAbout(about: string): { summary: string; warnings: string[] } {
+  const [summary = "", ...warnings] = about.split("\nWarning: ");
+  return { summary, warnings: warnings.map((warning) => warning.replace(/\.$/, "")) };
 }
 
 const NAMES_MAX = 8;

@@ -3,7 +3,7 @@
  * each once. An experiment then carries what they say in `files`, so it can be repeated without them.
  */
 import type { Fields } from "../config/fields.ts";
-import type { FileFields } from "./file_fields.ts";
+import { type FileFields, splitAbout } from "./file_fields.ts";
 
 /** The fields that may hold a path, and the object that each is in. */
 export const FILE_FIELDS = { ycsb: "workload", trace: "workload", zones: "network" } as const;
@@ -23,6 +23,19 @@ export function readFiles(fields: Fields): Files {
         fields: file.raw("fields") as Input,
       }];
     }),
+  );
+}
+
+/** The readers' warnings, each with the path of its file. */
+export function fileWarnings(files: Files): string[] {
+  return [...files].flatMap(([path, { about }]) =>
+    splitAbout(about).warnings.map((warning) => `${path}: ${warning}`)
+  );
+}
+
+export function withoutWarnings(files: Files): Files {
+  return new Map(
+    [...files].map(([path, file]) => [path, { ...file, about: splitAbout(file.about).summary }]),
   );
 }
 

@@ -2,12 +2,13 @@
 import { validateKey } from "../dynamo/requests/request_options.ts";
 import { KEY_BYTES_MAX, VALUE_BYTES_MAX } from "../dynamo/types/config.ts";
 import { formatCount, formatDuration, formatSpan, listed, plural } from "../text/format.ts";
-import { headOf, isMissing, isQuantity, numberOf, quantityOf, wordsOf } from "../tables/cells.ts";
+import { headOf, isMissing, isQuantity, wordsOf } from "../tables/cells.ts";
 import { LineError } from "../tables/measurements.ts";
 import type { CurveOptions } from "./curve_csv.ts";
 import type { TimeCell } from "./curve_times.ts";
 import { type FileFields, leftOut, someOf } from "./file_fields.ts";
 import { rowsOf, SEPARATORS, trialCells, unixText } from "./text_rows.ts";
+import { traceSizes } from "./trace_sizes.ts";
 import { traceTimes } from "./trace_times.ts";
 import { VALUE_BYTES_MIN } from "../simulation/workload/workload_plan.ts";
 
@@ -74,8 +75,8 @@ interface Layout {
 interface Request extends TimeCell {
   readonly act: string;
   readonly key: string;
-  /** Null unless the row writes a value of known size. */
-  readonly bytes: number | null;
+  /** Empty unless the row writes a value of known size. */
+  readonly size: string;
 }
 
 /** `fields.trace.rows` has lines "µs act key". Throws {@link LineError} or {@link RangeError}. */
@@ -83,20 +84,21 @@ export function readTrace(given: string, options: CurveOptions): FileFields {
   const text = unixText(given);
   const layout = layoutOf(text);
   const { separator, heads, at } = layout;
-  const { requests, skipped } = requestsIn(bodyOf(text, layout), layout);
+  const { requests, skipped, nearby } = requestsIn(bodyOf(text, layout), layout);
   if (requests.length === 0) {
     const found = skipped.length === 0 ? "" : `, only ${someOf(skipped)}`;
     throw new RangeError(`the trace has no row with a key and get, put, delete or incr${found}`);
   }
-  const { seconds, are } = traceTimes(
+  const evidence = { ...options, nearby, impliesPoint: separator === "," };
+  const { sizes, warnings: sizeWarnings } = traceSizes(requests, evidence);
+  const { seconds, are, warnings } = traceTimes(
     requests,
     headOf(heads[at.time] ?? "").unit,
     separator,
-    options,
+    evidence,
   );
   const { timed, notes } = scheduleOf(requests, seconds);
   const rows = timed.map(({ us, request }) => `${us} ${request.act} ${request.key}`).join("\n");
-  const sizes = requests.map(({ bytes }) => bytes).filter((bytes) => bytes !== null);
   const mean = Math.round(sizes.reduce((sum, bytes) => sum + bytes, 0) / sizes.length);
   const fitting = Math.min(VALUE_BYTES_MAX, Math.floor(WRITTEN_BYTES_MAX / sizes.length));
   const valueBytes = Math.min(Math.max(mean, VALUE_BYTES_MIN), fitting);
@@ -120,7 +122,7 @@ export function readTrace(given: string, options: CurveOptions): FileFields {
     ]),
   ];
   return {
-    about: about.join(" "),
+    about: [about.join(" "), ...warnings, ...sizeWarnings].join("\n"),
     fields: { trace: { rows }, sharedContexts: true, ...sizes.length > 0 && { valueBytes } },
   };
 }
@@ -201,11 +203,19 @@ function bodyOf(text: string, { above }: Layout): string {
   return body;
 }
 
-/** `skipped` counts the other rows by their reason, the most frequent first. */
-function requestsIn(body: string, layout: Layout): { requests: Request[]; skipped: string[] } {
+interface Rows {
+  readonly requests: readonly Request[];
+  /** Counts the other rows by their reason, the most frequent first. */
+  readonly skipped: readonly string[];
+  /** The cells of the first requests, without the keys, which only look like numbers. */
+  readonly nearby: readonly string[];
+}
+
+function requestsIn(body: string, layout: Layout): Rows {
   const { separator, heads, at } = layout;
   const isTwitter = heads.length === 7 && at.key === 1 && at.size === 3 && at.operation === 5;
   const requests: Request[] = [];
+  const nearby: string[] = [];
   const counts = new Map<string, number>();
   for (let { line, cells } of rowsOf(body, separator)) {
     const isWide = cells.findLastIndex((cell) => cell !== "") >= heads.length;
@@ -230,16 +240,14 @@ function requestsIn(body: string, layout: Layout): { requests: Request[]; skippe
       ? `${cells[at.date]} ${time}`
       : time;
     const writes = at.size >= 0 && (act === "put" || act === "update");
-    requests.push({
-      line,
-      text,
-      act,
-      key,
-      bytes: writes ? bytesIn(cells[at.size] ?? "", line) : null,
-    });
+    requests.push({ line, text, act, key, size: writes ? cells[at.size] ?? "" : "" });
+    if (requests.length <= PROBED) {
+      nearby.push(...cells.slice(0, heads.length).toSpliced(at.key, 1));
+    }
   }
   const ranked = [...counts].sort((a, b) => b[1] - a[1]);
-  return { requests, skipped: ranked.map(([flaw, rows]) => `${plural(rows, "row")} with ${flaw}`) };
+  const skipped = ranked.map(([flaw, rows]) => `${plural(rows, "row")} with ${flaw}`);
+  return { requests, skipped, nearby };
 }
 
 /** Why a row cannot be run; null if it can. */
@@ -250,16 +258,6 @@ function flawOf(word: string, key: string): string | null {
   if (key === "." || key === "..") return `the key '${key}' (not allowed in a URL)`;
   if (key.includes("\n")) return "a line break in the key";
   return validateKey(key) === null ? null : `a key of over ${KEY_BYTES_MAX} bytes`;
-}
-
-function bytesIn(cell: string, line: number): number | null {
-  if (/^\d+$/.test(cell)) return Number(cell);
-  if (isMissing(cell)) return null;
-  // Sizes are whole, so a mark before three digits separates thousands.
-  const digits = quantityOf(cell)?.digits ?? "NaN";
-  const bytes = numberOf(digits, digits.includes(".") ? "comma" : "point");
-  if (bytes >= 0) return bytes;
-  throw new LineError(line, `'${cell}' is not a size: write a number of bytes, such as 512`);
 }
 
 interface Timed {

@@ -1,7 +1,13 @@
 /** The time column of a trace, which may have a million cells in any order. */
 import { inMs, type TimeUnit } from "../random/duration.ts";
 import { isQuantity, markOf, numberOf, quantityOf } from "../tables/cells.ts";
-import { DATE_ORDERS, type DateOrder, LineError } from "../tables/measurements.ts";
+import { decimalWarnings, type Evidence, type NumberCell } from "../tables/decimal_warning.ts";
+import {
+  DATE_ORDERS,
+  type DateOrder,
+  type DecimalMark,
+  LineError,
+} from "../tables/measurements.ts";
 import type { CurveOptions } from "./curve_csv.ts";
 import { hasDate, type TimeCell, timesOf } from "./curve_times.ts";
 
@@ -23,15 +29,24 @@ export function traceTimes(
   cells: readonly TimeCell[],
   unit: TimeUnit | null,
   separator: string,
-  options: CurveOptions,
-): Times {
+  options: CurveOptions & Evidence,
+): Times & { readonly warnings: readonly string[] } {
   const first = cells[0] as TimeCell;
-  if (!isQuantity(first.text)) return clockTimes(cells, options.dates);
+  if (!isQuantity(first.text)) return { ...clockTimes(cells, options.dates), warnings: [] };
   const numbers = cells.map((cell) => {
     const { digits, unit } = quantityOf(cell.text) ?? refuse(cell);
     return { line: cell.line, digits, unit };
   });
   const mark = options.decimal ?? markOf(numbers, separator, "times");
+  const warnings = decimalWarnings(numbers, mark, options);
+  return { ...numericTimes(numbers, mark, unit), warnings };
+}
+
+function numericTimes(
+  numbers: readonly (NumberCell & { readonly unit: TimeUnit | null })[],
+  mark: DecimalMark,
+  unit: TimeUnit | null,
+): Times {
   const values = numbers.map(({ digits }) => numberOf(digits, mark));
   const epoch = EPOCH_UNITS.find((unit) => {
     const ms = inMs(1, unit);
@@ -55,7 +70,8 @@ export function traceTimes(
   if (
     values.every((value) => value > 40_000 && value < 50_000) && !values.every(Number.isInteger)
   ) {
-    const why = `'${first.text}' may be seconds or a spreadsheet's date`;
+    const first = numbers[0] as NumberCell;
+    const why = `'${first.digits}' may be seconds or a spreadsheet's date`;
     throw new LineError(first.line, `${why}: save it as a date with its time, or ${NAME_THE_UNIT}`);
   }
   return { seconds, are: `taken as seconds (to set the unit, ${NAME_THE_UNIT})` };

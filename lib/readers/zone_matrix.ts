@@ -3,8 +3,11 @@
  * as one way doubles every result, so the file or the user must say which the numbers are.
  */
 import { inMs, type TimeUnit, timeUnitNamed } from "../random/duration.ts";
+import { LATENCY_MS_MAX } from "../random/latency.ts";
 import { listed, plural } from "../text/format.ts";
 import { headOf, markOf, numberOf, quantityOf } from "../tables/cells.ts";
+import { decimalWarnings } from "../tables/decimal_warning.ts";
+import { firstPart } from "../tables/first_part.ts";
 import { LineError } from "../tables/measurements.ts";
 import { plainText } from "../tables/table.ts";
 import type { CurveOptions } from "./curve_csv.ts";
@@ -25,8 +28,27 @@ export function readZoneMatrix(
   are: Kind | undefined,
   options: CurveOptions,
 ): FileFields {
+  const first = firstPart(text);
+  try {
+    if (first !== null) matrixIn(first, "round-trips", options, true);
+  } catch (error) {
+    // The rest of the file may still settle a decimal mark, or have a latency above 0.
+    const isFinal = error instanceof LineError
+      ? error.option === undefined
+      : (error as Error).message.startsWith("the format is unknown");
+    if (isFinal) throw error;
+  }
+  return matrixIn(text, are, options, false);
+}
+
+function matrixIn(
+  text: string,
+  are: Kind | undefined,
+  options: CurveOptions,
+  isCut: boolean,
+): FileFields {
   const lines = plainText(text).normalize().split("\n");
-  const { pairs, headLines, unread, separator } = zoneTable(lines, options.column);
+  const { pairs, headLines, unread, separator, nearby } = zoneTable(lines, options.column, isCut);
   const tableLines = new Set([...headLines, ...pairs.map(({ line }) => line)]);
   const prose = lines.filter((line, i) => !tableLines.has(i + 1) && /[\p{L}\d]/u.test(line));
   const cells = pairs.filter(({ text }) => !isEmpty(text))
@@ -47,6 +69,10 @@ export function readZoneMatrix(
     const unit = cell.unit ?? headOf(cell.head).unit ?? onlyUnit([...proseUnits]);
     const ms = inMs(numberOf(cell.digits, mark), unit ?? "ms") / (kind === "one-way" ? 1 : 2);
     if (!(ms >= 0 && ms < Infinity)) refuseLatency(cell);
+    // A log with the columns time, src and dst has the form of a matrix, but Unix times in it.
+    if (isCut && headOf(cell.head).words === "time" && unit === null && ms > LATENCY_MS_MAX) {
+      throw new LineError(cell.line, `'${cell.text}' is not a latency: it is longer than a day`);
+    }
     // No message takes no time: a 0 fills the diagonal, or the unused half of a triangle.
     if (ms === 0) {
       zeros++;
@@ -77,7 +103,11 @@ export function readZoneMatrix(
     ]),
   ];
   const entries = [...zones].map(([from, row]) => [from, Object.fromEntries(row)]);
-  return { about: about.join(" "), fields: { zones: Object.fromEntries(entries) } };
+  const evidence = { ...options, nearby, impliesPoint: separator === "," };
+  return {
+    about: [about.join(" "), ...decimalWarnings(cells, mark, evidence)].join("\n"),
+    fields: { zones: Object.fromEntries(entries) },
+  };
 }
 
 function refuseLatency({ line, text }: Pair): never {

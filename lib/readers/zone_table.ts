@@ -21,6 +21,8 @@ interface Found {
   readonly unread: readonly string[];
 }
 
+/** The number of lines that decide the separator. */
+const PROBED = 300;
 const FROM = /\b(from|source|src|origin|sending|sender)\b|^(region|zone|site|dc) ?[a1]$/;
 const TO = /\b(to|destination|dest|dst|target|receiving|receiver)\b|^(region|zone|site|dc) ?[b2]$/;
 const SUMMARY = /^((sub|grand )?totals?|sum|mean|average|avg|median|min|max|notes?|comments?)$/i;
@@ -45,13 +47,14 @@ export function refuseUnknown(): never {
   );
 }
 
-/** Throws {@link LineError} or {@link RangeError}. */
+/** `isCut` says that the file goes on below these lines. Throws {@link LineError} or {@link RangeError}. */
 export function zoneTable(
   lines: readonly string[],
   column: string | undefined,
-): Found & { readonly separator: string } {
+  isCut: boolean,
+): Found & { readonly separator: string; readonly nearby: readonly string[] } {
   const counts = SEPARATORS.map((separator) =>
-    lines.slice(0, 300).filter((line) => hasNumber(cellsOf(line, separator))).length
+    lines.slice(0, PROBED).filter((line) => hasNumber(cellsOf(line, separator))).length
   );
   // Commas and spaces also occur within cells, so an earlier separator wins unless it is rare.
   const separator =
@@ -64,7 +67,8 @@ export function zoneTable(
   const margin = rows.filter(({ cells }) => hasNumber(cells))
     .reduce((min, { cells }) => Math.min(min, cells.findIndex(Boolean)), Infinity);
   const table = rows.map(({ line, cells }) => ({ line, cells: cells.slice(margin) }));
-  return { ...listIn(table, column) ?? gridsIn(table, separator), separator };
+  const nearby = table.slice(0, PROBED).flatMap(({ cells }) => cells);
+  return { ...listIn(table, column) ?? gridsIn(table, separator, isCut), separator, nearby };
 }
 
 function cellsOf(line: string, separator: string): string[] {
@@ -147,7 +151,7 @@ function requireWidth({ line, cells }: CsvLine, width: number): void {
 }
 
 /** A page may split its matrix into several grids, as Azure's does. */
-function gridsIn(rows: readonly CsvLine[], separator: string): Found {
+function gridsIn(rows: readonly CsvLine[], separator: string, isCut: boolean): Found {
   const grids: { head: CsvLine; body: CsvLine[] }[] = [];
   for (const row of rows) {
     const grid = grids.at(-1);
@@ -159,6 +163,8 @@ function gridsIn(rows: readonly CsvLine[], separator: string): Found {
     } else if (values.some(Boolean) && !label.startsWith("#")) grid?.body.push(row);
   }
   const filled = grids.filter(({ body }) => body.length > 0);
+  // The rows that show the last grid to be a matrix may come after the cut.
+  if (isCut && filled.length > 1) filled.pop();
   const all = filled.flatMap(({ head, body }) => gridPairs(head, body, separator));
   return {
     pairs: all.filter(({ from, to }) => !SUMMARY.test(from) && !SUMMARY.test(to)),

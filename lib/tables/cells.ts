@@ -28,6 +28,7 @@ export function quantityOf(cell: string): Quantity | null {
 }
 
 export const isQuantity = (cell: string): boolean => quantityOf(cell) !== null;
+export const isAmbiguous = (digits: string): boolean => EITHER.test(digits);
 
 /** The decimal mark that these digits prove; null if they fit both. */
 function markShownBy(digits: string): DecimalMark | null {

@@ -11,6 +11,8 @@ import { shareOf } from "./percentiles.ts";
 
 export interface Table {
   readonly separator: string;
+  /** True if commas separate the cells, or a tool that writes decimal points made them. */
+  readonly impliesPoint: boolean;
   /** The rows above the heads. */
   readonly titles: readonly CsvLine[];
   readonly head: CsvLine | null;
@@ -79,7 +81,8 @@ export function tableOfRows(
   rowsLeftOut: number,
 ): Table {
   const scan: Table["scan"] = (visit) => (rows.forEach(visit), rowsLeftOut);
-  return { separator: ",", titles: [], head, firstRows: rows.slice(0, PROBED), scan };
+  const firstRows = rows.slice(0, PROBED);
+  return { separator: ",", impliesPoint: true, titles: [], head, firstRows, scan };
 }
 
 /** Reads a text whose lines end in `\n`. This and the scans throw {@link LineError}. */
@@ -213,7 +216,8 @@ function tableOf(lines: () => Iterable<CsvLine>, separator: string): Table {
     for (const row of body()) visit(row);
     return rowsLeftOut;
   };
-  return { separator, titles, head, firstRows: firstOf(body()), scan };
+  const impliesPoint = separator === ",";
+  return { separator, impliesPoint, titles, head, firstRows: firstOf(body()), scan };
 }
 
 function firstOf(rows: Iterable<CsvLine>): CsvLine[] {
@@ -317,6 +321,7 @@ function turned(table: Table): Table {
   );
   const label = hasNumber(turnedRows[0] as CsvLine) ? null : turnedRows.shift() as CsvLine;
   const title = head === null ? null : { line: head.line, cells: [filled(head).join(", ")] };
-  const { separator, titles, scan } = table;
-  return { ...tableOfRows(label ?? title, turnedRows, scan(() => {})), separator, titles };
+  const { separator, impliesPoint, titles, scan } = table;
+  const upright = tableOfRows(label ?? title, turnedRows, scan(() => {}));
+  return { ...upright, separator, impliesPoint, titles };
 }

@@ -7,7 +7,14 @@
 import { Fields, ScenarioError } from "../../config/fields.ts";
 import { ParameterError, quorumsOf } from "../../config/parameters.ts";
 import { ConfigError } from "../../dynamo/types/config.ts";
-import { FILE_FIELDS, type Files, readFiles, withFiles } from "../../readers/named_files.ts";
+import {
+  FILE_FIELDS,
+  type Files,
+  fileWarnings,
+  readFiles,
+  withFiles,
+  withoutWarnings,
+} from "../../readers/named_files.ts";
 import { parseScenario, type Scenario } from "../../simulation/scenario/scenario.ts";
 import { operationsOf } from "../../simulation/scenario/script.ts";
 import {
@@ -46,6 +53,8 @@ export interface Definition {
   readonly plots: readonly OwnPlot[];
   readonly checks: readonly Bound[];
   readonly files: Files;
+  /** What the readers of the files had to guess. `files` does not repeat it. */
+  readonly guesses: readonly string[];
   readonly points: readonly Point[];
   scenario(point: Point, seed: number): Scenario;
 }
@@ -63,9 +72,12 @@ export function readDefinition(input: unknown): Definition {
   }
 }
 
-/** The settings that have no effect at any point. Throws like {@link readDefinition}. */
+/**
+ * The guesses in reading its files, and the settings that have no effect at any point. Throws like
+ * {@link readDefinition}.
+ */
 export function definitionWarnings(input: unknown): string[] {
-  const { points, varied, scenario } = readDefinition(input);
+  const { points, varied, scenario, guesses } = readDefinition(input);
   const scenarios = points.map((point) => scenario(point, 1));
   const ignored = scenarios.map((each) => new Set(ignoredSettings(each).map(({ field }) => field)));
   const outer = outerFields(input, varied);
@@ -82,7 +94,7 @@ export function definitionWarnings(input: unknown): string[] {
   if (weight !== undefined && scenarios.every(hasOneAct)) {
     warnings.push(`${weight.path} has no effect, because workload.acts gives no other weight`);
   }
-  return [...new Set(warnings)];
+  return [...guesses, ...new Set(warnings)];
 }
 
 function read(input: unknown): Definition {
@@ -124,7 +136,8 @@ function read(input: unknown): Definition {
     plots: readPlots(fields, varied),
     checks: fields.objects("checks", CHECKS_MAX, (each) => readBound(each, varied)),
     points: combinations(varied),
-    files,
+    files: withoutWarnings(files),
+    guesses: fileWarnings(files),
     scenario,
   };
   // Every point is checked now, not when its turn comes.

@@ -20,6 +20,8 @@ export interface Format {
   readonly note?: string;
   readonly kind?: "round trips";
   readonly unit?: TimeUnit;
+  /** Whether the comma in `1,200` is known or only assumed to be a decimal mark. */
+  readonly decimalComma?: "known" | "assumed";
   /** The first of these columns that exists is read. */
   readonly latencies?: readonly string[];
   /** The same for writes, if the tool tells them from reads. */
@@ -167,12 +169,14 @@ const FORMATS: readonly Format[] = [
     read: readers.ping,
     advice: "It has no reply with a time: run ping without -q, to a host that answers",
     kind: "round trips",
+    decimalComma: "known",
     unit: "ms",
   },
   {
     name: "a log",
     signature: /\btime ?[=<] ?[\d.,]+ ?ms\b|\d ?ms ttl=/i,
     read: (text) => readers.ping(text) ?? false,
+    decimalComma: "assumed",
     unit: "ms",
   },
   { name: "HdrHistogram", signature: readers.SPECTRUM_HEAD, read: readers.spectrum },

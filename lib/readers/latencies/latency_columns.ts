@@ -80,6 +80,12 @@ const LATENCIES: Subject = {
     named(/^(iteration|group) duration$/)(column),
 };
 
+/** True if a metric of this name may be taken unasked. */
+export function isLatencyName(name: string): boolean {
+  const { unit, leg } = headOf(name);
+  return unit !== null || leg !== null || namesLatency(name);
+}
+
 interface Choice {
   readonly chosen: ReadonlyMap<Leg | "all", Column>;
   readonly notes: readonly string[];

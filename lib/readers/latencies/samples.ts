@@ -4,10 +4,12 @@
  * says what it has read, and refuses a file that it could read in two ways.
  */
 import { empiricalDistribution, type Leg, type Legs, legsFrom } from "../../random/latency.ts";
+import { checkFirstPart, firstPart } from "../../tables/first_part.ts";
 import { LineError, type Measurements, type SampleOptions } from "../../tables/measurements.ts";
 import { plainText, readTable } from "../../tables/table.ts";
 import { wordFor } from "../../text/format.ts";
 import { formatOf } from "./formats.ts";
+import { isLatencyName, latencyColumns } from "./latency_columns.ts";
 import { tableSamples } from "./table_samples.ts";
 import { percentileList } from "./tool_readers.ts";
 import { refusalOf } from "./unknown_format.ts";
@@ -80,7 +82,10 @@ function measurementsOf(given: string, name: string, options: SampleOptions): Me
     }
     const format = formatOf(text);
     const known = format?.table ?? percentileList(text);
-    if (known === null) unknownText = text;
+    if (known === null) unknownText = firstPart(text) ?? text;
+    if (known === null && options.column === undefined) {
+      checkFirstPart(text, isLatencyName, (first) => latencyColumns(readTable(first), null));
+    }
     return tableSamples(known ?? readTable(text), format, options);
   } catch (error) {
     if (!(error instanceof LineError)) throw error;

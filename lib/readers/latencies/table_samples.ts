@@ -10,7 +10,13 @@ import {
   lineOf,
   nameOf,
 } from "../../tables/columns.ts";
-import { LineError, type Measurements, type SampleOptions } from "../../tables/measurements.ts";
+import { decimalWarnings, evidenceIn, type NumberCell } from "../../tables/decimal_warning.ts";
+import {
+  type DecimalMark,
+  LineError,
+  type Measurements,
+  type SampleOptions,
+} from "../../tables/measurements.ts";
 import { fromPercentiles, shareOf, spansTail } from "../../tables/percentiles.ts";
 import type { Table } from "../../tables/table.ts";
 import type { Format } from "./formats.ts";
@@ -43,7 +49,7 @@ export function tableSamples(
   const label = labelColumn(all, columns[0]);
   const { cells, failed, rowsLeftOut, hasMore } = collect(table, columns, label, format);
   const quantities = cells.map(quantitiesOf);
-  const mark = options.decimal ?? markOf(quantities.flat(), table.separator, "times");
+  const { mark, warnings } = markIn(quantities.flat(), table, format, options);
   const units = new Set<TimeUnit>();
   const said = new Set(notes);
   const ms = columns.map((column, i) => {
@@ -83,8 +89,20 @@ export function tableSamples(
     units: [...units],
     columns: columns.filter(({ head }) => head !== "" || all.length > 1).map(nameOf),
     rowsLeftOut,
-    notes: [...said],
+    notes: [...said, ...warnings],
   };
+}
+
+function markIn(
+  numbers: readonly NumberCell[],
+  table: Table,
+  format: Format | null,
+  { decimal }: SampleOptions,
+): { mark: DecimalMark; warnings: string[] } {
+  const comma = numbers.some(({ digits }) => digits.includes(",")) && format?.decimalComma;
+  if (comma === "known") return { mark: "comma", warnings: [] };
+  const mark = decimal ?? (comma ? "comma" : markOf(numbers, table.separator, "times"));
+  return { mark, warnings: decimalWarnings(numbers, mark, evidenceIn(table, decimal)) };
 }
 
 /** One scan, which keeps only the cells of these columns. */

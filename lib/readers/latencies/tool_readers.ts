@@ -59,8 +59,11 @@ export function ping(text: string): Table | null | false {
   if (/\btime=[\d.,]+ ?[µμun]?s\b/.test(text)) return false;
   // Windows translates the word "time", but not "TTL".
   const reply =
-    /(?:\btime ?|(?=.*\bttl=)|(?<=\bttl=\d+ \p{L}+))[=<] ?(\d+(?:\.\d+)?) ?ms\b(?!.*DUP!)/iu;
-  return tableOf(text, [""], (line) => rowOf(reply, line.replace(/,(?=\d+ ?ms)/, ".")));
+    /(?:\btime ?|(?=.*\bttl=)|(?<=\bttl=\d+ \p{L}+))[=<] ?(\d+(?:[.,]\d+)?) ?ms\b(?!.*DUP!)/iu;
+  // Lines from several machines may mix both decimal marks, but a column is read with one.
+  const hasPoints = /[=<] ?[1-9]\d{0,2}\.\d{3} ?ms/.test(text);
+  const spelled = (line: string) => hasPoints ? line.replace(/,(?=\d+ ?ms)/, ".") : line;
+  return tableOf(text, [""], (line) => rowOf(reply, spelled(line)));
 }
 
 /** HdrHistogram's table, as text or CSV; wrk2 prints it too, in ms. */
@@ -79,9 +82,12 @@ export function spectrum(text: string): Table | null {
 /** `99%  6.40ms` (wrk), `99%  6` (ab), `99% in 0.0064 secs` (hey), `p99: 6.4`, `max,9`. */
 const LISTED =
   /^(?!\s*0%+ in )\s*(p\d+(?:\.\d+)?|\d+(?:[.,]\d+)? ?%+|min|max|median|mean|avg|std\w*|count)(?: in )?[\s:=;,]*(?<![\d.])(\d+(?:[.,]\d+)? ?\p{L}*)(?: \(.*\))?\s*$/iu;
+/** A text without such a line has no percentile, and need not be split into lines. */
+const MAY_BE_LISTED = /^[^\S\n]*(p\d|[\d.,]+ ?%|median)/im;
 
 /** Statistics, one in each line, amid any other text. The line above them is their head. */
 export function percentileList(text: string): Table | null {
+  if (!MAY_BE_LISTED.test(text)) return null;
   const lines = text.split("\n");
   const listed = lines.map((line) => rowOf(LISTED, line));
   const shares = listed.flat().map(([label = ""]) => shareOf(label)).filter((share) =>
@@ -100,11 +106,14 @@ export function percentileList(text: string): Table | null {
   // pandas names a series below its statistics.
   const head = /^Name: (.*), dtype/m.exec(text)?.[1] ?? lines[title] ?? "";
   const { unit } = headOf(head.replace(/\d\s*\p{L}+|(per |\/)\p{L}+|\w+ since/gu, ""));
-  return tableOf(text, ["percentile", unit ? `latency (${unit})` : "latency"], (line, i) => {
+  const heads = ["percentile", unit ? `latency (${unit})` : "latency"];
+  const table = tableOf(text, heads, (line, i) => {
     const rows = i > title ? listed[i] ?? [] : rowOf(WRK_STATS, line).map((row) => ["max", ...row]);
     // wrk writes m for minutes.
     return rows.map((row) => row.map((cell) => cell.replace(/(?<=\d)m$/, "min")));
   });
+  // Tools align such a list with spaces. Semicolons and tabs come from a spreadsheet.
+  return table && { ...table, impliesPoint: separator === undefined || separator === "," };
 }
 
 /** `proxyhistograms` and `tablehistograms`. A kind of request that never occurred has zeros. */

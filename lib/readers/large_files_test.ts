@@ -1,0 +1,32 @@
+import assert from "node:assert/strict";
+import { readCurveCsv } from "./curve_csv.ts";
+import { readSamples } from "./latencies/samples.ts";
+import { readZoneMatrix } from "./zone_matrix.ts";
+
+const lines = (count, line) => Array.from({ length: count }, (_, i) => `${line(i)}\n`).join("");
+/** Makes a file large at little cost. */
+const PADDING = lines(20, () => " ".repeat(100_000));
+
+Deno.test("the first rows refuse a large file of the wrong kind", () => {
+  const log = "when,user,page,ms\n" +
+    lines(11_000, (i) => `${1_700_000_000 + i},user${i % 97},/item/${i % 53},${i % 300}`) + PADDING;
+  // A reader that gets as far as the last line complains of that line instead.
+  assert.throws(() => readZoneMatrix(`${log}\0`, undefined, {}), /format is unknown/);
+  assert.throws(() => readCurveCsv(`${log}"`, "f"), /line 1: .*several metrics/);
+  assert.throws(() => readSamples(`${log}"`, "f"), /line 1: none of the columns/);
+});
+
+Deno.test("a large table may name the wanted metric late", () => {
+  const text = "time,name,value\n" +
+    lines(11_000, (i) => `${i % 1_000},cpu ${Math.floor(i / 1_000)},5`) + PADDING;
+  assert.equal(readCurveCsv(`${text}0,httpReqs,3\n1,httpReqs,4`, "f").curve, "0:3,1:4");
+  assert.equal(readCurveCsv(`${text}0,x,3\n1,x,4`, "f", { column: "x" }).curve, "0:3,1:4");
+});
+
+Deno.test("the first rows of a large matrix may end inside a grid, and before its kind", () => {
+  const text = ",a,b\n" + lines(9_997, () => "a,,8") + `,c\na,6\nc,2\n${PADDING}Round trips`;
+  assert.deepEqual(readZoneMatrix(text, undefined, {}).fields.zones, {
+    a: { b: "4", c: "3" },
+    c: { c: "1" },
+  });
+});
