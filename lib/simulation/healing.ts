@@ -128,6 +128,14 @@ export function hintsHeld(world: World) {
   });
 }
 
+/** Whether {@link hintsHeld} has any. It stops at the first, so a run can ask often. */
+export function hasHints({ machines }: World): boolean {
+  return runningOf(machines).some((machine) =>
+    (machine.replica.hintCounts.length > 0 || machine.disk.hintCounts().length > 0) &&
+    !isRemoved(machine)
+  );
+}
+
 /** Orphaned replicas: copies of keys, without hints, on nodes that do not own the keys. */
 export function orphanedReplicas(world: World): { readonly node: string; readonly key: string }[] {
   const { ring } = world;

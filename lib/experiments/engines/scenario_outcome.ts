@@ -1,7 +1,7 @@
 /** Runs a scenario on a point's engine: in the simulator, or on real processes. */
 import { US_PER_MS } from "../../faults/link_rules.ts";
 import { noLostWrite } from "../../simulation/checkers/no_lost_write.ts";
-import { areEqual, divergentKeys, hintsHeld, holdingsOf } from "../../simulation/healing.ts";
+import { areEqual, divergentKeys, hasHints, holdingsOf } from "../../simulation/healing.ts";
 import { Run } from "../../simulation/run.ts";
 import type { Scenario } from "../../simulation/scenario/scenario.ts";
 import type { PointContext } from "../experiment.ts";
@@ -63,12 +63,12 @@ function timeRepair(run: Run, watcher: SimulatedRecovery): Timing {
       // One key that differs is enough, so most looks compare only one.
       const last = differing.findLastIndex((key) => !areEqual(holdingsOf(simulation, key)));
       differing.length = last + 1;
-      const hasHints = hintsHeld(simulation).length > 0;
-      if (differing.length === 0 && !hasHints) {
+      const areHintsLeft = hasHints(simulation);
+      if (differing.length === 0 && !areHintsLeft) {
         differing = compareAll();
         if (differing.length === 0) return { ms: sinceUs() / US_PER_MS };
       }
-      const why = wait.whyOver(sinceUs() / US_PER_MS, hasHints, () => compareAll().length);
+      const why = wait.whyOver(sinceUs() / US_PER_MS, areHintsLeft, () => compareAll().length);
       if (why !== null) return why;
     }
     return NOT_TIMED.late;

@@ -1,5 +1,5 @@
 /** Looks at a simulated cluster for a `RecoveryTimer`. `cluster/experiments` does so for processes. */
-import { hintsHeld, holdingsOf } from "../../simulation/healing.ts";
+import { hasHints, holdingsOf } from "../../simulation/healing.ts";
 import type { Run } from "../../simulation/run.ts";
 import { hasBacklog } from "../../simulation/unfinished.ts";
 import { activeReplicasOf } from "../../simulation/world/running.ts";
@@ -60,7 +60,7 @@ export class SimulatedRecovery {
       if (isChanging(simulation)) return "change";
       if (!timer.hasWantedMembers(simulation.ring)) return "refusal";
     }
-    if (hintsHeld(simulation).length > 0) return "hints";
+    if (hasHints(simulation)) return "hints";
     for (const key of timer.keys()) {
       const obstacle = timer.verify(key, holdingsOf(simulation, key));
       if (obstacle !== null) return obstacle;

@@ -31,7 +31,7 @@ function percentile(percent: number, title: string, label: string): Definition {
   const hasTooFew = (sample: Sample): boolean => {
     const ms = of(sample) * (1 - RESOLUTION);
     return sample.tally.ok < Math.round(100 * BEYOND_MIN / (100 - percent)) ||
-      areFew(sample.stretches, ({ maxMs }) => maxMs >= ms);
+      areFew(sample.periods, ({ maxMs }) => maxMs >= ms);
   };
   return { title, label, about: label, of, overTime: "value", hasTooFew };
 }
@@ -48,7 +48,7 @@ const DEFINITIONS = {
     about: "% of the operations that succeeded",
     of: ({ tally }) => 100 * tally.ok / tally.attempted,
     total: ({ tally }) => tally.attempted,
-    hasTooFew: ({ stretches }) => areFew(stretches, ({ failed }) => failed > 0),
+    hasTooFew: ({ periods }) => areFew(periods, ({ failed }) => failed > 0),
     overTime: "value",
   },
   mean: {
@@ -56,7 +56,7 @@ const DEFINITIONS = {
     label: "mean, ms",
     about: "mean latency of these, ms",
     of: ({ tally }) => tally.latency.meanMs ?? NaN,
-    hasTooFew: ({ tally, stretches }) => hasHeavyTail(tally.latency, stretches, 1 / 2),
+    hasTooFew: ({ tally, periods }) => hasHeavyTail(tally.latency, periods, 1 / 2),
     overTime: "value",
   },
   p50: percentile(50, "Median latency", "median, ms"),
@@ -68,7 +68,7 @@ const DEFINITIONS = {
     about: "% of successful gets that missed a write acknowledged before they began",
     of: ({ counts }) => 100 * counts.staleReads / counts.reads,
     total: ({ counts }) => counts.reads,
-    hasTooFew: ({ stretches }) => areFew(stretches, ({ stale }) => stale > 0),
+    hasTooFew: ({ periods }) => areFew(periods, ({ stale }) => stale > 0),
     overTime: "value",
   },
   lost: {
@@ -148,7 +148,7 @@ const DEFINITIONS = {
     label: "standard deviation, ms",
     about: "standard deviation, ms",
     of: ({ tally }) => tally.latency.sdMs ?? NaN,
-    hasTooFew: ({ tally, stretches }) => hasHeavyTail(tally.latency, stretches, 1 / 4),
+    hasTooFew: ({ tally, periods }) => hasHeavyTail(tally.latency, periods, 1 / 4),
     overTime: "value",
   },
   recoverMs: {

@@ -5,7 +5,7 @@ import { US_PER_MS } from "../../faults/link_rules.ts";
 import type { History, Operation } from "../../simulation/workload/history.ts";
 import type { ScenarioOutcome } from "../engines/live_scenario.ts";
 import { Tally } from "../workload/tally.ts";
-import { type Stretch, stretchesOf } from "./evidence.ts";
+import { type Period, periodsOf } from "./evidence.ts";
 import { whyEmpty } from "./timing.ts";
 import { workBetween } from "./work.ts";
 import { quantileOf } from "../../stats/intervals.ts";
@@ -26,7 +26,7 @@ export interface Sample {
   readonly spanSeconds?: number;
   readonly tally: Tally;
   /** Of whole runs under recurring faults; otherwise empty. */
-  readonly stretches: Stretch[];
+  readonly periods: Period[];
   readonly whyEmpty: Set<string>;
   readonly counts: Record<
     | "runs"
@@ -111,10 +111,10 @@ export class MeasuredRun {
       if (this.stale.has(each.id)) counts.staleReads++;
     }
     if (span !== undefined) {
-      return { tally, counts, stretches: [], whyEmpty: new Set(), spanSeconds: seconds };
+      return { tally, counts, periods: [], whyEmpty: new Set(), spanSeconds: seconds };
     }
-    const stretches = stretchesOf(scenario, this.operations.filter(isOfKind), this.stale);
-    return { tally, counts, stretches, whyEmpty: new Set(whyEmpty(convergence, recovery)) };
+    const periods = periodsOf(scenario, this.operations.filter(isOfKind), this.stale);
+    return { tally, counts, periods, whyEmpty: new Set(whyEmpty(convergence, recovery)) };
   }
 
   /** The checker counts copies, but whole puts where the faults excuse a loss. That is a loss all the same. */

@@ -13,10 +13,10 @@ class Pool {
   /** The pool keeps the sample, and may change it. */
   add(sample: Sample): void {
     this.runs.push(new Map(FIGURE_NAMES.map((name) => [name, valueOf(name, sample)])));
-    const { tally, counts, stretches, whyEmpty } = this.total ??= sample;
+    const { tally, counts, periods, whyEmpty } = this.total ??= sample;
     if (this.total === sample) return;
     tally.add(sample.tally);
-    for (const stretch of sample.stretches) stretches.push(stretch);
+    for (const period of sample.periods) periods.push(period);
     for (const why of sample.whyEmpty) whyEmpty.add(why);
     for (const name of Object.keys(counts) as (keyof typeof counts)[]) {
       counts[name] += sample.counts[name];
@@ -56,8 +56,8 @@ class Pool {
     }
     // Runs that have all missed a rare event agree with each other, but do not rule it out.
     const least = shareOf(total * (measured / 100), total);
-    // One more outage could take a whole stretch. The rarer outcome is the one that comes in lumps.
-    const outage = 100 / (this.sample.stretches.length || total);
+    // One more outage could take a whole period. The rarer outcome is the one that comes in lumps.
+    const outage = 100 / (this.sample.periods.length || total);
     const [from, to] = measured > 50
       ? [100 - upperEnd(100 - measured, half, outage), high]
       : [low, upperEnd(measured, half, outage)];
