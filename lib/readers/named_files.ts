@@ -28,9 +28,18 @@ export function readFiles(fields: Fields): Files {
 
 /** The readers' warnings, each with the path of its file. */
 export function fileWarnings(files: Files): string[] {
-  return [...files].flatMap(([path, { about }]) =>
-    splitAbout(about).warnings.map((warning) => `${path}: ${warning}`)
+  return [...files].flatMap(([path, file]) =>
+    [...splitAbout(file.about).warnings, ...outdatedWarnings(file)]
+      .map((warning) => `${path}: ${warning}`)
   );
+}
+
+/** A saved question lacks the text of its YCSB file, so an earlier release's reading cannot be redone. */
+function outdatedWarnings({ about, fields }: FileFields): string[] {
+  if (!about.startsWith("Read a YCSB workload") || fields?.coreWorkload !== undefined) return [];
+  return [
+    "an earlier release read this file, and its keys and target differ from YCSB's. Remove its entry from `files`, so that it is read again",
+  ];
 }
 
 export function withoutWarnings(files: Files): Files {

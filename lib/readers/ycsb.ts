@@ -1,6 +1,7 @@
 /** A YCSB core workload as a scenario's workload. The defaults are those of YCSB's CoreWorkload. */
 import { VALUE_BYTES_MAX } from "../dynamo/types/config.ts";
 import { formatShare, listed, plural } from "../text/format.ts";
+import { firstPart } from "../tables/first_part.ts";
 import { LineError } from "../tables/measurements.ts";
 import { plainText } from "../tables/table.ts";
 import { type FileFields, leftOut } from "./file_fields.ts";
@@ -70,13 +71,14 @@ class Properties {
 
 /** Throws {@link LineError} or {@link RangeError}. */
 export function readYcsb(text: string): FileFields {
-  const file = new Properties(plainText(text));
-  if (![...file.unread].some((name) => CORE_PROPERTY.test(name))) {
+  const { unread } = new Properties(plainText(firstPart(text) ?? text));
+  if (![...unread].some((name) => CORE_PROPERTY.test(name))) {
     throw new RangeError(
       "the format is unknown: a YCSB workload has lines such as " +
         "recordcount=1000 and readproportion=0.5",
     );
   }
+  const file = new Properties(plainText(text));
   if (!/^(|core|(.*\.)?CoreWorkload)$/.test(file.text("workload", ""))) {
     file.refuse("workload", "site.ycsb.workloads.CoreWorkload, as in YCSB's workloads A to F");
   }

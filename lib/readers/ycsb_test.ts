@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { fileWarnings } from "./named_files.ts";
 import { readYcsb } from "./ycsb.ts";
 
 const read = (...lines: string[]) =>
@@ -58,4 +59,11 @@ Deno.test("YCSB: refusals name the cause", () => {
   assert.throws(() => read("workload=TimeSeriesWorkload"), /CoreWorkload/);
   assert.throws(() => read("requestdistribution=sequential"), /latest or hotspot/);
   assert.throws(() => read("readproportion=0", "updateproportion=0"), /no operation remains/);
+});
+
+Deno.test("YCSB: a reading that an earlier release saved gets a warning", () => {
+  const read = readYcsb("recordcount=10");
+  const { coreWorkload: _, ...fields } = read.fields;
+  const warnings = fileWarnings(new Map([["new", read], ["old", { ...read, fields }]]));
+  assert.match(warnings.join("\n"), /^old: an earlier release.*$/);
 });

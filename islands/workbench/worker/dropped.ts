@@ -4,7 +4,6 @@ import type { FileField } from "../../../lib/readers/named_files.ts";
 import { readTrace } from "../../../lib/readers/trace.ts";
 import { readYcsb } from "../../../lib/readers/ycsb.ts";
 import { readZoneMatrix } from "../../../lib/readers/zone_matrix.ts";
-import { firstPart } from "../../../lib/tables/first_part.ts";
 import { DECIMAL_MARKS, LineError } from "../../../lib/tables/measurements.ts";
 import type { CurveOptions } from "../../../lib/readers/curve_csv.ts";
 import { readChosenFile } from "../../../lib/file_text.ts";
@@ -43,7 +42,7 @@ export async function readDropped(
   const { text } = read;
   if (/^\s*\{/.test(text)) return { json: text };
   const readers: [FileField, string, () => FileFields][] = [
-    ["ycsb", "a YCSB workload", () => readWorkload(text)],
+    ["ycsb", "a YCSB workload", () => readYcsb(text)],
     ["trace", "a trace", () => readTrace(text, options)],
     ["zones", "a matrix", () => readZoneMatrix(text, options.zonesAre, options)],
   ];
@@ -62,13 +61,6 @@ export async function readDropped(
     error:
       `Cannot read '${file.name}': it is no YCSB workload (lines such as recordcount=1000), no trace (columns time, key and operation), no matrix of latencies between zones, and no question in JSON`,
   };
-}
-
-/** Every dropped file is tried as a workload, so the first part of a large one must pass first. */
-function readWorkload(text: string): FileFields {
-  const first = firstPart(text);
-  if (first !== null) readYcsb(first);
-  return readYcsb(text);
 }
 
 function withChosenZones(
