@@ -11,7 +11,14 @@ async function example(name, point) {
   const path = join(PROJECT, "examples", `${name}.json`);
   assert.ok(Deno.readTextFileSync(path).trim().split("\n").length <= 15, name);
   const prepared = preparePlan({ ...await sourceOf(path, {}), given: {} });
-  return (await runPoint(prepared, point, "1", new AbortController().signal)).series.all[0];
+  const { series, warnings = [] } = await runPoint(
+    prepared,
+    point,
+    "1",
+    new AbortController().signal,
+  );
+  assert.deepEqual(warnings, [], name);
+  return series.all[0];
 }
 
 Deno.test("the examples agree with the models of docs/questions.md", async () => {
@@ -28,6 +35,8 @@ Deno.test("the examples agree with the models of docs/questions.md", async () =>
   near((await example("saturation", 5)).throughput, 750, 0.02);
   near((await example("regions", 3)).p50, 150, 0.002);
   near((await example("ycsb", 1)).throughput, 16_000 / (0.95 * 2.05 + 0.05 * 16.05), 0.02);
+  near((await example("replace", 1)).recoverMs, 1_000 * 250 * 4_300 / 50_000, 0.1);
+  near((await example("slow-node", 3)).p99, 7.96, 0.04);
 });
 
 Deno.test("a report's directory repeats its run without the files, and replaces none of the user's", async () => {
