@@ -40,3 +40,20 @@ Deno.test("real processes have zones, recurring faults and work, and a stall is 
   );
   assert.notEqual(whySpoiled(lags, "times"), null, JSON.stringify(lags));
 });
+
+Deno.test("on real processes too, a refill takes the time that its bytes need", async () => {
+  const scenario = parseScenario({
+    nodes: 2,
+    config: { n: 2, r: 1, w: 2 },
+    network: { bytesPerSecond: 20_000 },
+    workload: { preload: true, keys: 20, valueBytes: 3_000, startMs: 1_000, operations: 1 },
+    faults: [{ kind: "wipe", node: "n2", atMs: 3_000, downMs: 1 }],
+    endWhenIdle: false,
+    durationMs: 3_500,
+  });
+  const context = { signal: new AbortController().signal, onProgress: () => {} };
+  const outcome = await scenarioRunner(() => {})(scenario, context, "all");
+  const row = figuresOf(new MeasuredRun(outcome).sample("all"));
+  // Twenty values of 4,000 bytes in base64 need four seconds, of which a look may hide a part.
+  assert.ok(row.recoverMs > 3_000, JSON.stringify(row));
+});

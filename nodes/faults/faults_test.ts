@@ -285,3 +285,21 @@ Deno.test("faults: a disk can fail stores only, or be full and store nothing", a
   await store.load("a", "0");
   deepEqual(done, ["load a"]);
 });
+
+Deno.test("faults: a node's calls and answers to one peer share its bandwidth", async () => {
+  using _delays = virtualDelays();
+  const { faults, caller, sent } = new Bench();
+  faults.set(read({ bytesPerSecond: 1_000 }));
+  const listener = new FaultyListener("n1", faults, (_, __, answer) => answer(STORED.reply), 1);
+  const startMs = performance.now();
+  const answeredMs = (peer) =>
+    new Promise((resolve) =>
+      listener.handle(peer, GET, () => resolve(Math.round(performance.now() - startMs)))
+    );
+  const [callMs, answerMs] = [GET, STORED.reply].map((each) => JSON.stringify(each).length);
+  const other = answeredMs("n3");
+  caller.call("n2", GET, 1_000, () => {});
+  equal(sent.length, 0);
+  deepEqual(await Promise.all([other, answeredMs("n2")]), [answerMs, callMs + answerMs]);
+  equal(sent.length, 1);
+});
