@@ -214,7 +214,7 @@ export class RunDriver implements Driver {
         client,
         clients.draw(world, client, world.now, this.hasRoomFor(2)),
       );
-    }
+    } else clients.skip();
     // The room that updates have reserved becomes free again if their gets fail.
     if (clients.isOpenLoop && clients.hasRoomFor(1, history)) this.think(world, client, world.now);
   }

@@ -114,6 +114,11 @@ export class Clients {
     return putsAnyway ? { ...planned, putsAnyway } : planned;
   }
 
+  /** Call it in place of {@link draw} if the workload has no room for a client's operation. */
+  skip(): void {
+    this.mix.skip();
+  }
+
   /** Call it when an operation has ended, and does not fail over. A new key may be waiting for that. */
   ended({ key }: Operation): void {
     this.demand?.ended(key);

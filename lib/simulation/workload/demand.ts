@@ -70,6 +70,11 @@ export class Demand {
     return { act, key: isInsert ? chooser.insert() : chooser.next(random) };
   }
 
+  /** A client's turn has passed without an operation. A row that was due at this time is left out. */
+  skip(): void {
+    if (this.rowsSent < this.rowsAwaited && !this.isExhausted) this.rowsSent++;
+  }
+
   ended(key: string): void {
     if (this.chooser instanceof YcsbKeys) this.chooser.ended(key);
   }
@@ -103,7 +108,11 @@ function chooserOf(workload: MixedWorkload): KeyChooser | undefined {
 
 /** A rate also counts the put of an update, and the get that reads a put back. */
 function operationsPerAct({ acts, trace, readBack = 0 }: MixedWorkload): number {
-  if (trace !== undefined) return operationsIn(trace) / rowsOf(trace).length;
+  if (trace !== undefined) {
+    const rows = rowsOf(trace);
+    const puts = rows.filter(({ act }) => ACTS_WITH_VALUE.includes(act)).length;
+    return (operationsIn(trace) + readBack * puts) / rows.length;
+  }
   const puts = weightOf(ACTS.filter((act) => ACTS_WITH_VALUE.includes(act)), acts);
   return 1 + (acts.update + readBack * puts) / weightOf(ACTS, acts);
 }

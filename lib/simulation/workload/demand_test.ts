@@ -107,3 +107,18 @@ Deno.test("a load that contradicts itself is refused, and one without effect is 
   assert.deepEqual(unused({ pattern: "uniform", skew: 2 }), ["workload.skew"]);
   assert.deepEqual(unused({ trace: { rows: "0 get a" }, keys: 5 }), ["workload.keys"]);
 });
+
+Deno.test("a trace's load ends, although a row found no room and an update then failed", () => {
+  const workload = { operations: 2, trace: { rows: "0 update k\n1000 get k" } };
+  const faults = [{ kind: "loss", probability: 1, atMs: 0, forMs: 100 }];
+  const run = Run.start(parseScenario({ nodes: 3, workload, faults }));
+  while (run.driver.phase === "safety") run.step();
+  assert.equal(run.driver.healedAt, run.driver.history.get(1).endedAt);
+});
+
+Deno.test("the rate of a trace counts the gets that read its puts back", () => {
+  const trace = { rows: Array(600).fill("0 put k").join("\n") };
+  const { operations } = historyOf({ workload: { rate: 100, readBack: 1, trace } });
+  const seconds = operations.at(-1).startedAt / 1e6;
+  assert.ok(Math.abs(seconds - 6) < 1, `${seconds}`);
+});
