@@ -25,6 +25,7 @@ export const COMPUTING: readonly string[] = [
   "tests/course/lesson_pictures_test.ts",
   "tests/course/lesson_player_test.ts",
   "tests/docs/lab_long_test.ts",
+  "tests/laws/",
   "tests/package/packed_files_long_test.ts",
   "tests/project/",
   "tests/released/experiments_long_test.ts",
@@ -83,6 +84,7 @@ export const LONGEST: readonly string[] = [
   "tests/project/plain_deno_test_long_test.ts",
   "cli/simulate_long_test.ts",
   "tests/simulator/overload_recovery_long_test.ts",
+  "tests/laws/laws_long_test.ts",
   // Unit tests that wait, and then those that compute.
   "nodes/rpc/",
   "nodes/rest/",

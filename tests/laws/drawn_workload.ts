@@ -4,7 +4,7 @@ import { readYcsb } from "../../lib/readers/ycsb.ts";
 import { ACTS, ACTS_WITH_VALUE } from "../../lib/simulation/workload/workload_plan.ts";
 import type { Dice, Json } from "./dice.ts";
 
-export interface Load {
+interface Load {
   readonly workload: Json;
   /** About how long the load takes, so that faults can meet it. */
   readonly lastsMs: number;
@@ -81,6 +81,7 @@ function drawKeys(dice: Dice): Json {
     keys: dice.oneOf(3, 10, 40),
     ...dice.someOf(0.4, { pattern: KEY_PATTERNS }),
     ...dice.someOf(0.15, { skew: [0.5, 2], hotKeys: [1, 2], hotShare: [0.5], inserts: [0.1, 1] }),
+    ...dice.chance(0.1) && { coreWorkload: true, ...dice.someOf(0.5, { insertRoom: [1, 4] }) },
   };
 }
 

@@ -1,0 +1,70 @@
+/** Asks a question as the command does, and keeps what was published beside what the clients saw. */
+import type { Row } from "../../lib/experiments/experiment.ts";
+import { preparePlan } from "../../lib/experiments/prepare.ts";
+import { readDefinition } from "../../lib/experiments/questions/definition.ts";
+import { runPoint } from "../../lib/experiments/runner.ts";
+import type { Scenario } from "../../lib/simulation/scenario/scenario.ts";
+import type { Question } from "./drawn_question.ts";
+import { type Replay, replay } from "./replay.ts";
+
+export interface Answer {
+  readonly question: Question;
+  readonly seed: number;
+  /** The question's scenario with its defaults. */
+  readonly scenario: Scenario;
+  /** A row for each kind of operation that was measured, and one for `all`. */
+  readonly rows: readonly Row[];
+  readonly warnings: readonly string[];
+  /** The runs behind the rows. They are simulated again at the first call. */
+  replays(): readonly Replay[];
+}
+
+export type Ask = (question: Question, seed: number) => Promise<Answer>;
+
+export function scenarioOf(question: Question, seed = 1): Scenario {
+  return readDefinition(question).scenario({}, seed);
+}
+
+export async function answerOf(question: Question, seed: number): Promise<Answer> {
+  const definition = JSON.stringify(question);
+  const prepared = preparePlan({ experiment: "own", definition, given: {} });
+  let firstSeed = NaN;
+  const run: typeof prepared.run = (index, context) => {
+    firstSeed = context.seed;
+    return prepared.run(index, context);
+  };
+  const point = await runPoint({ ...prepared, run }, 0, `${seed}`, new AbortController().signal);
+  const seeds = Array.from({ length: Number(question.runs ?? 1) }, (_, i) => firstSeed + i);
+  let replays: Replay[] | undefined;
+  return {
+    question,
+    seed,
+    scenario: scenarioOf(question),
+    rows: [...point.rows, ...point.series?.all ?? []],
+    warnings: point.warnings ?? [],
+    replays: () => replays ??= seeds.map((each) => replay(scenarioOf(question, each))),
+  };
+}
+
+/** Several laws ask the same question, which then runs once. */
+export function remembering(ask: Ask): Ask {
+  const answers = new Map<string, Promise<Answer>>();
+  return (question, seed) => {
+    const key = JSON.stringify([question, seed]);
+    if (!answers.has(key)) answers.set(key, ask(question, seed));
+    return answers.get(key) as Promise<Answer>;
+  };
+}
+
+/** NaN if the figure is empty, or if there is no row for this kind of operation. */
+export function figure({ rows }: Answer, kind: string, name: string): number {
+  return Number(rows.find(({ operation }) => operation === kind)?.[name] ?? NaN);
+}
+
+export function kindsOf({ rows }: Answer): string[] {
+  return rows.map(({ operation }) => `${operation}`);
+}
+
+export function warnsOf({ warnings }: Answer, subject: string): boolean {
+  return warnings.some((warning) => warning.includes(subject));
+}

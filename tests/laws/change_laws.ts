@@ -1,0 +1,93 @@
+/** Laws that ask a changed question too, and know how the two answers must relate. */
+import { FIGURE_NAMES } from "../../lib/experiments/figures/figures.ts";
+import { parseLegs } from "../../lib/random/latency.ts";
+import type { Scenario } from "../../lib/simulation/scenario/scenario.ts";
+import type { MixedWorkload } from "../../lib/simulation/workload/workload_plan.ts";
+import { type Answer, figure, kindsOf } from "./answer.ts";
+import type { Json } from "./dice.ts";
+import type { Question } from "./drawn_question.ts";
+import { type Law, near } from "./law.ts";
+import { doubled, doubledLegs, longer } from "./specs.ts";
+
+const MICROSECOND_MS = 0.001;
+const LATENCIES: readonly string[] = ["mean", "sd", "p50", "p99", "p999"];
+/** `convergeMs` is timed to this share, and no figure is held to less. */
+const PRECISION = 0.01;
+/** Each delay is rounded to a microsecond, and an operation has up to ten of them in a row. */
+const ROUNDED_MS = 10 * MICROSECOND_MS;
+
+export const microsecond: Law = {
+  name: "a microsecond more of think time moves no figure",
+  domain: "a mix that neither a rate nor a trace paces",
+  isStatistical: true,
+  appliesTo: ({ workload }) => workload.kind === "mix" && !workload.rate && !workload.trace,
+  async claims(answer, ask) {
+    const { question, scenario, seed } = answer;
+    const { think, clients } = scenario.workload as MixedWorkload;
+    const workload = { ...question.workload, think: longer(think, MICROSECOND_MS) };
+    const later = await ask({ ...question, workload }, seed);
+    return FIGURE_NAMES.map((name) => {
+      // The microsecond itself lowers a high throughput, so this compares the time for each operation.
+      const of = (each: Answer): number =>
+        name === "throughput"
+          ? 1_000 * clients / (figure(each, "all", name) || NaN)
+          : figure(each, "all", name);
+      return near(`all ${name}`, of(later), of(answer), PRECISION * of(answer) + ROUNDED_MS);
+    });
+  },
+};
+
+export const doubling: Law = {
+  name: "doubling all times doubles the latencies, halves the throughput, and keeps the shares",
+  domain: "a mix without a trace, faults, capacity, bandwidth, hedging or background work",
+  isStatistical: true,
+  appliesTo: ({ workload, faults, capacity, network, config }) =>
+    workload.kind === "mix" && !workload.trace && faults.length === 0 && !capacity &&
+    !network.bytesPerSecond && !config.sloppy && config.readFanout === "all" &&
+    !config.gossipIntervalMs && !config.antiEntropyIntervalMs && !config.scrubIntervalMs &&
+    !config.reapIntervalMs,
+  async claims(answer, ask) {
+    const slower = await ask(atHalfSpeed(answer.question, answer.scenario), answer.seed);
+    return kindsOf(answer).flatMap((kind) =>
+      [...LATENCIES, "throughput", "served", "stale", "messages"].map((name) => {
+        const factor = LATENCIES.includes(name) ? 2 : name === "throughput" ? 0.5 : 1;
+        const expected = factor * figure(answer, kind, name);
+        const slack = PRECISION * expected + ROUNDED_MS;
+        return near(`${kind} ${name}`, figure(slower, kind, name), expected, slack);
+      })
+    );
+  },
+};
+
+function atHalfSpeed(question: Question, scenario: Scenario): Question {
+  const { config, network: { latency, clients, zones }, disk } = scenario;
+  const workload = scenario.workload as MixedWorkload;
+  return {
+    ...withDoubledMs(question),
+    config: withDoubledMs(config),
+    network: {
+      latency: doubledLegs(parseLegs(latency)),
+      clients: doubled(clients),
+      ...zones && { zones: mapValues(zones, (row) => mapValues(row, doubled)) },
+    },
+    nodes: scenario.nodes,
+    disk: mapValues(disk, doubled),
+    workload: {
+      ...withDoubledMs(workload),
+      think: doubled(workload.think),
+      options: workload.options.map(withDoubledMs),
+      ...workload.rate && { rate: workload.rate / 2 },
+    },
+  };
+}
+
+function withDoubledMs(fields: object): Json {
+  const entries = Object.entries(fields);
+  return Object.fromEntries(
+    entries.map(([name, value]) => [name, name.endsWith("Ms") ? 2 * value : value]),
+  );
+}
+
+function mapValues<T>(fields: Readonly<Record<string, T>>, map: (value: T) => unknown): Json {
+  return Object.fromEntries(Object.entries(fields).map(([name, value]) => [name, map(value)]));
+}

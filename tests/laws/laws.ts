@@ -1,0 +1,36 @@
+/** All laws that drawn questions are held against. A new one also needs a case in `laws_test.ts`. */
+import { doubling, microsecond } from "./change_laws.ts";
+import type { Law } from "./law.ts";
+import { agreesWithPbs, secondOpinion } from "./model_laws.ts";
+import { bytesOverLinks, refillTime, roundTrips } from "./network_laws.ts";
+import { servedRecount, staleRecount } from "./recount_laws.ts";
+import {
+  emptyHasReason,
+  kindsAddUp,
+  mishapsWarn,
+  ordered,
+  quorumsOverlap,
+  recoveryComesFirst,
+} from "./row_laws.ts";
+import { capacityLimit, littlesLaw, offeredLoad } from "./throughput_laws.ts";
+
+export const LAWS = {
+  ordered,
+  kindsAddUp,
+  emptyHasReason,
+  mishapsWarn,
+  quorumsOverlap,
+  recoveryComesFirst,
+  servedRecount,
+  staleRecount,
+  littlesLaw,
+  offeredLoad,
+  capacityLimit,
+  roundTrips,
+  bytesOverLinks,
+  refillTime,
+  microsecond,
+  doubling,
+  agreesWithPbs,
+  secondOpinion,
+} satisfies Record<string, Law>;

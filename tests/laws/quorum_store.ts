@@ -1,0 +1,175 @@
+/**
+ * A second opinion: a quorum store without faults, after docs/protocol.md and its transcripts. It
+ * imports nothing, so it shares no mistake with the product's code.
+ *
+ * A record is the set of the writes that it holds or has replaced, with a bit for each. Merging is
+ * then a union, and a get is stale if its result lacks the bit of an acknowledged write.
+ */
+
+/** The clients as one end of a link. Nodes count from 0. */
+export const CLIENT = -1;
+const LOAD_MS = 0.05;
+const STORE_MS = 0.2;
+
+export interface Setup {
+  readonly nodes: number;
+  readonly n: number;
+  readonly r: number;
+  readonly w: number;
+  readonly readRepair: boolean;
+  readonly keys: number;
+  readonly operations: number;
+  readonly rate: number;
+  readonly acts: Readonly<Record<"get" | "put" | "update", number>>;
+  /** The nodes that clients ask; null for the owners of each key. */
+  readonly entries: readonly number[] | null;
+  /** The latency of a link: a constant, `uniform(min,max)` or `exp(rate)`. */
+  spec(from: number, to: number): string;
+}
+
+interface Key {
+  readonly owners: readonly number[];
+  /** By node: its record, and when the changes of that record that have begun will be done. */
+  readonly copies: { record: bigint; freeAtMs: number }[];
+  writes: bigint;
+  acknowledged: bigint;
+}
+
+type Done = (record: bigint) => void;
+
+export class QuorumStore {
+  readonly latenciesMs: Record<"get" | "put", number[]> = { get: [], put: [] };
+  staleGets = 0;
+  messages = 0;
+  private nowMs = 0;
+  /** The next event is the last. */
+  private readonly events: { atMs: number; happen: () => void }[] = [];
+
+  constructor(private readonly setup: Setup, private readonly random: () => number) {}
+
+  /** Runs until all operations are answered and the owners of each key are equal. */
+  run(): this {
+    const { nodes, n, operations } = this.setup;
+    const { get, put } = this.latenciesMs;
+    const keys = Array.from({ length: this.setup.keys }, (_, k): Key => ({
+      owners: Array.from({ length: n }, (_, i) => (k + i) % nodes),
+      copies: Array.from({ length: nodes }, () => ({ record: 0n, freeAtMs: 0 })),
+      writes: 0n,
+      acknowledged: 0n,
+    }));
+    this.arrive(keys, operations);
+    const isEqual = (key: Key) =>
+      key.owners.every((i) => key.copies[i]!.record === key.acknowledged);
+    while (get.length + put.length < operations || !keys.every(isEqual)) {
+      const { atMs, happen } = this.events.pop()!;
+      this.nowMs = atMs;
+      happen();
+    }
+    return this;
+  }
+
+  /** Acts arrive at random. An update counts as two operations, also for the rate. */
+  private arrive(keys: readonly Key[], left: number): void {
+    if (left === 0) return;
+    const { acts: { get, put, update }, rate, entries } = this.setup;
+    const key = this.pick(keys);
+    const entry = this.pick(entries ?? key.owners);
+    const drawn = this.random() * (get + put + update);
+    const isUpdate = drawn >= get + put && left > 1;
+    if (drawn < put) this.put(key, entry, 0n);
+    else this.get(key, entry, (context) => isUpdate && this.put(key, entry, context));
+    const actsPerMs = rate / 1_000 / (1 + update / (get + put + update));
+    this.after(this.draw(`exp(${actsPerMs})`), () => this.arrive(keys, left - (isUpdate ? 2 : 1)));
+  }
+
+  /** Answers with the first R replies. After all N, it repairs the owners that lack something. */
+  private get(key: Key, entry: number, done: Done): void {
+    const due = key.acknowledged;
+    this.request("get", key, entry, (coordinator, answer) => {
+      const replies = new Map<number, bigint>();
+      let merged = 0n;
+      for (const owner of key.owners) {
+        const load = (reply: Done) => this.after(LOAD_MS, () => reply(key.copies[owner]!.record));
+        this.call(coordinator, owner, load, (record) => {
+          replies.set(owner, record);
+          merged |= record;
+          if (replies.size === this.setup.r) answer(merged);
+          if (replies.size < this.setup.n || !this.setup.readRepair) return;
+          for (const node of key.owners.filter((each) => replies.get(each) !== merged)) {
+            this.call(coordinator, node, (reply) => this.merge(key, node, merged, reply), () => {});
+          }
+        });
+      }
+    }, (record) => {
+      if ((due & record) !== due) this.staleGets++;
+      done(record);
+    });
+  }
+
+  /** The coordinator sends its whole new record while it stores it, and answers after W copies. */
+  private put(key: Key, entry: number, context: bigint): void {
+    const write = 1n << key.writes++;
+    this.request("put", key, entry, (coordinator, answer) => {
+      let copies = 0;
+      const count: Done = () => ++copies === this.setup.w && answer(write);
+      this.merge(key, coordinator, context | write, count, (record) => {
+        for (const node of key.owners.filter((each) => each !== coordinator)) {
+          this.call(coordinator, node, (reply) => this.merge(key, node, record, reply), count);
+        }
+      });
+    }, () => key.acknowledged |= write);
+  }
+
+  /** A node that does not own the key forwards the request to the first owner. */
+  private request(
+    kind: "get" | "put",
+    { owners }: Key,
+    entry: number,
+    coordinate: (coordinator: number, answer: Done) => void,
+    done: Done,
+  ): void {
+    const startMs = this.nowMs;
+    const coordinator = owners.includes(entry) ? entry : owners[0]!;
+    const serve = (answer: Done) => coordinate(coordinator, answer);
+    this.call(CLIENT, entry, (answer) => this.call(entry, coordinator, serve, answer), (record) => {
+      this.latenciesMs[kind].push(this.nowMs - startMs);
+      done(record);
+    });
+  }
+
+  /** Loads, merges and stores. The changes of one key on one node wait for each other. */
+  private merge(key: Key, node: number, record: bigint, stored: Done, loaded?: Done): void {
+    const copy = key.copies[node]!;
+    copy.freeAtMs = Math.max(copy.freeAtMs, this.nowMs) + LOAD_MS + STORE_MS;
+    this.after(copy.freeAtMs - STORE_MS - this.nowMs, () => loaded?.(copy.record | record));
+    this.after(copy.freeAtMs - this.nowMs, () => stored(copy.record |= record));
+  }
+
+  private call(from: number, to: number, serve: (reply: Done) => void, done: Done): void {
+    if (from === to) return serve(done);
+    this.send(from, to, () => serve((record) => this.send(to, from, () => done(record))));
+  }
+
+  private send(from: number, to: number, receive: () => void): void {
+    this.after(this.draw(this.setup.spec(from, to)), () => {
+      if (from !== CLIENT && to !== CLIENT) this.messages++;
+      receive();
+    });
+  }
+
+  private after(ms: number, happen: () => void): void {
+    const atMs = this.nowMs + ms;
+    const place = this.events.findLastIndex((event) => event.atMs > atMs) + 1;
+    this.events.splice(place, 0, { atMs, happen });
+  }
+
+  private draw(spec: string): number {
+    const [a = NaN, b = NaN] = spec.match(/[\d.]+/g)!.map(Number);
+    if (spec.startsWith("exp")) return -Math.log(1 - this.random()) / a;
+    return spec.startsWith("uniform") ? a + (b - a) * this.random() : a;
+  }
+
+  private pick<T>(values: readonly T[]): T {
+    return values[Math.floor(this.random() * values.length)]!;
+  }
+}

@@ -1,0 +1,123 @@
+/** Laws that hold the figures of an answer against each other, and against its warnings. */
+import { FIGURE_NAMES } from "../../lib/experiments/figures/figures.ts";
+import { endOf, FAULTS } from "../../lib/faults/faults.ts";
+import { type Answer, figure, kindsOf, warnsOf } from "./answer.ts";
+import { atLeast, atMost, between, exactly, holds, type Law, meanOf, near, sumOf } from "./law.ts";
+import { isServed } from "./replay.ts";
+
+export const ordered: Law = {
+  name: "percentiles are in order, a part is at most its whole, and a figure lies in its interval",
+  domain: "every question",
+  claims: (answer) =>
+    kindsOf(answer).flatMap((kind) => {
+      const of = (name: string): number => figure(answer, kind, name);
+      const { nodes, spares } = answer.scenario;
+      return [
+        between(`${kind} p99`, of("p99"), of("p50"), of("p999")),
+        atMost(`${kind} repairBytes`, of("repairBytes"), of("bytes")),
+        between(`${kind} busiest`, of("busiest"), 1, nodes.length + spares.length),
+        ...["served", "stale", "lost"].map((name) => atMost(`${kind} ${name}`, of(name), 100)),
+        ...FIGURE_NAMES.flatMap((name) => [
+          atLeast(`the sign of ${kind} ${name}`, of(name), 0),
+          between(`${kind} ${name} in its interval`, of(name), of(`${name}Low`), of(`${name}High`)),
+        ]),
+      ];
+    }),
+};
+
+export const kindsAddUp: Law = {
+  name: "the kinds of operations add up to all",
+  domain: "every question",
+  claims(answer) {
+    const kinds = kindsOf(answer).filter((kind) => kind !== "all");
+    const sums = ["operations", "throughput"].map((name) => {
+      const sum = sumOf(kinds.map((kind) => figure(answer, kind, name)));
+      return near(`all ${name}`, figure(answer, "all", name), sum);
+    });
+    const ofOneKind = Object.entries({ stale: "get", lost: "put" }).map(([name, kind]) =>
+      exactly(`all ${name}`, figure(answer, "all", name), figure(answer, kind, name))
+    );
+    return [...sums, ...ofOneKind];
+  },
+};
+
+export const emptyHasReason: Law = {
+  name: "a figure is empty only if nothing of its kind happened, or if its row says why",
+  domain: "every question",
+  claims(answer) {
+    if (answer.rows.length === 0) {
+      return [
+        holds("a warning that nothing was measured", warnsOf(answer, "nothing was measured")),
+      ];
+    }
+    return kindsOf(answer).flatMap((kind) =>
+      FIGURE_NAMES.filter((name) => Number.isNaN(figure(answer, kind, name))).map((name) =>
+        holds(
+          `a reason for the empty ${kind} ${name}`,
+          !hasSubject(answer, kind, name) || saysWhy(answer, kind, name),
+        )
+      )
+    );
+  },
+};
+
+function saysWhy({ rows }: Answer, kind: string, name: string): boolean {
+  return rows.some(({ operation, whyEmpty }) => operation === kind && `${whyEmpty}`.includes(name));
+}
+
+/** Whether the run had what the figure describes. */
+function hasSubject(answer: Answer, kind: string, name: string): boolean {
+  const hasServed = (wanted: string): boolean =>
+    (kind === wanted || kind === "all") && figure(answer, wanted, "served") > 0;
+  if (["mean", "sd", "p50", "p99", "p999", "busiest"].includes(name)) return hasServed(kind);
+  if (name === "stale" || name === "siblings") return hasServed("get");
+  if (name === "lost") return hasServed("put");
+  return name !== "recoverMs" || answer.scenario.faults.length > 0;
+}
+
+export const mishapsWarn: Law = {
+  name: "a warning names a preload that failed, and a fault that the end of the load cut short",
+  domain: "a run with such a preload, or with such a fault that does not recur",
+  claims(answer) {
+    const runs = answer.replays();
+    const subjects = answer.scenario.faults.flatMap((fault, i) => {
+      const isCut = runs.some(({ toMs }) => endOf(fault) > toMs);
+      return isCut && fault.everyMs === undefined ? [`faults[${i}]`] : [];
+    });
+    if (runs.some(({ preload }) => !preload.every(isServed))) subjects.push("preload");
+    return subjects.map((subject) => holds(`a warning of ${subject}`, warnsOf(answer, subject)));
+  },
+};
+
+export const quorumsOverlap: Law = {
+  name: "overlapping quorums read nothing stale, and lose nothing",
+  domain: "dotted version vectors, no faults, read repair, and R + W > N in strict requests only",
+  appliesTo: ({ config, faults, order }) =>
+    config.mode === "dvv" && config.readRepair && faults.length === 0 && order === undefined,
+  claims(answer) {
+    const options = answer.replays().flatMap((run) => run.operations.map((each) => each.options));
+    const r = Math.min(...options.map(({ r }) => r));
+    const w = Math.min(...options.map(({ w }) => w));
+    if (r + w <= answer.scenario.config.n || options.some(({ sloppy }) => sloppy)) return [];
+    return ["stale", "lost"].map((name) => exactly(`all ${name}`, figure(answer, "all", name), 0));
+  },
+};
+
+/** Both times of a repair are found by looking now and then, and may be too long by this share. */
+const TIMING = 0.01;
+
+export const recoveryComesFirst: Law = {
+  name: "a cluster has recovered by the time that its copies are equal",
+  domain: "faults that neither recur nor change the members, in a run that is not ordered",
+  appliesTo: ({ faults, order }) =>
+    faults.length > 0 && order === undefined &&
+    faults.every(({ kind, everyMs }) => !everyMs && FAULTS[kind].group !== "membership"),
+  claims(answer) {
+    const afterFaultsMs = answer.replays().map(({ toMs }) => {
+      const ends = answer.scenario.faults.filter(({ atMs }) => atMs <= toMs).map(endOf);
+      return Math.max(0, toMs - Math.max(...ends));
+    });
+    const equalMs = meanOf(afterFaultsMs) + figure(answer, "all", "convergeMs");
+    return [atMost("recoverMs", figure(answer, "all", "recoverMs"), equalMs * (1 + TIMING))];
+  },
+};

@@ -1,0 +1,90 @@
+/** Laws of queues: what clients, their rate and the nodes' capacity allow as a throughput. */
+import { parseDistribution } from "../../lib/random/latency.ts";
+import type { MixedWorkload } from "../../lib/simulation/workload/workload_plan.ts";
+import { type Answer, figure } from "./answer.ts";
+import { atMost, type Law, meanOf, near, sumOf } from "./law.ts";
+import { isServed, latencyMs } from "./replay.ts";
+
+/** A run whose edges take a larger share of its time has no steady state. */
+const EDGES_MAX = 0.25;
+
+export const littlesLaw: Law = {
+  name: "clients = throughput × (mean latency + think time)",
+  domain: "a closed loop without a curve, with all served, that lasts four of its longest cycles",
+  isStatistical: true,
+  appliesTo: ({ workload }) => workload.kind === "mix" && !workload.openLoop && !workload.curve,
+  claims(answer) {
+    const workload = answer.scenario.workload as MixedWorkload;
+    const { clients } = workload;
+    const edges = shareOfEdges(answer, thinkMs(workload));
+    if (figure(answer, "all", "served") < 100 || !(edges <= EDGES_MAX)) return [];
+    const cycleMs = figure(answer, "all", "mean") +
+      thinkMs(workload) / operationsPerPause(workload);
+    const busy = figure(answer, "all", "throughput") * cycleMs / 1_000;
+    return [near("throughput × cycle", busy, clients, clients * edges)];
+  },
+};
+
+export const offeredLoad: Law = {
+  name:
+    "the throughput is at most the offered load, and equal to it in a steady run with all served",
+  domain: "an open loop with a rate or a think time",
+  isStatistical: true,
+  appliesTo: ({ workload }) =>
+    workload.kind === "mix" && workload.openLoop === true &&
+    (workload.rate !== undefined || workload.trace === undefined),
+  claims(answer) {
+    const workload = answer.scenario.workload as MixedWorkload;
+    const { clients, curve, rate } = workload;
+    const offered = rate ?? 1_000 * clients * operationsPerPause(workload) / thinkMs(workload);
+    const throughput = figure(answer, "all", "throughput");
+    // Each client may have one act more in the measured time than its mean rate gives.
+    const extra = clients * operationsPerPause(workload) / figure(answer, "all", "operations");
+    const edges = shareOfEdges(answer, thinkMs(workload));
+    const isSteady = !curve && figure(answer, "all", "served") === 100 && edges <= EDGES_MAX;
+    return [
+      atMost("throughput", throughput, offered * (1 + extra)),
+      ...isSteady
+        ? [near("steady throughput", throughput, offered, offered * (edges + extra))]
+        : [],
+    ];
+  },
+};
+
+export const capacityLimit: Law = {
+  name: "the throughput needs no more steps than the nodes can take",
+  domain: "nodes with a capacity",
+  isStatistical: true,
+  appliesTo: ({ capacity }) => capacity !== undefined,
+  claims(answer) {
+    const { nodes, spares, capacity } = answer.scenario;
+    const served = answer.replays().flatMap(({ measured }) => measured).filter(isServed);
+    // The coordinator takes the request and its disk's answer. Each other replica that answered
+    // adds three steps: the call, its own disk's answer, and the reply.
+    const steps = meanOf(served.map(({ last }) => 2 + 3 * (last.acks.length - 1)));
+    const stepsMax = (nodes.length + spares.length) * (capacity?.stepsPerSecond ?? NaN);
+    return [atMost("throughput", figure(answer, "all", "throughput"), stepsMax / steps)];
+  },
+};
+
+function thinkMs({ think }: MixedWorkload): number {
+  return parseDistribution(think).mean();
+}
+
+/** No pause comes before the put of an update, or before the get that reads a put back. */
+function operationsPerPause({ acts, readBack = 0 }: MixedWorkload): number {
+  const puts = acts.put + acts["put-with-context"] + acts.update;
+  return 1 + (acts.update + readBack * puts) / sumOf(Object.values(acts));
+}
+
+/** A client may be out of step for one cycle as a run begins or ends. Returns that share of the time. */
+function shareOfEdges(answer: Answer, pauseMs: number): number {
+  const shares = answer.replays().map(({ operations, measured, fromMs }) => {
+    const ofWarmUp = operations.filter(({ endedAt }) => endedAt / 1_000 > fromMs)
+      .map((each) => ({ first: each, last: each }));
+    const longestMs = Math.max(...[...ofWarmUp, ...measured].map(latencyMs));
+    const lastStartMs = Math.max(...measured.map(({ first }) => first.startedAt / 1_000));
+    return (longestMs + pauseMs) / (lastStartMs - fromMs);
+  });
+  return Math.max(...shares);
+}
