@@ -3,8 +3,9 @@
  *
  * Usually each operation is one piece of evidence. Under recurring faults it is not: a thousand requests
  * that fail in one outage tell no more than that there was one outage. Nor does the number of crashes
- * tell, as it may take two at once to fail a request. So such a run is cut into *periods* that are as
- * long as a fault, and each period is one piece.
+ * tell, as it may take two at once to fail a request. Likewise, the requests that meet one long queue
+ * are slow together. So such a run is cut into *periods* that are as long as a fault, or as the longest
+ * wait, and each period is one piece.
  */
 import { endOf } from "../../faults/faults.ts";
 import { US_PER_MS, usOf } from "../../faults/link_rules.ts";
@@ -14,62 +15,78 @@ import type { Operation } from "../../simulation/workload/history.ts";
 import type { LatencyRecorder } from "../../stats/histogram.ts";
 import { BEYOND_MIN } from "../report/estimates.ts";
 
-/** Of the operations that began in one period. The times are those of the successful ones. */
-export interface Period {
-  ok: number;
-  failed: number;
-  stale: number;
-  sumMs: number;
-  maxMs: number;
+export interface Evidence {
+  readonly faultsRecur: boolean;
+  /** The periods in which an operation began. Empty if the operations are independent. */
+  readonly periods: Period[];
 }
 
-/** An outage usually touches two periods. */
-const PERIODS_MIN = 2 * BEYOND_MIN;
-/** So many periods without an effect show that it takes less than 0.4% of the time. */
+/** Counts of the operations that began in one period, and the times of the successful ones. */
+interface Period {
+  readonly ok: number;
+  readonly failed: number;
+  readonly stale: number;
+  readonly sumMs: number;
+  readonly maxMs: number;
+}
+
+/** So many periods without an outage show that outages take less than 0.4% of the time. */
 const CALM_PERIODS_MIN = 1_000;
-/** Latencies are recorded to this share of their size, so a smaller spread tells nothing of a tail. */
+/** Latencies are recorded to this share of their size. */
 export const RESOLUTION = 0.001;
 
-/** Empty if no fault recurs. Periodes without operations are left out. */
-export function periodsOf(
-  { faults }: Scenario,
+export function evidenceOf(
+  scenario: Scenario,
   operations: readonly Operation[],
   stale: ReadonlySet<number | undefined>,
-): Period[] {
-  const lengths = faults.filter(recurs).map((fault) => usOf(endOf(fault) - fault.atMs));
-  if (lengths.length === 0) return [];
-  const lengthUs = Math.max(US_PER_MS, ...lengths);
+): Evidence {
+  const faultsUs = scenario.faults.filter(recurs).map((fault) => usOf(endOf(fault) - fault.atMs));
+  const faultsRecur = faultsUs.length > 0;
+  if (!faultsRecur && !hasQueues(scenario)) return { faultsRecur, periods: [] };
+  const waitUs = hasQueues(scenario) ? usOf(periodOf(operations, stale).maxMs) : 0;
+  const lengthUs = Math.max(US_PER_MS, waitUs, ...faultsUs);
   const groups = Map.groupBy(operations, ({ startedAt }) => Math.floor(startedAt / lengthUs));
-  return [...groups.values()].map((group) => {
-    const times = group.filter(({ outcome }) => outcome === "ok")
-      .map(({ startedAt, endedAt }) => (endedAt - startedAt) / US_PER_MS);
-    return {
-      ok: times.length,
-      failed: group.length - times.length,
-      stale: group.filter(({ id }) => stale.has(id)).length,
-      sumMs: sumOf(times),
-      maxMs: times.reduce((most, ms) => Math.max(most, ms), 0),
-    };
-  });
+  return { faultsRecur, periods: [...groups.values()].map((group) => periodOf(group, stale)) };
 }
 
-/** Whether faults recur, and too few periods show an effect to tell how often it comes. */
-export function areFew(
-  periods: readonly Period[],
+function hasQueues({ capacity, network, faults }: Scenario): boolean {
+  return capacity !== undefined || network.bytesPerSecond !== undefined ||
+    faults.some(({ kind }) => kind === "slow-node" || kind === "bandwidth");
+}
+
+function periodOf(
+  operations: readonly Operation[],
+  stale: ReadonlySet<number | undefined>,
+): Period {
+  const times = operations.filter(({ outcome }) => outcome === "ok")
+    .map(({ startedAt, endedAt }) => (endedAt - startedAt) / US_PER_MS);
+  return {
+    ok: times.length,
+    failed: operations.length - times.length,
+    stale: operations.filter(({ id }) => stale.has(id)).length,
+    sumMs: sumOf(times),
+    maxMs: times.reduce((most, ms) => Math.max(most, ms), 0),
+  };
+}
+
+/** Whether too few periods show an effect to tell how often it comes. */
+export function isRare(
+  { faultsRecur, periods }: Evidence,
   shows: (period: Period) => boolean,
 ): boolean {
   const showing = periods.filter(shows).length;
-  if (showing > 0) return showing < PERIODS_MIN;
-  return periods.length > 0 && periods.length < CALM_PERIODS_MIN;
+  if (showing === 0) return faultsRecur && periods.length < CALM_PERIODS_MIN;
+  // An outage usually touches two periods. A queue that is long most of the time is no rare event.
+  return showing < (faultsRecur ? 2 * BEYOND_MIN : Math.min(BEYOND_MIN, periods.length / 2));
 }
 
 /**
- * Whether the few slowest operations, or periods, make up more than `share` of the variance. Then the
+ * Whether the few slowest operations or periods make up more than `share` of the variance. Then the
  * tail is heavy: most runs have missed the rare large values, and agree on a mean that is too low.
  */
 export function hasHeavyTail(
   latency: LatencyRecorder,
-  periods: readonly Period[],
+  { periods }: Evidence,
   share: number,
 ): boolean {
   const { count, meanMs, sdMs } = latency;

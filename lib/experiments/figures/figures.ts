@@ -3,7 +3,7 @@
  * of `DEFINITIONS`. If it needs a count that `Sample` lacks, add that in `measured_run.ts`.
  */
 import { BEYOND_MIN } from "../report/estimates.ts";
-import { areFew, hasHeavyTail, RESOLUTION } from "./evidence.ts";
+import { hasHeavyTail, isRare, RESOLUTION } from "./evidence.ts";
 import type { Sample } from "./measured_run.ts";
 
 interface Definition {
@@ -31,7 +31,7 @@ function percentile(percent: number, title: string, label: string): Definition {
   const hasTooFew = (sample: Sample): boolean => {
     const ms = of(sample) * (1 - RESOLUTION);
     return sample.tally.ok < Math.round(100 * BEYOND_MIN / (100 - percent)) ||
-      areFew(sample.periods, ({ maxMs }) => maxMs >= ms);
+      isRare(sample.evidence, ({ maxMs }) => maxMs >= ms);
   };
   return { title, label, about: label, of, overTime: "value", hasTooFew };
 }
@@ -41,6 +41,11 @@ function meanOfRuns(count: keyof Sample["counts"]): Pick<Definition, "of" | "isO
   return { of: ({ counts }) => counts[count] / counts.runs, isOfCluster: true };
 }
 
+/** However often a fault recurs, a run times only the repair after the last one. */
+function hasFewLastFaults({ counts, evidence }: Sample): boolean {
+  return evidence.faultsRecur && counts.runs < 2 * BEYOND_MIN;
+}
+
 const DEFINITIONS = {
   served: {
     title: "Operations served",
@@ -48,7 +53,7 @@ const DEFINITIONS = {
     about: "% of the operations that succeeded",
     of: ({ tally }) => 100 * tally.ok / tally.attempted,
     total: ({ tally }) => tally.attempted,
-    hasTooFew: ({ periods }) => areFew(periods, ({ failed }) => failed > 0),
+    hasTooFew: ({ evidence }) => isRare(evidence, ({ failed }) => failed > 0),
     overTime: "value",
   },
   mean: {
@@ -56,7 +61,7 @@ const DEFINITIONS = {
     label: "mean, ms",
     about: "mean latency of these, ms",
     of: ({ tally }) => tally.latency.meanMs ?? NaN,
-    hasTooFew: ({ tally, periods }) => hasHeavyTail(tally.latency, periods, 1 / 2),
+    hasTooFew: ({ tally, evidence }) => hasHeavyTail(tally.latency, evidence, 1 / 2),
     overTime: "value",
   },
   p50: percentile(50, "Median latency", "median, ms"),
@@ -68,7 +73,7 @@ const DEFINITIONS = {
     about: "% of successful gets that missed a write acknowledged before they began",
     of: ({ counts }) => 100 * counts.staleReads / counts.reads,
     total: ({ counts }) => counts.reads,
-    hasTooFew: ({ periods }) => areFew(periods, ({ stale }) => stale > 0),
+    hasTooFew: ({ evidence }) => isRare(evidence, ({ stale }) => stale > 0),
     overTime: "value",
   },
   lost: {
@@ -77,6 +82,8 @@ const DEFINITIONS = {
     about: "% of the copies of acknowledged puts that are missing after the faults have healed",
     of: ({ counts }) => 100 * counts.putsLost / counts.puts,
     total: ({ counts }) => counts.puts,
+    // One coincidence of faults loses many puts, and a run tells only their sum.
+    hasTooFew: ({ counts }) => counts.runsAtRisk > 0 && counts.runsWithLoss < BEYOND_MIN,
     overTime: "nothing",
   },
   operations: {
@@ -141,6 +148,7 @@ const DEFINITIONS = {
     about:
       "from the end of load and faults until the copies are equal without reads; empty if they never are, or too soon to be timed on real processes",
     ...meanOfRuns("convergeMs"),
+    hasTooFew: hasFewLastFaults,
     overTime: "nothing",
   },
   sd: {
@@ -148,7 +156,7 @@ const DEFINITIONS = {
     label: "standard deviation, ms",
     about: "standard deviation, ms",
     of: ({ tally }) => tally.latency.sdMs ?? NaN,
-    hasTooFew: ({ tally, periods }) => hasHeavyTail(tally.latency, periods, 1 / 4),
+    hasTooFew: ({ tally, evidence }) => hasHeavyTail(tally.latency, evidence, 1 / 8),
     overTime: "value",
   },
   recoverMs: {
@@ -157,6 +165,7 @@ const DEFINITIONS = {
     about:
       "from the end of the last fault, or the start of a change of members, until that change is complete, no hint is left, and every owner has the writes acknowledged by then, ms",
     ...meanOfRuns("recoverMs"),
+    hasTooFew: hasFewLastFaults,
     overTime: "nothing",
   },
 } satisfies Record<string, Definition>;

@@ -1,11 +1,13 @@
 /** What was measured in a run of a scenario, on either engine. `figures.ts` makes figures of it. */
 import { Causality } from "../../simulation/checkers/causality.ts";
 import { staleReads } from "../../simulation/checkers/quorum_reads.ts";
+import { FAULTS } from "../../faults/faults.ts";
 import { US_PER_MS } from "../../faults/link_rules.ts";
+import { recurs } from "../../faults/recurrence.ts";
 import type { History, Operation } from "../../simulation/workload/history.ts";
 import type { ScenarioOutcome } from "../engines/live_scenario.ts";
 import { Tally } from "../workload/tally.ts";
-import { type Period, periodsOf } from "./evidence.ts";
+import { type Evidence, evidenceOf } from "./evidence.ts";
 import { whyEmpty } from "./timing.ts";
 import { workBetween } from "./work.ts";
 import { quantileOf } from "../../stats/intervals.ts";
@@ -25,8 +27,7 @@ export interface Sample {
   /** The length of the span that it covers in each run; absent for whole runs. */
   readonly spanSeconds?: number;
   readonly tally: Tally;
-  /** Of whole runs under recurring faults; otherwise empty. */
-  readonly periods: Period[];
+  readonly evidence: Evidence;
   readonly whyEmpty: Set<string>;
   readonly counts: Record<
     | "runs"
@@ -35,8 +36,7 @@ export interface Sample {
     | "reads"
     | "staleReads"
     | "versions"
-    | "puts"
-    | "putsLost"
+    | keyof Losses
     | "messages"
     | "bytes"
     | "repairBytes"
@@ -46,6 +46,14 @@ export interface Sample {
     | "recoverMs",
     number
   >;
+}
+
+interface Losses {
+  readonly puts: number;
+  readonly putsLost: number;
+  /** The runs in which a recurring fault may destroy copies. */
+  readonly runsAtRisk: number;
+  readonly runsWithLoss: number;
 }
 
 interface Answers {
@@ -111,20 +119,27 @@ export class MeasuredRun {
       if (this.stale.has(each.id)) counts.staleReads++;
     }
     if (span !== undefined) {
-      return { tally, counts, periods: [], whyEmpty: new Set(), spanSeconds: seconds };
+      // A span shows what happened at that time, so it needs no more outages to be true.
+      const evidence = { faultsRecur: false, periods: [] };
+      return { tally, counts, evidence, whyEmpty: new Set(), spanSeconds: seconds };
     }
-    const periods = periodsOf(scenario, this.operations.filter(isOfKind), this.stale);
-    return { tally, counts, periods, whyEmpty: new Set(whyEmpty(convergence, recovery)) };
+    const evidence = evidenceOf(scenario, this.operations.filter(isOfKind), this.stale);
+    return { tally, counts, evidence, whyEmpty: new Set(whyEmpty(convergence, recovery)) };
   }
 
   /** The checker counts copies, but whole puts where the faults excuse a loss. That is a loss all the same. */
-  private losses(areWanted: boolean): Record<"puts" | "putsLost", number> {
-    const { checks, scenario: { config, nodes } } = this.outcome;
+  private losses(areWanted: boolean): Losses {
+    const { checks, scenario: { config, nodes, faults } } = this.outcome;
     const check = checks.find(({ name }) => name === "no-lost-write");
-    if (check === undefined || !areWanted) return { puts: NaN, putsLost: NaN };
+    if (check === undefined || !areWanted) {
+      return { puts: NaN, putsLost: NaN, runsAtRisk: NaN, runsWithLoss: NaN };
+    }
     const owners = Math.min(config.n, nodes.length);
     const [puts, excused] = [check.examined / owners, check.excusedOperations?.length ?? 0];
-    return { puts, putsLost: Math.min(puts, check.found / owners + excused) };
+    const putsLost = Math.min(puts, check.found / owners + excused);
+    const isAtRisk = faults.filter(recurs)
+      .some(({ kind }) => FAULTS[kind].destroys || config.durability !== "commit");
+    return { puts, putsLost, runsAtRisk: Number(isAtRisk), runsWithLoss: Number(putsLost > 0) };
   }
 }
 

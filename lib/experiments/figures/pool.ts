@@ -13,10 +13,10 @@ class Pool {
   /** The pool keeps the sample, and may change it. */
   add(sample: Sample): void {
     this.runs.push(new Map(FIGURE_NAMES.map((name) => [name, valueOf(name, sample)])));
-    const { tally, counts, periods, whyEmpty } = this.total ??= sample;
+    const { tally, counts, evidence, whyEmpty } = this.total ??= sample;
     if (this.total === sample) return;
     tally.add(sample.tally);
-    for (const period of sample.periods) periods.push(period);
+    for (const period of sample.evidence.periods) evidence.periods.push(period);
     for (const why of sample.whyEmpty) whyEmpty.add(why);
     for (const name of Object.keys(counts) as (keyof typeof counts)[]) {
       counts[name] += sample.counts[name];
@@ -57,7 +57,8 @@ class Pool {
     // Runs that have all missed a rare event agree with each other, but do not rule it out.
     const least = shareOf(total * (measured / 100), total);
     // One more outage could take a whole period. The rarer outcome is the one that comes in lumps.
-    const outage = 100 / (this.sample.periods.length || total);
+    const { faultsRecur, periods } = this.sample.evidence;
+    const outage = faultsRecur ? 100 / periods.length : 0;
     const [from, to] = measured > 50
       ? [100 - upperEnd(100 - measured, half, outage), high]
       : [low, upperEnd(measured, half, outage)];
@@ -96,11 +97,15 @@ export function figuresOf(sample: Sample): Row {
   const tooFew = FIGURE_NAMES.filter((name) =>
     Number.isFinite(valueOf(name, sample)) && FIGURES[name].hasTooFew?.(sample)
   );
+  const whyEmpty = [...sample.whyEmpty];
+  if (sample.counts.seconds === 0) {
+    whyEmpty.push("throughput is empty because the load took no time");
+  }
   return {
     operations: sample.tally.attempted,
     ...Object.fromEntries(FIGURE_NAMES.map((name) => [name, shown(valueOf(name, sample))])),
     [TOO_FEW]: tooFew.join(" ") || null,
-    [WHY_EMPTY]: [...sample.whyEmpty].join("; ") || null,
+    [WHY_EMPTY]: whyEmpty.join("; ") || null,
   };
 }
 

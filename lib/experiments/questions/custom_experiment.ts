@@ -23,7 +23,7 @@ const COLUMNS: Experiment["columns"] = {
   [OPERATION]: "get, put or delete",
   ...Object.fromEntries(FIGURE_NAMES.map((name) => [name, FIGURES[name].about])),
   [TOO_FEW]: "the figures that rest on too few operations or outages",
-  [WHY_EMPTY]: "why the time of a repair is empty",
+  [WHY_EMPTY]: "why the throughput or the time of a repair is empty",
 };
 
 const READING =

@@ -5,7 +5,7 @@ import type { Cell, Row } from "../experiment.ts";
 export const TOO_FEW = "tooFew";
 export const BEYOND_MIN = 10;
 export const TOO_FEW_NOTE = "† rests on too few operations or outages";
-/** The column that says why a row lacks the time of a repair. */
+/** The column that says why a row lacks a figure of the whole run. */
 export const WHY_EMPTY = "whyEmpty";
 
 export function hasTooFew(row: Row, column: string): boolean {
