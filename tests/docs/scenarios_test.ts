@@ -12,6 +12,7 @@ const PARSERS = [
   "simulation/scenario/deviations.ts",
   "faults/faults.ts",
   "simulation/workload/workload_plan.ts",
+  "simulation/workload/key_plan.ts",
 ];
 /** A parser asks for a field by name, as in `fields.number("atMs", …)`. */
 const FIELD = /\b(?:fields|network|disk|node)\.\w+\(\s*"(\w+)"/g;
