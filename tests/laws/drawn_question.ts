@@ -29,10 +29,10 @@ export interface Question extends Json {
   readonly workload: Json;
 }
 
-const FAMILIES = { any, faultless, calm, readBack, refill, overload };
+const FAMILIES = { any, faultless, calm, readBack, refill, overload, unpaused, congested };
 type Family = keyof typeof FAMILIES;
 
-/** Seeds take these in turn, so any dozen of them has every family. */
+/** Seeds take these in turn, so even a short sweep has every family. */
 const TURNS: readonly Family[] = [
   "any",
   "faultless",
@@ -46,6 +46,9 @@ const TURNS: readonly Family[] = [
   "refill",
   "any",
   "overload",
+  "any",
+  "unpaused",
+  "congested",
 ];
 
 export function drawQuestion(
@@ -53,7 +56,8 @@ export function drawQuestion(
   family: Family = TURNS[seed % TURNS.length] as Family,
 ): Question {
   const dice = new Dice(SeededRandom.from(seed).child("question"));
-  return { question: `What does question ${seed} measure?`, ...FAMILIES[family](dice) };
+  // The name goes into the seeds of the runs, so that each question has its own.
+  return { name: `drawn-${seed}`, question: "Are the figures true?", ...FAMILIES[family](dice) };
 }
 
 interface Basis {
@@ -204,6 +208,39 @@ function overload(dice: Dice): Question {
       acts: { get: 3, ...dice.someOf(0.5, { "put-with-context": [1] }) },
       ...dice.oneOf<Json>({ clients: 8 }, { rate: 500 }, { rate: 3_000 }),
       ...dice.someOf(0.4, { warmUpMs: [100], routing: ["primaries"], failover: [true] }),
+    },
+  };
+}
+
+/** A client begins each operation in the microsecond in which its last one ended, often on that key. */
+function unpaused(dice: Dice): Question {
+  return {
+    nodes: dice.integer(3, 5),
+    config: { r: 1, w: dice.integer(1, 2) },
+    network: { latency: drawLatency(dice) },
+    workload: {
+      operations: 200,
+      clients: dice.integer(1, 2),
+      keys: dice.integer(1, 3),
+      acts: { get: 2, [dice.oneOf("update", "put-with-context")]: 1 },
+    },
+  };
+}
+
+/** The values of the load fill every link. */
+function congested(dice: Dice): Question {
+  const n = dice.integer(2, 3);
+  return {
+    nodes: n,
+    config: drawQuorums(dice, n),
+    network: { latency: `all=${dice.delay(1)}`, bytesPerSecond: dice.oneOf(20_000, 200_000) },
+    workload: {
+      operations: 100,
+      keys: 30,
+      valueBytes: 1_000,
+      preload: true,
+      acts: dice.oneOf<Json>({ get: 1 }, { update: 1 }, { get: 1, put: 1 }),
+      ...dice.oneOf<Json>({ clients: 8 }, { rate: 500 }),
     },
   };
 }

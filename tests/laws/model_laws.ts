@@ -110,7 +110,7 @@ function setupOf({ nodes, config, network, workload }: Scenario): Setup {
 
 /** Whether the question leaves all fields at their defaults, except its nodes and these. */
 function givesOnly(question: Question, known: Record<string, readonly string[]>): boolean {
-  const { question: _question, nodes: _nodes, ...sections } = question;
+  const { name: _name, question: _question, nodes: _nodes, ...sections } = question;
   return Object.entries(sections).every(([section, fields]) =>
     section in known &&
     Object.keys(fields as object).every((name) => known[section]?.includes(name))
