@@ -27,10 +27,16 @@ export interface Setup {
   spec(from: number, to: number): string;
 }
 
+interface Copy {
+  record: bigint;
+  /** The changes that are not stored yet. */
+  readonly changes: { record: bigint; stored: Done; merged: Done | undefined }[];
+}
+
 interface Key {
   readonly owners: readonly number[];
-  /** By node: its record, and when the changes of that record that have begun will be done. */
-  readonly copies: { record: bigint; freeAtMs: number }[];
+  /** By node. */
+  readonly copies: readonly Copy[];
   writes: bigint;
   acknowledged: bigint;
 }
@@ -53,7 +59,7 @@ export class QuorumStore {
     const { get, put } = this.latenciesMs;
     const keys = Array.from({ length: this.setup.keys }, (_, k): Key => ({
       owners: Array.from({ length: n }, (_, i) => (k + i) % nodes),
-      copies: Array.from({ length: nodes }, () => ({ record: 0n, freeAtMs: 0 })),
+      copies: Array.from({ length: nodes }, () => ({ record: 0n, changes: [] })),
       writes: 0n,
       acknowledged: 0n,
     }));
@@ -137,12 +143,23 @@ export class QuorumStore {
     });
   }
 
-  /** Loads, merges and stores. The changes of one key on one node wait for each other. */
-  private merge(key: Key, node: number, record: bigint, stored: Done, loaded?: Done): void {
+  /** Loads, merges and stores. Changes that find the copy busy wait, and then share one store. */
+  private merge(key: Key, node: number, record: bigint, stored: Done, merged?: Done): void {
     const copy = key.copies[node]!;
-    copy.freeAtMs = Math.max(copy.freeAtMs, this.nowMs) + LOAD_MS + STORE_MS;
-    this.after(copy.freeAtMs - STORE_MS - this.nowMs, () => loaded?.(copy.record | record));
-    this.after(copy.freeAtMs - this.nowMs, () => stored(copy.record |= record));
+    copy.changes.push({ record, stored, merged });
+    if (copy.changes.length === 1) this.after(LOAD_MS, () => this.store(copy));
+  }
+
+  private store(copy: Copy): void {
+    const batch = [...copy.changes];
+    const record = batch.reduce((all, change) => all | change.record, copy.record);
+    for (const { merged } of batch) merged?.(record);
+    this.after(record === copy.record ? 0 : STORE_MS, () => {
+      copy.record = record;
+      for (const { stored } of batch) stored(record);
+      copy.changes.splice(0, batch.length);
+      if (copy.changes.length > 0) this.store(copy);
+    });
   }
 
   private call(from: number, to: number, serve: (reply: Done) => void, done: Done): void {
