@@ -295,6 +295,8 @@ export class RunDriver implements Driver {
       this.readNext(world);
       return;
     }
+    // A client's request can outlast the healing phase, and a round ends only when none is pending.
+    if (this.phase === "liveness" && this.pending.size === 0) this.endRoundLater(world);
     const { client } = operation;
     const isRecorded = planned.waitMs !== undefined;
     const knowledge = knowledgeFrom(operation, outcome) ??

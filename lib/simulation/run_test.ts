@@ -53,3 +53,16 @@ Deno.test("a spare that never joins does not count as started again", () => {
   assert.ok(ok);
   assert.equal(sometimes["node started again"], 0);
 });
+
+Deno.test("a run ends although a client still waits when the time to converge is over", () => {
+  const run = Run.start(parseScenario({
+    nodes: 3,
+    config: { timeoutMs: 100, patienceMs: 50 },
+    workload: { operations: 1, acts: { put: 1 }, graceMs: 5_000 },
+    faults: [{ kind: "loss", to: ["clients"], probability: 1, atMs: 0, forMs: 50 }],
+    durationMs: 50,
+    convergeWithinMs: 100,
+  }));
+  assert.ok(run.advance(10_000));
+  assert.equal(run.exception, null);
+});
