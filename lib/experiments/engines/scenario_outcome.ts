@@ -38,6 +38,7 @@ export async function outcomeOf(
   meter.read();
   const convergence = watcher === null ? NOT_TIMED.unasked : timeRepair(run, watcher);
   const work = meter.end();
+  requireUnbroken(run);
   const recovery = watcher?.end() ?? NOT_TIMED.unasked;
   while (extent !== "load" && !run.advance(STEPS)) context.signal.throwIfAborted();
   requireUnbroken(run);

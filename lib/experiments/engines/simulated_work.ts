@@ -1,4 +1,4 @@
-/** Reads the work of simulated nodes. It counts a message where a process does: see `live_work.ts`. */
+/** Reads the work of simulated nodes. A message counts when it arrives, as it may wait long for its link. */
 import type { Event } from "../../dynamo/types/events.ts";
 import type { PeerRequest } from "../../dynamo/types/peer_messages.ts";
 import type { Run } from "../../simulation/run.ts";
@@ -11,6 +11,8 @@ const APART = 0.004;
 export class SimulatedWork implements Tracer {
   private readonly readings: WorkReading[] = [];
   private readonly traffic = { messages: NaN, bytes: NaN, repairBytes: NaN };
+  /** The request of each reply that is under way, by the reply's id. */
+  private readonly answered = new Map<number, PeerRequest>();
   private dueUs = 0;
 
   constructor(private readonly run: Run, countsTraffic: boolean) {
@@ -19,12 +21,21 @@ export class SimulatedWork implements Tracer {
     run.simulation.tracer = this;
   }
 
-  sent({ about, content }: TracedMessage): void {
+  sent({ id, about, content }: TracedMessage): void {
     const isReply = typeof about === "object" && "status" in (content as object);
-    if (isReply) this.countBytes(about, content);
+    if (isReply) this.answered.set(id, about);
   }
 
-  arrived(_id: number, _at: number, event?: Event): void {
+  lost(id: number): void {
+    this.answered.delete(id);
+  }
+
+  arrived(id: number, _at: number, event?: Event): void {
+    if (event?.kind === "reply") {
+      const request = this.answered.get(id);
+      this.answered.delete(id);
+      if (request !== undefined) this.countBytes(request, event.reply);
+    }
     if (event?.kind === "peer") this.countBytes(event.request, event.request);
     if (event?.kind === "peer" || event?.kind === "reply") this.traffic.messages++;
   }

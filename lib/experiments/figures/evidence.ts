@@ -32,6 +32,8 @@ interface Period {
 
 /** So many periods without an outage show that outages take less than 0.4% of the time. */
 const CALM_PERIODS_MIN = 1_000;
+/** The runs that a figure needs if each gives only one piece of evidence. */
+export const RUNS_MIN = 20;
 /** Latencies are recorded to this share of their size. */
 export const RESOLUTION = 0.001;
 
@@ -95,6 +97,16 @@ export function hasHeavyTail(
   if (sumOfSquares(slowest) > share * count * sdMs ** 2) return true;
   const excesses = periods.map(({ ok, sumMs }) => sumMs - ok * meanMs).sort((a, b) => b - a);
   return sumOfSquares(excesses.slice(0, BEYOND_MIN)) > share * sumOfSquares(excesses);
+}
+
+/**
+ * Whether an amount that each run has once, such as its bytes of repair, is 0 in some runs and above 0
+ * in few. Three runs without a repair agree perfectly, even if every fifth run has one.
+ */
+export function isRareAmongRuns(amounts: readonly number[]): boolean {
+  const showing = amounts.filter((amount) => amount > 0).length;
+  if (amounts.length < 2 || showing === amounts.length) return false;
+  return showing === 0 ? amounts.length < RUNS_MIN : showing < BEYOND_MIN;
 }
 
 function sumOf(numbers: readonly number[]): number {

@@ -3,7 +3,7 @@
  * of `DEFINITIONS`. If it needs a count that `Sample` lacks, add that in `measured_run.ts`.
  */
 import { BEYOND_MIN } from "../report/estimates.ts";
-import { hasHeavyTail, isRare, RESOLUTION } from "./evidence.ts";
+import { hasHeavyTail, isRare, RESOLUTION, RUNS_MIN } from "./evidence.ts";
 import type { Sample } from "./measured_run.ts";
 
 interface Definition {
@@ -43,7 +43,7 @@ function meanOfRuns(count: keyof Sample["counts"]): Pick<Definition, "of" | "isO
 
 /** However often a fault recurs, a run times only the repair after the last one. */
 function hasFewLastFaults({ counts, evidence }: Sample): boolean {
-  return evidence.faultsRecur && counts.runs < 2 * BEYOND_MIN;
+  return evidence.faultsRecur && counts.runs < RUNS_MIN;
 }
 
 const DEFINITIONS = {

@@ -205,3 +205,28 @@ Deno.test("lag: a built-in keeps only its checks without times, and names its sc
   ]);
   assert.match(idle.warnings.join(), /multiplied by 20/);
 });
+
+Deno.test("figures: a burst of refusals gets a warning, also if it is a small part of the load", async () => {
+  const faults = [{ kind: "crash", node: "n1", atMs: 100, downMs: 0.5 }];
+  const workload = { ...PUTS, operations: 1_000, think: "0.01" };
+  const { warnings } = await ask({ nodes: 1, config: { n: 1 }, workload, faults });
+  assert.match(`${warnings}`, /count too often/);
+});
+
+Deno.test("figures: a reply that has not arrived has no bytes yet", async () => {
+  const { rows: [{ bytes }] } = await ask({
+    nodes: 2,
+    config: { n: 2, r: 1 },
+    network: { bytesPerSecond: 20_000 },
+    workload: { rate: 100, keys: 5, valueBytes: 3_000, preload: true, acts: { get: 1 } },
+    durationMs: 1_000,
+  });
+  assert.ok(bytes > 20_000 && bytes <= 2 * 20_000, `${bytes}`);
+});
+
+Deno.test("figures: a mean of few runs is marked if a run has nothing of it", async () => {
+  const { rows: [row] } = await ask({ workload: PUTS, runs: 3 });
+  assert.equal(row.repairBytesHigh, 0);
+  assert.match(row.tooFew, /repairBytes/);
+  assert.doesNotMatch(row.tooFew, /messages/);
+});

@@ -3,6 +3,7 @@ import { BUCKETS_MAX, type LatencyRecorder } from "../../stats/histogram.ts";
 import { type Estimate, overRuns, shareOf, upperEnd } from "../../stats/intervals.ts";
 import { type Cell, rounded, type Row } from "../experiment.ts";
 import { TOO_FEW, WHY_EMPTY } from "../report/estimates.ts";
+import { isRareAmongRuns } from "./evidence.ts";
 import { type Figure, FIGURE_NAMES, FIGURES, valueOf } from "./figures.ts";
 import type { Kind, Sample } from "./measured_run.ts";
 
@@ -47,8 +48,7 @@ class Pool {
 
   estimate(figure: Figure): Estimate {
     const measured = this.value(figure);
-    const ofRuns = this.runs.map((run) => run.get(figure) as number).filter(Number.isFinite);
-    const { low, high } = overRuns(measured, ofRuns);
+    const { low, high } = overRuns(measured, this.ofRuns(figure));
     const half = high - measured;
     const total = FIGURES[figure].total?.(this.sample);
     if (total === undefined) {
@@ -71,7 +71,10 @@ class Pool {
 
   /** With several runs, `p99` has the interval from `p99Low` to `p99High`. A count of operations has none. */
   row(): Row {
-    const row = { ...figuresOf(this.sample) } as Record<string, Cell>;
+    const isWhole = this.sample.spanSeconds === undefined;
+    const rare = FIGURE_NAMES
+      .filter((name) => isWhole && FIGURES[name].isOfCluster && isRareAmongRuns(this.ofRuns(name)));
+    const row = { ...figuresOf(this.sample, rare) } as Record<string, Cell>;
     for (const name of this.runs.length > 1 ? FIGURE_NAMES : []) {
       if (name === "operations") continue;
       const { low, high } = this.estimate(name);
@@ -79,6 +82,10 @@ class Pool {
       row[`${name}High`] = shown(high);
     }
     return row;
+  }
+
+  private ofRuns(figure: Figure): number[] {
+    return this.runs.map((run) => run.get(figure) as number).filter(Number.isFinite);
   }
 
   private get sample(): Sample {
@@ -93,9 +100,11 @@ export function newPools(): Pools {
   return { get: new Pool(), put: new Pool(), delete: new Pool(), all: new Pool() };
 }
 
-export function figuresOf(sample: Sample): Row {
+/** `rare`: further figures to mark, which only the single runs can tell. */
+export function figuresOf(sample: Sample, rare: readonly Figure[] = []): Row {
   const tooFew = FIGURE_NAMES.filter((name) =>
-    Number.isFinite(valueOf(name, sample)) && FIGURES[name].hasTooFew?.(sample)
+    Number.isFinite(valueOf(name, sample)) &&
+    (rare.includes(name) || FIGURES[name].hasTooFew?.(sample))
   );
   const whyEmpty = [...sample.whyEmpty];
   if (sample.counts.seconds === 0) {

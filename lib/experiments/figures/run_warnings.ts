@@ -15,6 +15,7 @@ const OCCURRENCES_MIN = 10;
 const EXCESS_MAX = 0.1;
 const OPERATIONS_A_PERIOD = 10;
 const PERIODS_MAX = 50;
+const BURST_MIN = 10;
 
 /**
  * `asked`: the figures that the question plots or checks. Warnings have no numbers of the run, so that
@@ -97,10 +98,21 @@ function repairWarnings(
 function servedWarnings({ operations, outcome }: MeasuredRun): string[] {
   const { workload } = outcome.scenario;
   const isClosed = workload.kind === "mix" && !workload.openLoop;
-  if (!isClosed || !(excessOfFailures(operations, workload.clients) > EXCESS_MAX)) return [];
+  if (!isClosed) return [];
+  const isExcessive = excessOfFailures(operations, workload.clients) > EXCESS_MAX;
+  if (!isExcessive && !hasBurstOfFailures(operations)) return [];
   return [
     "failures count too often, as clients asked again at once after an error: give the workload a rate",
   ];
+}
+
+/** A refusal may take no time, so a client can use up any part of the load within one millisecond. */
+function hasBurstOfFailures(operations: readonly Operation[]): boolean {
+  const bursts = Map.groupBy(
+    operations.filter(({ outcome }) => outcome !== "ok"),
+    ({ client, startedAt }) => `${client} ${Math.floor(startedAt / US_PER_MS)}`,
+  );
+  return [...bursts.values()].some(({ length }) => length >= BURST_MIN);
 }
 
 /**
