@@ -37,6 +37,7 @@ interface Key {
   readonly owners: readonly number[];
   /** By node. */
   readonly copies: readonly Copy[];
+  readonly repairing: Set<string>;
   writes: bigint;
   acknowledged: bigint;
 }
@@ -60,6 +61,7 @@ export class QuorumStore {
     const keys = Array.from({ length: this.setup.keys }, (_, k): Key => ({
       owners: Array.from({ length: n }, (_, i) => (k + i) % nodes),
       copies: Array.from({ length: nodes }, () => ({ record: 0n, changes: [] })),
+      repairing: new Set(),
       writes: 0n,
       acknowledged: 0n,
     }));
@@ -102,7 +104,7 @@ export class QuorumStore {
           if (replies.size === this.setup.r) answer(merged);
           if (replies.size < this.setup.n || !this.setup.readRepair) return;
           for (const node of key.owners.filter((each) => replies.get(each) !== merged)) {
-            this.call(coordinator, node, (reply) => this.merge(key, node, merged, reply), () => {});
+            this.repair(key, coordinator, node, merged);
           }
         });
       }
@@ -110,6 +112,15 @@ export class QuorumStore {
       if ((due & record) !== due) this.staleGets++;
       done(record);
     });
+  }
+
+  /** A node sends an owner no further repair of a key until the last one is answered. */
+  private repair(key: Key, from: number, to: number, record: bigint): void {
+    const link = `${from}>${to}`;
+    if (key.repairing.has(link)) return;
+    key.repairing.add(link);
+    const serve = (reply: Done) => this.merge(key, to, record, reply);
+    this.call(from, to, serve, () => key.repairing.delete(link));
   }
 
   /** The coordinator sends its whole new record while it stores it, and answers after W copies. */
