@@ -3,7 +3,7 @@ import { FIGURE_NAMES } from "../../lib/experiments/figures/figures.ts";
 import { parseLegs } from "../../lib/random/latency.ts";
 import type { Scenario } from "../../lib/simulation/scenario/scenario.ts";
 import type { MixedWorkload } from "../../lib/simulation/workload/workload_plan.ts";
-import { type Answer, figure, kindsOf } from "./answer.ts";
+import { type Answer, figure, kindsOf, warnsOf } from "./answer.ts";
 import type { Json } from "./dice.ts";
 import type { Question } from "./drawn_question.ts";
 import { type Law, near } from "./law.ts";
@@ -18,7 +18,8 @@ const ROUNDED_MS = 10 * MICROSECOND_MS;
 
 export const microsecond: Law = {
   name: "a microsecond more of think time moves no figure",
-  domain: "a mix that neither a rate nor a trace paces",
+  domain:
+    "a mix that neither a rate nor a trace paces, unless it warns that failures count too often",
   isStatistical: true,
   appliesTo: ({ workload }) => workload.kind === "mix" && !workload.rate && !workload.trace,
   async claims(answer, ask) {
@@ -26,6 +27,8 @@ export const microsecond: Law = {
     const { think, clients } = scenario.workload as MixedWorkload;
     const workload = { ...question.workload, think: longer(think, MICROSECOND_MS) };
     const later = await ask({ ...question, workload }, seed);
+    // Refusals that take no time can use up a load within one microsecond, which a warning tells.
+    if ([answer, later].some((each) => warnsOf(each, "failures count too often"))) return [];
     return FIGURE_NAMES.map((name) => {
       // The microsecond itself lowers a high throughput, so this compares the time for each operation.
       const of = (each: Answer): number =>
