@@ -27,6 +27,11 @@ export class LiveRecovery {
     this.timer = new RecoveryTimer(scenario, run.clients.history);
   }
 
+  /** Whether the recovery is neither over nor given up. */
+  get isUnderWay(): boolean {
+    return this.timer.result === null;
+  }
+
   /** Resolves after the load, when the recovery is timed or given up, or when the run is aborted. */
   async watch(): Promise<Timing> {
     const { timer, run: { nowUs, signal } } = this;

@@ -112,8 +112,12 @@ class LiveMeter implements RunMeter {
 
   async afterFaults(): Promise<void> {
     if (this.work === null) return;
-    // The owners of a key cannot be compared while one of them is being removed.
-    this.convergence = await this.timeRepair().catch(() => NOT_TIMED.unreadable);
+    // The owners of a key cannot be compared while one of them is being removed. The traffic of that
+    // removal counts all the same.
+    this.convergence = await this.timeRepair().catch(async () => {
+      await this.watching;
+      return NOT_TIMED.unreadable;
+    });
     this.work.stop();
     await this.work.read();
     this.recovery = await this.watching ?? NOT_TIMED.unasked;
@@ -128,12 +132,18 @@ class LiveMeter implements RunMeter {
   private async timeRepair(): Promise<Timing> {
     const { view, clients: { keys }, nowUs } = this.run;
     const wait = new RepairWait(this.scenario);
+    const isUnderWay = (): boolean => this.watcher?.isUnderWay ?? false;
     let state = await untilConverged(view, [...keys], 0);
     while (!state.converged && !this.run.signal.aborted) {
       state = await untilConverged(view, state.keysDiffering, this.scenario.config.timeoutMs);
       const tookMs = (nowUs() - this.healedAtUs) / 1_000;
       if (state.converged) return { ms: tookMs };
-      const why = wait.whyOver(tookMs, state.hintsLeft > 0, () => state.keysDiffering.length);
+      const why = wait.whyOver(
+        tookMs,
+        state.hintsLeft > 0,
+        () => state.keysDiffering.length,
+        isUnderWay,
+      );
       if (why !== null) return why;
     }
     return NOT_TIMED.tooSoon;

@@ -58,6 +58,7 @@ const HISTOGRAM: PlotSpec = {
   y: "percent",
   yLabel: "% of the operations",
   color: "operation",
+  served: (_rows, series) => series.served ?? [],
 };
 
 export const LOAD_READING = "The histogram has the successful operations, and its last step all " +
@@ -91,7 +92,7 @@ export function drawnLoad(findings: LoadFindings, beside: LoadFindings = finding
   const rows = (of: (point: LoadPoint) => Row[]): Row[] =>
     whole.flatMap((point) => of({ ...point, atSeconds: point.atSeconds + point.seconds / 2 }));
   const codes = [...new Set(whole.flatMap((point) => point.errors.map(({ code }) => code)))];
-  // NaN leaves a gap where nothing succeeded. A row with null would be left out, and the gap bridged.
+  // NaN leaves a gap where nothing succeeded.
   const latency = rows(({ atSeconds, operations }) =>
     operations.flatMap(({ operation, p50Ms, p99Ms }) => [
       { atSeconds, line: `${operation} p50`, ms: p50Ms ?? NaN },
@@ -110,6 +111,8 @@ export function drawnLoad(findings: LoadFindings, beside: LoadFindings = finding
       })
     ),
     histogram: histogramRows(findings, commonStepUs([findings, beside])),
+    served: findings.operations.filter(({ attempted }) => attempted > 0)
+      .map(({ operation, ok, attempted }) => ({ operation, served: 100 * ok / attempted })),
   };
   return { rows: [], reference: null, series };
 }

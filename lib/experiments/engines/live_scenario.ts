@@ -39,16 +39,21 @@ export class RepairWait {
 
   constructor(private readonly scenario: Scenario) {}
 
-  /** Null while the wait goes on. */
-  whyOver(atMs: number, hasHints: boolean, countDiffering: () => number): Timing | null {
+  /** Null while the wait goes on. `isUnderWay` tells whether ranges or copies are still moving. */
+  whyOver(
+    atMs: number,
+    hasHints: boolean,
+    countDiffering: () => number,
+    isUnderWay: () => boolean,
+  ): Timing | null {
     const { config, convergeWithinMs } = this.scenario;
     if (atMs >= convergeWithinMs) return NOT_TIMED.late;
     if (config.antiEntropyIntervalMs > 0 || (hasHints && config.hintedHandoff)) return null;
-    // Only what is under way can change a replica, such as the refill of a disk, so it must make progress.
+    // Only what is under way can change a replica, such as the refill of a disk.
     if (atMs < this.last.atMs + 2 * config.timeoutMs) return null;
     const earlier = this.last.differing;
     this.last = { atMs, differing: countDiffering() };
-    if (this.last.differing < earlier) return null;
+    if (this.last.differing < earlier || isUnderWay()) return null;
     return hasHints ? NOT_TIMED.undelivered : NOT_TIMED.unrepaired;
   }
 }

@@ -7,7 +7,13 @@ import type { Scenario } from "../../simulation/scenario/scenario.ts";
 import type { PointContext } from "../experiment.ts";
 import { NOT_TIMED, type Timing } from "../figures/timing.ts";
 import { type Extent, RepairWait, type ScenarioOutcome, shareDone } from "./live_scenario.ts";
-import { PRECISION, requireUnbroken, SimulatedRecovery } from "./simulated_recovery.ts";
+import {
+  isChanging,
+  isCopying,
+  PRECISION,
+  requireUnbroken,
+  SimulatedRecovery,
+} from "./simulated_recovery.ts";
 import { SimulatedWork } from "./simulated_work.ts";
 
 /** Steps of the simulator between two reports of progress. */
@@ -69,7 +75,12 @@ function timeRepair(run: Run, watcher: SimulatedRecovery): Timing {
         differing = compareAll();
         if (differing.length === 0) return { ms: sinceUs() / US_PER_MS };
       }
-      const why = wait.whyOver(sinceUs() / US_PER_MS, areHintsLeft, () => compareAll().length);
+      const why = wait.whyOver(
+        sinceUs() / US_PER_MS,
+        areHintsLeft,
+        () => compareAll().length,
+        () => isChanging(simulation) || isCopying(simulation, "gap"),
+      );
       if (why !== null) return why;
     }
     return NOT_TIMED.late;

@@ -74,14 +74,14 @@ export function requireUnbroken({ exception, scenario: { seed } }: Run): void {
 }
 
 /** A change is complete when every member knows that all its ranges have moved. */
-function isChanging({ orders, machines }: World): boolean {
+export function isChanging({ orders, machines }: World): boolean {
   const rings = activeReplicasOf(machines).map(({ ring }) => ring);
   return !orders.isIdle ||
     rings.some(({ steps, version }) => steps.length > 0 || version !== rings[0]?.version);
 }
 
 /** Whether a write still waits in the network, a node or a disk, or a refill may yet close the gap. */
-function isCopying(world: World, obstacle: Obstacle | null): boolean {
+export function isCopying(world: World, obstacle: Obstacle | null): boolean {
   const isRefilling = activeReplicasOf(world.machines)
     .some(({ recovery }) => recovery.status !== "settled");
   const hasWrites = world.waiting.some((task) =>

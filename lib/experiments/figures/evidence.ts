@@ -16,13 +16,14 @@ import type { LatencyRecorder } from "../../stats/histogram.ts";
 import { BEYOND_MIN } from "../report/estimates.ts";
 
 export interface Evidence {
-  readonly faultsRecur: boolean;
+  /** The share of the keys that one recurring fault can reach; 0 if none recurs. */
+  readonly reach: number;
   /** The periods in which an operation began. Empty if the operations are independent. */
   readonly periods: Period[];
 }
 
 /** Counts of the operations that began in one period, and the times of the successful ones. */
-interface Period {
+export interface Period {
   readonly ok: number;
   readonly failed: number;
   readonly stale: number;
@@ -42,13 +43,15 @@ export function evidenceOf(
   operations: readonly Operation[],
   stale: ReadonlySet<number | undefined>,
 ): Evidence {
-  const faultsUs = scenario.faults.filter(recurs).map((fault) => usOf(endOf(fault) - fault.atMs));
-  const faultsRecur = faultsUs.length > 0;
-  if (!faultsRecur && !hasQueues(scenario)) return { faultsRecur, periods: [] };
+  const recurring = scenario.faults.filter(recurs);
+  const owned = Math.min(1, scenario.config.n / scenario.nodes.length);
+  const reach = Math.max(0, ...recurring.map((fault) => "node" in fault ? owned : 1));
+  if (recurring.length === 0 && !hasQueues(scenario)) return { reach, periods: [] };
+  const faultsUs = recurring.map((fault) => usOf(endOf(fault) - fault.atMs));
   const waitUs = hasQueues(scenario) ? usOf(periodOf(operations, stale).maxMs) : 0;
   const lengthUs = Math.max(US_PER_MS, waitUs, ...faultsUs);
   const groups = Map.groupBy(operations, ({ startedAt }) => Math.floor(startedAt / lengthUs));
-  return { faultsRecur, periods: [...groups.values()].map((group) => periodOf(group, stale)) };
+  return { reach, periods: [...groups.values()].map((group) => periodOf(group, stale)) };
 }
 
 function hasQueues({ capacity, network, faults }: Scenario): boolean {
@@ -73,13 +76,25 @@ function periodOf(
 
 /** Whether too few periods show an effect to tell how often it comes. */
 export function isRare(
-  { faultsRecur, periods }: Evidence,
+  { reach, periods }: Evidence,
   shows: (period: Period) => boolean,
 ): boolean {
+  const faultsRecur = reach > 0;
   const showing = periods.filter(shows).length;
   if (showing === 0) return faultsRecur && periods.length < CALM_PERIODS_MIN;
   // An outage usually touches two periods. A queue that is long most of the time is no rare event.
   return showing < (faultsRecur ? 2 * BEYOND_MIN : Math.min(BEYOND_MIN, periods.length / 2));
+}
+
+/**
+ * The share of all operations that one more outage could take. It is 0 for an effect that most periods
+ * show, as the runs' own spread tells the size of that.
+ */
+export function outageShare(
+  { reach, periods }: Evidence,
+  shows: (period: Period) => boolean,
+): number {
+  return periods.filter(shows).length < periods.length / 2 ? reach / periods.length : 0;
 }
 
 /**

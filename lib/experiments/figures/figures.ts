@@ -3,7 +3,14 @@
  * of `DEFINITIONS`. If it needs a count that `Sample` lacks, add that in `measured_run.ts`.
  */
 import { BEYOND_MIN } from "../report/estimates.ts";
-import { hasHeavyTail, isRare, RESOLUTION, RUNS_MIN } from "./evidence.ts";
+import {
+  hasHeavyTail,
+  isRare,
+  outageShare,
+  type Period,
+  RESOLUTION,
+  RUNS_MIN,
+} from "./evidence.ts";
 import type { Sample } from "./measured_run.ts";
 
 interface Definition {
@@ -22,6 +29,8 @@ interface Definition {
   total?(sample: Sample): number;
   /** Whether its value, and so its interval, rests on too little: see `evidence.ts`. */
   hasTooFew?(sample: Sample): boolean;
+  /** For a share in %: how much of it one more outage could take. */
+  outage?(sample: Sample): number;
   /** It is the same for all kinds of operations. */
   readonly isOfCluster?: true;
 }
@@ -41,9 +50,17 @@ function meanOfRuns(count: keyof Sample["counts"]): Pick<Definition, "of" | "isO
   return { of: ({ counts }) => counts[count] / counts.runs, isOfCluster: true };
 }
 
+/** For a share whose bad cases come together. `shows` tells whether a period has one. */
+function byOutages(shows: (period: Period) => boolean): Pick<Definition, "hasTooFew" | "outage"> {
+  return {
+    hasTooFew: ({ evidence }) => isRare(evidence, shows),
+    outage: ({ evidence }) => 100 * outageShare(evidence, shows),
+  };
+}
+
 /** However often a fault recurs, a run times only the repair after the last one. */
 function hasFewLastFaults({ counts, evidence }: Sample): boolean {
-  return evidence.faultsRecur && counts.runs < RUNS_MIN;
+  return evidence.reach > 0 && counts.runs < RUNS_MIN;
 }
 
 const DEFINITIONS = {
@@ -53,7 +70,7 @@ const DEFINITIONS = {
     about: "% of the operations that succeeded",
     of: ({ tally }) => 100 * tally.ok / tally.attempted,
     total: ({ tally }) => tally.attempted,
-    hasTooFew: ({ evidence }) => isRare(evidence, ({ failed }) => failed > 0),
+    ...byOutages(({ failed }) => failed > 0),
     overTime: "value",
   },
   mean: {
@@ -73,7 +90,7 @@ const DEFINITIONS = {
     about: "% of successful gets that missed a write acknowledged before they began",
     of: ({ counts }) => 100 * counts.staleReads / counts.reads,
     total: ({ counts }) => counts.reads,
-    hasTooFew: ({ evidence }) => isRare(evidence, ({ stale }) => stale > 0),
+    ...byOutages(({ stale }) => stale > 0),
     overTime: "value",
   },
   lost: {

@@ -120,7 +120,7 @@ export class MeasuredRun {
     }
     if (span !== undefined) {
       // A span shows what happened at that time, so it needs no more outages to be true.
-      const evidence = { faultsRecur: false, periods: [] };
+      const evidence = { reach: 0, periods: [] };
       return { tally, counts, evidence, whyEmpty: new Set(), spanSeconds: seconds };
     }
     const evidence = evidenceOf(scenario, this.operations.filter(isOfKind), this.stale);

@@ -56,9 +56,8 @@ class Pool {
     }
     // Runs that have all missed a rare event agree with each other, but do not rule it out.
     const least = shareOf(total * (measured / 100), total);
-    // One more outage could take a whole period. The rarer outcome is the one that comes in lumps.
-    const { faultsRecur, periods } = this.sample.evidence;
-    const outage = faultsRecur ? 100 / periods.length : 0;
+    const outage = FIGURES[figure].outage?.(this.sample);
+    // The rarer outcome is the one that comes in lumps.
     const [from, to] = measured > 50
       ? [100 - upperEnd(100 - measured, half, outage), high]
       : [low, upperEnd(measured, half, outage)];

@@ -159,3 +159,25 @@ Deno.test("warnings: puts of the preload that fail, unless they succeed elsewher
   const patient = await answer({ ...FAST, faults, workload: { ...workload, failover: true } });
   assert.equal(patient.warnings, "");
 });
+
+const CHANGING = {
+  nodes: 3,
+  spares: [{ id: "s1" }],
+  config: { gossipIntervalMs: 500, partitions: 4, transfersMax: 1, transferKeysMax: 2 },
+  network: { bytesPerSecond: 10_000 },
+  workload: { keys: 60, preload: true, valueBytes: 3_000, operations: 1, startMs: 100 },
+};
+
+Deno.test("convergeMs: waits for a range that takes longer than two timeouts to move", async () => {
+  const faults = [{ kind: "replace", node: "n1", by: "s1", atMs: 100 }];
+  const row = await answer({ ...CHANGING, faults });
+  assertNear(row.repairBytes, 60 * 4_300, 0.1);
+  assertNear(row.convergeMs, 60 * 430, 0.2);
+});
+
+Deno.test("warnings: a join that goes on after the traffic was counted", async () => {
+  const file = { ...CHANGING, faults: [{ kind: "join", node: "s1", atMs: 100 }] };
+  assert.match((await answer(file)).warnings, /faults\[0\] \(join\) went on after/);
+  const whole = await answer({ ...file, endWhenIdle: false, durationMs: 60_000 });
+  assert.ok(whole.warnings === "" && whole.repairBytes > 100_000, JSON.stringify(whole));
+});

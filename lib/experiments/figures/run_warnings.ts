@@ -27,6 +27,7 @@ export function runWarnings(run: MeasuredRun, runs: number, asked: readonly Figu
     ...servedWarnings(run),
     ...staleWarnings(run),
     ...faultWarnings(run.outcome, runs),
+    ...changeWarnings(run.outcome),
     ...repairWarnings(run.outcome, asked),
   ];
 }
@@ -74,6 +75,19 @@ function staleWarnings({ outcome: { history }, causality, stale }: MeasuredRun):
   if (excused.length <= EXCESS_MAX * stale.size) return [];
   return [
     "stale may be too low, as deletes without a context got no answer, and could explain any missing value: leave deletes out of workload.acts",
+  ];
+}
+
+/** Owners stay equal while a node joins or leaves, so `convergeMs` and the traffic do not wait for that. */
+function changeWarnings({ scenario, healedAtUs, work, recovery }: ScenarioOutcome): string[] {
+  const countedUntilUs = work.at(-1)?.atUs ?? Infinity;
+  const begun = scenario.faults.filter(({ atMs }) => usOf(atMs) <= healedAtUs);
+  const change = begun.findLast(({ kind }) => ["join", "leave", "return"].includes(kind));
+  const goesOn = recovery === NOT_TIMED.late || (recovery.endUs ?? 0) > countedUntilUs;
+  if (change === undefined || !goesOn) return [];
+  const name = `faults[${scenario.faults.indexOf(change)}] (${change.kind})`;
+  return [
+    `${name} went on after the load, and only recoverMs includes all of it: to count its traffic, set endWhenIdle to false and durationMs beyond the recovery`,
   ];
 }
 

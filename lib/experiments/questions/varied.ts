@@ -76,6 +76,7 @@ const LABELS = new Map([
   ["rate", "requests a second"],
   ["everyMs", "ms between faults"],
   ["downMs", "ms down"],
+  ["bytesPerSecond", "bytes a second"],
   ["stepsPerSecond", "steps a second"],
 ]);
 
