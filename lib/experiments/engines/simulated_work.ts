@@ -13,6 +13,8 @@ export class SimulatedWork implements Tracer {
   private readonly traffic = { messages: NaN, bytes: NaN, repairBytes: NaN };
   /** The request of each reply that is under way, by the reply's id. */
   private readonly answered = new Map<number, PeerRequest>();
+  /** The last message of the preload. With W below N, some arrive after the load has begun. */
+  private lastOfPreload = 0;
   private dueUs = 0;
 
   constructor(private readonly run: Run, countsTraffic: boolean) {
@@ -22,6 +24,10 @@ export class SimulatedWork implements Tracer {
   }
 
   sent({ id, about, content }: TracedMessage): void {
+    if (this.run.driver.history.isPreloading) {
+      this.lastOfPreload = id;
+      return;
+    }
     const isReply = typeof about === "object" && "status" in (content as object);
     if (isReply) this.answered.set(id, about);
   }
@@ -31,6 +37,8 @@ export class SimulatedWork implements Tracer {
   }
 
   arrived(id: number, _at: number, event?: Event): void {
+    // The copies that a fault makes have the id 0.
+    if (id > 0 && id <= this.lastOfPreload) return;
     if (event?.kind === "reply") {
       const request = this.answered.get(id);
       this.answered.delete(id);
