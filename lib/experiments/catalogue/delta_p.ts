@@ -23,6 +23,7 @@ import {
 } from "../experiment.ts";
 import { tVisibilityMs } from "../figures/staleness.ts";
 import { latestReplyShare, shareWithin, type TimedReads } from "../workload/timed_reads.ts";
+import { failureWarnings } from "./sentences.ts";
 
 const NORMAL = "normal(50,25)";
 const UNIFORM = "uniform(0,100)";
@@ -187,7 +188,7 @@ export const DELTA_P = defineExperiment({
       within: first === undefined ? null : rounded(100 * shareWithin(first, i + 1)),
       closedForm: rounded(100 * kFreshness(n, r, w, i + 1)),
     }));
-    return { rows, series: { versions: within } };
+    return { rows, series: { versions: within }, warnings: failureWarnings(found.failed > 0) };
   },
   despiteLag: /R\+W>N/,
   claims: {

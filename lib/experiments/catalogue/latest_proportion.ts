@@ -16,6 +16,7 @@ import { simulateTimedReads } from "../engines/simulated_timed_reads.ts";
 import { checkAtLeast, defineExperiment, numberIn, rounded, type Row } from "../experiment.ts";
 import { latestReplyShare, shareWithin } from "../workload/timed_reads.ts";
 import { trendChecks } from "./trend.ts";
+import { failureWarnings } from "./sentences.ts";
 
 export const LATEST_PROPORTION = defineExperiment({
   name: "latest-proportion",
@@ -85,7 +86,7 @@ export const LATEST_PROPORTION = defineExperiment({
       latestReads: rounded(shareWithin(at, 1)),
       reads: at.reads,
     }));
-    return { rows };
+    return { rows, warnings: failureWarnings(found.failed > 0) };
   },
   despiteLag: /return the latest value|of the replies/,
   claims: {
