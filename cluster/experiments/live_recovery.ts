@@ -24,7 +24,8 @@ export class LiveRecovery {
   private isRefilling = false;
 
   constructor(scenario: Scenario, private readonly run: StartedRun) {
-    this.timer = new RecoveryTimer(scenario, run.clients.history);
+    const clockStartUs = (): number => 1_000 * Date.now() - run.nowUs();
+    this.timer = new RecoveryTimer(scenario, run.clients.history, clockStartUs);
   }
 
   /** Whether the recovery is neither over nor given up. */

@@ -47,7 +47,9 @@ export function overRuns(measured: number, runs: readonly number[]): Estimate {
  * the end allows for almost four.
  */
 export function upperEnd(measured: number, half: number, lumpMin: number = 0): number {
-  const shift = Math.max(USUAL ** 2 * lumpMin, measured > 0 ? half ** 2 / measured : 0) / 2;
+  // A half width above the amount comes from having few runs, and tells nothing of larger lumps.
+  const bySpread = half < measured ? half ** 2 / measured : half;
+  const shift = Math.max(USUAL ** 2 * lumpMin, bySpread) / 2;
   return measured + shift + Math.hypot(half, shift);
 }
 

@@ -2,6 +2,7 @@
 import type { CheckResult } from "../../simulation/checkers/mod.ts";
 import type { Scenario } from "../../simulation/scenario/scenario.ts";
 import type { History } from "../../simulation/workload/history.ts";
+import { lackingSetting } from "../figures/recovery_timer.ts";
 import { NOT_TIMED, type Timing } from "../figures/timing.ts";
 import type { WorkReading } from "../figures/work.ts";
 
@@ -47,14 +48,15 @@ export class RepairWait {
     isUnderWay: () => boolean,
   ): Timing | null {
     const { config, convergeWithinMs } = this.scenario;
-    if (atMs >= convergeWithinMs) return NOT_TIMED.late;
+    const lacking = lackingSetting(config, hasHints ? "hints" : "gap");
+    if (atMs >= convergeWithinMs) return lacking ?? NOT_TIMED.late;
     if (config.antiEntropyIntervalMs > 0 || (hasHints && config.hintedHandoff)) return null;
     // Only what is under way can change a replica, such as the refill of a disk.
     if (atMs < this.last.atMs + 2 * config.timeoutMs) return null;
     const earlier = this.last.differing;
     this.last = { atMs, differing: countDiffering() };
     if (this.last.differing < earlier || isUnderWay()) return null;
-    return hasHints ? NOT_TIMED.undelivered : NOT_TIMED.unrepaired;
+    return lacking ?? NOT_TIMED.unrepaired;
   }
 }
 

@@ -1,10 +1,12 @@
 /** Runs a scenario on a point's engine: in the simulator, or on real processes. */
 import { US_PER_MS } from "../../faults/link_rules.ts";
+import { convergence as equalOwners } from "../../simulation/checkers/convergence.ts";
 import { noLostWrite } from "../../simulation/checkers/no_lost_write.ts";
 import { areEqual, divergentKeys, hasHints, holdingsOf } from "../../simulation/healing.ts";
 import { Run } from "../../simulation/run.ts";
 import type { Scenario } from "../../simulation/scenario/scenario.ts";
 import type { PointContext } from "../experiment.ts";
+import { lackingSetting, type Obstacle } from "../figures/recovery_timer.ts";
 import { NOT_TIMED, type Timing } from "../figures/timing.ts";
 import { type Extent, RepairWait, type ScenarioOutcome, shareDone } from "./live_scenario.ts";
 import {
@@ -48,7 +50,7 @@ export async function outcomeOf(
   const recovery = watcher?.end() ?? NOT_TIMED.unasked;
   while (extent !== "load" && !run.advance(STEPS)) context.signal.throwIfAborted();
   requireUnbroken(run);
-  const checks = extent === "load" ? [] : run.result([noLostWrite]).checks;
+  const checks = extent === "load" ? [] : run.result([noLostWrite, equalOwners]).checks;
   return { scenario, history, checks, healedAtUs: driver.healedAt, work, convergence, recovery };
 }
 
@@ -81,10 +83,17 @@ function timeRepair(run: Run, watcher: SimulatedRecovery): Timing {
         () => compareAll().length,
         () => isChanging(simulation) || isCopying(simulation, "gap"),
       );
-      if (why !== null) return why;
+      if (why !== null) return lackingSetting(scenario.config, obstacleOf(run)) ?? why;
     }
-    return NOT_TIMED.late;
+    return lackingSetting(scenario.config, obstacleOf(run)) ?? NOT_TIMED.late;
   } finally {
     driver.holdsReads = false;
   }
+}
+
+/** What keeps the owners from being equal. */
+function obstacleOf({ simulation, driver }: Run): Obstacle {
+  if (hasHints(simulation)) return "hints";
+  const holdings = [...driver.keys].flatMap((key) => holdingsOf(simulation, key));
+  return holdings.some(({ siblings }) => siblings === null) ? "damage" : "gap";
 }

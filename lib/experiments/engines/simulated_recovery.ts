@@ -2,6 +2,7 @@
 import { hasHints, holdingsOf } from "../../simulation/healing.ts";
 import type { Run } from "../../simulation/run.ts";
 import { hasBacklog } from "../../simulation/unfinished.ts";
+import { CLOCK_START_US } from "../../simulation/world/machine.ts";
 import { activeReplicasOf } from "../../simulation/world/running.ts";
 import type { World } from "../../simulation/world/world.ts";
 import { type Obstacle, RecoveryTimer } from "../figures/recovery_timer.ts";
@@ -16,7 +17,7 @@ export class SimulatedRecovery {
   private due = { sinceUs: NaN, atUs: 0 };
 
   constructor(private run: Run) {
-    this.timer = new RecoveryTimer(run.scenario, run.driver.history);
+    this.timer = new RecoveryTimer(run.scenario, run.driver.history, () => CLOCK_START_US);
   }
 
   /** Call it before each step. */

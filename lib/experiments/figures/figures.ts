@@ -58,6 +58,19 @@ function byOutages(shows: (period: Period) => boolean): Pick<Definition, "hasToo
   };
 }
 
+/** Whether faults recur, but have seldom made a request fail or take twice the usual time. */
+function isSeldomDisturbed({ tally, evidence }: Sample): boolean {
+  const slowMs = 2 * (tally.latency.percentileMs(50) ?? 0);
+  return evidence.reach > 0 &&
+    isRare(evidence, ({ failed, maxMs }) => failed > 0 || maxMs > slowMs);
+}
+
+/** `share`: the part of the variance that the slowest operations may make up. */
+function hasFewSlow(share: number): (sample: Sample) => boolean {
+  return (sample) =>
+    hasHeavyTail(sample.tally.latency, sample.evidence, share) || isSeldomDisturbed(sample);
+}
+
 /** However often a fault recurs, a run times only the repair after the last one. */
 function hasFewLastFaults({ counts, evidence }: Sample): boolean {
   return evidence.reach > 0 && counts.runs < RUNS_MIN;
@@ -78,7 +91,7 @@ const DEFINITIONS = {
     label: "mean, ms",
     about: "mean latency of these, ms",
     of: ({ tally }) => tally.latency.meanMs ?? NaN,
-    hasTooFew: ({ tally, evidence }) => hasHeavyTail(tally.latency, evidence, 1 / 2),
+    hasTooFew: hasFewSlow(1 / 2),
     overTime: "value",
   },
   p50: percentile(50, "Median latency", "median, ms"),
@@ -115,6 +128,7 @@ const DEFINITIONS = {
     label: "operations a second",
     about: "successful operations of this kind a second",
     of: ({ counts }) => counts.completed / counts.seconds,
+    hasTooFew: isSeldomDisturbed,
     overTime: "value",
   },
   siblings: {
@@ -173,7 +187,7 @@ const DEFINITIONS = {
     label: "standard deviation, ms",
     about: "standard deviation, ms",
     of: ({ tally }) => tally.latency.sdMs ?? NaN,
-    hasTooFew: ({ tally, evidence }) => hasHeavyTail(tally.latency, evidence, 1 / 8),
+    hasTooFew: hasFewSlow(1 / 8),
     overTime: "value",
   },
   recoverMs: {

@@ -230,3 +230,47 @@ Deno.test("figures: a mean of few runs is marked if a run has nothing of it", as
   assert.match(row.tooFew, /repairBytes/);
   assert.doesNotMatch(row.tooFew, /messages/);
 });
+
+Deno.test("figures: a stall of all clients counts for the throughput, also at the end", async () => {
+  for (const warmUpMs of [0, 100]) {
+    const { rows: [{ throughput }] } = await ask({
+      nodes: 3,
+      workload: { ...PUTS, clients: 4, think: "7.75", operations: 1e5, warmUpMs },
+      durationMs: warmUpMs + 2_000,
+      faults: [{ kind: "loss", probability: 1, atMs: warmUpMs + 500, forMs: 1_500 }],
+    });
+    assert.ok(Math.abs(throughput - 100) < 8, `${throughput}`);
+  }
+});
+
+Deno.test("figures: runs that have met no recurring fault mark their throughput and mean", async () => {
+  const faults = [{ kind: "pause", everyMs: 1e7, forMs: 1_000 }];
+  const { rows: [{ tooFew }] } = await ask({ nodes: 3, workload: PUTS, faults, runs: 2 });
+  assert.match(tooFew, /mean.*throughput/);
+});
+
+Deno.test("figures: the time after the last request tells nothing of faults or throughput", async () => {
+  const { warnings, series } = await ask({
+    workload: PUTS,
+    endWhenIdle: false,
+    durationMs: 6_000,
+    faults: [{ kind: "restart", node: "n1", atMs: 3_000 }, { kind: "restart", everyMs: 300 }],
+    plots: [{ x: "time", y: "throughput" }],
+  });
+  assert.match(`${warnings}`, /faults\[0\] began after the last request.*faults\[1\] is due fewer/);
+  assert.ok(series.time[0].throughput > 0);
+  assert.equal(series.time.at(-1).throughput, null);
+});
+
+Deno.test("figures: lost says where it is without puts, and if other owners have the copies", async () => {
+  const { warnings, series } = await ask({
+    nodes: 3,
+    config: { readRepair: false },
+    workload: { keys: 5, preload: true, operations: 5, routing: "balancer", acts: { get: 1 } },
+    faults: DOWN,
+    convergeWithinMs: 20_000,
+    plots: [{ y: "lost" }],
+  });
+  assert.equal(series.all[0].lost, 33.33);
+  assert.match(`${warnings}`, /another owner has.*only the row of all operations/);
+});

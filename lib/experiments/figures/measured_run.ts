@@ -66,6 +66,8 @@ export class MeasuredRun {
   readonly causality: Causality;
   /** The ids of the gets that missed an acknowledged write. */
   readonly stale: ReadonlySet<number | undefined>;
+  /** When the last request ended. With `endWhenIdle` off, faults may go on long after that. */
+  readonly idleFromUs: number;
   private readonly answers: Answers;
 
   /** `findsStale` is false for a caller without that figure, which is slow where many writes are lost. */
@@ -75,7 +77,8 @@ export class MeasuredRun {
     const causality = this.causality = new Causality(history);
     const misses = findsStale ? staleReads({ history, causality, writes: causality.byKey }) : [];
     this.stale = new Set(misses.map(({ operations }) => operations?.[0]));
-    this.answers = answersOf(this.operations, outcome);
+    this.answers = withFinalStall(answersOf(this.operations, outcome), this.operations, outcome);
+    this.idleFromUs = this.operations.reduce((last, { endedAt }) => Math.max(last, endedAt), 0);
   }
 
   /** Of the whole run, or of a span. An operation counts where it began, and for the throughput where it ended. */
@@ -96,7 +99,7 @@ export class MeasuredRun {
     const counts: Sample["counts"] = {
       runs: 1,
       seconds,
-      completed,
+      completed: span !== undefined && fromUs > this.idleFromUs ? NaN : completed,
       reads: 0,
       staleReads: this.findsStale ? 0 : NaN,
       versions: 0,
@@ -174,6 +177,26 @@ function answersOf(
     untilUs: Infinity,
     tookUs: sendingUs + (isSteady ? Math.max(0, lastUs - firstUs) : lastUs),
   };
+}
+
+/** A final wait below this share of the run is the usual latency, or as good as. */
+const STALL_MIN = 0.05;
+
+/**
+ * The clients of a closed loop send nothing while they wait. If most of them still wait long after the last
+ * request, as in a partition that lasts to the end, that time belongs to the load.
+ */
+function withFinalStall(
+  answers: Answers,
+  operations: readonly Operation[],
+  { scenario: { workload }, history, healedAtUs }: ScenarioOutcome,
+): Answers {
+  if (workload.kind !== "mix" || workload.openLoop) return answers;
+  const lastEnds = new Map(operations.map(({ client, endedAt }) => [client, endedAt]));
+  const endUs = Math.min(healedAtUs, quantileOf([...lastEnds.values()], 0.5).measured);
+  const tookUs = endUs - history.measuredFrom;
+  const hasStalled = tookUs > answers.tookUs * (1 + STALL_MIN);
+  return hasStalled ? { untilUs: Math.max(answers.untilUs, endUs + 1), tookUs } : answers;
 }
 
 /** An operation that failed over counts once, from its first attempt to the end of its last. */

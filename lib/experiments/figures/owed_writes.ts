@@ -6,8 +6,11 @@
  */
 import { compareDots } from "../../dynamo/versions/clock.ts";
 import { type Version, type Versioning, versioning } from "../../dynamo/versions/versions.ts";
+import { clocksMs } from "../../faults/faults.ts";
+import { usOf } from "../../faults/link_rules.ts";
 import { pastOf } from "../../simulation/checkers/causality.ts";
 import { writesIn } from "../../simulation/checkers/checker.ts";
+import { mustHaveRead } from "../../simulation/checkers/deleted_stays_deleted.ts";
 import type { Holding } from "../../simulation/healing.ts";
 import type { Scenario } from "../../simulation/scenario/scenario.ts";
 import {
@@ -26,9 +29,30 @@ export class OwedWrites {
   private later: number[] = [];
   private operationsRead = 0;
   private untilUs = 0;
+  /** While no disk has lost anything, an owner's own acknowledgement shows that it has a write. */
+  private trustsAcks: boolean;
+  /** By how much the time in a version may be off. */
+  private readonly skewUs: number;
 
-  constructor({ config }: Scenario, private readonly history: History) {
+  /** `clockStartUs` gives what the nodes' clocks showed at the start of the run. */
+  constructor(
+    private readonly scenario: Scenario,
+    private readonly history: History,
+    private readonly clockStartUs: () => number,
+  ) {
+    const { config, faults, order } = scenario;
     this.rules = versioning(config.mode);
+    this.trustsAcks = config.durability === "commit";
+    this.skewUs = order === undefined ? usOf(clocksMs(faults)) : Infinity;
+  }
+
+  /** Call it when an owner may have lost what was verified. The next {@link extendTo} adds all writes. */
+  startOver(): void {
+    this.trustsAcks = false;
+    this.owed.clear();
+    this.deletes.clear();
+    this.later = [];
+    this.operationsRead = 0;
   }
 
   /** The keys that have an owed write. */
@@ -66,11 +90,13 @@ export class OwedWrites {
 
   private holdsAll(
     owner: Holding,
-    writes: readonly Operation[],
+    owed: readonly Operation[],
     holdings: readonly Holding[],
   ): boolean {
     if (owner.siblings === null) return false;
+    const writes = owed.filter(({ acks }) => !this.trustsAcks || !acks.includes(owner.node));
     const held = writesIn(owner, this.history);
+    if (this.rules.isExact && this.hasDeletedValue(held, writes)) return false;
     const oldest = writes.reduce((least, { id }) => Math.min(least, id), Infinity);
     const superseded = pastOf(this.history, held, oldest);
     return writes.every((write) =>
@@ -90,10 +116,7 @@ export class OwedWrites {
     holdings: readonly Holding[],
   ): boolean {
     const own = siblings ?? [];
-    const hasOnlyOlder = own.every((version) => {
-      const put = this.putOf(version);
-      return put !== undefined && precedes(put, write);
-    });
+    const hasOnlyOlder = own.every((version) => this.isOlder(version, write));
     const mayBeReplaced = !this.rules.isExact && !hasOnlyOlder;
     if (!mayBeReplaced && !this.mayBeDeleted(write)) return false;
     const merged = holdings.reduce(
@@ -103,10 +126,30 @@ export class OwedWrites {
     const lacking = merged.filter(({ dot }) =>
       own.every((each) => compareDots(each.dot, dot) !== 0)
     );
-    return lacking.every((version) => {
-      const put = this.putOf(version);
-      return !hasOnlyOlder && put !== undefined && !this.wasAcknowledged(put);
-    });
+    return lacking.every((version) => !hasOnlyOlder && !this.mayBeOwed(version));
+  }
+
+  /** Whether one of the values is still there although one of these writes has deleted it. */
+  private hasDeletedValue(held: readonly number[], writes: readonly Operation[]): boolean {
+    const deletes = writes.filter(({ kind }) => kind === "delete");
+    const seen = pastOf(this.history, deletes.map(({ id }) => id), Math.min(...held));
+    return held.some((id) =>
+      seen.has(id) ||
+      deletes.some((each) => each.blind && mustHaveRead(each, this.history.get(id), this.scenario))
+    );
+  }
+
+  private isOlder(version: Version, write: Operation): boolean {
+    const put = this.putOf(version);
+    if (put !== undefined) return precedes(put, write);
+    return version.stampUs - this.clockStartUs() + this.skewUs < write.startedAt;
+  }
+
+  /** A tombstone tells only when it was made, so that of a delete in progress counts too. */
+  private mayBeOwed(version: Version): boolean {
+    const put = this.putOf(version);
+    if (put !== undefined) return this.wasAcknowledged(put);
+    return version.stampUs - this.clockStartUs() - this.skewUs <= this.untilUs;
   }
 
   /** True also for a delete itself. */

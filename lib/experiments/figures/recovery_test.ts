@@ -147,7 +147,7 @@ Deno.test("warnings: a run that ends before its repair says what that does to lo
   const workload = script([150, "put"], [300, "get", "other"]);
   const row = await answer({ ...FAST, config, workload, faults: [DEAF], convergeWithinMs: 1_000 });
   assert.equal(row.lost, 33.33);
-  assert.match(row.warnings, /lost counts copies that may yet come/);
+  assert.match(row.warnings, /traffic is incomplete.*\n.*lost may count copies/);
 });
 
 Deno.test("warnings: puts of the preload that fail, unless they succeed elsewhere", async () => {
@@ -180,4 +180,41 @@ Deno.test("warnings: a join that goes on after the traffic was counted", async (
   assert.match((await answer(file)).warnings, /faults\[0\] \(join\) went on after/);
   const whole = await answer({ ...file, endWhenIdle: false, durationMs: 60_000 });
   assert.ok(whole.warnings === "" && whole.repairBytes > 100_000, JSON.stringify(whole));
+});
+
+Deno.test("recoverMs: does not wait for the tombstones of later deletes", async () => {
+  const { series: { all: [some, all] } } = await ask({
+    nodes: 3,
+    network: { latency: "all=20" },
+    workload: { rate: 600, operations: 500, keys: 1, acts: { "put": 1, "delete-blind": 3 } },
+    faults: [{ kind: "pause", atMs: 300, node: "n2", forMs: 1 }],
+    vary: { "config.w": [1, 3] },
+  });
+  assert.ok(some.recoverMs > 0 && some.recoverMs < 22, `${some.recoverMs}`);
+  assert.equal(all.recoverMs, 0);
+});
+
+Deno.test("recoverMs: is empty if all owners have lost a delete", async () => {
+  const faults = [{ kind: "restore", atMs: 1_000, node: "n1", downMs: 10, agoMs: 900 }];
+  for (const act of ["delete", "delete-blind"]) {
+    const workload = script([0, "put"], [200, act]);
+    const { warnings } = await answer({ ...LONG, nodes: 1, config: { n: 1 }, workload, faults });
+    assert.match(warnings, /write is on no owner/);
+  }
+});
+
+Deno.test("recoverMs and convergeMs: the reason names what would help", async () => {
+  const workload = script(..."abcdef".split("").map((key) => [150, "put", key]));
+  const file = { ...FAST, ...LONG, workload, convergeWithinMs: 9_000 };
+  const faults = [{ kind: "disk-corrupt", node: "n3", records: 1, atMs: 2_900 }];
+  const [scrub, trees] = [{ scrubIntervalMs: 50 }, { antiEntropyIntervalMs: 500 }];
+  for (const config of [scrub, trees]) {
+    assert.match((await answer({ ...file, faults, config })).whyEmpty, /damaged.*; .*damaged/);
+  }
+  assert.equal((await answer({ ...file, faults, config: { ...scrub, ...trees } })).whyEmpty, null);
+  const crash = { kind: "crash", node: "n3", atMs: 0, downMs: 1_000 };
+  const sloppy = { nodes: 4, config: { sloppy: true, ...trees }, faults: [crash] };
+  assert.match((await answer({ ...file, ...sloppy })).whyEmpty, /hintedHandoff; .*hintedHandoff/);
+  const underLoad = { faults: [DEAF], convergeWithinMs: 500 };
+  assert.match((await answer({ ...file, ...underLoad })).warnings, /recoverMs .* did not end/);
 });

@@ -38,12 +38,20 @@ const WHY_NEVER: Readonly<Record<Obstacle, Timing>> = {
   hints: NOT_TIMED.undelivered,
 };
 
+/** The reason to give for a repair that has not ended, if more time would not have helped. */
+export function lackingSetting(config: Scenario["config"], obstacle: Obstacle): Timing | null {
+  if (obstacle === "hints" && !config.hintedHandoff) return NOT_TIMED.undelivered;
+  // The scrub finds a damaged record, and anti-entropy replaces it.
+  const repairsDamage = config.scrubIntervalMs > 0 && config.antiEntropyIntervalMs > 0;
+  return obstacle === "damage" && !repairsDamage ? NOT_TIMED.damaged : null;
+}
+
 export class RecoveryTimer {
   /** Null from the start of a fault until its recovery is timed or given up. */
   result: Timing | null = NOT_TIMED.noFault;
   /** When the last of the faults that have begun ends. */
   sinceUs = 0;
-  private owed: OwedWrites;
+  private readonly owed: OwedWrites;
   /** The single faults that have not begun, the next one last. */
   private readonly toCome: Fault[];
   private readonly recurring: { readonly recurrence: Recurrence; begun: number }[];
@@ -55,8 +63,9 @@ export class RecoveryTimer {
   private progressUs = 0;
   private nowUs = 0;
 
-  constructor(private readonly scenario: Scenario, private readonly history: History) {
-    this.owed = new OwedWrites(scenario, history);
+  /** `clockStartUs` gives what the nodes' clocks showed at the start of the run. */
+  constructor(private readonly scenario: Scenario, history: History, clockStartUs: () => number) {
+    this.owed = new OwedWrites(scenario, history, clockStartUs);
     this.toCome = singleFaults(scenario).sort((a, b) => a.atMs - b.atMs).reverse();
     this.recurring = recurrencesOf(scenario).map((recurrence) => ({ recurrence, begun: 0 }));
   }
@@ -110,19 +119,21 @@ export class RecoveryTimer {
     } else if (ms >= convergeWithinMs || idleUs >= usOf(2 * config.timeoutMs)) {
       this.progressUs = atUs;
       if (!this.isWorkedOn(obstacle) && !isCopying()) this.result = WHY_NEVER[obstacle];
-      else if (ms >= convergeWithinMs) this.result = NOT_TIMED.late;
+      else if (ms >= convergeWithinMs) {
+        this.result = lackingSetting(config, obstacle) ?? NOT_TIMED.late;
+      }
     }
   }
 
   private isWorkedOn(obstacle: Obstacle): boolean {
-    const { antiEntropyIntervalMs, scrubIntervalMs, hintedHandoff } = this.scenario.config;
+    const { antiEntropyIntervalMs, hintedHandoff } = this.scenario.config;
     switch (obstacle) {
       case "change":
         return true;
       case "gap":
-        return antiEntropyIntervalMs > 0;
       case "damage":
-        return antiEntropyIntervalMs > 0 || scrubIntervalMs > 0;
+        // The load's own reads and writes repair too.
+        return antiEntropyIntervalMs > 0 || this.healedAtUs === Infinity;
       case "hints":
         return hintedHandoff;
       case "refusal":
@@ -152,8 +163,6 @@ export class RecoveryTimer {
     }
     // After these faults, an owner may lack a write that was verified earlier.
     const mayTear = fault.kind === "kill" && fault.torn > 0;
-    if (isMembershipFault(fault) || FAULTS[fault.kind].destroys || mayTear) {
-      this.owed = new OwedWrites(this.scenario, this.history);
-    }
+    if (isMembershipFault(fault) || FAULTS[fault.kind].destroys || mayTear) this.owed.startOver();
   }
 }

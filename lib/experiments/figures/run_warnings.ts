@@ -6,7 +6,7 @@ import { usualDurationMs } from "../../simulation/scenario/scenario.ts";
 import type { ScenarioOutcome } from "../engines/live_scenario.ts";
 import { type History, type Operation, precedes } from "../../simulation/workload/history.ts";
 import { staleReads } from "../../simulation/checkers/quorum_reads.ts";
-import type { Figure } from "./figures.ts";
+import { type Figure, FIGURES } from "./figures.ts";
 import type { MeasuredRun } from "./measured_run.ts";
 import { NOT_TIMED, whyEmpty } from "./timing.ts";
 
@@ -26,9 +26,10 @@ export function runWarnings(run: MeasuredRun, runs: number, asked: readonly Figu
     ...loadWarnings(run.outcome),
     ...servedWarnings(run),
     ...staleWarnings(run),
-    ...faultWarnings(run.outcome, runs),
+    ...faultWarnings(run, runs, asked),
     ...changeWarnings(run.outcome),
     ...repairWarnings(run.outcome, asked),
+    ...lostWarnings(run, asked),
   ];
 }
 
@@ -91,6 +92,21 @@ function changeWarnings({ scenario, healedAtUs, work, recovery }: ScenarioOutcom
   ];
 }
 
+function lostWarnings({ operations, outcome }: MeasuredRun, asked: readonly Figure[]): string[] {
+  const hasFound = (checker: string): boolean =>
+    outcome.checks.some(({ name, found }) => name === checker && found > 0);
+  const warnings: string[] = [];
+  if (hasFound("no-lost-write") && hasFound("convergence")) {
+    warnings.push("the cluster never healed, so lost may count copies that another owner has");
+  }
+  if (asked.includes("lost") && !operations.some(({ kind }) => kind === "put")) {
+    warnings.push(
+      'no put was measured, so only the row of all operations has lost: ask for the operation "all"',
+    );
+  }
+  return warnings;
+}
+
 /** The column `whyEmpty` has every reason. A warning repeats those that the question depends on. */
 function repairWarnings(
   { convergence, recovery }: ScenarioOutcome,
@@ -103,7 +119,7 @@ function repairWarnings(
   );
   if (convergence === NOT_TIMED.late) {
     warnings.push(
-      "the run ended before its repair, so the traffic is incomplete, and lost counts copies that may yet come: raise convergeWithinMs",
+      "the run ended before its repair, so the traffic is incomplete: raise convergeWithinMs",
     );
   }
   return warnings;
@@ -153,14 +169,22 @@ function excessOfFailures(operations: readonly Operation[], clients: number): nu
 }
 
 function faultWarnings(
-  { scenario: { workload, faults }, history, healedAtUs }: ScenarioOutcome,
+  { outcome, idleFromUs }: MeasuredRun,
   runs: number,
+  asked: readonly Figure[],
 ): string[] {
-  const [fromMs, toMs] = [history.measuredFrom / US_PER_MS, healedAtUs / US_PER_MS];
+  const { scenario: { workload, faults }, history, healedAtUs } = outcome;
+  // Repairs and losses can be measured on an idle cluster, but the clients' figures cannot.
+  const needsRequests = asked.some((name) => name !== "lost" && !FIGURES[name].isOfCluster);
+  const fromMs = history.measuredFrom / US_PER_MS;
+  const toMs = Math.min(healedAtUs, needsRequests ? idleFromUs : Infinity) / US_PER_MS;
   return faults.flatMap((fault, i) => {
-    if (fault.atMs > toMs) return `faults[${i}] never began, as the load was over by then`;
+    if (usOf(fault.atMs) > healedAtUs) {
+      return `faults[${i}] never began, as the load was over by then`;
+    }
     if (!recurs(fault)) {
       if (usOf(endOf(fault)) > healedAtUs) return `faults[${i}] ${cutShort(fault)}`;
+      if (fault.atMs > toMs) return `faults[${i}] began after the last request: lengthen the load`;
       const isEarly = "preload" in workload && endOf(fault) < fromMs;
       return isEarly ? `faults[${i}] was over before the measured load began` : [];
     }
@@ -173,6 +197,6 @@ function faultWarnings(
 function cutShort({ kind }: Fault): string {
   const remedy = kind === "bandwidth"
     ? "network.bytesPerSecond lasts through the repair"
-    : "to let it last, set endWhenIdle to false and durationMs to its end";
+    : "to let it last, lengthen the load, or set endWhenIdle to false and durationMs to its end";
   return `(${kind}) was cut short when the load ended, so the repair ran without it: ${remedy}`;
 }

@@ -16,7 +16,9 @@ function none(why: string): Timing {
 const UNENDED = {
   late: none("the repair did not end within convergeWithinMs"),
   unrepaired: none("nothing went on repairing the copies: set config.antiEntropyIntervalMs"),
-  damaged: none("nothing repaired a damaged record: set config.scrubIntervalMs"),
+  damaged: none(
+    "nothing repaired a damaged record: set config.scrubIntervalMs and config.antiEntropyIntervalMs",
+  ),
   undelivered: none("hints were never delivered: set config.hintedHandoff"),
   lost: none("an acknowledged write is on no owner"),
   refused: none("the cluster did not make a change of its members that a fault asked for"),

@@ -181,7 +181,7 @@ export function writesIn({ siblings }: Holding, history: History): number[] {
 }
 
 /** The maximum number of owners of a key: N, or all nodes if there are fewer. */
-export function ownersCount({ scenario }: Evidence): number {
+export function ownersCount({ scenario }: Pick<Evidence, "scenario">): number {
   return Math.min(scenario.config.n, scenario.nodes.length + scenario.spares.length);
 }
 

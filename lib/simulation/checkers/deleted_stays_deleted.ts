@@ -12,16 +12,9 @@
  * 2. n4 hands v to n1, so v is back.
  * 3. A client deletes the key again, and at the end nothing looks wrong.
  */
+import type { Scenario } from "../scenario/scenario.ts";
 import { type Operation, precedes } from "../workload/history.ts";
-import {
-  type Checker,
-  type Evidence,
-  type Finding,
-  isExact,
-  labelOf,
-  ownersCount,
-  writesIn,
-} from "./checker.ts";
+import { type Checker, type Finding, isExact, labelOf, ownersCount, writesIn } from "./checker.ts";
 
 export const deletedStaysDeleted: Checker = {
   name: "deleted-stays-deleted",
@@ -45,7 +38,7 @@ export const deletedStaysDeleted: Checker = {
         const put = history.get(id);
         for (const by of acknowledged) {
           const hasSeen = causality.covers(by.id, id);
-          if (!hasSeen && !(by.blind && mustHaveRead(by, put, evidence))) continue;
+          if (!hasSeen && !(by.blind && mustHaveRead(by, put, evidence.scenario))) continue;
           const message = `${labelOf(put)} is still there at the end, although ${labelOf(by)} ` +
             "had seen it and was acknowledged";
           const about = hasSeen ? [by.id] : [by.id, id];
@@ -58,8 +51,8 @@ export const deletedStaysDeleted: Checker = {
 };
 
 /** Whether the write's quorum and the quorum of the delete's read share a node. */
-function mustHaveRead(deletion: Operation, put: Operation, evidence: Evidence): boolean {
+export function mustHaveRead(deletion: Operation, put: Operation, scenario: Scenario): boolean {
   return !put.options.sloppy && !deletion.options.sloppy &&
     put.outcome === "ok" && precedes(put, deletion) &&
-    put.options.w + deletion.options.r > ownersCount(evidence);
+    put.options.w + deletion.options.r > ownersCount({ scenario });
 }
