@@ -22,6 +22,8 @@ export interface InTransit {
   readonly leg: MessageLeg;
   /** The content; only its size is used. */
   readonly content: unknown;
+  /** In the simulator: when it would arrive without any rule, µs. */
+  readonly dueAt?: number;
 }
 
 export type Verdict =

@@ -69,6 +69,8 @@ export class Machine {
   /** The time that faults add to each event, µs, and when the process is free again. */
   stepUs = 0;
   freeAt = 0;
+  /** When an event last left its queue. */
+  dequeuedAt = -1;
   clockOffsetUs = CLOCK_START_US;
   /** The replica's only timer: its id, when it is due, and the time of its task in the queue. */
   timerId = 0;

@@ -134,8 +134,9 @@ export class MessageRouter {
   /** Lifts a network rule and releases the messages that it held back. */
   liftRule(id: number): void {
     for (const { message, packet } of this.network.liftRule(id)) {
-      // Judged again, because another rule may apply to the message.
-      this.route(message, 0, packet);
+      // Judged again, because another rule may apply to the message. One that was held only for a
+      // moment has the rest of its latency to go.
+      this.route(message, Math.max(0, (message.dueAt ?? 0) - this.world.now), packet);
     }
   }
 
@@ -171,9 +172,10 @@ export class MessageRouter {
     const { world, network } = this;
     network.counters.messages++;
     world.tracer?.sent?.({ id: packet.message, from, to, leg, content, about }, world.now);
+    const dueAt = world.now + delayUs;
     // Usually there are no rules, and then no description of the message is needed.
-    if (network.hasRules) this.route({ from, to, leg, content }, delayUs, packet);
-    else world.schedule(world.now + delayUs, packet);
+    if (network.hasRules) this.route({ from, to, leg, content, dueAt }, delayUs, packet);
+    else world.schedule(dueAt, packet);
   }
 
   private route(message: InTransit, delayUs: number, packet: Packet): void {

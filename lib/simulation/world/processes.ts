@@ -133,6 +133,7 @@ export class Processes {
       this.enqueue(machine, event, route);
       return;
     }
+    if (ready) machine.dequeuedAt = world.now;
     if (route !== null && event.kind !== "start") machine.inbound.set(event.id, route);
     const isHandoff = event.kind === "peer" && event.request.method === "replica.put" &&
       event.request.purpose === "handoff";
@@ -150,7 +151,9 @@ export class Processes {
     if (machine.stepUs > 0) world.faults.onFelt(machine, ["slow-node"]);
     const turn = Math.max(world.now, machine.freeAt);
     if (event.kind === "client" && route !== null) {
-      const error = whyQueueFull(world.capacity, (turn - world.now) / stepUs);
+      // An event that has left the queue in this very microsecond waits no more.
+      const aheadUs = turn - world.now - (machine.dequeuedAt === world.now ? 1 : 0);
+      const error = whyQueueFull(world.capacity, aheadUs / stepUs);
       if (error !== null) {
         machine.inbound.set(event.id, route);
         const reply = { status: "error", error } as const;
