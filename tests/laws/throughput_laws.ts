@@ -53,11 +53,15 @@ export const offeredLoad: Law = {
 
 export const capacityLimit: Law = {
   name: "the throughput needs no more steps than the nodes can take",
-  domain: "nodes with a capacity",
+  domain: "nodes with a capacity; after a warm-up or in a closed loop, unless the figure is marked",
   isStatistical: true,
   appliesTo: ({ capacity }) => capacity !== undefined,
   claims(answer) {
-    const { nodes, spares, capacity } = answer.scenario;
+    const { nodes, spares, capacity, workload } = answer.scenario;
+    // Such a run's answers may have had steps outside the measured time, which counts in a short one.
+    const hasEdges = workload.kind === "mix" && (workload.warmUpMs || !workload.openLoop);
+    const all = answer.rows.find(({ operation }) => operation === "all");
+    if (hasEdges && `${all?.tooFew}`.includes("throughput")) return [];
     const served = answer.replays().flatMap(({ measured }) => measured).filter(isServed);
     // The coordinator takes the request and its disk's answer. Each other replica that answered
     // adds three steps: the call, its own disk's answer, and the reply.

@@ -65,6 +65,12 @@ function isSeldomDisturbed({ tally, evidence }: Sample): boolean {
     isRare(evidence, ({ failed, maxMs }) => failed > 0 || maxMs > slowMs);
 }
 
+/** Whether requests wait for each other, in runs so short that filling and emptying the queues counts. */
+function isShort({ tally, counts, evidence }: Sample): boolean {
+  const runMs = 1_000 * counts.seconds / counts.runs;
+  return evidence.periods.length > 0 && runMs < BEYOND_MIN * (tally.latency.percentileMs(50) ?? 0);
+}
+
 /** `share`: the part of the variance that the slowest operations may make up. */
 function hasFewSlow(share: number): (sample: Sample) => boolean {
   return (sample) =>
@@ -128,7 +134,7 @@ const DEFINITIONS = {
     label: "operations a second",
     about: "successful operations of this kind a second",
     of: ({ counts }) => counts.completed / counts.seconds,
-    hasTooFew: isSeldomDisturbed,
+    hasTooFew: (sample) => isSeldomDisturbed(sample) || isShort(sample),
     overTime: "value",
   },
   siblings: {

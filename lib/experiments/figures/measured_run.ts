@@ -171,8 +171,10 @@ function answersOf(
     .map(({ startedAt, endedAt }) => endedAt - startedAt);
   const medianOf = (some: readonly number[]): number => quantileOf(some, 0.5).measured || 0;
   const [firstUs, lastUs] = [medianOf(latencies.slice(0, EDGE)), medianOf(latencies.slice(-EDGE))];
-  // A burst that is over before its first answers come has no steady part.
-  const isSteady = "openLoop" in workload && sendingUs > firstUs;
+  // A burst that is over before its first answers come has no steady part. In an overload, even the
+  // first answers have waited in a backlog.
+  const isOverloaded = operations.some(({ reason }) => reason === "overloaded");
+  const isSteady = "openLoop" in workload && sendingUs > firstUs && !isOverloaded;
   return {
     untilUs: Infinity,
     tookUs: sendingUs + (isSteady ? Math.max(0, lastUs - firstUs) : lastUs),

@@ -36,12 +36,12 @@ export function runWarnings(run: MeasuredRun, runs: number, asked: readonly Figu
 export function loadWarnings({ scenario, history, healedAtUs }: ScenarioOutcome): string[] {
   const { workload, durationMs, endWhenIdle } = scenario;
   if (workload.kind !== "mix") return [];
-  if (history.measured === 0 && history.measuredFrom > 0) {
-    return ["nothing was measured, as the run ended before its warm-up did"];
-  }
   const isCut = healedAtUs >= usOf(durationMs) && endWhenIdle &&
     durationMs === usualDurationMs(workload);
-  const warnings = isCut ? [`the load was cut off by the default durationMs, ${durationMs}`] : [];
+  const warnings: string[] = [];
+  if (history.measured === 0 && history.measuredFrom > 0) {
+    warnings.push("nothing was measured, as the run ended before its warm-up did");
+  } else if (isCut) warnings.push(`the load was cut off by the default durationMs, ${durationMs}`);
   if (hasFailedPreload(history)) {
     warnings.push(
       "puts of the preload failed, so some keys may have no value: let faults begin after the preload, and give it enough config.timeoutMs and capacity.queueMax",
