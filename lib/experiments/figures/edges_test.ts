@@ -19,7 +19,7 @@ Deno.test("edges: the step that has just answered a client does not count as wai
     nodes: 1,
     config: { n: 1 },
     capacity: { stepsPerSecond: 1_000, queueMax: 1 },
-    workload: { ...GETS, clients: 1, startMs: 100 },
+    workload: { ...GETS, clients: 1, startMs: 100, operations: 100 },
     vary: { "workload.think": ["0", "0.001"] },
   });
   assert.deepEqual(rows.map(({ served }) => served), [100, 100]);
