@@ -59,3 +59,11 @@ Deno.test("a number gets no warning if the file settles its reading, or both giv
   ];
   for (const [read, text] of cases) assert.doesNotMatch(read(text), /is read as/, text);
 });
+
+Deno.test("a curve's line that is two numbers or one gets a warning, unless the file tells", () => {
+  assert.match(curve("1,200\n2,500\n3,400"), /Warning: '1,200' .* the time 1 and the load 200/);
+  assert.match(curve("1200\n2500\n3400"), /1,?200 to 3,?400/);
+  for (const text of ["time,load\n1,200\n2,500", "0,200\n1,500", "1,200\n2,50"]) {
+    assert.doesNotMatch(curve(text), /Warning/, text);
+  }
+});

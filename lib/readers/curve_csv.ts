@@ -104,7 +104,7 @@ export function readCurveCsv(
       ...isLog ? ["A second without a request has the load 0."] : [],
       ...notes,
     ].join(" ");
-    return { curve, about: [about, ...warnings].join("\n") };
+    return { curve, about: [about, ...warnings, ...pairWarnings(table)].join("\n") };
   } catch (caught) {
     const error = caught instanceof LineError ? refusalOf(caught, unknownText, "loads") : caught;
     if (!(error instanceof LineError || error instanceof RangeError)) throw error;
@@ -137,6 +137,22 @@ function marksIn(table: Table, decimal: DecimalMark | undefined) {
     return mark;
   };
   return { markFor, warnings };
+}
+
+/** Without heads, the line `1,200` may be a time and a load, or one load with its thousands. */
+function pairWarnings({ head, separator, firstRows }: Table): string[] {
+  const [first] = firstRows;
+  const areAmbiguous = firstRows.every(({ cells }) =>
+    cells.length === 2 && isAmbiguous(cells.join(separator))
+  );
+  if (head !== null || first === undefined || !areAmbiguous) return [];
+  const [time, load] = first.cells;
+  return [
+    `Warning: '${time},${load}' in line ${first.line} is read as the time ${time} and the load ${
+      Number(load)
+    }. ` +
+    "If it is one number, write such numbers without the comma. If not, add the first line time,load.",
+  ];
 }
 
 /** Heads such as `95%` stay. A line of heads is known by a first cell without a digit. */

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { readCurveCsv } from "./curve_csv.ts";
 import { readSamples } from "./latencies/samples.ts";
+import { readYcsb } from "./ycsb.ts";
 import { readZoneMatrix } from "./zone_matrix.ts";
 
 const lines = (count, line) => Array.from({ length: count }, (_, i) => `${line(i)}\n`).join("");
@@ -29,4 +30,11 @@ Deno.test("the first rows of a large matrix may end inside a grid, and before it
     a: { b: "4", c: "3" },
     c: { c: "1" },
   });
+});
+
+Deno.test("a matrix and a YCSB workload may follow a long text", () => {
+  const above = lines(11_000, () => "notes") + PADDING;
+  const { fields } = readZoneMatrix(`${above}\ta\tb\na\t0\t8\nb\t8\t0`, "one-way", {});
+  assert.deepEqual(fields.zones, { a: { b: "8" }, b: { a: "8" } });
+  assert.equal(readYcsb(`port=80\n${above}recordcount=10`).fields.keys, 10);
 });

@@ -71,14 +71,15 @@ class Properties {
 
 /** Throws {@link LineError} or {@link RangeError}. */
 export function readYcsb(text: string): FileFields {
-  const { unread } = new Properties(plainText(firstPart(text) ?? text));
-  if (![...unread].some((name) => CORE_PROPERTY.test(name))) {
+  // A search is much cheaper than splitting a large file of another kind into properties.
+  const mayBeYcsb = /(record|operation)count|proportion/.test(text);
+  const file = new Properties(plainText(mayBeYcsb ? text : firstPart(text) ?? text));
+  if (![...file.unread].some((name) => CORE_PROPERTY.test(name))) {
     throw new RangeError(
       "the format is unknown: a YCSB workload has lines such as " +
         "recordcount=1000 and readproportion=0.5",
     );
   }
-  const file = new Properties(plainText(text));
   if (!/^(|core|(.*\.)?CoreWorkload)$/.test(file.text("workload", ""))) {
     file.refuse("workload", "site.ycsb.workloads.CoreWorkload, as in YCSB's workloads A to F");
   }

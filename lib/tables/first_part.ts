@@ -8,11 +8,16 @@ const ROWS_MAX = 10_000;
 const CHARACTERS_MAX = 1_000_000;
 const NAMES_KEPT_MAX = 100_000;
 
-/** The first rows, not counting comments. Null if the text is short enough to be read at once. */
+/**
+ * The first rows, not counting comments or the prose above the first number. Null if the text is short
+ * enough to be read at once.
+ */
 export function firstPart(text: string): string | null {
   if (text.length <= 2 * CHARACTERS_MAX) return null;
+  const firstDigit = text.search(/\d/);
   let [rows, characters] = [0, 0];
   for (const { 0: row, index } of text.matchAll(/^[ \t,;]*[^\s,;#].*/gm)) {
+    if (index + row.length <= firstDigit) continue;
     rows++;
     characters += row.length;
     const isEnough = rows === ROWS_MAX || rows > 1 && characters >= CHARACTERS_MAX;
