@@ -43,12 +43,9 @@ export class SimulatedRecovery {
     if (timer.advance(simulation.now, driver.healedAt)) {
       const copy = this.run = this.run.clone();
       copy.driver.holdsReads = true;
-      for (
-        ;
-        timer.result === null && copy.driver.phase === "healing" && !copy.isDone;
-        copy.step()
-      ) {
+      while (timer.result === null && copy.driver.phase === "healing" && !copy.isDone) {
         this.lookIfDue();
+        copy.step();
       }
       requireUnbroken(copy);
     }

@@ -274,3 +274,12 @@ Deno.test("figures: lost says where it is without puts, and if other owners have
   assert.equal(series.all[0].lost, 33.33);
   assert.match(`${warnings}`, /another owner has.*only the row of all operations/);
 });
+
+Deno.test("figures: lost of all operations needs no put, and no warning", async () => {
+  const { warnings, checks } = await ask({
+    workload: { keys: 5, preload: true, operations: 5, acts: { get: 1 } },
+    plots: [{ y: "lost", operation: "all" }],
+    checks: [{ figure: "lost", most: 0, where: { operation: "all" } }],
+  });
+  assert.deepEqual([warnings, checks[0].passed], [undefined, true]);
+});

@@ -218,3 +218,10 @@ Deno.test("recoverMs and convergeMs: the reason names what would help", async ()
   const underLoad = { faults: [DEAF], convergeWithinMs: 500 };
   assert.match((await answer({ ...file, ...underLoad })).warnings, /recoverMs .* did not end/);
 });
+
+Deno.test("warnings: damage that a cache hides is not waited for", async () => {
+  const faults = [{ kind: "disk-corrupt", node: "n3", records: 1, cached: true, atMs: 500 }];
+  const row = await answer({ ...FAST, ...LONG, workload: script([0, "put"]), faults });
+  assert.equal(row.recoverMs, 0);
+  assert.match(row.warnings, /faults\[0\] is cached/);
+});

@@ -17,18 +17,28 @@ const OPERATIONS_A_PERIOD = 10;
 const PERIODS_MAX = 50;
 const BURST_MIN = 10;
 
-/**
- * `asked`: the figures that the question plots or checks. Warnings have no numbers of the run, so that
- * those of all runs and points can be told once.
- */
-export function runWarnings(run: MeasuredRun, runs: number, asked: readonly Figure[]): string[] {
+/** A figure that a question plots or checks. */
+export interface AskedFigure {
+  readonly figure: Figure;
+  /** It is taken from the row of all operations together. */
+  readonly isOfAll: boolean;
+}
+
+/** Warnings have no numbers of the run, so that those of all runs and points can be told once. */
+export function runWarnings(
+  run: MeasuredRun,
+  runs: number,
+  asked: readonly AskedFigure[],
+): string[] {
+  const figures = asked.map(({ figure }) => figure);
   return [
     ...loadWarnings(run.outcome),
     ...servedWarnings(run),
     ...staleWarnings(run),
-    ...faultWarnings(run, runs, asked),
+    ...faultWarnings(run, runs, figures),
+    ...cacheWarnings(run.outcome, figures),
     ...changeWarnings(run.outcome),
-    ...repairWarnings(run.outcome, asked),
+    ...repairWarnings(run.outcome, figures),
     ...lostWarnings(run, asked),
   ];
 }
@@ -79,6 +89,16 @@ function staleWarnings({ outcome: { history }, causality, stale }: MeasuredRun):
   ];
 }
 
+/** The figures judge a copy by what its node reads, and a node with a cache still reads a damaged one. */
+function cacheWarnings({ scenario }: ScenarioOutcome, asked: readonly Figure[]): string[] {
+  const index = scenario.faults.findIndex((fault) => fault.kind === "disk-corrupt" && fault.cached);
+  const judgesCopies = asked.some((name) => ["recoverMs", "convergeMs", "lost"].includes(name));
+  if (index < 0 || !judgesCopies) return [];
+  return [
+    `faults[${index}] is cached, so the damaged records count as whole until their node restarts: leave cached out to measure their repair`,
+  ];
+}
+
 /** Owners stay equal while a node joins or leaves, so `convergeMs` and the traffic do not wait for that. */
 function changeWarnings({ scenario, healedAtUs, work, recovery }: ScenarioOutcome): string[] {
   const countedUntilUs = work.at(-1)?.atUs ?? Infinity;
@@ -92,14 +112,18 @@ function changeWarnings({ scenario, healedAtUs, work, recovery }: ScenarioOutcom
   ];
 }
 
-function lostWarnings({ operations, outcome }: MeasuredRun, asked: readonly Figure[]): string[] {
+function lostWarnings(
+  { operations, outcome }: MeasuredRun,
+  asked: readonly AskedFigure[],
+): string[] {
   const hasFound = (checker: string): boolean =>
     outcome.checks.some(({ name, found }) => name === checker && found > 0);
   const warnings: string[] = [];
   if (hasFound("no-lost-write") && hasFound("convergence")) {
     warnings.push("the cluster never healed, so lost may count copies that another owner has");
   }
-  if (asked.includes("lost") && !operations.some(({ kind }) => kind === "put")) {
+  const needsPuts = asked.some(({ figure, isOfAll }) => figure === "lost" && !isOfAll);
+  if (needsPuts && !operations.some(({ kind }) => kind === "put")) {
     warnings.push(
       'no put was measured, so only the row of all operations has lost: ask for the operation "all"',
     );

@@ -10,10 +10,10 @@ import {
 } from "../experiment.ts";
 import { FIGURE_NAMES, FIGURES } from "../figures/figures.ts";
 import { MeasuredRun } from "../figures/measured_run.ts";
-import { runWarnings } from "../figures/run_warnings.ts";
+import { type AskedFigure, runWarnings } from "../figures/run_warnings.ts";
 import { TOO_FEW, WHY_EMPTY } from "../report/estimates.ts";
 import { checkOf } from "./bounds.ts";
-import { definitionWarnings, readDefinition } from "./definition.ts";
+import { type Definition, definitionWarnings, readDefinition } from "./definition.ts";
 import { PointTables } from "./point_tables.ts";
 import { OPERATION, placeOf, type Value } from "./varied.ts";
 import { answerSentence, plottedFigures, summaryTable } from "./summary.ts";
@@ -38,7 +38,7 @@ export function customExperiment(input: unknown): Experiment {
   );
   const notes = definitionWarnings(input).map((warning) => `Note: ${warning}.`);
   const sources = [...definition.files].map(([path, { about }]) => `${path}: ${about}`);
-  const asked = [...plottedFigures(plots), ...definition.checks.map(({ figure }) => figure)];
+  const asked = askedFigures(definition);
   return defineExperiment({
     name,
     title,
@@ -112,4 +112,13 @@ function settingsOf(scenarios: readonly Scenario[], engine: Engine): Prepared["p
       [path, [...all]],
     ) => [path, all.length > 1 ? all.map(listed) : all[0] as Value]),
   );
+}
+
+function askedFigures({ plots, checks }: Definition): AskedFigure[] {
+  return [
+    ...plots.flatMap((plot) =>
+      plottedFigures([plot]).map((figure) => ({ figure, isOfAll: plot.only === "all" }))
+    ),
+    ...checks.map(({ figure, where }) => ({ figure, isOfAll: where[OPERATION] === "all" })),
+  ];
 }

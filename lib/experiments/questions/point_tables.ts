@@ -114,9 +114,8 @@ export class PointTables {
 function distributionOf(pool: Pools[Kind]): Row[] {
   const beyond = (within: number): number => pool.latency.count * rounded(100 - within) / 100;
   const isAllUnsure = hasTooFew(pool.row(), "p50");
-  return PERCENTILES.filter((within) => pool.latency.count * (100 - within) >= 100).map((
-    within,
-  ) => ({
+  const reached = PERCENTILES.filter((within) => pool.latency.count * (100 - within) >= 100);
+  return reached.map((within) => ({
     ms: rounded(pool.latency.percentileMs(within)),
     within,
     slower: rounded(100 - within),
