@@ -33,3 +33,10 @@ Deno.test("the latency's line has a gap where nothing succeeded", () => {
   assert.match(svg ?? "", / d="M[\d.,]+ZM[\d.,]+Z"/);
   assert.doesNotMatch(svg ?? "", /NaN/);
 });
+
+Deno.test("the histogram says which share of the requests it shows", () => {
+  const svgOf = (findings) => plotSvg(loadPlots([], 0).at(-1), drawnLoad(findings));
+  const operations = fast.findings.operations.map((each) => ({ ...each, attempted: 4 }));
+  assert.match(svgOf({ ...fast.findings, operations }), /failed requests\. Served: 75%/);
+  assert.doesNotMatch(svgOf(fast.findings), /failed requests/);
+});

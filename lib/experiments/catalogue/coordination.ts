@@ -14,6 +14,7 @@ import {
 import { integer, latency } from "../../config/parameters.ts";
 import { uniform } from "../../random/keys.ts";
 import { getsAndPuts } from "../workload/mixes.ts";
+import { failureWarnings } from "./sentences.ts";
 
 const KINDS = ["server-driven", "client-driven"] as const;
 const FIGURES = ["readP999", "writeP999", "readMean", "writeMean"] as const;
@@ -156,7 +157,8 @@ export const COORDINATION = defineExperiment({
       figure,
       ms: row[figure] ?? null,
     }));
-    return { rows: [row], series: { figures } };
+    const hasFailures = [get, put].some(({ ok, attempted }) => ok < attempted);
+    return { rows: [row], series: { figures }, warnings: failureWarnings(hasFailures) };
   },
   claims: { "client-driven is faster": null, "requests that are forwarded": null },
   checks({ rows }) {

@@ -12,6 +12,7 @@ import {
   rounded,
   type Row,
 } from "../experiment.ts";
+import { failureWarnings } from "./sentences.ts";
 
 const VERSIONS_SHOWN = 4;
 
@@ -141,7 +142,7 @@ export const DIVERGENCE = defineExperiment({
         missedReads: missed.get(i + 1) ?? 0,
       };
     });
-    return { rows };
+    return { rows, warnings: failureWarnings(total < begun) };
   },
   claims: { "reads that see … version": null, "reads that miss": "robots" },
   checks({ rows }) {

@@ -19,6 +19,7 @@ import {
 import { decimal, integer, integers } from "../../config/parameters.ts";
 import { among, inOrder } from "../../random/keys.ts";
 import { getsAndPuts } from "../workload/mixes.ts";
+import { failureWarnings } from "./sentences.ts";
 
 const GIVE_UP_MS = 600_000;
 
@@ -165,7 +166,10 @@ export const HINT_STORM = defineExperiment({
       getP99: rounded(meanwhile.tally("get").latency.percentileMs(99)),
       calmP99: rounded(calm.tally("get").latency.percentileMs(99)),
     };
-    return { rows: [row] };
+    const hasFailures = [meanwhile.tally("get"), calm.tally("get")].some(({ ok, attempted }) =>
+      ok < attempted
+    );
+    return { rows: [row], warnings: failureWarnings(hasFailures) };
   },
   claims: {
     "hints held": null,
