@@ -3,9 +3,11 @@ import crashes from "../../examples/crashes.json" with { type: "json" };
 import matrix from "../../examples/regions.csv" with { type: "text" };
 import regions from "../../examples/regions.json" with { type: "json" };
 import repair from "../../examples/repair.json" with { type: "json" };
+import replace from "../../examples/replace.json" with { type: "json" };
 import saturation from "../../examples/saturation.json" with { type: "json" };
 import siblings from "../../examples/siblings.json" with { type: "json" };
 import skew from "../../examples/skew.json" with { type: "json" };
+import slowNode from "../../examples/slow-node.json" with { type: "json" };
 import ycsbA from "../../examples/ycsb-a.properties" with { type: "text" };
 import ycsbB from "../../examples/ycsb-b.properties" with { type: "text" };
 import ycsb from "../../examples/ycsb.json" with { type: "json" };
@@ -22,6 +24,8 @@ export const STARTING_POINTS = Object.entries({
   "Skewed keys": skew,
   "Siblings by writers": siblings,
   "The cost of repair": repair,
+  "Replacing a lost node": replace,
+  "One slow disk": slowNode,
   "Three regions": { ...regions, files: { "regions.csv": readZoneMatrix(matrix, undefined, {}) } },
   "YCSB's A against B": {
     ...ycsb,
