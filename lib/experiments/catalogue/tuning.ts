@@ -81,7 +81,7 @@ export const TUNING = defineExperiment({
   },
   varies: "N, R and W, the patience, and the repair",
   reading:
-    "Points at the lower left are faster and fresher. A configuration is on the front if no other is at least as good in latency, staleness and availability, and better in one. The plot does not show availability. The front ignores the intervals, so chance can decide it where two are close. The columns with ± give half the width of a 95% confidence interval over the seeds. Every run draws its own requests and failures, and all quorums are sloppy.",
+    "Points at the lower left are faster and fresher. A configuration is on the front if no other is at least as good in latency, staleness and availability, and better in one. The plot does not show availability. The front ignores the intervals, so chance can decide it where two are close. The columns with ± give half the width of a 95% confidence interval over the seeds. For a share that seldom fails, it allows for outages that these short runs have not met: raise operations to narrow it. Every run draws its own requests and failures, and all quorums are sloppy.",
   columns: {
     configuration: "N/R/W, patience, repair",
     p99: "99th percentile of the operations that succeeded, ms",
