@@ -148,3 +148,9 @@ Deno.test("a control that is there only for its values stays while they are type
   assert.deepEqual(editor.question.value.vary, { "workload.readBack": [0.1, 0.2] });
   await editor.show({});
 });
+
+Deno.test("a figure that is chosen after the run says why it is empty", async () => {
+  const { editor, drawn } = await opened();
+  await editor.edit((question) => withFigures(question, ["recoverMs"]));
+  assert.match(JSON.stringify(await drawn()), /points?, recoverMs is empty because no fault/);
+});

@@ -33,8 +33,8 @@ export abstract class Measurement<Data extends Measured = Measured> {
     this.stopping.abort();
   }
 
-  answers({ key, series }: Checked): boolean {
-    return key === this.of.key && series.every((name) => this.of.series.includes(name));
+  answers({ key, extras }: Checked): boolean {
+    return key === this.of.key && extras.every((name) => this.of.extras.includes(name));
   }
 
   protected tell(change: Partial<Status>): void {

@@ -77,6 +77,16 @@ Deno.test("intervals: a queue that is seldom long", async () => {
   assert.deepEqual(violationsOf(await trialsOf({ ...ONE_NODE, capacity, workload })), []);
 });
 
+Deno.test("intervals: a repair that sometimes takes one more round", async () => {
+  const trials = await trialsOf({
+    config: { sloppy: true, hintedHandoff: true, gossipIntervalMs: 200, partitions: 16 },
+    network: { latency: "all=exp(1)" },
+    workload: { rate: 50, operations: 100, acts: { put: 1 } },
+    faults: [{ kind: "crash", node: "n1", atMs: 500, downMs: 500 }],
+  });
+  assert.deepEqual(violationsOf(trials), []);
+});
+
 Deno.test("intervals: a light tail needs no mark", async () => {
   const trials = await trialsOf({ ...ONE_NODE, network: { clients: "exp(1)" } });
   assert.deepEqual(violationsOf(trials), []);

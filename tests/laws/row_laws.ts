@@ -1,6 +1,6 @@
 /** Laws that hold the figures of an answer against each other, and against its warnings. */
 import { FIGURE_NAMES } from "../../lib/experiments/figures/figures.ts";
-import { endOf, FAULTS } from "../../lib/faults/faults.ts";
+import { endOf, type Fault, FAULTS } from "../../lib/faults/faults.ts";
 import { type Answer, figure, kindsOf, warnsOf } from "./answer.ts";
 import { atLeast, atMost, between, exactly, holds, type Law, meanOf, near, sumOf } from "./law.ts";
 import { isServed } from "./replay.ts";
@@ -81,13 +81,24 @@ export const mishapsWarn: Law = {
   claims(answer) {
     const runs = answer.replays();
     const subjects = answer.scenario.faults.flatMap((fault, i) => {
-      const isCut = runs.some(({ toMs }) => endOf(fault) > toMs);
+      const isCut = runs.some(({ toMs }) =>
+        endOf(fault) > toMs && !hasLostItsNode(fault, answer, toMs)
+      );
       return isCut && fault.everyMs === undefined ? [`faults[${i}]`] : [];
     });
     if (runs.some(({ preload }) => !preload.every(isServed))) subjects.push("preload");
     return subjects.map((subject) => holds(`a warning of ${subject}`, warnsOf(answer, subject)));
   },
 };
+
+/** A node's crash is not cut short if the node has been replaced or removed by then. */
+function hasLostItsNode(fault: Fault, { scenario }: Answer, toMs: number): boolean {
+  if (!("node" in fault) || fault.atMs > toMs) return false;
+  return scenario.faults.some((each) =>
+    (each.kind === "replace" || (each.kind === "remove" && !each.alive)) &&
+    each.node === fault.node && each.atMs <= toMs
+  );
+}
 
 export const quorumsOverlap: Law = {
   name: "overlapping quorums read nothing stale, and lose nothing",

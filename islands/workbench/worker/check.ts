@@ -1,5 +1,8 @@
 /** Reads the question as the command line would, and says what its run would be. */
-import { customExperiment } from "../../../lib/experiments/questions/custom_experiment.ts";
+import {
+  concernsOf,
+  customExperiment,
+} from "../../../lib/experiments/questions/custom_experiment.ts";
 import {
   type Definition,
   definitionWarnings,
@@ -35,9 +38,10 @@ interface Hint {
 
 export interface Checked {
   readonly plan: RunPlan & { readonly engine: Engine; readonly definition: string };
-  /** Questions with the same key have the same rows. Their plots may need different `series`. */
+  /** Questions with the same key have the same rows. */
   readonly key: string;
-  readonly series: readonly string[];
+  /** The series and the warnings that a run makes only if its plots need them. */
+  readonly extras: readonly string[];
   readonly pointCount: number;
   readonly workers: number;
   readonly estimateMs: Readonly<Record<Engine, number>>;
@@ -71,7 +75,10 @@ export function check(question: Question): Checked | Mistake {
     return (engine === "live" ? whyNotLive(usual, plan.definition) : null) ?? {
       plan,
       key: JSON.stringify(without(question, "question", "title", "reading", "plots", "engine")),
-      series: plots.map(({ from }) => from).filter((from) => from !== "rows" && from !== "all"),
+      extras: [
+        ...plots.map(({ from }) => from).filter((from) => from !== "rows" && from !== "all"),
+        ...concernsOf(definition),
+      ],
       pointCount: points.length,
       workers,
       estimateMs: { simulated: timeOn("simulated"), live: timeOn("live") },

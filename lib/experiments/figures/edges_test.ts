@@ -36,3 +36,31 @@ Deno.test("edges: a short overload is not served above the capacity, and is mark
   assert.ok(throughput > 170 && throughput <= 200, `${throughput}`);
   assert.match(tooFew, /throughput/);
 });
+
+Deno.test("edges: after a warm-up, a throughput is right or marked", async () => {
+  const slow = { nodes: 1, config: { n: 1 }, network: { clients: "200" } };
+  const overloaded = { capacity: { stepsPerSecond: 100, queueMax: 10_000 } };
+  const cases = [
+    // The clients ask in step, and only four times each.
+    [{ clients: 100, think: "600", warmUpMs: 1_500 }, {}, "marked"],
+    [{ clients: 4, think: "600", warmUpMs: 1_500 }, {}, 4],
+    // The first answers come long after the warm-up.
+    [{ rate: 400, warmUpMs: 100 }, {}, "marked"],
+    [{ rate: 10, warmUpMs: 500, operations: 2_000 }, {}, 10],
+    // Only requests of the warm-up are served.
+    [{ rate: 1_000, warmUpMs: 1_000 }, overloaded, "marked"],
+  ];
+  for (const [load, more, expected] of cases) {
+    const { rows: [row] } = await ask({ ...slow, ...more, workload: { ...GETS, ...load } });
+    assert.equal(row.tooFew?.includes("throughput"), expected === "marked", JSON.stringify(load));
+    if (expected !== "marked") assert.ok(Math.abs(row.throughput / expected - 1) < 0.06);
+  }
+});
+
+Deno.test("edges: a row without a success says why its figures are empty", async () => {
+  const { rows: [{ whyEmpty }] } = await ask({
+    nodes: 1,
+    workload: { operations: 5, acts: { put: 1 } },
+  });
+  assert.match(whyEmpty, /latencies.* no operation succeeded; lost .* no put was acknowledged/);
+});

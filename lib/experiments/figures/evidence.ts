@@ -18,6 +18,8 @@ import { BEYOND_MIN } from "../report/estimates.ts";
 export interface Evidence {
   /** The share of the keys that one recurring fault can reach; 0 if none recurs. */
   readonly reach: number;
+  /** The longest interval of the background work that repairs after a fault; 0 without faults. */
+  readonly roundMs: number;
   /** The periods in which an operation began. Empty if the operations are independent. */
   readonly periods: Period[];
 }
@@ -46,12 +48,20 @@ export function evidenceOf(
   const recurring = scenario.faults.filter(recurs);
   const owned = Math.min(1, scenario.config.n / scenario.nodes.length);
   const reach = Math.max(0, ...recurring.map((fault) => "node" in fault ? owned : 1));
-  if (recurring.length === 0 && !hasQueues(scenario)) return { reach, periods: [] };
+  const roundMs = roundMsOf(scenario);
+  if (recurring.length === 0 && !hasQueues(scenario)) return { reach, roundMs, periods: [] };
   const faultsUs = recurring.map((fault) => usOf(endOf(fault) - fault.atMs));
   const waitUs = hasQueues(scenario) ? usOf(periodOf(operations, stale).maxMs) : 0;
   const lengthUs = Math.max(US_PER_MS, waitUs, ...faultsUs);
   const groups = Map.groupBy(operations, ({ startedAt }) => Math.floor(startedAt / lengthUs));
-  return { reach, periods: [...groups.values()].map((group) => periodOf(group, stale)) };
+  const periods = [...groups.values()].map((group) => periodOf(group, stale));
+  return { reach, roundMs, periods };
+}
+
+function roundMsOf({ config, faults }: Scenario): number {
+  if (faults.length === 0) return 0;
+  const handoffMs = config.hintedHandoff ? config.handoffIntervalMs : 0;
+  return Math.max(handoffMs, config.antiEntropyIntervalMs, config.gossipIntervalMs);
 }
 
 function hasQueues({ capacity, network, faults }: Scenario): boolean {
@@ -122,6 +132,16 @@ export function isRareAmongRuns(amounts: readonly number[]): boolean {
   const showing = amounts.filter((amount) => amount > 0).length;
   if (amounts.length < 2 || showing === amounts.length) return false;
   return showing === 0 ? amounts.length < RUNS_MIN : showing < BEYOND_MIN;
+}
+
+/**
+ * Whether the times of a few repairs agree too well. Say five repairs in six take one round of a second,
+ * and the sixth takes two. Three runs then often agree within milliseconds, and all miss the mean. So
+ * the interval must have room for the share of longer repairs that all runs may have missed.
+ */
+export function mayLackRound({ roundMs }: Evidence, runs: number, halfWidthMs: number): boolean {
+  const missedShare = 1 - 0.05 ** (1 / runs);
+  return runs > 1 && runs < RUNS_MIN && halfWidthMs < missedShare * roundMs;
 }
 
 function sumOf(numbers: readonly number[]): number {

@@ -31,6 +31,8 @@ interface Definition {
   hasTooFew?(sample: Sample): boolean;
   /** For a share in %: how much of it one more outage could take. */
   outage?(sample: Sample): number;
+  /** It is the time of a repair, which goes by the rounds of background work. */
+  readonly goesByRounds?: true;
   /** It is the same for all kinds of operations. */
   readonly isOfCluster?: true;
 }
@@ -69,6 +71,13 @@ function isSeldomDisturbed({ tally, evidence }: Sample): boolean {
 function isShort({ tally, counts, evidence }: Sample): boolean {
   const runMs = 1_000 * counts.seconds / counts.runs;
   return evidence.periods.length > 0 && runMs < BEYOND_MIN * (tally.latency.percentileMs(50) ?? 0);
+}
+
+const EDGE_SHARE_MAX = 0.02;
+
+/** Whether the throughput depends on where the measured time happens to begin and end. */
+function dependsOnEdges({ counts }: Sample): boolean {
+  return Math.abs(counts.edgeShare) / counts.runs > EDGE_SHARE_MAX;
 }
 
 /** `share`: the part of the variance that the slowest operations may make up. */
@@ -134,7 +143,7 @@ const DEFINITIONS = {
     label: "operations a second",
     about: "successful operations of this kind a second",
     of: ({ counts }) => counts.completed / counts.seconds,
-    hasTooFew: (sample) => isSeldomDisturbed(sample) || isShort(sample),
+    hasTooFew: (sample) => isSeldomDisturbed(sample) || isShort(sample) || dependsOnEdges(sample),
     overTime: "value",
   },
   siblings: {
@@ -186,6 +195,7 @@ const DEFINITIONS = {
       "from the end of load and faults until the copies are equal without reads; empty if they never are, or too soon to be timed on real processes",
     ...meanOfRuns("convergeMs"),
     hasTooFew: hasFewLastFaults,
+    goesByRounds: true,
     overTime: "nothing",
   },
   sd: {
@@ -203,6 +213,7 @@ const DEFINITIONS = {
       "from the end of the last fault, or the start of a change of members, until that change is complete, no hint is left, and every owner has the writes acknowledged by then, ms",
     ...meanOfRuns("recoverMs"),
     hasTooFew: hasFewLastFaults,
+    goesByRounds: true,
     overTime: "nothing",
   },
 } satisfies Record<string, Definition>;

@@ -33,6 +33,7 @@ export interface Sample {
     | "runs"
     | "seconds"
     | "completed"
+    | "edgeShare"
     | "reads"
     | "staleReads"
     | "versions"
@@ -59,6 +60,8 @@ interface Losses {
 interface Answers {
   readonly untilUs: number;
   readonly tookUs: number;
+  /** By what share the edges of that time may raise the throughput, or lower it if negative. */
+  readonly edgeShare: number;
 }
 
 export class MeasuredRun {
@@ -100,6 +103,7 @@ export class MeasuredRun {
       runs: 1,
       seconds,
       completed: span !== undefined && fromUs > this.idleFromUs ? NaN : completed,
+      edgeShare: span === undefined ? this.answers.edgeShare : 0,
       reads: 0,
       staleReads: this.findsStale ? 0 : NaN,
       versions: 0,
@@ -123,7 +127,7 @@ export class MeasuredRun {
     }
     if (span !== undefined) {
       // A span shows what happened at that time, so it needs no more outages to be true.
-      const evidence = { reach: 0, periods: [] };
+      const evidence = { reach: 0, roundMs: 0, periods: [] };
       return { tally, counts, evidence, whyEmpty: new Set(), spanSeconds: seconds };
     }
     const evidence = evidenceOf(scenario, this.operations.filter(isOfKind), this.stale);
@@ -165,7 +169,13 @@ function answersOf(
   const fromUs = workload.kind === "mix" ? history.measuredFrom : byStart[0]?.startedAt ?? 0;
   const sendingUs = (byStart.at(-1)?.startedAt ?? 0) - fromUs;
   if (workload.kind === "mix" && workload.warmUpMs) {
-    return { untilUs: fromUs + sendingUs + 1, tookUs: sendingUs };
+    const untilUs = fromUs + sendingUs + 1;
+    const openAt = (us: number): number =>
+      history.operations.filter(({ startedAt, endedAt }) => startedAt < us && endedAt >= us).length;
+    // In a steady open loop, as many requests are open at the end as at the start. The clients of a
+    // closed loop may ask in step, so that an edge takes in or leaves out a request of each.
+    const atEdges = workload.openLoop ? openAt(fromUs) - openAt(untilUs) : workload.clients;
+    return { untilUs, tookUs: sendingUs, edgeShare: atEdges / Math.max(1, operations.length) };
   }
   const latencies = byStart.filter(({ outcome }) => outcome === "ok")
     .map(({ startedAt, endedAt }) => endedAt - startedAt);
@@ -177,6 +187,7 @@ function answersOf(
   const isSteady = "openLoop" in workload && sendingUs > firstUs && !isOverloaded;
   return {
     untilUs: Infinity,
+    edgeShare: 0,
     tookUs: sendingUs + (isSteady ? Math.max(0, lastUs - firstUs) : lastUs),
   };
 }
@@ -198,7 +209,9 @@ function withFinalStall(
   const endUs = Math.min(healedAtUs, quantileOf([...lastEnds.values()], 0.5).measured);
   const tookUs = endUs - history.measuredFrom;
   const hasStalled = tookUs > answers.tookUs * (1 + STALL_MIN);
-  return hasStalled ? { untilUs: Math.max(answers.untilUs, endUs + 1), tookUs } : answers;
+  return hasStalled
+    ? { ...answers, untilUs: Math.max(answers.untilUs, endUs + 1), tookUs }
+    : answers;
 }
 
 /** An operation that failed over counts once, from its first attempt to the end of its last. */

@@ -3,7 +3,7 @@ import { BUCKETS_MAX, type LatencyRecorder } from "../../stats/histogram.ts";
 import { type Estimate, overRuns, shareOf, upperEnd } from "../../stats/intervals.ts";
 import { type Cell, rounded, type Row } from "../experiment.ts";
 import { TOO_FEW, WHY_EMPTY } from "../report/estimates.ts";
-import { isRareAmongRuns } from "./evidence.ts";
+import { isRareAmongRuns, mayLackRound } from "./evidence.ts";
 import { type Figure, FIGURE_NAMES, FIGURES, valueOf } from "./figures.ts";
 import type { Kind, Sample } from "./measured_run.ts";
 
@@ -71,8 +71,7 @@ class Pool {
   /** With several runs, `p99` has the interval from `p99Low` to `p99High`. A count of operations has none. */
   row(): Row {
     const isWhole = this.sample.spanSeconds === undefined;
-    const rare = FIGURE_NAMES
-      .filter((name) => isWhole && FIGURES[name].isOfCluster && isRareAmongRuns(this.ofRuns(name)));
+    const rare = FIGURE_NAMES.filter((name) => isWhole && this.hasTooFewRuns(name));
     const row = { ...figuresOf(this.sample, rare) } as Record<string, Cell>;
     for (const name of this.runs.length > 1 ? FIGURE_NAMES : []) {
       if (name === "operations") continue;
@@ -81,6 +80,14 @@ class Pool {
       row[`${name}High`] = shown(high);
     }
     return row;
+  }
+
+  private hasTooFewRuns(figure: Figure): boolean {
+    const { isOfCluster, goesByRounds } = FIGURES[figure];
+    if (isOfCluster && isRareAmongRuns(this.ofRuns(figure))) return true;
+    if (!goesByRounds) return false;
+    const { measured, high } = this.estimate(figure);
+    return mayLackRound(this.sample.evidence, this.runs.length, high - measured);
   }
 
   private ofRuns(figure: Figure): number[] {
@@ -109,6 +116,10 @@ export function figuresOf(sample: Sample, rare: readonly Figure[] = []): Row {
   if (sample.counts.seconds === 0) {
     whyEmpty.push("throughput is empty because the load took no time");
   }
+  if (sample.tally.ok === 0) {
+    whyEmpty.push("the latencies are empty because no operation succeeded");
+  }
+  if (sample.counts.puts === 0) whyEmpty.push("lost is empty because no put was acknowledged");
   return {
     operations: sample.tally.attempted,
     ...Object.fromEntries(FIGURE_NAMES.map((name) => [name, shown(valueOf(name, sample))])),

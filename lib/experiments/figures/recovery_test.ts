@@ -225,3 +225,36 @@ Deno.test("warnings: damage that a cache hides is not waited for", async () => {
   assert.equal(row.recoverMs, 0);
   assert.match(row.warnings, /faults\[0\] is cached/);
 });
+
+Deno.test("recoverMs: a node's crash ends with its replacement, and another fault is named", async () => {
+  const replace = { kind: "replace", node: "n1", by: "s1", atMs: 100 };
+  const file = { ...CHANGING, ...LONG, durationMs: 40_000 };
+  const crash = { kind: "crash", node: "n1", atMs: 50, downMs: 3_600_000 };
+  const crashed = await answer({ ...file, faults: [crash, replace] });
+  assertNear(crashed.recoverMs, 60 * 430, 0.2);
+  assert.equal(crashed.warnings, "");
+  const slow = { kind: "disk-slow", node: "n2", factor: 2, atMs: 100, forMs: 39_000 };
+  const slowed = await answer({ ...file, faults: [slow, replace] });
+  assert.equal(slowed.recoverMs, 0);
+  assert.match(slowed.warnings, /recoverMs counts from the end of faults\[0\].*faults\[1\]/);
+});
+
+Deno.test("warnings: a change of the members is over only when its ranges have moved", async () => {
+  const faults = [{ kind: "join", node: "s1", atMs: 100 }];
+  const warningsAt = async (startMs) =>
+    (await answer({ ...CHANGING, faults, workload: { ...CHANGING.workload, startMs } })).warnings;
+  assert.doesNotMatch(await warningsAt(1_000), /was over/);
+  assert.match(await warningsAt(60_000), /was over/);
+});
+
+Deno.test("warnings: a value that takes longer than a timeout needs a longer timeout", async () => {
+  const file = {
+    ...CHANGING,
+    workload: { ...CHANGING.workload, keys: 2, valueBytes: 30_000 },
+    faults: [{ kind: "replace", node: "n1", by: "s1", atMs: 100 }],
+    convergeWithinMs: 40_000,
+  };
+  assert.match((await answer(file)).warnings, /raise config.timeoutMs/);
+  const patient = await answer({ ...file, config: { ...file.config, timeoutMs: 60_000 } });
+  assert.ok(patient.recoverMs > 8_000 && patient.warnings === "", JSON.stringify(patient));
+});

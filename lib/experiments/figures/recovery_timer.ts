@@ -46,12 +46,27 @@ export function lackingSetting(config: Scenario["config"], obstacle: Obstacle): 
   return obstacle === "damage" && !repairsDamage ? NOT_TIMED.damaged : null;
 }
 
+/** Gives the end of a fault in ms. A node's fault ends early if the node dies for good meanwhile. */
+export function faultEnds(faults: readonly Fault[]): (fault: Fault) => number {
+  const deathsMs = new Map<string, number>();
+  for (const change of faults.filter(isMembershipFault).sort((a, b) => a.atMs - b.atMs)) {
+    const dies = change.kind === "replace" || (change.kind === "remove" && !change.alive);
+    if (dies) deathsMs.set(change.node, change.atMs);
+    else deathsMs.delete(change.node);
+  }
+  return (fault) => {
+    const deathMs = "node" in fault ? deathsMs.get(fault.node) ?? Infinity : Infinity;
+    return Math.min(endOf(fault), Math.max(fault.atMs, deathMs));
+  };
+}
+
 export class RecoveryTimer {
   /** Null from the start of a fault until its recovery is timed or given up. */
   result: Timing | null = NOT_TIMED.noFault;
   /** When the last of the faults that have begun ends. */
   sinceUs = 0;
   private readonly owed: OwedWrites;
+  private readonly endMsOf: (fault: Fault) => number;
   /** The single faults that have not begun, the next one last. */
   private readonly toCome: Fault[];
   private readonly recurring: { readonly recurrence: Recurrence; begun: number }[];
@@ -66,6 +81,7 @@ export class RecoveryTimer {
   /** `clockStartUs` gives what the nodes' clocks showed at the start of the run. */
   constructor(private readonly scenario: Scenario, history: History, clockStartUs: () => number) {
     this.owed = new OwedWrites(scenario, history, clockStartUs);
+    this.endMsOf = faultEnds(scenario.faults);
     this.toCome = singleFaults(scenario).sort((a, b) => a.atMs - b.atMs).reverse();
     this.recurring = recurrencesOf(scenario).map((recurrence) => ({ recurrence, begun: 0 }));
   }
@@ -154,7 +170,7 @@ export class RecoveryTimer {
   }
 
   private begin(fault: Fault): void {
-    this.sinceUs = Math.max(this.sinceUs, usOf(endOf(fault)));
+    this.sinceUs = Math.max(this.sinceUs, usOf(this.endMsOf(fault)));
     this.result = null;
     this.isRunning = false;
     if (isMembershipFault(fault)) {

@@ -1,45 +1,33 @@
 /** Where a run has not measured what its scenario seems to ask. Only the run itself can tell. */
-import { endOf, type Fault } from "../../faults/faults.ts";
 import { US_PER_MS, usOf } from "../../faults/link_rules.ts";
-import { recurs } from "../../faults/recurrence.ts";
 import { usualDurationMs } from "../../simulation/scenario/scenario.ts";
 import type { ScenarioOutcome } from "../engines/live_scenario.ts";
 import { type History, type Operation, precedes } from "../../simulation/workload/history.ts";
 import { staleReads } from "../../simulation/checkers/quorum_reads.ts";
-import { type Figure, FIGURES } from "./figures.ts";
+import type { Concern } from "./concerns.ts";
+import { faultWarnings } from "./fault_warnings.ts";
 import type { MeasuredRun } from "./measured_run.ts";
 import { NOT_TIMED, whyEmpty } from "./timing.ts";
 
-/** With fewer occurrences of a fault, all runs may miss its effect, and their interval is too narrow. */
-const OCCURRENCES_MIN = 10;
 const EXCESS_MAX = 0.1;
 const OPERATIONS_A_PERIOD = 10;
 const PERIODS_MAX = 50;
 const BURST_MIN = 10;
 
-/** A figure that a question plots or checks. */
-export interface AskedFigure {
-  readonly figure: Figure;
-  /** It is taken from the row of all operations together. */
-  readonly isOfAll: boolean;
-}
-
 /** Warnings have no numbers of the run, so that those of all runs and points can be told once. */
 export function runWarnings(
   run: MeasuredRun,
   runs: number,
-  asked: readonly AskedFigure[],
+  concerns: readonly Concern[],
 ): string[] {
-  const figures = asked.map(({ figure }) => figure);
   return [
     ...loadWarnings(run.outcome),
     ...servedWarnings(run),
     ...staleWarnings(run),
-    ...faultWarnings(run, runs, figures),
-    ...cacheWarnings(run.outcome, figures),
-    ...changeWarnings(run.outcome),
-    ...repairWarnings(run.outcome, figures),
-    ...lostWarnings(run, asked),
+    ...modeWarnings(run),
+    ...faultWarnings(run, runs, concerns),
+    ...repairWarnings(run.outcome, concerns),
+    ...lostWarnings(run, concerns),
   ];
 }
 
@@ -89,41 +77,35 @@ function staleWarnings({ outcome: { history }, causality, stale }: MeasuredRun):
   ];
 }
 
-/** The figures judge a copy by what its node reads, and a node with a cache still reads a damaged one. */
-function cacheWarnings({ scenario }: ScenarioOutcome, asked: readonly Figure[]): string[] {
-  const index = scenario.faults.findIndex((fault) => fault.kind === "disk-corrupt" && fault.cached);
-  const judgesCopies = asked.some((name) => ["recoverMs", "convergeMs", "lost"].includes(name));
-  if (index < 0 || !judgesCopies) return [];
-  return [
-    `faults[${index}] is cached, so the damaged records count as whole until their node restarts: leave cached out to measure their repair`,
-  ];
+function hasFound({ checks }: ScenarioOutcome, checker: string): boolean {
+  return checks.some(({ name, found }) => name === checker && found > 0);
 }
 
-/** Owners stay equal while a node joins or leaves, so `convergeMs` and the traffic do not wait for that. */
-function changeWarnings({ scenario, healedAtUs, work, recovery }: ScenarioOutcome): string[] {
-  const countedUntilUs = work.at(-1)?.atUs ?? Infinity;
-  const begun = scenario.faults.filter(({ atMs }) => usOf(atMs) <= healedAtUs);
-  const change = begun.findLast(({ kind }) => ["join", "leave", "return"].includes(kind));
-  const goesOn = recovery === NOT_TIMED.late || (recovery.endUs ?? 0) > countedUntilUs;
-  if (change === undefined || !goesOn) return [];
-  const name = `faults[${scenario.faults.indexOf(change)}] (${change.kind})`;
-  return [
-    `${name} went on after the load, and only recoverMs includes all of it: to count its traffic, set endWhenIdle to false and durationMs beyond the recovery`,
+/**
+ * For the figures, a put replaces only what its client has read. In the mode `lww` it replaces any older
+ * value, and plain vector clocks may do so too. That value then counts as lost, and gets miss it.
+ */
+function modeWarnings({ outcome, stale }: MeasuredRun): string[] {
+  const { mode } = outcome.scenario.config;
+  if (mode === "dvv") return [];
+  const figures = [
+    ...stale.size > 0 ? ["stale"] : [],
+    ...hasFound(outcome, "no-lost-write") ? ["lost"] : [],
   ];
+  return figures.map((figure) =>
+    `${figure} counts a value as missing even if ${mode} has replaced it with a newer one whose writer had not read it: to leave that out, set config.mode to dvv`
+  );
 }
 
 function lostWarnings(
   { operations, outcome }: MeasuredRun,
-  asked: readonly AskedFigure[],
+  concerns: readonly Concern[],
 ): string[] {
-  const hasFound = (checker: string): boolean =>
-    outcome.checks.some(({ name, found }) => name === checker && found > 0);
   const warnings: string[] = [];
-  if (hasFound("no-lost-write") && hasFound("convergence")) {
+  if (hasFound(outcome, "no-lost-write") && hasFound(outcome, "convergence")) {
     warnings.push("the cluster never healed, so lost may count copies that another owner has");
   }
-  const needsPuts = asked.some(({ figure, isOfAll }) => figure === "lost" && !isOfAll);
-  if (needsPuts && !operations.some(({ kind }) => kind === "put")) {
+  if (concerns.includes("lost of puts") && !operations.some(({ kind }) => kind === "put")) {
     warnings.push(
       'no put was measured, so only the row of all operations has lost: ask for the operation "all"',
     );
@@ -133,17 +115,23 @@ function lostWarnings(
 
 /** The column `whyEmpty` has every reason. A warning repeats those that the question depends on. */
 function repairWarnings(
-  { convergence, recovery }: ScenarioOutcome,
-  asked: readonly Figure[],
+  { scenario, convergence, recovery }: ScenarioOutcome,
+  concerns: readonly Concern[],
 ): string[] {
   const isRefused = recovery === NOT_TIMED.refused;
   const warnings = whyEmpty(
-    asked.includes("convergeMs") ? convergence : NOT_TIMED.unasked,
-    asked.includes("recoverMs") || isRefused ? recovery : NOT_TIMED.unasked,
+    concerns.includes("convergeMs") ? convergence : NOT_TIMED.unasked,
+    concerns.includes("recoverMs") || isRefused ? recovery : NOT_TIMED.unasked,
   );
   if (convergence === NOT_TIMED.late) {
     warnings.push(
       "the run ended before its repair, so the traffic is incomplete: raise convergeWithinMs",
+    );
+  }
+  const isLate = [convergence, recovery].includes(NOT_TIMED.late);
+  if (isLate && scenario.network.bytesPerSecond !== undefined) {
+    warnings.push(
+      "a repair never ends if its messages need longer than a timeout for their link: if more time does not help, raise config.timeoutMs",
     );
   }
   return warnings;
@@ -190,37 +178,4 @@ function excessOfFailures(operations: readonly Operation[], clients: number): nu
     some.filter(({ outcome }) => outcome !== "ok").length / some.length;
   return failedOf(operations) -
     groups.reduce((sum, group) => sum + failedOf(group), 0) / groups.length;
-}
-
-function faultWarnings(
-  { outcome, idleFromUs }: MeasuredRun,
-  runs: number,
-  asked: readonly Figure[],
-): string[] {
-  const { scenario: { workload, faults }, history, healedAtUs } = outcome;
-  // Repairs and losses can be measured on an idle cluster, but the clients' figures cannot.
-  const needsRequests = asked.some((name) => name !== "lost" && !FIGURES[name].isOfCluster);
-  const fromMs = history.measuredFrom / US_PER_MS;
-  const toMs = Math.min(healedAtUs, needsRequests ? idleFromUs : Infinity) / US_PER_MS;
-  return faults.flatMap((fault, i) => {
-    if (usOf(fault.atMs) > healedAtUs) {
-      return `faults[${i}] never began, as the load was over by then`;
-    }
-    if (!recurs(fault)) {
-      if (usOf(endOf(fault)) > healedAtUs) return `faults[${i}] ${cutShort(fault)}`;
-      if (fault.atMs > toMs) return `faults[${i}] began after the last request: lengthen the load`;
-      const isEarly = "preload" in workload && endOf(fault) < fromMs;
-      return isEarly ? `faults[${i}] was over before the measured load began` : [];
-    }
-    const expected = runs * (toMs - Math.max(fromMs, fault.atMs)) / (fault.everyMs as number);
-    if (expected >= OCCURRENCES_MIN) return [];
-    return `faults[${i}] is due fewer than ${OCCURRENCES_MIN} times, too seldom to tell its effect: lengthen the load`;
-  });
-}
-
-function cutShort({ kind }: Fault): string {
-  const remedy = kind === "bandwidth"
-    ? "network.bytesPerSecond lasts through the repair"
-    : "to let it last, lengthen the load, or set endWhenIdle to false and durationMs to its end";
-  return `(${kind}) was cut short when the load ended, so the repair ran without it: ${remedy}`;
 }

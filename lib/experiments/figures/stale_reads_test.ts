@@ -47,3 +47,16 @@ Deno.test("stale: a run says if a delete without an answer excuses its gets", as
   const sure = await ask({ ...PARTIAL, workload });
   assert.deepEqual([sure.rows[0].stale, sure.warnings], [100, undefined]);
 });
+
+Deno.test("stale and lost: say that they count what lww has overwritten unread", async () => {
+  const answer = (mode, act) =>
+    ask({
+      config: { mode },
+      workload: script([0, "put", "n1"], [50, act, "n1"], [99, "get", "n1"]),
+    });
+  const { rows: [get], warnings } = await answer("lww", "put");
+  assert.equal(get.stale, 100);
+  assert.match(`${warnings}`, /stale counts .*lww.*lost counts .*lww/);
+  assert.equal((await answer("lww", "update")).warnings, undefined);
+  assert.equal((await answer("dvv", "put")).warnings, undefined);
+});

@@ -8,9 +8,10 @@ import {
   type OnProgress,
   type Prepared,
 } from "../experiment.ts";
+import { type Concern, concernsOfFigure } from "../figures/concerns.ts";
 import { FIGURE_NAMES, FIGURES } from "../figures/figures.ts";
 import { MeasuredRun } from "../figures/measured_run.ts";
-import { type AskedFigure, runWarnings } from "../figures/run_warnings.ts";
+import { runWarnings } from "../figures/run_warnings.ts";
 import { TOO_FEW, WHY_EMPTY } from "../report/estimates.ts";
 import { checkOf } from "./bounds.ts";
 import { type Definition, definitionWarnings, readDefinition } from "./definition.ts";
@@ -23,7 +24,7 @@ const COLUMNS: Experiment["columns"] = {
   [OPERATION]: "get, put or delete",
   ...Object.fromEntries(FIGURE_NAMES.map((name) => [name, FIGURES[name].about])),
   [TOO_FEW]: "the figures that rest on too few operations or outages",
-  [WHY_EMPTY]: "why the throughput or the time of a repair is empty",
+  [WHY_EMPTY]: "why figures are empty",
 };
 
 const READING =
@@ -38,7 +39,7 @@ export function customExperiment(input: unknown): Experiment {
   );
   const notes = definitionWarnings(input).map((warning) => `Note: ${warning}.`);
   const sources = [...definition.files].map(([path, { about }]) => `${path}: ${about}`);
-  const asked = askedFigures(definition);
+  const concerns = concernsOf(definition);
   return defineExperiment({
     name,
     title,
@@ -71,7 +72,7 @@ export function customExperiment(input: unknown): Experiment {
         const outcome = await outcomeOf(scenario, { ...context, onProgress }, "all");
         const measured = new MeasuredRun(outcome);
         tables.add(measured);
-        warnings.push(...runWarnings(measured, runs, asked));
+        warnings.push(...runWarnings(measured, runs, concerns));
       }
       return { ...tables.findings(), warnings: [...new Set(warnings)] };
     },
@@ -114,11 +115,11 @@ function settingsOf(scenarios: readonly Scenario[], engine: Engine): Prepared["p
   );
 }
 
-function askedFigures({ plots, checks }: Definition): AskedFigure[] {
+export function concernsOf({ plots, checks }: Definition): Concern[] {
   return [
     ...plots.flatMap((plot) =>
-      plottedFigures([plot]).map((figure) => ({ figure, isOfAll: plot.only === "all" }))
+      plottedFigures([plot]).flatMap((figure) => concernsOfFigure(figure, plot.only === "all"))
     ),
-    ...checks.map(({ figure, where }) => ({ figure, isOfAll: where[OPERATION] === "all" })),
+    ...checks.flatMap(({ figure, where }) => concernsOfFigure(figure, where[OPERATION] === "all")),
   ];
 }

@@ -4,6 +4,7 @@
  */
 import { shorten } from "../../text/format.ts";
 import type { PlotSpec, Row } from "../experiment.ts";
+import { isFigure } from "../figures/figures.ts";
 import { lagWarnings, whySpoiled } from "../figures/lag.ts";
 import { TOO_FEW_NOTE } from "./estimates.ts";
 import { type Drawn, hasValues, isDrawable, isUnsure, placeIn, pointRows } from "./plot_data.ts";
@@ -69,7 +70,8 @@ function warningNotes(spec: PlotSpec, { warnings = [], series }: Drawn): string[
   const { lag = [], warned = [] } = series;
   const { points = [] } = spec;
   const ofLag = lagWarnings(lag);
-  return [...new Set([...ofLag, ...warnings])].map((text) => {
+  const relevant = warnings.filter((text) => !isOfOtherFigure(text, spec));
+  return [...new Set([...ofLag, ...relevant])].map((text) => {
     const rows = ofLag.includes(text)
       ? worstLags(lag)
       : warned.filter((row) => row.warning === text);
@@ -77,6 +79,12 @@ function warningNotes(spec: PlotSpec, { warnings = [], series }: Drawn): string[
     const where = own.length < points.length ? inBrackets(spec, own) : "";
     return `${text.replace(/: .*|\.$/s, "")}${where}.`;
   });
+}
+
+/** A warning of one figure begins with its name, as in "At 1 of 2 points, stale may be too low". */
+function isOfOtherFigure(warning: string, { x, y }: PlotSpec): boolean {
+  const [, subject = ""] = /^At [^,]+, (\w+)/.exec(warning) ?? [];
+  return isFigure(subject) && subject !== x && subject !== y;
 }
 
 /** The lags that their warning counts: those of the gravest kind that occurred. */

@@ -122,3 +122,14 @@ Deno.test("plots: a warning stays text, and leaves its remedy to the report", ()
   assert.ok(wordsOf(svg).endsWith("<script>a & $'</script> went wrong."));
   assert.doesNotMatch(svg, /<script/);
 });
+
+Deno.test("plots: a warning of one figure stands only below plots of that figure", async () => {
+  const plots = [{ y: "p99" }, { y: "recoverMs" }];
+  const faults = [{ kind: "restart", node: "n1", atMs: 0 }];
+  const vary = { "faults[0].atMs": [0, 9_000] };
+  const result = await ask({ workload: { operations: 5, acts: { get: 1 } }, faults, vary, plots });
+  const [ofLatency, ofRecovery] = result.plots.map((spec) => wordsOf(plotSvg(spec, result)));
+  assert.match(ofRecovery, /never began.*recoverMs is empty/);
+  assert.match(ofLatency, /never began/);
+  assert.doesNotMatch(ofLatency, /recoverMs/);
+});

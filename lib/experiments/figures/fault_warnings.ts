@@ -1,0 +1,99 @@
+/** Where a fault has not met the load, or the figures, as its scenario seems to ask. */
+import { type Fault, isMembershipFault } from "../../faults/faults.ts";
+import { US_PER_MS, usOf } from "../../faults/link_rules.ts";
+import { recurs } from "../../faults/recurrence.ts";
+import type { ScenarioOutcome } from "../engines/live_scenario.ts";
+import type { Concern } from "./concerns.ts";
+import type { MeasuredRun } from "./measured_run.ts";
+import { faultEnds } from "./recovery_timer.ts";
+import { NOT_TIMED } from "./timing.ts";
+
+/** With fewer occurrences of a fault, all runs may miss its effect, and their interval is too narrow. */
+const OCCURRENCES_MIN = 10;
+
+export function faultWarnings(
+  run: MeasuredRun,
+  runs: number,
+  concerns: readonly Concern[],
+): string[] {
+  return [
+    ...scheduleWarnings(run, runs, concerns.includes("requests")),
+    ...cacheWarnings(run.outcome),
+    ...changeWarnings(run.outcome),
+    ...concerns.includes("recoverMs") ? overlapWarnings(run.outcome) : [],
+  ];
+}
+
+/** Repairs and losses can be measured on an idle cluster, but the clients' figures need requests. */
+function scheduleWarnings(
+  { outcome, idleFromUs }: MeasuredRun,
+  runs: number,
+  needsRequests: boolean,
+): string[] {
+  const { scenario: { workload, faults }, history, healedAtUs, recovery } = outcome;
+  const endMsOf = faultEnds(faults);
+  const fromMs = history.measuredFrom / US_PER_MS;
+  const toMs = Math.min(healedAtUs, needsRequests ? idleFromUs : Infinity) / US_PER_MS;
+  return faults.flatMap((fault, i) => {
+    if (usOf(fault.atMs) > healedAtUs) {
+      return `faults[${i}] never began, as the load was over by then`;
+    }
+    if (!recurs(fault)) {
+      const endUs = usOf(endMsOf(fault));
+      if (endUs > healedAtUs) return `faults[${i}] ${cutShort(fault)}`;
+      if (fault.atMs > toMs) return `faults[${i}] began after the last request: lengthen the load`;
+      // A change of the members goes on until its ranges have moved.
+      const overUs = isMembershipFault(fault) ? recovery.endUs ?? Infinity : endUs;
+      const isEarly = "preload" in workload && overUs < history.measuredFrom;
+      return isEarly ? `faults[${i}] was over before the measured load began` : [];
+    }
+    const expected = runs * (toMs - Math.max(fromMs, fault.atMs)) / (fault.everyMs as number);
+    if (expected >= OCCURRENCES_MIN) return [];
+    return `faults[${i}] is due fewer than ${OCCURRENCES_MIN} times, too seldom to tell its effect: lengthen the load`;
+  });
+}
+
+function cutShort({ kind }: Fault): string {
+  const remedy = kind === "bandwidth"
+    ? "network.bytesPerSecond lasts through the repair"
+    : "to let it last, lengthen the load, or set endWhenIdle to false and durationMs to its end";
+  return `(${kind}) was cut short when the load ended, so the repair ran without it: ${remedy}`;
+}
+
+/** The figures judge a copy by what its node reads, and a node with a cache still reads a damaged one. */
+function cacheWarnings({ scenario }: ScenarioOutcome): string[] {
+  const index = scenario.faults.findIndex((fault) => fault.kind === "disk-corrupt" && fault.cached);
+  if (index < 0) return [];
+  return [
+    `faults[${index}] is cached, so the damaged records count as whole until their node restarts: leave cached out to measure their effect`,
+  ];
+}
+
+/** Owners stay equal while a node joins or leaves, so `convergeMs` and the traffic do not wait for that. */
+function changeWarnings({ scenario, healedAtUs, work, recovery }: ScenarioOutcome): string[] {
+  const countedUntilUs = work.at(-1)?.atUs ?? Infinity;
+  const begun = scenario.faults.filter(({ atMs }) => usOf(atMs) <= healedAtUs);
+  const change = begun.findLast(({ kind }) => ["join", "leave", "return"].includes(kind));
+  const goesOn = recovery === NOT_TIMED.late || (recovery.endUs ?? 0) > countedUntilUs;
+  if (change === undefined || !goesOn) return [];
+  const name = `faults[${scenario.faults.indexOf(change)}] (${change.kind})`;
+  return [
+    `${name} went on after the load, and only recoverMs includes all of it: to count its traffic, set endWhenIdle to false and durationMs beyond the recovery`,
+  ];
+}
+
+/** Say a node is replaced while a disk is slow for an hour. By the end of that hour, nothing is left to do. */
+function overlapWarnings({ scenario: { faults }, healedAtUs }: ScenarioOutcome): string[] {
+  const endMsOf = faultEnds(faults);
+  const endUsOf = (fault: Fault): number => Math.min(healedAtUs, usOf(endMsOf(fault)));
+  const begun = faults.filter((fault) => !recurs(fault) && usOf(fault.atMs) <= healedAtUs);
+  const [last] = begun.toSorted((a, b) => endUsOf(b) - endUsOf(a));
+  if (last === undefined) return [];
+  const inner = begun.find((fault) => fault.atMs >= last.atMs && endUsOf(fault) < endUsOf(last));
+  if (inner === undefined) return [];
+  const nameOf = (fault: Fault): string => `faults[${faults.indexOf(fault)}] (${fault.kind})`;
+  const [outerName, innerName] = [nameOf(last), nameOf(inner)];
+  return [
+    `recoverMs counts from the end of ${outerName}, and leaves out what was repaired after ${innerName} until then: to time that, let no other fault outlast it`,
+  ];
+}
