@@ -53,7 +53,7 @@ export const offeredLoad: Law = {
 
 export const capacityLimit: Law = {
   name: "the throughput needs no more steps than the nodes can take",
-  domain: "nodes with a capacity; after a warm-up or in a closed loop, unless the figure is marked",
+  domain: "nodes with a capacity; after a warm-up or in a closed loop, unless short and marked",
   isStatistical: true,
   appliesTo: ({ capacity }) => capacity !== undefined,
   claims(answer) {
@@ -61,7 +61,11 @@ export const capacityLimit: Law = {
     // Such a run's answers may have had steps outside the measured time, which counts in a short one.
     const hasEdges = workload.kind === "mix" && (workload.warmUpMs || !workload.openLoop);
     const all = answer.rows.find(({ operation }) => operation === "all");
-    if (hasEdges && `${all?.tooFew}`.includes("throughput")) return [];
+    const sendingMs = answer.replays().map(({ measured, fromMs }) =>
+      Math.max(...measured.map(({ first }) => first.startedAt / 1_000)) - fromMs
+    );
+    const isShort = meanOf(sendingMs) < 10 * figure(answer, "all", "p50");
+    if (hasEdges && isShort && `${all?.tooFew}`.includes("throughput")) return [];
     const served = answer.replays().flatMap(({ measured }) => measured).filter(isServed);
     // The coordinator takes the request and its disk's answer. Each other replica that answered
     // adds three steps: the call, its own disk's answer, and the reply.

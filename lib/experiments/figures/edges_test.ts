@@ -37,12 +37,14 @@ Deno.test("edges: a short overload is not served above the capacity, and is mark
   assert.match(tooFew, /throughput/);
 });
 
-Deno.test("edges: after a warm-up, a throughput is right or marked", async () => {
+Deno.test("edges: the throughput of a short load is right or marked", async () => {
   const slow = { nodes: 1, config: { n: 1 }, network: { clients: "200" } };
   const overloaded = { capacity: { stepsPerSecond: 100, queueMax: 10_000 } };
   const cases = [
-    // The clients ask in step, and only four times each.
+    // The clients ask in step, and only a few times each.
     [{ clients: 100, think: "600", warmUpMs: 1_500 }, {}, "marked"],
+    [{ clients: 300, think: "600" }, {}, "marked"],
+    [{ clients: 300, think: "600", openLoop: true }, {}, "marked"],
     [{ clients: 4, think: "600", warmUpMs: 1_500 }, {}, 4],
     // The first answers come long after the warm-up.
     [{ rate: 400, warmUpMs: 100 }, {}, "marked"],

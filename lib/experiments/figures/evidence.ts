@@ -18,7 +18,7 @@ import { BEYOND_MIN } from "../report/estimates.ts";
 export interface Evidence {
   /** The share of the keys that one recurring fault can reach; 0 if none recurs. */
   readonly reach: number;
-  /** The longest interval of the background work that repairs after a fault; 0 without faults. */
+  /** The longest time that a repair may wait for its next round of work; 0 without faults. */
   readonly roundMs: number;
   /** The periods in which an operation began. Empty if the operations are independent. */
   readonly periods: Period[];
@@ -61,7 +61,9 @@ export function evidenceOf(
 function roundMsOf({ config, faults }: Scenario): number {
   if (faults.length === 0) return 0;
   const handoffMs = config.hintedHandoff ? config.handoffIntervalMs : 0;
-  return Math.max(handoffMs, config.antiEntropyIntervalMs, config.gossipIntervalMs);
+  // A call that a link has lost is repeated only after its timeout.
+  const retryMs = faults.some((fault) => !("node" in fault)) ? config.timeoutMs : 0;
+  return Math.max(retryMs, handoffMs, config.antiEntropyIntervalMs, config.gossipIntervalMs);
 }
 
 function hasQueues({ capacity, network, faults }: Scenario): boolean {

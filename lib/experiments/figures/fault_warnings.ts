@@ -1,5 +1,5 @@
 /** Where a fault has not met the load, or the figures, as its scenario seems to ask. */
-import { type Fault, isMembershipFault } from "../../faults/faults.ts";
+import { type Fault, FAULTS, isMembershipFault } from "../../faults/faults.ts";
 import { US_PER_MS, usOf } from "../../faults/link_rules.ts";
 import { recurs } from "../../faults/recurrence.ts";
 import type { ScenarioOutcome } from "../engines/live_scenario.ts";
@@ -20,7 +20,7 @@ export function faultWarnings(
     ...scheduleWarnings(run, runs, concerns.includes("requests")),
     ...cacheWarnings(run.outcome),
     ...changeWarnings(run.outcome),
-    ...concerns.includes("recoverMs") ? overlapWarnings(run.outcome) : [],
+    ...concerns.includes("recoverMs") ? earlierFaultWarnings(run.outcome) : [],
   ];
 }
 
@@ -42,8 +42,9 @@ function scheduleWarnings(
       const endUs = usOf(endMsOf(fault));
       if (endUs > healedAtUs) return `faults[${i}] ${cutShort(fault)}`;
       if (fault.atMs > toMs) return `faults[${i}] began after the last request: lengthen the load`;
-      // A change of the members goes on until its ranges have moved.
-      const overUs = isMembershipFault(fault) ? recovery.endUs ?? Infinity : endUs;
+      // A change of the members, or a loss of data, goes on until the data has been copied.
+      const movesData = isMembershipFault(fault) || FAULTS[fault.kind].destroys;
+      const overUs = movesData ? recovery.endUs ?? Infinity : endUs;
       const isEarly = "preload" in workload && overUs < history.measuredFrom;
       return isEarly ? `faults[${i}] was over before the measured load began` : [];
     }
@@ -83,17 +84,14 @@ function changeWarnings({ scenario, healedAtUs, work, recovery }: ScenarioOutcom
 }
 
 /** Say a node is replaced while a disk is slow for an hour. By the end of that hour, nothing is left to do. */
-function overlapWarnings({ scenario: { faults }, healedAtUs }: ScenarioOutcome): string[] {
+function earlierFaultWarnings({ scenario: { faults }, recovery }: ScenarioOutcome): string[] {
   const endMsOf = faultEnds(faults);
-  const endUsOf = (fault: Fault): number => Math.min(healedAtUs, usOf(endMsOf(fault)));
-  const begun = faults.filter((fault) => !recurs(fault) && usOf(fault.atMs) <= healedAtUs);
-  const [last] = begun.toSorted((a, b) => endUsOf(b) - endUsOf(a));
-  if (last === undefined) return [];
-  const inner = begun.find((fault) => fault.atMs >= last.atMs && endUsOf(fault) < endUsOf(last));
-  if (inner === undefined) return [];
-  const nameOf = (fault: Fault): string => `faults[${faults.indexOf(fault)}] (${fault.kind})`;
-  const [outerName, innerName] = [nameOf(last), nameOf(inner)];
+  const earlier = faults.find((fault) =>
+    !recurs(fault) && usOf(endMsOf(fault)) < (recovery.startUs ?? 0)
+  );
+  if (earlier === undefined) return [];
+  const name = `faults[${faults.indexOf(earlier)}] (${earlier.kind})`;
   return [
-    `recoverMs counts from the end of ${outerName}, and leaves out what was repaired after ${innerName} until then: to time that, let no other fault outlast it`,
+    `recoverMs counts from the end of the last fault, and leaves out any earlier repair of ${name}: to time that, let no other fault end later`,
   ];
 }

@@ -60,8 +60,6 @@ interface Losses {
 interface Answers {
   readonly untilUs: number;
   readonly tookUs: number;
-  /** By what share the edges of that time may raise the throughput, or lower it if negative. */
-  readonly edgeShare: number;
 }
 
 export class MeasuredRun {
@@ -103,7 +101,7 @@ export class MeasuredRun {
       runs: 1,
       seconds,
       completed: span !== undefined && fromUs > this.idleFromUs ? NaN : completed,
-      edgeShare: span === undefined ? this.answers.edgeShare : 0,
+      edgeShare: span === undefined ? this.edgeShare() : 0,
       reads: 0,
       staleReads: this.findsStale ? 0 : NaN,
       versions: 0,
@@ -132,6 +130,23 @@ export class MeasuredRun {
     }
     const evidence = evidenceOf(scenario, this.operations.filter(isOfKind), this.stale);
     return { tally, counts, evidence, whyEmpty: new Set(whyEmpty(convergence, recovery)) };
+  }
+
+  /** By what share the edges of the measured time may shift the throughput. Runs can cancel each other. */
+  private edgeShare(): number {
+    const { scenario: { workload }, history } = this.outcome;
+    if (workload.kind !== "mix" || this.operations.length === 0) return 0;
+    const openAt = (us: number): number =>
+      history.operations.filter(({ startedAt, endedAt }) => startedAt < us && endedAt >= us).length;
+    // After a warm-up that was long enough, as many requests are open at the end as at the start.
+    const growth = workload.warmUpMs
+      ? openAt(this.answers.untilUs) - openAt(history.measuredFrom)
+      : 0;
+    if (workload.rate !== undefined || workload.trace !== undefined) {
+      return growth / this.operations.length;
+    }
+    // Clients that pace themselves may ask in step, so that an edge cuts off a request of each.
+    return Math.max(workload.clients, Math.abs(growth)) / this.operations.length;
   }
 
   /** The checker counts copies, but whole puts where the faults excuse a loss. That is a loss all the same. */
@@ -169,13 +184,7 @@ function answersOf(
   const fromUs = workload.kind === "mix" ? history.measuredFrom : byStart[0]?.startedAt ?? 0;
   const sendingUs = (byStart.at(-1)?.startedAt ?? 0) - fromUs;
   if (workload.kind === "mix" && workload.warmUpMs) {
-    const untilUs = fromUs + sendingUs + 1;
-    const openAt = (us: number): number =>
-      history.operations.filter(({ startedAt, endedAt }) => startedAt < us && endedAt >= us).length;
-    // In a steady open loop, as many requests are open at the end as at the start. The clients of a
-    // closed loop may ask in step, so that an edge takes in or leaves out a request of each.
-    const atEdges = workload.openLoop ? openAt(fromUs) - openAt(untilUs) : workload.clients;
-    return { untilUs, tookUs: sendingUs, edgeShare: atEdges / Math.max(1, operations.length) };
+    return { untilUs: fromUs + sendingUs + 1, tookUs: sendingUs };
   }
   const latencies = byStart.filter(({ outcome }) => outcome === "ok")
     .map(({ startedAt, endedAt }) => endedAt - startedAt);
@@ -187,7 +196,6 @@ function answersOf(
   const isSteady = "openLoop" in workload && sendingUs > firstUs && !isOverloaded;
   return {
     untilUs: Infinity,
-    edgeShare: 0,
     tookUs: sendingUs + (isSteady ? Math.max(0, lastUs - firstUs) : lastUs),
   };
 }
@@ -209,9 +217,7 @@ function withFinalStall(
   const endUs = Math.min(healedAtUs, quantileOf([...lastEnds.values()], 0.5).measured);
   const tookUs = endUs - history.measuredFrom;
   const hasStalled = tookUs > answers.tookUs * (1 + STALL_MIN);
-  return hasStalled
-    ? { ...answers, untilUs: Math.max(answers.untilUs, endUs + 1), tookUs }
-    : answers;
+  return hasStalled ? { untilUs: Math.max(answers.untilUs, endUs + 1), tookUs } : answers;
 }
 
 /** An operation that failed over counts once, from its first attempt to the end of its last. */

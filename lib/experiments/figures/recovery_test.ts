@@ -233,18 +233,20 @@ Deno.test("recoverMs: a node's crash ends with its replacement, and another faul
   const crashed = await answer({ ...file, faults: [crash, replace] });
   assertNear(crashed.recoverMs, 60 * 430, 0.2);
   assert.equal(crashed.warnings, "");
-  const slow = { kind: "disk-slow", node: "n2", factor: 2, atMs: 100, forMs: 39_000 };
+  const slow = { kind: "disk-slow", node: "n2", factor: 2, atMs: 900, forMs: 39_000 };
   const slowed = await answer({ ...file, faults: [slow, replace] });
   assert.equal(slowed.recoverMs, 0);
-  assert.match(slowed.warnings, /recoverMs counts from the end of faults\[0\].*faults\[1\]/);
+  assert.match(slowed.warnings, /recoverMs counts from the end of the last fault.*faults\[1\]/);
 });
 
-Deno.test("warnings: a change of the members is over only when its ranges have moved", async () => {
-  const faults = [{ kind: "join", node: "s1", atMs: 100 }];
-  const warningsAt = async (startMs) =>
-    (await answer({ ...CHANGING, faults, workload: { ...CHANGING.workload, startMs } })).warnings;
-  assert.doesNotMatch(await warningsAt(1_000), /was over/);
-  assert.match(await warningsAt(60_000), /was over/);
+Deno.test("warnings: a join or a wipe is over only when its ranges have moved", async () => {
+  for (const fault of [{ kind: "join", node: "s1" }, { kind: "wipe", node: "n1", downMs: 1 }]) {
+    const faults = [{ ...fault, atMs: 100 }];
+    const warningsAt = async (startMs) =>
+      (await answer({ ...CHANGING, faults, workload: { ...CHANGING.workload, startMs } })).warnings;
+    assert.doesNotMatch(await warningsAt(1_000), /was over/);
+    assert.match(await warningsAt(200_000), /was over/);
+  }
 });
 
 Deno.test("warnings: a value that takes longer than a timeout needs a longer timeout", async () => {
@@ -255,6 +257,16 @@ Deno.test("warnings: a value that takes longer than a timeout needs a longer tim
     convergeWithinMs: 40_000,
   };
   assert.match((await answer(file)).warnings, /raise config.timeoutMs/);
+  const wide = await answer({ ...file, network: { bytesPerSecond: 1e8 }, convergeWithinMs: 1 });
+  assert.match(wide.whyEmpty, /did not end/);
+  assert.doesNotMatch(wide.warnings, /timeoutMs/);
   const patient = await answer({ ...file, config: { ...file.config, timeoutMs: 60_000 } });
   assert.ok(patient.recoverMs > 8_000 && patient.warnings === "", JSON.stringify(patient));
+});
+
+Deno.test("recoverMs: a few runs that agree are marked if a lost call could add a timeout", async () => {
+  const workload = script([150, "put"], [500, "put-with-context"]);
+  const file = { ...FAST, ...LONG, workload, faults: [DEAF] };
+  assert.match((await answer({ ...file, runs: 3 })).tooFew, /recoverMs/);
+  assert.doesNotMatch((await answer({ ...file, runs: 20 })).tooFew, /recoverMs/);
 });

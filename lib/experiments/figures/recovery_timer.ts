@@ -131,7 +131,9 @@ export class RecoveryTimer {
     const ms = Math.max(0, atUs - this.sinceUs) / US_PER_MS;
     const idleUs = atUs - Math.max(this.healedAtUs, this.progressUs);
     if (obstacle === null) {
-      this.result = ms > convergeWithinMs ? NOT_TIMED.late : { ms, endUs: atUs };
+      this.result = ms > convergeWithinMs
+        ? NOT_TIMED.late
+        : { ms, startUs: this.sinceUs, endUs: atUs };
     } else if (ms >= convergeWithinMs || idleUs >= usOf(2 * config.timeoutMs)) {
       this.progressUs = atUs;
       if (!this.isWorkedOn(obstacle) && !isCopying()) this.result = WHY_NEVER[obstacle];

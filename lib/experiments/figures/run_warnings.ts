@@ -27,6 +27,7 @@ export function runWarnings(
     ...modeWarnings(run),
     ...faultWarnings(run, runs, concerns),
     ...repairWarnings(run.outcome, concerns),
+    ...timeoutWarnings(run.outcome),
     ...lostWarnings(run, concerns),
   ];
 }
@@ -115,7 +116,7 @@ function lostWarnings(
 
 /** The column `whyEmpty` has every reason. A warning repeats those that the question depends on. */
 function repairWarnings(
-  { scenario, convergence, recovery }: ScenarioOutcome,
+  { convergence, recovery }: ScenarioOutcome,
   concerns: readonly Concern[],
 ): string[] {
   const isRefused = recovery === NOT_TIMED.refused;
@@ -128,13 +129,18 @@ function repairWarnings(
       "the run ended before its repair, so the traffic is incomplete: raise convergeWithinMs",
     );
   }
-  const isLate = [convergence, recovery].includes(NOT_TIMED.late);
-  if (isLate && scenario.network.bytesPerSecond !== undefined) {
-    warnings.push(
-      "a repair never ends if its messages need longer than a timeout for their link: if more time does not help, raise config.timeoutMs",
-    );
-  }
   return warnings;
+}
+
+/** Only traffic that could fill a link for a whole timeout can make calls time out again and again. */
+function timeoutWarnings({ scenario, convergence, recovery, work }: ScenarioOutcome): string[] {
+  const { network: { bytesPerSecond = Infinity }, config, workload } = scenario;
+  const isLate = [convergence, recovery].includes(NOT_TIMED.late);
+  const bytes = Math.max(workload.valueBytes, work.at(-1)?.bytes ?? 0);
+  if (!isLate || 1_000 * bytes / bytesPerSecond < config.timeoutMs) return [];
+  return [
+    "a repair may never end if its messages need longer than a timeout for their link: if more time does not help, raise config.timeoutMs",
+  ];
 }
 
 function servedWarnings({ operations, outcome }: MeasuredRun): string[] {

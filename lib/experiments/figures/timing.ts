@@ -3,7 +3,8 @@
 export interface Timing {
   /** NaN if there is no time. */
   readonly ms: number;
-  /** When a recovery ended, from the start of the run. */
+  /** When a recovery began and ended, from the start of the run. */
+  readonly startUs?: number;
   readonly endUs?: number;
   /** Why there is none, and what to do. It has no comma, as scripts split `rows.csv` at commas. */
   readonly why?: string;
