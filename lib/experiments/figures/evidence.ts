@@ -10,6 +10,8 @@
 import { endOf } from "../../faults/faults.ts";
 import { US_PER_MS, usOf } from "../../faults/link_rules.ts";
 import { recurs } from "../../faults/recurrence.ts";
+import { parseDistribution } from "../../random/latency.ts";
+import { SeededRandom } from "../../random/seeded.ts";
 import type { Scenario } from "../../simulation/scenario/scenario.ts";
 import type { Operation } from "../../simulation/workload/history.ts";
 import type { LatencyRecorder } from "../../stats/histogram.ts";
@@ -144,6 +146,20 @@ export function isRareAmongRuns(amounts: readonly number[]): boolean {
 export function mayLackRound({ roundMs }: Evidence, runs: number, halfWidthMs: number): boolean {
   const missedShare = 1 - 0.05 ** (1 / runs);
   return runs > 1 && runs < RUNS_MIN && halfWidthMs < missedShare * roundMs;
+}
+
+const PAUSES_DRAWN = 5_000;
+
+/**
+ * By how many requests a client with these pauses may be ahead of its mean rate, or behind it. Clients
+ * that ask in step are off by up to one. If long pauses are rare, all clients are ahead until they meet
+ * their first: by about the mean rest of a pause, E[x²] / 2E[x], counted in mean pauses.
+ */
+export function requestsAtEdge(think: string): number {
+  const [pause, random] = [parseDistribution(think), SeededRandom.from("pauses")];
+  if (!["mix", "pareto", "empirical"].includes(pause.shape.kind)) return 1;
+  const pausesMs = Array.from({ length: PAUSES_DRAWN }, () => pause.sample(random));
+  return Math.max(1, PAUSES_DRAWN * sumOfSquares(pausesMs) / (2 * sumOf(pausesMs) ** 2) || 0);
 }
 
 function sumOf(numbers: readonly number[]): number {

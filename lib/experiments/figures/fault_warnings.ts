@@ -30,7 +30,7 @@ function scheduleWarnings(
   runs: number,
   needsRequests: boolean,
 ): string[] {
-  const { scenario: { workload, faults }, history, healedAtUs, recovery } = outcome;
+  const { scenario: { workload, faults }, history, healedAtUs } = outcome;
   const endMsOf = faultEnds(faults);
   const fromMs = history.measuredFrom / US_PER_MS;
   const toMs = Math.min(healedAtUs, needsRequests ? idleFromUs : Infinity) / US_PER_MS;
@@ -42,16 +42,28 @@ function scheduleWarnings(
       const endUs = usOf(endMsOf(fault));
       if (endUs > healedAtUs) return `faults[${i}] ${cutShort(fault)}`;
       if (fault.atMs > toMs) return `faults[${i}] began after the last request: lengthen the load`;
-      // A change of the members, or a loss of data, goes on until the data has been copied.
-      const movesData = isMembershipFault(fault) || FAULTS[fault.kind].destroys;
-      const overUs = movesData ? recovery.endUs ?? Infinity : endUs;
-      const isEarly = "preload" in workload && overUs < history.measuredFrom;
-      return isEarly ? `faults[${i}] was over before the measured load began` : [];
+      if (!("preload" in workload) || endUs >= history.measuredFrom) return [];
+      return earlyWarnings(`faults[${i}]`, fault, outcome);
     }
     const expected = runs * (toMs - Math.max(fromMs, fault.atMs)) / (fault.everyMs as number);
     if (expected >= OCCURRENCES_MIN) return [];
     return `faults[${i}] is due fewer than ${OCCURRENCES_MIN} times, too seldom to tell its effect: lengthen the load`;
   });
+}
+
+/** A change of the members, or a loss of data, goes on until the data has been copied. */
+function earlyWarnings(
+  name: string,
+  fault: Fault,
+  { history, recovery }: ScenarioOutcome,
+): string[] {
+  const warning = `${name} was over before the measured load began`;
+  const movesData = isMembershipFault(fault) || FAULTS[fault.kind].destroys;
+  const { startUs = Infinity, endUs = Infinity } = recovery;
+  if (!movesData || endUs < history.measuredFrom) return [warning];
+  const wasRecovering = startUs < history.measuredFrom;
+  // Only the recovery from the last fault is timed, so the end of another one is not known.
+  return wasRecovering ? [] : [`${warning}, unless the cluster still lacked copies then`];
 }
 
 function cutShort({ kind }: Fault): string {

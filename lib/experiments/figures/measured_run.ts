@@ -7,7 +7,7 @@ import { recurs } from "../../faults/recurrence.ts";
 import type { History, Operation } from "../../simulation/workload/history.ts";
 import type { ScenarioOutcome } from "../engines/live_scenario.ts";
 import { Tally } from "../workload/tally.ts";
-import { type Evidence, evidenceOf } from "./evidence.ts";
+import { type Evidence, evidenceOf, requestsAtEdge } from "./evidence.ts";
 import { whyEmpty } from "./timing.ts";
 import { workBetween } from "./work.ts";
 import { quantileOf } from "../../stats/intervals.ts";
@@ -145,8 +145,8 @@ export class MeasuredRun {
     if (workload.rate !== undefined || workload.trace !== undefined) {
       return growth / this.operations.length;
     }
-    // Clients that pace themselves may ask in step, so that an edge cuts off a request of each.
-    return Math.max(workload.clients, Math.abs(growth)) / this.operations.length;
+    const ofClients = workload.clients * requestsAtEdge(workload.think);
+    return Math.max(ofClients, Math.abs(growth)) / this.operations.length;
   }
 
   /** The checker counts copies, but whole puts where the faults excuse a loss. That is a loss all the same. */

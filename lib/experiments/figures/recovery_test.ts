@@ -270,3 +270,23 @@ Deno.test("recoverMs: a few runs that agree are marked if a lost call could add 
   assert.match((await answer({ ...file, runs: 3 })).tooFew, /recoverMs/);
   assert.doesNotMatch((await answer({ ...file, runs: 20 })).tooFew, /recoverMs/);
 });
+
+Deno.test("warnings: a wipe long before the load is named, although a later fault is timed", async () => {
+  const faults = [{ kind: "wipe", node: "n1", atMs: 100, downMs: 1 }, { ...DEAF, atMs: 5_000 }];
+  const workload = { keys: 5, preload: true, startMs: 5_000, rate: 10, operations: 10 };
+  const { warnings } = await answer({ ...FAST, workload, faults });
+  assert.match(warnings, /faults\[0\] was over before the measured load began, unless/);
+});
+
+Deno.test("warnings: the traffic of the load alone calls for no longer timeout", async () => {
+  const { warnings } = await answer({
+    nodes: 3,
+    config: { antiEntropyIntervalMs: 600_000 },
+    network: { bytesPerSecond: 100_000 },
+    workload: { rate: 20, operations: 200, keys: 1e6, valueBytes: 1_000, acts: { put: 1 } },
+    faults: [{ ...DEAF, forMs: 1_000 }],
+    convergeWithinMs: 1_000,
+  });
+  assert.match(warnings, /raise convergeWithinMs/);
+  assert.doesNotMatch(warnings, /timeoutMs/);
+});

@@ -132,11 +132,11 @@ function repairWarnings(
   return warnings;
 }
 
-/** Only traffic that could fill a link for a whole timeout can make calls time out again and again. */
+/** Only a repair that could fill a link for a whole timeout can make its calls time out again and again. */
 function timeoutWarnings({ scenario, convergence, recovery, work }: ScenarioOutcome): string[] {
   const { network: { bytesPerSecond = Infinity }, config, workload } = scenario;
   const isLate = [convergence, recovery].includes(NOT_TIMED.late);
-  const bytes = Math.max(workload.valueBytes, work.at(-1)?.bytes ?? 0);
+  const bytes = Math.max(workload.valueBytes, work.at(-1)?.repairBytes ?? 0);
   if (!isLate || 1_000 * bytes / bytesPerSecond < config.timeoutMs) return [];
   return [
     "a repair may never end if its messages need longer than a timeout for their link: if more time does not help, raise config.timeoutMs",
