@@ -48,6 +48,7 @@ Deno.test("edges: the throughput of a short load is right or marked", async () =
     [{ clients: 4, think: "600", warmUpMs: 1_500 }, {}, 4],
     // Most clients have not made their first long pause yet.
     [{ clients: 4, think: "mix(0.99*10+0.01*100000)" }, {}, "marked"],
+    [{ clients: 4, think: "mix(0.99999*20+0.00001*1000000)" }, {}, "marked"],
     // The first answers come long after the warm-up.
     [{ rate: 400, warmUpMs: 100 }, {}, "marked"],
     [{ rate: 10, warmUpMs: 500, operations: 2_000 }, {}, 10],

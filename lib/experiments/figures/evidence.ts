@@ -10,7 +10,8 @@
 import { endOf } from "../../faults/faults.ts";
 import { US_PER_MS, usOf } from "../../faults/link_rules.ts";
 import { recurs } from "../../faults/recurrence.ts";
-import { parseDistribution } from "../../random/latency.ts";
+import { distributionOf } from "../../random/distribution.ts";
+import { parseDistribution, type Shape } from "../../random/latency.ts";
 import { SeededRandom } from "../../random/seeded.ts";
 import type { Scenario } from "../../simulation/scenario/scenario.ts";
 import type { Operation } from "../../simulation/workload/history.ts";
@@ -156,10 +157,23 @@ const PAUSES_DRAWN = 5_000;
  * their first: by about the mean rest of a pause, E[x²] / 2E[x], counted in mean pauses.
  */
 export function requestsAtEdge(think: string): number {
-  const [pause, random] = [parseDistribution(think), SeededRandom.from("pauses")];
-  if (!["mix", "pareto", "empirical"].includes(pause.shape.kind)) return 1;
+  const pause = parseDistribution(think);
+  if (!["mix", "pareto"].includes(pause.shape.kind) || pause.mean() === 0) return 1;
+  if (pause.mean() === Infinity) return Infinity;
+  return Math.max(1, meanSquareOf(pause.shape) / (2 * pause.mean() ** 2));
+}
+
+/** Each part of a mix is drawn on its own, so that the rarest one counts too. */
+function meanSquareOf(shape: Shape): number {
+  if (shape.kind === "mix") {
+    const terms = shape.terms.filter(({ weight }) => weight > 0);
+    return sumOf(terms.map((term) => term.weight * meanSquareOf(term.shape)));
+  }
+  const [pause, random] = [distributionOf(shape), SeededRandom.from("pauses")];
   const pausesMs = Array.from({ length: PAUSES_DRAWN }, () => pause.sample(random));
-  return Math.max(1, PAUSES_DRAWN * sumOfSquares(pausesMs) / (2 * sumOf(pausesMs) ** 2) || 0);
+  // The draws of a very heavy tail fall short of its mean, so they are scaled up to it.
+  const scale = PAUSES_DRAWN * pause.mean() / sumOf(pausesMs) || 1;
+  return scale ** 2 * sumOfSquares(pausesMs) / PAUSES_DRAWN;
 }
 
 function sumOf(numbers: readonly number[]): number {
