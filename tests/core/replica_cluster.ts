@@ -10,7 +10,7 @@ import type { Effect } from "../../lib/dynamo/types/events.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { PeerMethod, PeerReply, PeerRequest } from "../../lib/dynamo/types/peer_messages.ts";
 import type { KeyPlace, StoredRecord } from "../../lib/dynamo/types/records.ts";
-import { comparePlaces, pageOf } from "../../lib/simulation/world/disk_pages.ts";
+import { PlaceIndex } from "../../lib/simulation/world/place_index.ts";
 import { IDS, ReplicaHarness } from "./replica_harness.ts";
 
 /** Background work that goes on as long as there is any. */
@@ -18,7 +18,7 @@ const ROUNDS_MAX = 1_000;
 
 /** Records by key, with the order in which scans find them. */
 class Disk extends Map<string, StoredRecord> {
-  private sorted: readonly KeyPlace[] | null = null;
+  private sorted: PlaceIndex | null = null;
 
   override set(key: string, record: StoredRecord): this {
     if (!this.has(key)) this.sorted = null;
@@ -30,9 +30,14 @@ class Disk extends Map<string, StoredRecord> {
     return super.delete(key);
   }
 
+  get index(): PlaceIndex {
+    return this.sorted ??= new PlaceIndex(
+      this.keys().map((key) => ({ key, position: positionOf(key) })),
+    );
+  }
+
   get places(): readonly KeyPlace[] {
-    return this.sorted ??= [...this.keys()].map((key) => ({ key, position: positionOf(key) }))
-      .toSorted(comparePlaces);
+    return this.index.page({ after: null, limit: Infinity }).places;
   }
 }
 
@@ -83,7 +88,7 @@ class DiskHarness extends ReplicaHarness {
         return;
       case "scan": {
         const limit = Math.min(effect.limit, this.pageMax);
-        const { places, next } = pageOf(disk.places, { ...effect, limit });
+        const { places, next } = disk.index.page({ ...effect, limit });
         const records = places.map(({ key }) => disk.get(key) as StoredRecord);
         this.step({ kind: "scanned", id: effect.id, records, next });
         return;
@@ -92,8 +97,7 @@ class DiskHarness extends ReplicaHarness {
         const { target, after } = effect;
         const isOwed = ({ key }: KeyPlace) =>
           disk.get(key)?.hintFor?.some(({ node }) => node === target) === true;
-        const places = disk.places.filter(isOwed)
-          .filter((place) => after === null || comparePlaces(place, after) > 0);
+        const places = disk.index.page({ after, limit: Infinity }).places.filter(isOwed);
         this.step({ kind: "hints-scanned", id: effect.id, places: places.slice(0, effect.limit) });
         return;
       }

@@ -120,11 +120,13 @@ class DriveStore implements ConformingStore {
     const answer = await this.ask({ kind: "scan", ...ends, after: after ?? null, limit });
     if (answer.kind !== "scanned") throw new Error(`A scan answered '${answer.kind}'`);
     const { disk } = this.drive;
+    const { places } = disk["places"].page({ after: null, limit: Infinity });
+    const positions = new Map(places.map(({ key, position }) => [key, position]));
     const unreadable = [...disk.keys()].filter((key) => disk.peek(key) === null)
-      .map((key) => ({ key, position: disk.positionOf(key), reason: "damaged" }));
+      .map((key) => ({ key, position: positions.get(key), reason: "damaged" }));
     const records = answer.records.map((record) => ({
       record,
-      position: disk.positionOf(record.key),
+      position: positions.get(record.key),
     }));
     return { records, unreadable, next: answer.next };
   }

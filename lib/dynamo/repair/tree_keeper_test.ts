@@ -3,7 +3,7 @@
  */
 import assert from "node:assert/strict";
 import { SeededRandom } from "../../random/seeded.ts";
-import { comparePlaces, pageOf } from "../../simulation/world/disk_pages.ts";
+import { PlaceIndex } from "../../simulation/world/place_index.ts";
 import { Outbox } from "../outbox.ts";
 import { joinRing, makeInitialRing } from "../ring/initial_ring.ts";
 import { positionOf } from "../ring/position.ts";
@@ -73,7 +73,7 @@ class Disk {
       if (effect.fromDisk === true) this.scansPastCaches++;
       const all = [...this.records.keys()].map((key) => ({ key, position: positionOf(key) }));
       const limit = Math.min(effect.limit, this.pageMax);
-      const { places, next } = pageOf(all.toSorted(comparePlaces), { ...effect, limit });
+      const { places, next } = new PlaceIndex(all).page({ ...effect, limit });
       const found = places.map(({ key }) => this.records.get(key) as StoredRecord);
       meanwhile();
       this.keeper.onScanned(id, found, next, this.out);

@@ -25,7 +25,7 @@ import {
   NO_SPACE,
   OPERATION_US_MAX,
 } from "./disk_operations.ts";
-import { comparePlaces, pageOf } from "./disk_pages.ts";
+import { PlaceIndex } from "./place_index.ts";
 
 /** The data id of a machine's first disk. */
 export const FIRST_DATA_ID = "d1";
@@ -51,12 +51,12 @@ export class SimulatedDisk {
   /** The stored membership. */
   document: MembershipDocument | null = null;
   private readonly records = new Map<string, StoredRecord>();
-  private readonly positions = new Map<string, Position>();
+  private places = new PlaceIndex();
   private readonly damaged = new DiskDamage();
   /** The index of hints: the nodes that a key's record is for. */
   private readonly hints = new Map<string, readonly NodeId[]>();
-  /** The places of all records, in order. Null until it is needed, and after each change of keys. */
-  private sorted: readonly KeyPlace[] | null = null;
+  /** The same hints, by the node that they are for. */
+  private readonly hinted = new Map<NodeId, PlaceIndex>();
 
   constructor(
     private readonly loadLatency: Distribution,
@@ -80,9 +80,10 @@ export class SimulatedDisk {
     this.writes = other.writes;
     this.document = other.document;
     for (const [key, record] of other.records) this.records.set(key, record);
-    for (const [key, position] of other.positions) this.positions.set(key, position);
+    this.places = other.places.clone();
     this.damaged.copyFrom(other.damaged);
     for (const [key, nodes] of other.hints) this.hints.set(key, nodes);
+    for (const [node, places] of other.hinted) this.hinted.set(node, places.clone());
   }
 
   /** All that is on it, for comparing two disks. */
@@ -109,22 +110,10 @@ export class SimulatedDisk {
     return this.records.keys();
   }
 
-  /** The position of the key's record on the ring. Throws if there is no record. */
-  positionOf(key: string): Position {
-    const position = this.positions.get(key);
-    if (position === undefined) {
-      throw new Error(`Cannot find the position of '${key}': the disk has no such record`);
-    }
-    return position;
-  }
-
   /** The number of hints by the node that they are for. */
   hintCounts(): [NodeId, number][] {
-    const counts = new Map<NodeId, number>();
-    for (const nodes of this.hints.values()) {
-      for (const node of nodes) counts.set(node, (counts.get(node) ?? 0) + 1);
-    }
-    return [...counts].sort(([a], [b]) => a < b ? -1 : 1);
+    return Array.from(this.hinted, ([node, { size }]): [NodeId, number] => [node, size])
+      .sort(([a], [b]) => a < b ? -1 : 1);
   }
 
   /** Begins an operation. Call `finish` after {@link delayUs}. */
@@ -182,7 +171,7 @@ export class SimulatedDisk {
         return loaded.record === null && this.refusesNewKeys ? { ...loaded, full: true } : loaded;
       }
       case "scan": {
-        const { places, next } = pageOf(this.places(() => true), request);
+        const { places, next } = this.places.page(request);
         const keys = places.map(({ key }) => key);
         const damaged = keys.filter((key) => !this.damaged.isReadable(key));
         const cached = keys.filter((key) => request.fromDisk && this.damaged.isCached(key));
@@ -199,20 +188,10 @@ export class SimulatedDisk {
         };
       }
       case "scan-hints": {
-        const { target, after, limit } = request;
-        const places = this.places((key) => this.hints.get(key)?.includes(target) ?? false);
-        const rest = places.filter((place) => after === null || comparePlaces(place, after) > 0);
-        return { kind: "hints-scanned", id, places: rest.slice(0, limit) };
+        const places = this.hinted.get(request.target)?.page(request).places ?? [];
+        return { kind: "hints-scanned", id, places };
       }
     }
-  }
-
-  /** The places of records whose keys fit, ordered by position and then key. */
-  private places(fits: (key: string) => boolean): KeyPlace[] {
-    this.sorted ??= [...this.positions]
-      .map(([key, position]) => ({ key, position }))
-      .sort(comparePlaces);
-    return this.sorted.filter(({ key }) => fits(key));
   }
 
   /**
@@ -239,7 +218,7 @@ export class SimulatedDisk {
     if (readable.length === 0) return false;
     for (let left = records; left > 0 && readable.length > 0; left--) {
       const [drawn] = readable.splice(this.random.uint32() % readable.length, 1);
-      if (drawn !== undefined) this.damage(drawn, this.positionOf(drawn), watcher, cached === true);
+      if (drawn !== undefined) this.damage(drawn, positionOf(drawn), watcher, cached === true);
     }
     return true;
   }
@@ -289,10 +268,10 @@ export class SimulatedDisk {
 
   private empty(): void {
     this.records.clear();
-    this.positions.clear();
+    this.places = new PlaceIndex();
     this.damaged.clear();
     this.hints.clear();
-    this.sorted = null;
+    this.hinted.clear();
   }
 
   /** A process starts with this disk. Durably increases the incarnation. */
@@ -346,13 +325,12 @@ export class SimulatedDisk {
       return;
     }
     if (request.kind === "remove") {
-      const { key } = request;
+      const { key, position } = request;
       if (this.records.get(key)?.actor !== undefined) this.actorsRenewed++;
       this.records.delete(key);
-      this.positions.delete(key);
+      this.places.delete({ key, position });
       this.damaged.mend(key);
-      this.hints.delete(key);
-      this.sorted = null;
+      this.changeHints({ key, position }, { remove: this.hints.get(key) ?? [] });
       watcher.removed(key);
       return;
     }
@@ -361,7 +339,7 @@ export class SimulatedDisk {
     if (record.actor === undefined && this.records.get(key)?.actor !== undefined) {
       this.actorsRenewed++;
     }
-    if (hints !== undefined) this.hints.set(key, changed(this.hints.get(key) ?? [], hints));
+    if (hints !== undefined) this.changeHints({ key, position }, hints);
     this.put(record, position);
     watcher.committed(key, record);
   }
@@ -371,12 +349,22 @@ export class SimulatedDisk {
     const { size } = this.records;
     this.records.set(key, record);
     this.damaged.mend(key);
-    if (this.records.size === size) return;
-    this.positions.set(key, position);
-    this.sorted = null;
+    if (this.records.size > size) this.places.add({ key, position });
   }
-}
 
-function changed(hints: readonly NodeId[], { add = [], remove = [] }: HintChange): NodeId[] {
-  return [...new Set([...hints, ...add])].filter((node) => !remove.includes(node));
+  private changeHints(place: KeyPlace, { add = [], remove = [] }: HintChange): void {
+    for (const node of add) {
+      if (!this.hinted.has(node)) this.hinted.set(node, new PlaceIndex());
+      this.hinted.get(node)?.add(place);
+    }
+    for (const node of remove) {
+      const places = this.hinted.get(node);
+      places?.delete(place);
+      if (places?.size === 0) this.hinted.delete(node);
+    }
+    const nodes = [...new Set([...this.hints.get(place.key) ?? [], ...add])]
+      .filter((node) => !remove.includes(node));
+    if (nodes.length > 0) this.hints.set(place.key, nodes);
+    else this.hints.delete(place.key);
+  }
 }
