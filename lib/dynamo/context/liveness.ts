@@ -99,12 +99,7 @@ export class Liveness {
   /** Remembers a peer's life as it tells it. A new start is made durable at once. */
   noteLife(peer: NodeId, life: Life, status: LifeStatus): void {
     if (!this.node.membership.isActive(peer)) return;
-    const { dataId, incarnation, bootNumber, writes } = life;
-    const isNewStart = this.node.lives.note(
-      peer,
-      { dataId, incarnation, bootNumber, writes },
-      status,
-    );
+    const isNewStart = this.node.lives.note(peer, life, status);
     // Calls that failed before it started say nothing of the new process.
     if (isNewStart && this.node.detector.onContact(peer, this.node.out.now)) this.noteHealth(peer);
     if (this.node.lives.isChanged) this.node.registry.save();

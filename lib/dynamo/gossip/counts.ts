@@ -5,48 +5,33 @@
  */
 import { decodeNumbers, encodeNumbers } from "../util/vlq.ts";
 
-export interface Counts {
-  readonly heartbeat: number;
-  readonly writes: number;
-}
+/** The heartbeat and the writes of the first node, then those of the second, and so on. */
+export type Counts = readonly number[];
 
 /** Two numbers for each node (`vlq.ts`): by how much its heartbeat and its writes differ. */
 export type CountsText = string;
 
-const NONE: Counts = { heartbeat: 0, writes: 0 };
-
-/** The differences from `bases`; without them, of each from the one before it. */
-export function textOf(counts: readonly Counts[], bases?: readonly Counts[]): CountsText {
-  const differences: number[] = [];
-  for (const [i, { heartbeat, writes }] of counts.entries()) {
-    const base = (bases === undefined ? counts[i - 1] : bases[i]) ?? NONE;
-    differences.push(heartbeat - base.heartbeat, writes - base.writes);
-  }
-  return encodeNumbers(differences);
+/** The differences from `bases`; without them, of each node from the one before it. */
+export function textOf(counts: Counts, bases?: Counts): CountsText {
+  return encodeNumbers(counts.map((count, i) => count - baseOf(i, counts, bases)));
 }
 
 /**
- * Reads what {@link textOf} has written of `size` counts, from the same bases; null if it cannot have
+ * Reads what {@link textOf} has written of `size` nodes, from the same bases; null if it cannot have
  * written it.
  */
-export function countsOf(
-  text: CountsText,
-  size: number,
-  bases?: readonly Counts[],
-): Counts[] | null {
-  const differences = decodeNumbers(text);
-  if (differences?.length !== 2 * size) return null;
-  const counts: Counts[] = [];
-  for (let i = 0; i < size; i++) {
-    const base = (bases === undefined ? counts[i - 1] : bases[i]) ?? NONE;
-    const heartbeat = base.heartbeat + (differences[2 * i] as number);
-    const writes = base.writes + (differences[2 * i + 1] as number);
-    if (!isCount(heartbeat) || !isCount(writes)) return null;
-    counts.push({ heartbeat, writes });
+export function countsOf(text: CountsText, size: number, bases?: Counts): Counts | null {
+  const numbers = decodeNumbers(text);
+  if (numbers?.length !== 2 * size) return null;
+  for (let i = 0; i < numbers.length; i++) {
+    const count = baseOf(i, numbers, bases) + (numbers[i] as number);
+    if (!Number.isSafeInteger(count) || count < 0) return null;
+    numbers[i] = count;
   }
-  return counts;
+  return numbers;
 }
 
-function isCount(number: number): boolean {
-  return Number.isSafeInteger(number) && number >= 0;
+function baseOf(i: number, counts: Counts, bases: Counts | undefined): number {
+  if (bases !== undefined) return bases[i] as number;
+  return i < 2 ? 0 : counts[i - 2] as number;
 }

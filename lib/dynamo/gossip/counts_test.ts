@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { countsOf, textOf } from "./counts.ts";
 
-const HERE = [{ heartbeat: 700, writes: 0 }, { heartbeat: 690, writes: 5 }];
-const THERE = [{ heartbeat: 702, writes: 0 }, { heartbeat: 690, writes: 5 }];
+const HERE = [700, 0, 690, 5];
+const THERE = [702, 0, 690, 5];
 
 Deno.test("counts: they are read as they were written, each from the one before it or from a base", () => {
   assert.deepEqual(countsOf(textOf(HERE), 2), HERE);
@@ -18,6 +18,6 @@ Deno.test("counts: text of other nodes, or of counts that cannot be, is not read
   for (const wrong of ["A", "D" + "A", "A" + "D", "A!", "g"]) {
     assert.equal(countsOf(wrong, 1), null);
   }
-  const most = [{ heartbeat: Number.MAX_SAFE_INTEGER, writes: 0 }];
+  const most = [Number.MAX_SAFE_INTEGER, 0];
   assert.equal(countsOf("CA", 1, most), null);
 });

@@ -32,6 +32,14 @@ const SUSPECT_WEIGHT = 3;
  */
 const DEVIATION_MIN = 1;
 
+/** Until there are gaps to go by: one an interval, give or take. No estimate is lower. */
+const LEAST: UsualGap = { mean: 1, deviation: DEVIATION_MIN };
+
+interface UsualGap {
+  readonly mean: number;
+  readonly deviation: number;
+}
+
 interface Peer {
   heardAt: Micros;
   /** The gossip interval that gaps are counted in. */
@@ -39,8 +47,8 @@ interface Peer {
   /** The latest gaps, in intervals; `next` is where the next one goes once the window is full. */
   readonly gaps: number[];
   next: number;
-  mean: number;
-  deviation: number;
+  /** Null until it is needed, and after each new gap. */
+  usual: UsualGap | null;
   /** Weight of the failures since the last contact. */
   failures: number;
   /** Whether one of these calls was refused. */
@@ -67,9 +75,7 @@ export class FailureDetector {
       intervalUs,
       gaps: [],
       next: 0,
-      // Until there are gaps to go by: one an interval, give or take.
-      mean: 1,
-      deviation: DEVIATION_MIN,
+      usual: LEAST,
       failures: 0,
       refused: false,
       up: true,
@@ -108,7 +114,7 @@ export class FailureDetector {
     peer.next = (peer.next + 1) % this.config.phiWindow;
     peer.heardAt = now;
     peer.intervalUs = intervalUs;
-    measure(peer);
+    peer.usual = null;
   }
 
   /**
@@ -142,14 +148,25 @@ export class FailureDetector {
   phi(node: NodeId, now: Micros): number {
     const peer = this.peers.get(node);
     if (peer === undefined) return Infinity;
-    return phiOf(this.silenceOf(peer, now) / peer.intervalUs, peer.mean, peer.deviation);
+    const { mean, deviation } = usualGapOf(peer);
+    return phiOf(this.silenceOf(peer, now) / peer.intervalUs, mean, deviation);
   }
 
   isUp(node: NodeId, now: Micros): boolean {
     const peer = this.peers.get(node);
-    if (peer === undefined) return false;
-    const silenceMax = peer.intervalUs * (peer.mean + this.limit * peer.deviation);
-    return peer.failures < SUSPECT_WEIGHT && this.silenceOf(peer, now) < silenceMax;
+    return peer !== undefined && this.seemsUp(peer, now);
+  }
+
+  private seemsUp(peer: Peer, now: Micros): boolean {
+    if (peer.failures >= SUSPECT_WEIGHT) return false;
+    const silence = this.silenceOf(peer, now);
+    // Nearly every silence is too short for any gaps to make it suspect.
+    return silence < this.silenceMax(peer, LEAST) ||
+      silence < this.silenceMax(peer, usualGapOf(peer));
+  }
+
+  private silenceMax({ intervalUs }: Peer, { mean, deviation }: UsualGap): Micros {
+    return intervalUs * (mean + this.limit * deviation);
   }
 
   /** The evidence that a node is down; null for one that is believed up, or not watched. */
@@ -164,7 +181,7 @@ export class FailureDetector {
   changes(now: Micros): { readonly node: NodeId; readonly up: boolean }[] {
     const changed: { node: NodeId; up: boolean }[] = [];
     for (const [node, peer] of this.peers) {
-      const up = this.isUp(node, now);
+      const up = this.seemsUp(peer, now);
       if (up === peer.up) continue;
       peer.up = up;
       changed.push({ node, up });
@@ -173,15 +190,16 @@ export class FailureDetector {
   }
 }
 
-function measure(peer: Peer): void {
+function usualGapOf(peer: Peer): UsualGap {
+  if (peer.usual !== null) return peer.usual;
   const { gaps } = peer;
   let sum = 0;
   for (const gap of gaps) sum += gap;
   const mean = Math.max(1, sum / gaps.length);
   let squares = 0;
   for (const gap of gaps) squares += (gap - mean) * (gap - mean);
-  peer.mean = mean;
-  peer.deviation = Math.max(DEVIATION_MIN, Math.sqrt(squares / gaps.length));
+  const deviation = Math.max(DEVIATION_MIN, Math.sqrt(squares / gaps.length));
+  return peer.usual = { mean, deviation };
 }
 
 /** How many deviations above the mean a gap must be for phi to reach the threshold. */

@@ -10,7 +10,7 @@
 import type { Micros, NodeId } from "../types/ids.ts";
 import type { Life, LifeStatus } from "../types/life.ts";
 import { compareText } from "../util/compare.ts";
-import { fingerprintOfAll } from "../util/fingerprint.ts";
+import { type Digest64, digest64, hex } from "../util/digest.ts";
 import type { Counts } from "./counts.ts";
 
 /** What a node says of itself. Plain JSON. */
@@ -21,6 +21,26 @@ export interface NodeState extends Life {
   readonly intervalMs: number;
   /** Absent when it is settled. */
   readonly status?: Exclude<LifeStatus, "settled">;
+}
+
+/** A state that this node keeps. Its counts rise in place; any other change replaces it. */
+interface KeptState extends NodeState {
+  heartbeat: number;
+  writes: number;
+}
+
+/** What this node knew at one moment. */
+export interface Known {
+  /** Sorted by id. Their counts may have risen since. */
+  readonly states: readonly KeptState[];
+  readonly counts: Counts;
+  /** Two nodes with the same fingerprint know the same states but for their counts. */
+  readonly fingerprint: string;
+}
+
+export interface News {
+  readonly state: NodeState;
+  readonly restarted: boolean;
 }
 
 /** A state as it travels: without the names of its fields, as a round has hundreds of them. */
@@ -69,9 +89,11 @@ const ADAPTIVE_MAX = 4;
 const ADAPTIVE_RELAX = 1.25;
 
 export class GossipCore {
-  private states = new Map<NodeId, NodeState>();
-  /** Of the states without their counts; null when one has changed in more, or come, or gone. */
-  private lastFingerprint: string | null = null;
+  private states = new Map<NodeId, KeptState>();
+  /** The states in the order of their ids; null when one has come, gone or been replaced. */
+  private sorted: readonly KeptState[] | null = null;
+  /** The exclusive or of the digests of all states, without their counts. */
+  private fingerprint: Digest64 = { high: 0, low: 0 };
   private factor = 1;
   private hasChanged = false;
 
@@ -105,7 +127,8 @@ export class GossipCore {
     this.life = { ...this.life, writes };
     const heartbeat = (this.states.get(this.self)?.heartbeat ?? 0) + 1;
     const { self: id, life, intervalMs, status } = this;
-    const own = { id, ...life, heartbeat, intervalMs };
+    const { dataId, incarnation, bootNumber } = life;
+    const own = { id, dataId, incarnation, bootNumber, writes, heartbeat, intervalMs };
     this.set(status === "settled" ? own : { ...own, status });
   }
 
@@ -127,37 +150,50 @@ export class GossipCore {
 
   /** Forgets all other nodes: what is remembered of former members is in the membership. */
   keepOnly(peers: ReadonlySet<NodeId>): void {
-    for (const id of this.states.keys()) {
+    for (const [id, state] of this.states) {
       if (id === this.self || peers.has(id)) continue;
       this.states.delete(id);
-      this.lastFingerprint = null;
+      this.toggle(state);
     }
   }
 
   private set(state: NodeState): void {
     const known = this.states.get(state.id);
-    if (known === undefined || !differsInCountsOnly(state, known)) this.lastFingerprint = null;
-    this.states.set(state.id, state);
+    if (known !== undefined && differsInCountsOnly(state, known)) {
+      known.heartbeat = state.heartbeat;
+      known.writes = state.writes;
+      return;
+    }
+    if (known !== undefined) this.toggle(known);
+    this.toggle(state);
+    this.states.set(state.id, { ...state });
   }
 
-  /** Two nodes with the same fingerprint know the same states but for their counts. */
-  private get fingerprint(): string {
-    if (this.lastFingerprint !== null) return this.lastFingerprint;
-    // Sorted, so that what is told depends on what is known and not on how it was learned.
-    this.states = new Map([...this.states].sort(([a], [b]) => compareText(a, b)));
-    const uncounted = { heartbeat: 0, writes: 0 };
-    const lines = [...this.states.values()].map((state) => lineOf({ ...state, ...uncounted }));
-    return this.lastFingerprint = fingerprintOfAll(lines);
+  /** Adds a state that has come to the fingerprint, or takes one out that has gone. */
+  private toggle(state: NodeState): void {
+    const { high, low } = digest64(JSON.stringify(lineOf({ ...state, heartbeat: 0, writes: 0 })));
+    this.fingerprint = { high: this.fingerprint.high ^ high, low: this.fingerprint.low ^ low };
+    this.sorted = null;
   }
 
-  /** All states and their fingerprint, sorted by id. */
-  known(): { readonly states: readonly NodeState[]; readonly fingerprint: string } {
-    const { fingerprint } = this;
-    return { states: [...this.states.values()], fingerprint };
+  /** Sorted, so that what is told depends on what is known and not on how it was learned. */
+  private inOrder(): readonly KeptState[] {
+    if (this.sorted !== null) return this.sorted;
+    const sorted = [...this.states.values()].sort((a, b) => compareText(a.id, b.id));
+    this.states = new Map(sorted.map((state) => [state.id, state]));
+    return this.sorted = sorted;
+  }
+
+  known(): Known {
+    const states = this.inOrder();
+    const counts: number[] = [];
+    for (const { heartbeat, writes } of states) counts.push(heartbeat, writes);
+    const { high, low } = this.fingerprint;
+    return { states, counts, fingerprint: hex(high) + hex(low) };
   }
 
   digest(): Digest {
-    return this.known().states.map(({ id, incarnation, heartbeat, bootNumber }) =>
+    return this.inOrder().map(({ id, incarnation, heartbeat, bootNumber }) =>
       [id, incarnation, heartbeat, bootNumber] as const
     );
   }
@@ -191,10 +227,8 @@ export class GossipCore {
    * Takes over the states of others that are newer; returns those, and whether the node has
    * restarted.
    */
-  absorb(
-    states: readonly NodeState[],
-  ): { readonly state: NodeState; readonly restarted: boolean }[] {
-    const news: { state: NodeState; restarted: boolean }[] = [];
+  absorb(states: readonly NodeState[]): News[] {
+    const news: News[] = [];
     for (const state of states) {
       if (state.id === this.self) continue;
       const known = this.states.get(state.id);
@@ -205,20 +239,27 @@ export class GossipCore {
     return news;
   }
 
+  /** Like {@link absorb}, for a peer's counts of the states that this node has `told` it. */
+  advance(told: Known, theirs: Counts, isMember: (id: NodeId) => boolean): News[] {
+    const news: News[] = [];
+    const areStillKept = told.states === this.sorted;
+    told.states.forEach((state, i) => {
+      const [heartbeat, writes] = [theirs[2 * i] as number, theirs[2 * i + 1] as number];
+      if (heartbeat <= (told.counts[2 * i] as number) || !isMember(state.id)) return;
+      if (!areStillKept) news.push(...this.absorb([{ ...state, heartbeat, writes }]));
+      else if (heartbeat > state.heartbeat && state.id !== this.self) {
+        state.heartbeat = heartbeat;
+        state.writes = writes;
+        news.push({ state, restarted: false });
+      }
+    });
+    return news;
+  }
+
   /** The gossip interval of the node's last known state, µs. */
   intervalUsOf(id: NodeId): Micros {
     return (this.states.get(id)?.intervalMs ?? this.baseMs) * 1_000;
   }
-}
-
-/** Those of the states whose heartbeat has risen to that of the counts, as they are since. */
-export function advanced(states: readonly NodeState[], counts: readonly Counts[]): NodeState[] {
-  const risen: NodeState[] = [];
-  for (const [i, state] of states.entries()) {
-    const { heartbeat, writes } = counts[i] ?? state;
-    if (heartbeat > state.heartbeat) risen.push({ ...state, heartbeat, writes });
-  }
-  return risen;
 }
 
 function isNewer(state: NodeState, known: NodeState): boolean {

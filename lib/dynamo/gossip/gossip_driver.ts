@@ -21,12 +21,13 @@ import { type Micros, MICROS_PER_MS, type NodeId } from "../types/ids.ts";
 import type { Life, LifeStatus } from "../types/life.ts";
 import type { PeerReply, PeerRequest, RequestOf } from "../types/peer_messages.ts";
 import { below, pick } from "../types/random.ts";
-import { countsOf, textOf } from "./counts.ts";
+import { type Counts, countsOf, textOf } from "./counts.ts";
 import {
-  advanced,
   type Digest,
   GossipCore,
+  type Known,
   lineOf,
+  type News,
   type NodeState,
   type StateLine,
   stateOf,
@@ -35,8 +36,8 @@ import {
 /** One exchange under way. */
 export class GossipRound {
   readonly kind = "gossip";
-  /** `told`: the states whose counts the peer was sent. It answers with differences from them. */
-  constructor(readonly id: number, readonly peer: NodeId, readonly told: readonly NodeState[]) {}
+  /** `told` has the counts that the peer was sent, if any. It answers with differences from them. */
+  constructor(readonly id: number, readonly peer: NodeId, readonly told: Known) {}
 }
 
 /**
@@ -48,6 +49,8 @@ const SEEDS = 3;
 const SEED_EVERY = 10;
 /** Rounds come earlier by up to half of this share of the interval, so that nodes do not gossip in step. */
 const JITTER_PERCENT = 20;
+
+const NOTHING_TOLD: Known = { states: [], counts: [], fingerprint: "" };
 
 /** Hears what peers remember of this node. */
 interface OwnLifeListener {
@@ -174,8 +177,9 @@ export class GossipDriver {
   private chosenPeers(): Set<NodeId> {
     const { random } = this.node;
     const chosen = new Set<NodeId>();
-    const live = this.peers.filter((peer) => this.node.liveness.isUp(peer));
     const down = this.peers.filter((peer) => !this.node.liveness.isUp(peer));
+    const suspects = new Set(down);
+    const live = down.length === 0 ? this.peers : this.peers.filter((peer) => !suspects.has(peer));
     if (live.length > 0) chosen.add(pick(random, live));
     if (this.peers.length > 0 && (live.length === 0 || below(random, SEED_EVERY) === 0)) {
       chosen.add(pick(random, this.seeds));
@@ -197,15 +201,12 @@ export class GossipDriver {
 
   private open(peer: NodeId): void {
     const { gossip, node } = this;
-    const { states, fingerprint } = gossip.known();
+    const known = gossip.known();
+    const { fingerprint } = known;
     const membership = node.registry.durable.version;
-    const counts = textOf(states);
+    const counts = textOf(known.counts);
     const { toldW } = node.recovery.doubts;
-    this.begin(
-      peer,
-      { method: "gossip.counts", fingerprint, counts, membership, ...toldW },
-      states,
-    );
+    this.begin(peer, { method: "gossip.counts", fingerprint, counts, membership, ...toldW }, known);
     node.counters.gossipRounds++;
   }
 
@@ -215,7 +216,7 @@ export class GossipDriver {
     this.begin(peer, { method: "gossip", digest: this.gossip.digest(), membership });
   }
 
-  private begin(peer: NodeId, request: PeerRequest, told: readonly NodeState[] = []): void {
+  private begin(peer: NodeId, request: PeerRequest, told: Known = NOTHING_TOLD): void {
     const { node } = this;
     const round = new GossipRound(node.out.nextId(), peer, told);
     const conversation = node.conversations.add(round, { kind: "self" });
@@ -233,9 +234,9 @@ export class GossipDriver {
       node.out.respond(request, { status: "counts", ahead: null });
       return;
     }
-    const reply = { status: "counts", ahead: textOf(own.states, theirs) } as const;
+    const reply = { status: "counts", ahead: textOf(own.counts, theirs) } as const;
     node.out.respond(request, { ...reply, ...this.differenceFrom(membership) });
-    this.take(advanced(own.states, theirs));
+    this.advance(own, theirs);
   }
 
   /** Digests of this node's view of the membership, if its version is another one. */
@@ -270,9 +271,11 @@ export class GossipDriver {
     if (reply.status === "membership") node.registry.learn(reply.state);
     if (reply.status === "counts") {
       const { told, peer } = round;
-      const theirs = reply.ahead === null ? null : countsOf(reply.ahead, told.length, told);
+      const theirs = reply.ahead === null
+        ? null
+        : countsOf(reply.ahead, told.states.length, told.counts);
       if (theirs === null) this.openWithDigest(peer);
-      else this.take(advanced(told, theirs));
+      else this.advance(told, theirs);
       if (this.compare(conversation, peer, reply.membership)) return;
     }
     if (reply.status === "gossip") {
@@ -335,13 +338,16 @@ export class GossipDriver {
     const states = lines.map(stateOf);
     const own = states.filter(({ id }) => id === this.node.self);
     for (const state of own) this.onOwnLife?.judge(state);
-    this.take(states);
+    this.take(this.gossip.absorb(states.filter(({ id }) => this.isMember(id))));
   }
 
-  private take(states: readonly NodeState[]): void {
+  private advance(told: Known, theirs: Counts): void {
+    this.take(this.gossip.advance(told, theirs, (id) => this.isMember(id)));
+  }
+
+  private take(news: readonly News[]): void {
     const { node } = this;
-    const ofMembers = states.filter(({ id }) => node.membership.isActive(id));
-    for (const { state, restarted } of this.gossip.absorb(ofMembers)) {
+    for (const { state, restarted } of news) {
       const intervalMs = Math.max(state.intervalMs, this.intervalMs);
       node.detector.onHeartbeat(state.id, intervalMs * MICROS_PER_MS, node.out.now);
       if (restarted) this.gossip.onChange();

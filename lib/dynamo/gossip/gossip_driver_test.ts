@@ -224,11 +224,11 @@ Deno.test("gossiping: nodes that know the same lives tell each other only by how
   const [call] = bench.calls("gossip.counts");
   assert.ok(call !== undefined);
   const { request } = call;
-  const [own, n3] = countsOf(request.counts, 2) ?? [];
-  assert.ok(own !== undefined && n3?.heartbeat === 20);
+  const [ownHeartbeat, ownWrites, heartbeatOfN3] = countsOf(request.counts, 2) ?? [];
+  assert.equal(heartbeatOfN3, 20);
   /** By how much n1 is ahead of a peer that knows this heartbeat of n3. */
   const aheadOf = (heartbeat: number, changed: Partial<typeof request> = {}) => {
-    const counts = textOf([own, { heartbeat, writes: 0 }]);
+    const counts = textOf([ownHeartbeat, ownWrites, heartbeat, 0]);
     const reply = bench.asked("n2", { ...request, counts, ...changed });
     assert.ok(reply?.status === "counts");
     return reply.ahead === null ? null : decodeNumbers(reply.ahead);

@@ -98,9 +98,12 @@ export function witnessesOf(
   return [...sorted.slice(place + 1), ...sorted.slice(0, place)].slice(0, WITNESSES_MAX);
 }
 
+/** A life whose counts rise in place, with every heartbeat. Only copies of it are handed out. */
+type KeptLife = { -readonly [Name in keyof Life]: Life[Name] };
+
 /** The last lives of peers that this node has heard of. A small part of its durable state. */
 export class PeerLives {
-  private readonly lives = new Map<NodeId, Life>();
+  private readonly lives = new Map<NodeId, KeptLife>();
   /** The life before the one in `lives`, in memory only: see {@link toTell}. */
   private readonly earlier = new Map<NodeId, Life>();
   /** True if a peer's new start or incarnation is unsaved. That must be saved at once. */
@@ -109,11 +112,12 @@ export class PeerLives {
   isBehind = false;
 
   constructor(remembered: readonly PeerLife[] = []) {
-    for (const { id, ...life } of remembered) this.lives.set(id, life);
+    for (const life of remembered) this.lives.set(life.id, copyOf(life));
   }
 
   of(id: NodeId): Life | null {
-    return this.lives.get(id) ?? null;
+    const life = this.lives.get(id);
+    return life === undefined ? null : copyOf(life);
   }
 
   /**
@@ -136,16 +140,19 @@ export class PeerLives {
   note(id: NodeId, life: Life, status: LifeStatus): boolean {
     const known = this.lives.get(id);
     if (known?.dataId === life.dataId && known.bootNumber === life.bootNumber) {
-      const incarnation = Math.max(known.incarnation, life.incarnation);
-      const writes = Math.max(known.writes, life.writes);
-      this.lives.set(id, { ...life, incarnation, writes });
-      if (writes > known.writes) this.isBehind = true;
-      if (incarnation > known.incarnation) this.isChanged = true;
+      if (life.writes > known.writes) {
+        known.writes = life.writes;
+        this.isBehind = true;
+      }
+      if (life.incarnation > known.incarnation) {
+        known.incarnation = life.incarnation;
+        this.isChanged = true;
+      }
       return false;
     }
     if (status === "unconfirmed" || life.incarnation <= (known?.incarnation ?? -1)) return false;
     if (known !== undefined) this.earlier.set(id, known);
-    this.lives.set(id, life);
+    this.lives.set(id, copyOf(life));
     return this.isChanged = true;
   }
 
@@ -159,9 +166,13 @@ export class PeerLives {
   /** The lives of these nodes, for a save that begins now. */
   listToSave(nodes: readonly NodeId[]): PeerLife[] {
     this.isChanged = this.isBehind = false;
-    return nodes.flatMap((id) => {
-      const life = this.lives.get(id);
-      return life === undefined ? [] : [{ id, ...life }];
+    return nodes.filter((id) => this.lives.has(id)).map((id) => {
+      const { dataId, incarnation, bootNumber, writes } = this.lives.get(id) as Life;
+      return { id, dataId, incarnation, bootNumber, writes };
     });
   }
+}
+
+function copyOf({ dataId, incarnation, bootNumber, writes }: Life): KeptLife {
+  return { dataId, incarnation, bootNumber, writes };
 }

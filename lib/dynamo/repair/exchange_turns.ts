@@ -40,9 +40,11 @@ export class ExchangeTurns {
   }
 
   private comparable(peers: readonly NodeId[]): NodeId[] {
-    const { ranges } = this.node.trees;
-    return peers.filter((peer) =>
-      this.node.liveness.isUp(peer) && ranges.some((range) => this.isOwner(peer, range))
-    );
+    const { trees, ring, liveness } = this.node;
+    const owners = new Set<NodeId>();
+    for (const range of peers.length === 0 ? [] : trees.ranges) {
+      for (const owner of ring.primaries(range)) owners.add(owner);
+    }
+    return peers.filter((peer) => owners.has(peer) && liveness.isUp(peer));
   }
 }

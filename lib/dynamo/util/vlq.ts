@@ -11,22 +11,27 @@ const VALUES: readonly number[] = Array.from(
 );
 /** Set in a digit that another one follows. */
 const MORE = 32;
+/** A call can take only so many arguments. */
+const CODES_MAX = 8_192;
 
 export function encodeNumbers(numbers: readonly number[]): string {
   let text = "";
+  // A text that grows by single characters is a long chain of pieces, which is slow to read.
+  const codes: number[] = [];
   for (const number of numbers) {
-    // Bit operators would cut numbers to 32 bits.
+    // Shifts would cut numbers to 32 bits. Masks keep the lowest bits of any number.
     const size = Math.abs(number);
     let rest = Math.floor(size / 16);
-    let value = (size % 16) * 2 + (number < 0 ? 1 : 0);
+    let value = (size & 15) * 2 + (number < 0 ? 1 : 0);
     while (rest > 0) {
-      text += DIGITS[value + MORE];
-      value = rest % MORE;
+      codes.push(DIGITS.charCodeAt(value + MORE));
+      value = rest & (MORE - 1);
       rest = Math.floor(rest / MORE);
     }
-    text += DIGITS[value];
+    codes.push(DIGITS.charCodeAt(value));
+    if (codes.length >= CODES_MAX) text += String.fromCharCode(...codes.splice(0));
   }
-  return text;
+  return text + String.fromCharCode(...codes);
 }
 
 /** Null if the text is none of these, or has a number that is not a safe integer. */
@@ -38,16 +43,16 @@ export function decodeNumbers(text: string): number[] | null {
   for (let i = 0; i < text.length; i++) {
     const value = VALUES[text.charCodeAt(i)] ?? -1;
     if (value < 0) return null;
-    const bits = value % MORE;
+    const bits = value & (MORE - 1);
     if (scale === 0) {
-      isNegative = bits % 2 === 1;
-      size = Math.floor(bits / 2);
+      isNegative = (bits & 1) === 1;
+      size = bits >> 1;
       scale = 16;
     } else {
       size += bits * scale;
       scale *= MORE;
+      if (!Number.isSafeInteger(size)) return null;
     }
-    if (!Number.isSafeInteger(size)) return null;
     if (value >= MORE) continue;
     numbers.push(isNegative ? 0 - size : size);
     scale = 0;
