@@ -15,6 +15,7 @@ export class Causality {
   readonly byKey: ReadonlyMap<string, KeyWrites>;
   private readonly pasts = new Map<string, KeyPasts | null>();
   private wordsKept = 0;
+  private vain = { earlier: 0, visited: new Set<number>() };
 
   /** The history must be complete. */
   constructor(private readonly history: History) {
@@ -25,17 +26,39 @@ export class Causality {
   covers(later: number, earlier: number): boolean {
     if (later <= earlier) return false;
     const key = this.history.get(later).key;
-    let pasts = this.pasts.get(key);
-    if (pasts === undefined) {
-      pasts = this.pastsOf(key);
-      this.pasts.set(key, pasts);
-    }
-    return pasts?.covers(later, earlier) ?? hadSeen(this.history, later, earlier);
+    // The table of a key grows with the square of its writes, and most questions are about close ones.
+    const found = this.pasts.get(key)?.covers(later, earlier) ??
+      searchPast(this.history, later, earlier, NEAR_WRITES_MAX);
+    if (found !== null) return found;
+    if (!this.pasts.has(key)) this.pasts.set(key, this.pastsOf(key));
+    return this.pasts.get(key)?.covers(later, earlier) ?? this.searchFar(later, earlier);
   }
 
   /** All writes that these supersede. The writes themselves are not included. */
   pastOf(writes: Iterable<number>): Set<number> {
     return pastOf(this.history, writes);
+  }
+
+  /** For each write that one of these supersedes, the index of the first that does. */
+  firstToCover(writes: readonly Operation[]): Map<number, number> {
+    const firsts = new Map<number, number>();
+    for (const [index, write] of writes.entries()) {
+      const open = [...write.parents];
+      for (let id = open.pop(); id !== undefined; id = open.pop()) {
+        if (firsts.has(id)) continue;
+        firsts.set(id, index);
+        open.push(...this.history.get(id).parents);
+      }
+    }
+    return firsts;
+  }
+
+  /** Every later read asks about a write that was lost. So what a vain search has visited is remembered. */
+  private searchFar(later: number, earlier: number): boolean {
+    if (this.vain.earlier !== earlier) this.vain = { earlier, visited: new Set() };
+    const found = searchPast(this.history, later, earlier, Infinity, this.vain.visited) === true;
+    if (found) this.vain.visited.clear();
+    return found;
   }
 
   /** Checkers ask key by key. At the memory limit the results for other keys are discarded. */
@@ -52,6 +75,7 @@ export class Causality {
   }
 }
 
+const NEAR_WRITES_MAX = 64;
 /** 128 MiB of bits. */
 const PAST_WORDS_MAX = 2 ** 25;
 
@@ -123,13 +147,26 @@ export function withPast(history: History, writes: readonly number[]): Set<numbe
 
 /** Like {@link Causality.covers}, but slower, and for a history that is not yet complete. */
 export function hadSeen(history: History, later: number, earlier: number): boolean {
+  return searchPast(history, later, earlier, Infinity) === true;
+}
+
+/** Null if the answer needs a visit to more than `most` writes. */
+function searchPast(
+  history: History,
+  later: number,
+  earlier: number,
+  most: number,
+  visited?: Set<number>,
+): boolean | null {
+  const { parents } = history.get(later);
+  if (parents.every((parent) => parent <= earlier)) return parents.includes(earlier);
   const open = [later];
-  const seen = new Set<number>();
+  const seen = visited ?? new Set<number>();
   for (let id = open.pop(); id !== undefined; id = open.pop()) {
     for (const parent of history.get(id).parents) {
       if (parent === earlier) return true;
       if (parent > earlier && !seen.has(parent)) {
-        seen.add(parent);
+        if (seen.add(parent).size > most) return null;
         open.push(parent);
       }
     }

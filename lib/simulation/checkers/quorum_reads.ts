@@ -11,6 +11,7 @@
  * is not required: one read may see a write in progress, and the next may miss it. A put may also
  * be missing if a delete may have removed it.
  */
+import { firstWhere } from "../binary_search.ts";
 import { type History, type Operation, precedes } from "../workload/history.ts";
 import { type Causality, lastInReach } from "./causality.ts";
 import {
@@ -67,8 +68,7 @@ export function staleReads(
   return [...writes].flatMap(([key, { puts, deletes }]) => {
     const acknowledged = [...puts, ...deletes].filter((each) => each.outcome === "ok");
     const reads = readsByKey.get(key) ?? [];
-    const misses = checkReads(reads, acknowledged, deletes, causality, startOf)
-      .map(([first]) => first as Finding);
+    const misses = checkReads(reads, acknowledged, deletes, causality, startOf, 1).flat();
     const stale = new Set(misses.map(({ operations }) => operations?.[0]));
     const others = reads.filter(({ id }) => !stale.has(id));
     return misses.concat(missedBlindDeletes(others, deletes, history));
@@ -109,8 +109,8 @@ function missedBlindDeletes(
 }
 
 /**
- * Returns, for each stale read, a finding for each write that it missed. All operations must be of
- * one key.
+ * Returns, for each stale read, a finding for each write that it missed, up to `most`. All
+ * operations must be of one key, and the deletes in the order of their starts.
  *
  * The reads are visited in the order of their starts. The *frontier* holds the writes acknowledged
  * by then that no other such write supersedes. Checking those is enough, because a read that covers
@@ -122,27 +122,38 @@ export function checkReads(
   deletes: readonly Operation[],
   causality: Causality,
   startOf: StartOf = (read) => read,
+  most: number = Infinity,
 ): Finding[][] {
   const findings: Finding[][] = [];
   const byEnd = acknowledged.toSorted((a, b) => a.begunByEnd - b.begunByEnd);
   const byStart = reads.toSorted((a, b) => startOf(a).id - startOf(b).id);
   const frontier = new Set<Operation>();
+  const supersededBy = causality.firstToCover(byEnd);
+  const deletions = new Deletions(deletes, causality);
   let next = 0;
   const oldest = oldestReturnedFrom(byStart);
   for (const [i, read] of byStart.entries()) {
     for (; next < byEnd.length; next++) {
       const write = byEnd[next] as Operation;
       if (!precedes(write, startOf(read))) break;
-      for (const other of frontier) {
-        // Reads return no tombstones, so a delete may never be superseded, and a hot key's deletes
-        // would pile up in the frontier. A delete can go once it is older than every value that the
-        // remaining reads return, because it supersedes none of them.
-        const isSpent = other.kind === "delete" && other.id < (oldest[i] as number);
-        if (isSpent || causality.covers(write.id, other.id)) frontier.delete(other);
-      }
-      if (![...frontier].some((other) => causality.covers(other.id, write.id))) frontier.add(write);
+      frontier.add(write);
     }
-    const misses = [...frontier].flatMap((write) => missOf(write, read, deletes, causality) ?? []);
+    const misses: Finding[] = [];
+    const deletedUpTo = deletions.blindReachBefore(startOf(read));
+    for (const write of frontier) {
+      // Reads return no tombstones, so nothing may ever supersede a delete, or a put that was deleted
+      // blindly. No read needs to return those. So they can go once they are older than every value
+      // that the remaining reads return, because they supersede none of them.
+      const isSpent = (write.kind === "delete" || write.id <= deletedUpTo) &&
+        write.id < (oldest[i] as number);
+      if (isSpent || (supersededBy.get(write.id) ?? next) < next) {
+        frontier.delete(write);
+        continue;
+      }
+      const miss = missOf(write, read, deletions, causality);
+      if (miss !== null) misses.push(miss);
+      if (misses.length === most) break;
+    }
     if (misses.length > 0) findings.push(misses);
   }
   return findings;
@@ -157,7 +168,7 @@ function oldestReturnedFrom(reads: readonly Operation[]): number[] {
 function missOf(
   write: Operation,
   read: Operation,
-  deletes: readonly Operation[],
+  deletions: Deletions,
   causality: Causality,
 ): Finding | null {
   const superseded = read.returned.find((id) => causality.covers(write.id, id));
@@ -171,7 +182,7 @@ function missOf(
   }
   if (write.kind === "delete") return null;
   const found = read.returned.some((id) => id === write.id || causality.covers(id, write.id));
-  if (found || mayBeDeleted(write, read, deletes, causality)) return null;
+  if (found || deletions.mayHaveRemoved(write, read)) return null;
   return findingOf(
     read,
     [write.id],
@@ -188,15 +199,33 @@ function findingOf(read: Operation, others: readonly number[], what: string): Fi
   };
 }
 
-/** Whether a delete that began before the end of the read may have removed the write. */
-function mayBeDeleted(
-  write: Operation,
-  read: Operation,
-  deletes: readonly Operation[],
-  causality: Causality,
-): boolean {
-  return deletes.some((each) =>
-    each.outcome !== "failed" && !precedes(read, each) &&
-    (each.blind ? write.id <= lastInReach(each) : causality.covers(each.id, write.id))
-  );
+/** The deletes of one key that may have taken effect. A hot key has too many to visit for each read. */
+class Deletions {
+  private readonly deletes: readonly Operation[];
+  /** For each delete, the last write that it or an earlier one may have removed without a context. */
+  private readonly blindReach: readonly number[];
+  private readonly coveredBy: ReadonlyMap<number, number>;
+
+  constructor(deletes: readonly Operation[], causality: Causality) {
+    this.deletes = deletes.filter(({ outcome }) => outcome !== "failed");
+    this.coveredBy = causality.firstToCover(this.deletes);
+    let reach = 0;
+    this.blindReach = this.deletes
+      .map((each) => reach = Math.max(reach, each.blind ? lastInReach(each) : 0));
+  }
+
+  blindReachBefore(operation: Operation): number {
+    return this.blindReach[this.countUpTo(operation.id) - 1] ?? 0;
+  }
+
+  /** Whether a delete that began before the end of the read may have removed the write. */
+  mayHaveRemoved(write: Operation, read: Operation): boolean {
+    const begun = this.countUpTo(read.begunByEnd);
+    return write.id <= (this.blindReach[begun - 1] ?? 0) ||
+      (this.coveredBy.get(write.id) ?? begun) < begun;
+  }
+
+  private countUpTo(lastId: number): number {
+    return firstWhere(this.deletes, ({ id }) => id > lastId);
+  }
 }
