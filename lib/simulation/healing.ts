@@ -7,7 +7,7 @@
  */
 import { MerkleTree, NOTHING, recordDigest } from "../dynamo/repair/merkle.ts";
 import { positionOf } from "../dynamo/ring/position.ts";
-import { pastOf, type Siblings } from "../dynamo/versions/versions.ts";
+import { pastOf, type Siblings, type Version } from "../dynamo/versions/versions.ts";
 import { isLostWithRecord } from "./world/disk_damage.ts";
 import type { Machine } from "./world/machine.ts";
 import { runningOf } from "./world/running.ts";
@@ -31,9 +31,12 @@ export function holdingsOf(world: World, key: string): Holding[] {
 
 /** Whether all replicas are equal and readable. */
 export function areEqual(holdings: readonly Holding[]): boolean {
-  const first = JSON.stringify(holdings[0]?.siblings ?? []);
-  return holdings.every(({ siblings }) =>
-    siblings !== null && JSON.stringify(siblings ?? []) === first
+  const first = holdings[0]?.siblings ?? [];
+  // Without copies on the wire, equal replicas mostly have the very same versions.
+  const isSame = (version: Version, i: number): boolean =>
+    version === first[i] || JSON.stringify(version) === JSON.stringify(first[i]);
+  return holdings.every(({ siblings = [] }) =>
+    siblings !== null && siblings.length === first.length && siblings.every(isSame)
   );
 }
 

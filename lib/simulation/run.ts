@@ -35,7 +35,8 @@ import { RunDriver } from "./run_driver.ts";
 import type { Scenario } from "./scenario/scenario.ts";
 import { operationsOf } from "./scenario/script.ts";
 import { hasLostMember, hasTimeFor, mustReap } from "./unfinished.ts";
-import type { OperationOutcome } from "./workload/history.ts";
+import { compactor } from "./workload/compact_operation.ts";
+import { type OperationCounts, operationCountsOf } from "./workload/operation_counts.ts";
 import { worldOf } from "./world/cluster.ts";
 import { copyFields } from "../copy_fields.ts";
 import type { FaultHook } from "./world/fault_hook.ts";
@@ -48,26 +49,19 @@ import { withOccurrences } from "../faults/recurrence.ts";
 export interface RunOptions {
   /** Whether messages and records go through JSON (default). The trace hash is the same without it. */
   readonly json?: boolean;
+  /** For figures alone: no trace hash, no samples for the checkers, and a compact history. */
+  readonly isLean?: boolean;
   readonly hook?: FaultHook;
   readonly tracer?: Tracer;
 }
 
-/** The number of operations by outcome. */
-export type OutcomeCounts = Readonly<Record<Exclude<OperationOutcome, "pending">, number>>;
-
-export interface RunResult {
+export interface RunResult extends OperationCounts {
   readonly name: string;
   readonly seed: number;
   /** Whether no asserted checker found a violation, and the run shows something. */
   readonly ok: boolean;
   /** Why the run shows nothing; null if it does. */
   readonly unproven: string | null;
-  /** The operations of the workload's clients. */
-  readonly operations:
-    & OutcomeCounts
-    & { readonly total: number; readonly byKind: Readonly<Record<string, OutcomeCounts>> };
-  /** The reads of the healing phase; there are none if the cluster must heal without reads. */
-  readonly healingReads: OutcomeCounts & { readonly total: number };
   readonly checks: readonly CheckResult[];
   /** The first violations of each asserted checker. */
   readonly violations: readonly Violation[];
@@ -114,6 +108,10 @@ export class Run {
       ...(options.hook === undefined ? {} : { hook: options.hook }),
     });
     if (options.tracer !== undefined) this.simulation.tracer = options.tracer;
+    if (!options.isLean) return;
+    this.simulation.hash = null;
+    const { history } = this.driver;
+    if (scenario.workload.kind === "mix") history.compact ??= compactor(history.values);
   }
 
   /** Sets up the scenario without executing a step. */
@@ -222,7 +220,7 @@ export class Run {
     const checks = [this.exceptionCheck(), ...runCheckers(scenario, evidence, checkers, budget)];
     const violations = checks.filter((check) => check.asserted)
       .flatMap((check) => check.violations);
-    const counts = this.operationCounts();
+    const counts = operationCountsOf(this.driver.history);
     const unproven = whyUnproven(counts.operations.byKind);
     return {
       name: scenario.name,
@@ -247,7 +245,10 @@ export class Run {
     };
   }
 
-  /** What is known, for checkers and explanations. `isOver`: with the end state. */
+  /**
+   * What is known, for checkers and explanations. `isOver`: with the end state. The getters cost much in
+   * a large cluster and serve one checker each, so read them before the run goes on.
+   */
   evidence(isOver = this.exception === null): Evidence {
     const { simulation, driver, requestsInFlightPeak } = this;
     const scenario = this.scenarioSoFar;
@@ -279,8 +280,12 @@ export class Run {
       memberData: memberData(members[0]),
       notRemoved: simulation.machines.filter(({ id }) => !members[0]?.membership.isGone(id))
         .map(({ index }) => index),
-      orphanedReplicas: isOver ? orphanedReplicas(simulation) : [],
-      stats: isOver ? up.map(({ id, replica }) => ({ node: id, stats: replica.stats() })) : [],
+      get orphanedReplicas() {
+        return isOver ? orphanedReplicas(simulation) : [];
+      },
+      get stats() {
+        return isOver ? up.map(({ id, replica }) => ({ node: id, stats: replica.stats() })) : [];
+      },
       requestsInFlightPeak,
       handoffsPeak: Math.max(...simulation.machines.map((machine) => machine.handoffsPeak)),
       boots: simulation.machines.reduce((sum, machine) => sum + machine.boot, 0),
@@ -289,10 +294,12 @@ export class Run {
       hintsLeft: isOver ? hintsHeld(simulation) : [],
       unsettled: canSettle ? driver.rounds.workLeft(simulation, this.scenario) : [],
       rangesCut: canSettle ? rangesCut(simulation) : 0,
-      wrongTrees: hasTrees ? wrongTrees(simulation, (id) => hasTimeFor(treesMs, scenario, id)) : [],
-      formerMembers: canSettle && !wasClockSetBack(scenario)
-        ? members.flatMap(formerMembersIn)
-        : [],
+      get wrongTrees() {
+        return hasTrees ? wrongTrees(simulation, (id) => hasTimeFor(treesMs, scenario, id)) : [];
+      },
+      get formerMembers() {
+        return canSettle && !wasClockSetBack(scenario) ? members.flatMap(formerMembersIn) : [];
+      },
       actorsRenewed: simulation.machines.reduce((sum, { disk }) => sum + disk.actorsRenewed, 0),
       nodes: simulation.machines.map((machine) => machine.id),
       rerun: (other, tracer) => {
@@ -322,26 +329,6 @@ export class Run {
     };
   }
 
-  private operationCounts(): Pick<RunResult, "operations" | "healingReads"> {
-    const clients = zeroCounts();
-    const healing = zeroCounts();
-    const byKind: Record<string, ReturnType<typeof zeroCounts>> = {};
-    for (const { kind, outcome, healing: isHealing } of this.driver.history.operations) {
-      const ended = outcome === "pending" ? "indeterminate" : outcome;
-      if (isHealing) {
-        healing[ended]++;
-        continue;
-      }
-      const counts = byKind[kind] ??= zeroCounts();
-      counts[ended]++;
-      clients[ended]++;
-    }
-    return {
-      operations: { total: sumOf(clients), ...clients, byKind },
-      healingReads: { total: sumOf(healing), ...healing },
-    };
-  }
-
   private sample(): void {
     this.sinceSample = 0;
     const { simulation: { now, steps, machines, ring }, driver: { history } } = this;
@@ -351,6 +338,7 @@ export class Run {
     if (steps - this.progress.steps > SPIN_STEPS * (history.size + ring.rangeCount)) {
       this.exception ??= "a node spins: events follow each other, and no time passes";
     }
+    if (this.options.isLean) return;
     const { verdicts, copiesDestroyed, eraPeak } = this.driver.record;
     // Until a copy is destroyed, the disks can contradict no verdict.
     if (copiesDestroyed > 0 && verdicts.length < VERDICTS_MAX && this.exception === null) {
@@ -365,14 +353,6 @@ export class Run {
       );
     }
   }
-}
-
-function zeroCounts() {
-  return { ok: 0, failed: 0, indeterminate: 0 };
-}
-
-function sumOf({ ok, failed, indeterminate }: OutcomeCounts): number {
-  return ok + failed + indeterminate;
 }
 
 /** Runs a scenario to its end and checks it. */

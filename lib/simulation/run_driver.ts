@@ -119,6 +119,10 @@ export class RunDriver implements Driver {
     return this.isRecorded ? this.record : undefined;
   }
 
+  get hasPending(): boolean {
+    return this.pending.size > 0;
+  }
+
   begin(world: World): void {
     const { workload, durationMs, config } = this.scenario;
     this.record.registers.initialRing = Ring.over(world.initialConfig.ring, config.n);
@@ -345,7 +349,9 @@ export class RunDriver implements Driver {
       this.scenario.config.timeoutMs,
     );
     this.settleUs = SETTLE_TIMEOUTS * longest * US_PER_MS;
-    for (const key of this.keys) this.holdingsAtHealing.push(holdingsOf(world, key));
+    if (this.isRecorded) {
+      this.holdingsAtHealing = [...this.keys].map((key) => holdingsOf(world, key));
+    }
     world.faults.heal(world);
     world.wakeAt(world.now + this.settleUs, PHASE);
   }

@@ -1,6 +1,8 @@
 /** Runs a scenario on a point's engine: in the simulator, or on real processes. */
+import { type Fault, FAULTS } from "../../faults/faults.ts";
 import { US_PER_MS } from "../../faults/link_rules.ts";
 import { convergence as equalOwners } from "../../simulation/checkers/convergence.ts";
+import { type CheckResult, runCheckers } from "../../simulation/checkers/mod.ts";
 import { noLostWrite } from "../../simulation/checkers/no_lost_write.ts";
 import { areEqual, divergentKeys, hasHints, holdingsOf } from "../../simulation/healing.ts";
 import { Run } from "../../simulation/run.ts";
@@ -30,9 +32,9 @@ export async function outcomeOf(
     if (context.runScenario === undefined) throw new Error("the live engine needs real processes");
     return await context.runScenario(scenario, context, extent);
   }
-  const run = Run.start(scenario, { json: false });
+  const run = Run.start(scenario, { json: false, isLean: true });
   const { driver, driver: { history } } = run;
-  driver.isRecorded = extent !== "load";
+  driver.isRecorded = extent !== "load" && needsRecord(scenario);
   const meter = new SimulatedWork(run, extent === "all");
   const watcher = extent === "all" ? new SimulatedRecovery(run) : null;
   for (let steps = 1; driver.phase === "safety" && !run.isDone; steps++) {
@@ -48,10 +50,40 @@ export async function outcomeOf(
   const work = meter.end();
   requireUnbroken(run);
   const recovery = watcher?.end() ?? NOT_TIMED.unasked;
-  while (extent !== "load" && !run.advance(STEPS)) context.signal.throwIfAborted();
-  requireUnbroken(run);
-  const checks = extent === "load" ? [] : run.result([noLostWrite, equalOwners]).checks;
+  const checks = extent === "load" ? [] : checkLosses(run, context.signal);
   return { scenario, history, checks, healedAtUs: driver.healedAt, work, convergence, recovery };
+}
+
+/**
+ * The record tells which losses the faults excuse. A script may also need it, to learn what the context
+ * of a refusal covers.
+ */
+function needsRecord({ faults, workload }: Scenario): boolean {
+  return faults.some(mayTakeCopies) || workload.kind === "script";
+}
+
+/** Whether an owner may lose a record through this fault, or a key may get other owners. */
+function mayTakeCopies(fault: Fault): boolean {
+  const { destroys, group } = FAULTS[fault.kind];
+  return destroys || group === "membership" || (fault.kind === "kill" && fault.torn > 0);
+}
+
+/**
+ * Goes on until the figure `lost` can no longer change. With dotted version vectors, an owner that has a
+ * write keeps it or a successor, whatever message may still come. So if all clients have their answers and
+ * no copy is missing, the rest of the healing would show nothing new.
+ */
+function checkLosses(run: Run, signal: AbortSignal): CheckResult[] {
+  const { scenario, driver } = run;
+  if (scenario.config.mode === "dvv" && !scenario.faults.some(mayTakeCopies)) {
+    while (driver.hasPending && !run.isDone) run.step();
+    requireUnbroken(run);
+    const checks = runCheckers(scenario, run.evidence(), [noLostWrite]);
+    if (checks.every(({ found }) => found === 0)) return checks;
+  }
+  while (!run.advance(STEPS)) signal.throwIfAborted();
+  requireUnbroken(run);
+  return runCheckers(scenario, run.evidence(), [noLostWrite, equalOwners]);
 }
 
 /** Goes on after the load until the owners of each key are equal and no hint is left. */

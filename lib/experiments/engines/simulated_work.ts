@@ -1,6 +1,7 @@
 /** Reads the work of simulated nodes. A message counts when it arrives, as it may wait long for its link. */
 import type { Event } from "../../dynamo/types/events.ts";
 import type { PeerRequest } from "../../dynamo/types/peer_messages.ts";
+import { sizeOf } from "../../faults/message_size.ts";
 import type { Run } from "../../simulation/run.ts";
 import type { TracedMessage, Tracer } from "../../simulation/world/tracer.ts";
 import { isRepair, type WorkReading } from "../figures/work.ts";
@@ -11,8 +12,8 @@ const APART = 0.004;
 export class SimulatedWork implements Tracer {
   private readonly readings: WorkReading[] = [];
   private readonly traffic = { messages: NaN, bytes: NaN, repairBytes: NaN };
-  /** The request of each reply that is under way, by the reply's id. */
-  private readonly answered = new Map<number, PeerRequest>();
+  /** The ids of the replies under way that answer a call of a repair. */
+  private readonly repairReplies = new Set<number>();
   /** The last message of the preload. With W below N, some arrive after the load has begun. */
   private lastOfPreload = 0;
   private dueUs = 0;
@@ -23,29 +24,24 @@ export class SimulatedWork implements Tracer {
     run.simulation.tracer = this;
   }
 
-  sent({ id, about, content }: TracedMessage): void {
+  sent({ id, about }: TracedMessage): void {
     if (this.run.driver.history.isPreloading) {
       this.lastOfPreload = id;
       return;
     }
-    const isReply = typeof about === "object" && "status" in (content as object);
-    if (isReply) this.answered.set(id, about);
+    if (typeof about === "object" && servesRepair(about)) this.repairReplies.add(id);
   }
 
   lost(id: number): void {
-    this.answered.delete(id);
+    this.repairReplies.delete(id);
   }
 
   arrived(id: number, _at: number, event?: Event): void {
     // The copies that a fault makes have the id 0.
-    if (id > 0 && id <= this.lastOfPreload) return;
-    if (event?.kind === "reply") {
-      const request = this.answered.get(id);
-      this.answered.delete(id);
-      if (request !== undefined) this.countBytes(request, event.reply);
-    }
-    if (event?.kind === "peer") this.countBytes(event.request, event.request);
-    if (event?.kind === "peer" || event?.kind === "reply") this.traffic.messages++;
+    if (event === undefined || (id > 0 && id <= this.lastOfPreload)) return;
+    const answersRepair = this.repairReplies.delete(id);
+    if (event.kind === "peer") this.count(sizeOf(event.request), servesRepair(event.request));
+    if (event.kind === "reply") this.count(id > 0 ? sizeOf(event.reply) : 0, answersRepair);
   }
 
   /** Call it before each step. */
@@ -71,11 +67,13 @@ export class SimulatedWork implements Tracer {
     return this.readings;
   }
 
-  private countBytes(call: PeerRequest, content: unknown): void {
-    const { length } = JSON.stringify(content);
-    this.traffic.bytes += length;
-    if (isRepair(call.method, "purpose" in call ? call.purpose : undefined)) {
-      this.traffic.repairBytes += length;
-    }
+  private count(bytes: number, isOfRepair: boolean): void {
+    this.traffic.messages++;
+    this.traffic.bytes += bytes;
+    if (isOfRepair) this.traffic.repairBytes += bytes;
   }
+}
+
+function servesRepair(call: PeerRequest): boolean {
+  return isRepair(call.method, "purpose" in call ? call.purpose : undefined);
 }

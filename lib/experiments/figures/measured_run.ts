@@ -62,6 +62,12 @@ interface Answers {
   readonly tookUs: number;
 }
 
+interface Near {
+  readonly span: Span;
+  readonly begun: readonly Operation[];
+  readonly ended: readonly Operation[];
+}
+
 export class MeasuredRun {
   readonly operations: readonly Operation[];
   readonly causality: Causality;
@@ -70,6 +76,7 @@ export class MeasuredRun {
   /** When the last request ended. With `endWhenIdle` off, faults may go on long after that. */
   readonly idleFromUs: number;
   private readonly answers: Answers;
+  private lastNear: Near | null = null;
 
   /** `findsStale` is false for a caller without that figure, which is slow where many writes are lost. */
   constructor(readonly outcome: ScenarioOutcome, private readonly findsStale: boolean = true) {
@@ -89,10 +96,12 @@ export class MeasuredRun {
     const { untilUs, tookUs } = span ? { untilUs: toUs, tookUs: toUs - fromUs } : this.answers;
     const isOfKind = (each: Operation): boolean =>
       each.kind === kind || (kind === "all" && each.kind !== "list");
-    const { length: completed } = history.operations.filter((each) =>
-      isOfKind(each) && each.outcome === "ok" && !each.healing && each.endedAt >= fromUs &&
-      each.endedAt < untilUs
-    );
+    const near = span === undefined ? null : this.near(span);
+    let completed = 0;
+    for (const each of near?.ended ?? history.operations) {
+      const isServed = isOfKind(each) && each.outcome === "ok" && !each.healing;
+      if (isServed && each.endedAt >= fromUs && each.endedAt < untilUs) completed++;
+    }
     const { steps, ...work } = workBetween(readings, fromUs, toUs);
     const working = steps.filter((count, i) => count > 0 || i < scenario.nodes.length);
     const seconds = tookUs / 1e6;
@@ -111,7 +120,7 @@ export class MeasuredRun {
       convergeMs: span === undefined ? convergence.ms : NaN,
       recoverMs: span === undefined ? recovery.ms : NaN,
     };
-    for (const each of this.operations) {
+    for (const each of near?.begun ?? this.operations) {
       const { outcome, startedAt, endedAt } = each;
       if (!isOfKind(each) || startedAt < fromUs || startedAt >= toUs) continue;
       tally.count(
@@ -130,6 +139,15 @@ export class MeasuredRun {
     }
     const evidence = evidenceOf(scenario, this.operations.filter(isOfKind), this.stale);
     return { tally, counts, evidence, whyEmpty: new Set(whyEmpty(convergence, recovery)) };
+  }
+
+  /** The operations that began in the span, and those that ended in it. Each kind asks for them in turn. */
+  private near(span: Span): Near {
+    if (this.lastNear?.span === span) return this.lastNear;
+    const isInside = (us: number): boolean => us >= span.fromUs && us < span.toUs;
+    const begun = this.operations.filter(({ startedAt }) => isInside(startedAt));
+    const ended = this.outcome.history.operations.filter(({ endedAt }) => isInside(endedAt));
+    return this.lastNear = { span, begun, ended };
   }
 
   /** By what share the edges of the measured time may shift the throughput. Runs can cancel each other. */
@@ -222,11 +240,10 @@ function withFinalStall(
 
 /** An operation that failed over counts once, from its first attempt to the end of its last. */
 function measuredOperations(history: History): Operation[] {
-  const repeated = new Set(history.operations.map(({ repeats }) => repeats));
-  return history.operations
+  const repeated = new Set(history.operations.values().map(({ repeats }) => repeats));
+  return history.operations.values()
     .filter(({ id, kind, healing }) => !healing && kind !== "list" && !repeated.has(id))
-    .map((each) =>
-      each.repeats === 0 ? each : { ...each, startedAt: history.firstAttemptOf(each).startedAt }
-    )
-    .filter(({ startedAt }) => startedAt >= history.measuredFrom);
+    .map((each) => history.sinceFirstAttempt(each))
+    .filter(({ startedAt }) => startedAt >= history.measuredFrom)
+    .toArray();
 }

@@ -5,7 +5,8 @@ import type { FaultKind } from "../../faults/faults.ts";
 import type { BudgetCounts } from "../budget/budget.ts";
 import type { Violation } from "../checkers/mod.ts";
 import { noSometimes, SOMETIMES_NAMES, type SometimesCounts } from "../report/sometimes.ts";
-import type { OutcomeCounts, Run } from "../run.ts";
+import type { Run } from "../run.ts";
+import type { OutcomeCounts } from "../workload/operation_counts.ts";
 import { type SwarmLimits, swarmRun } from "./swarm.ts";
 
 /** The outcome of the run of one seed. Plain JSON. */

@@ -162,7 +162,8 @@ export class Clients {
     const faults = singleFaults(this.scenario).concat(
       ...this.recurrences.map((each) => each.activeAt(nowMs)),
     );
-    const running = members.filter((id) => !isStopped(faults, id, nowMs));
+    const named = new Set(faults.map((fault) => "node" in fault && fault.node));
+    const running = members.filter((id) => !named.has(id) || !isStopped(faults, id, nowMs));
     return running.length > 0 ? running : members;
   }
 

@@ -7,7 +7,7 @@ import { type Distribution, parseDistribution } from "../../random/latency.ts";
 import { type LoadCurve, parseCurve } from "../../random/load_curve.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
 import { INSERT_ROOM, YcsbKeys } from "../../random/ycsb_keys.ts";
-import { operationsIn, rowsOf, type TraceRow } from "./trace.ts";
+import { columnsOf, operationsIn, type TraceColumns } from "./trace.ts";
 import { type Act, ACTS, ACTS_WITH_VALUE, type MixedWorkload } from "./workload_plan.ts";
 
 export class Demand {
@@ -16,7 +16,7 @@ export class Demand {
   private chooser: KeyChooser | undefined;
   /** Maps find a key faster if it is always the same string, not an equal one. */
   private readonly keyNames: string[] = [];
-  private readonly rows: readonly TraceRow[] | undefined;
+  private readonly rows: TraceColumns | undefined;
   /** The rows whose time a client waits or has waited for, and those that were sent. */
   private rowsAwaited = 0;
   private rowsSent = 0;
@@ -28,7 +28,7 @@ export class Demand {
     this.think = perMs ? distributionOf({ kind: "exp", rate: perMs }) : parseDistribution(think);
     this.curve = curve === undefined ? undefined : parseCurve(curve);
     this.chooser = chooserOf(workload);
-    this.rows = trace && rowsOf(trace);
+    this.rows = trace && columnsOf(trace);
   }
 
   clone(): Demand {
@@ -43,13 +43,13 @@ export class Demand {
   }
 
   get isExhausted(): boolean {
-    return this.rowsSent === this.rows?.length;
+    return this.rowsSent === this.rows?.acts.length;
   }
 
   keysToPreload(): string[] {
     const { preload, keys } = this.workload;
     if (!preload) return [];
-    if (this.rows !== undefined) return [...new Set(this.rows.map(({ key }) => key))];
+    if (this.rows !== undefined) return [...this.rows.distinctKeys];
     return Array.from({ length: keys }, (_, number) => `k${number}`);
   }
 
@@ -59,7 +59,10 @@ export class Demand {
   }
 
   next(random: SeededRandom): { readonly act: Act; readonly key: string } {
-    if (this.rows !== undefined) return this.rows[this.rowsSent++] as TraceRow;
+    if (this.rows !== undefined) {
+      const row = this.rowsSent++;
+      return { act: this.rows.acts[row] as Act, key: this.rows.keys[row] as string };
+    }
     const { chooser, workload: { acts, keys, inserts = 0 } } = this;
     const act = drawAct(random, acts);
     if (chooser === undefined) {
@@ -84,7 +87,7 @@ export class Demand {
     const { curve, rows, workload: { rate, curveMs = 0 } } = this;
     const sinceUs = nowUs - this.beganUs;
     if (rows !== undefined && rate === undefined) {
-      return (rows[this.rowsAwaited++]?.atUs ?? Infinity) - sinceUs;
+      return (rows.timesUs[this.rowsAwaited++] ?? Infinity) - sinceUs;
     }
     const us = this.think.sample(random) * US_PER_MS;
     if (curve === undefined) return Math.round(us);
@@ -109,8 +112,8 @@ function chooserOf(workload: MixedWorkload): KeyChooser | undefined {
 /** A rate also counts the put of an update, and the get that reads a put back. */
 function operationsPerAct({ acts, trace, readBack = 0 }: MixedWorkload): number {
   if (trace !== undefined) {
-    const rows = rowsOf(trace);
-    const puts = rows.filter(({ act }) => ACTS_WITH_VALUE.includes(act)).length;
+    const rows = columnsOf(trace).acts;
+    const puts = rows.filter((act) => ACTS_WITH_VALUE.includes(act)).length;
     return (operationsIn(trace) + readBack * puts) / rows.length;
   }
   const puts = weightOf(ACTS.filter((act) => ACTS_WITH_VALUE.includes(act)), acts);

@@ -9,7 +9,7 @@
  * that the client had read with its context. The clocks of the store are never used for that.
  */
 import type { RequestOptions } from "../../dynamo/types/client_messages.ts";
-import { VALUE_BYTES_MAX } from "../../dynamo/types/config.ts";
+import { PutValues } from "./put_values.ts";
 import type { CartRule, ScriptedOperation } from "./workload_plan.ts";
 import { copyFields } from "../../copy_fields.ts";
 import type { ListReply } from "../../dynamo/types/listing.ts";
@@ -139,12 +139,16 @@ export class History {
   measured = 0;
   /** The number of operations of the preload, which come first. */
   preloaded = 0;
-  private readonly writers = new Map<string, number>();
+  /** If it is set, it gives what is kept of an operation that has ended: see `compact_operation.ts`. */
+  compact: ((ended: Operation) => Operation) | null = null;
+  readonly values: PutValues;
 
-  constructor(private readonly valueBytes: number) {}
+  constructor(valueBytes: number) {
+    this.values = new PutValues(valueBytes);
+  }
 
   clone(): History {
-    return copyFields<History>(this, new History(this.valueBytes), ["listener"]);
+    return copyFields<History>(this, new History(0), ["listener"]);
   }
 
   get size(): number {
@@ -163,8 +167,7 @@ export class History {
 
   begin(start: OperationStart): Operation {
     const id = this.operations.length + 1;
-    const value = start.kind === "put" ? valueOf(id, this.valueBytes, start.bytes) : null;
-    if (value !== null) this.writers.set(value, id);
+    const value = start.kind === "put" ? this.values.add(id, start.bytes) : null;
     const operation = operationOf(id, start, value, PENDING, Infinity);
     this.operations.push(operation);
     if (operation.repeats === 0 && !start.healing && start.startedAt >= this.measuredFrom) {
@@ -179,7 +182,7 @@ export class History {
     const operation = this.get(id);
     if (operation.outcome !== "pending") throw new Error(`Operation ${id} ends twice`);
     const ended = operationOf(id, operation, operation.value, end, this.size);
-    this.operations[id - 1] = ended;
+    this.operations[id - 1] = this.compact?.(ended) ?? ended;
     this.listener?.ended(ended, this);
     return ended;
   }
@@ -195,9 +198,16 @@ export class History {
     return operation.repeats === 0 ? operation : this.firstAttemptOf(this.get(operation.repeats));
   }
 
+  /** The operation as its client saw it: from the start of its first attempt to the end of this one. */
+  sinceFirstAttempt(last: Operation): Operation {
+    if (last.repeats === 0) return last;
+    const { startedAt } = this.firstAttemptOf(last);
+    return { ...operationOf(last.id, last, last.value, last, last.begunByEnd), startedAt };
+  }
+
   /** The put that wrote the value; undefined if no put of this run did. */
   writerOf(value: string): number | undefined {
-    return this.writers.get(value);
+    return this.values.writerOf(value);
   }
 }
 
@@ -242,12 +252,6 @@ function operationOf(
     hints: end.hints ?? NONE,
     reason: end.reason ?? null,
   };
-}
-
-/** A unique value in base64: `w53`, and then a space and the given bytes, or dots up to `length`. */
-function valueOf(id: number, length: number, given: string | undefined): string {
-  if (given === undefined) return btoa(`w${id}`.padEnd(length, "."));
-  return btoa(`w${id} ${given}`.slice(0, VALUE_BYTES_MAX));
 }
 
 /** The bytes that a script gave the put, with one character for each; null if it gave none. */

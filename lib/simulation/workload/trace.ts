@@ -10,16 +10,22 @@ export interface Trace {
 }
 
 const ACTS = { get: "get", put: "put-with-context", delete: "delete", update: "update" } as const;
+const LINE = /(?<=^|\n)[^\n]*/g;
 const ROW = /^(\d{1,16}) (get|put|delete|update) (.+)$/s;
 
-export interface TraceRow {
-  readonly atUs: number;
-  readonly act: typeof ACTS[keyof typeof ACTS];
-  readonly key: string;
+type TraceAct = typeof ACTS[keyof typeof ACTS];
+
+/** A trace's columns, each with one item for each row. */
+export interface TraceColumns {
+  readonly timesUs: readonly number[];
+  readonly acts: readonly TraceAct[];
+  readonly keys: readonly string[];
+  /** In the order of their first rows. */
+  readonly distinctKeys: readonly string[];
 }
 
 /** All points of an experiment have the same trace, which is parsed once. */
-const parsed = new WeakMap<Trace, readonly TraceRow[]>();
+const parsed = new WeakMap<Trace, TraceColumns>();
 
 export function readTraceField(workload: Fields): Trace | undefined {
   workload.refuseFile("trace");
@@ -31,22 +37,33 @@ export function readTraceField(workload: Fields): Trace | undefined {
 }
 
 /** Throws {@link ScenarioError} for a line that is no row. */
-export function rowsOf(trace: Trace): readonly TraceRow[] {
-  let lastUs = 0;
-  const rows = parsed.get(trace) ?? trace.rows.split("\n").map((line): TraceRow => {
+export function columnsOf(trace: Trace): TraceColumns {
+  const columns = parsed.get(trace) ?? parse(trace.rows);
+  parsed.set(trace, columns);
+  return columns;
+}
+
+function parse(text: string): TraceColumns {
+  const timesUs: number[] = [];
+  const acts: TraceAct[] = [];
+  const keys: string[] = [];
+  // All rows of a key share one string.
+  const distinct = new Map<string, string>();
+  for (const [line] of text.matchAll(LINE)) {
     const [, time, operation, key] = ROW.exec(line) ?? [];
-    if (key === undefined || Number(time) < lastUs) {
+    if (key === undefined || Number(time) < (timesUs.at(-1) ?? 0)) {
       const allowed = "lines such as '1500 get cart', in the order of their times";
       throw new ScenarioError("workload.trace.rows", allowed, line);
     }
-    lastUs = Number(time);
-    return { atUs: lastUs, act: ACTS[operation as keyof typeof ACTS], key };
-  });
-  parsed.set(trace, rows);
-  return rows;
+    if (!distinct.has(key)) distinct.set(key, key);
+    timesUs.push(Number(time));
+    acts.push(ACTS[operation as keyof typeof ACTS]);
+    keys.push(distinct.get(key) as string);
+  }
+  return { timesUs, acts, keys, distinctKeys: [...distinct.keys()] };
 }
 
 /** An update is a get and a put. */
 export function operationsIn(trace: Trace): number {
-  return rowsOf(trace).reduce((sum, { act }) => sum + (act === "update" ? 2 : 1), 0);
+  return columnsOf(trace).acts.reduce((sum, act) => sum + (act === "update" ? 2 : 1), 0);
 }

@@ -199,7 +199,7 @@ export class Processes {
     const { world, hook } = this;
     const given = hook?.event === undefined ? event : hook.event(world, machine, event);
     if (given === null || machine.replica === null) return;
-    world.hash.event(world.now, machine.index, given);
+    world.hash?.event(world.now, machine.index, given);
     this.steps++;
     if (given.kind !== "timer") machine.work++;
     const now = world.clock + machine.clockOffsetUs;

@@ -77,7 +77,8 @@ export class Simulation implements World {
   readonly faults: FaultDriver;
   readonly router: MessageRouter;
   readonly processes: Processes;
-  readonly hash: TraceHash;
+  /** Set it to null if nobody will ask for the trace hash. */
+  hash: TraceHash | null;
   readonly wire: Wire;
   /** Only of an ordered run. */
   readonly ordered: OrderedEvents | null;
@@ -109,7 +110,7 @@ export class Simulation implements World {
       this.faults = original.faults.clone();
       this.router = original.router.clone(this);
       this.processes = original.processes.clone(this);
-      this.hash = original.hash.clone();
+      this.hash = original.hash?.clone() ?? null;
       this.ordered = original.ordered === null
         ? null
         : { queue: original.ordered.queue.clone(), order: original.ordered.order.clone() };
@@ -184,6 +185,7 @@ export class Simulation implements World {
   }
 
   get traceHash(): string {
+    if (this.hash === null) throw new Error("This simulation keeps no trace hash");
     return this.hash.hex;
   }
 
@@ -347,13 +349,13 @@ export class Simulation implements World {
   /** Begins the fault now. A fault with a duration ends by itself. */
   inject(fault: Fault): void {
     // Without the duration: a program decides only later when its fault ends.
-    this.hash.fault(this.now, JSON.stringify({ ...fault, forMs: undefined, downMs: undefined }));
+    this.hash?.fault(this.now, JSON.stringify({ ...fault, forMs: undefined, downMs: undefined }));
     this.faults.begin(this, fault);
   }
 
   private answer({ token, outcome, message }: Answer): void {
     this.tracer?.arrived?.(message, this.now);
-    this.hash.answer(this.now, token, outcome);
+    this.hash?.answer(this.now, token, outcome);
     this.driver.answered(this, token, outcome);
   }
 }

@@ -37,7 +37,7 @@ export interface World {
   /** Whether this is an ordered run (`ordered_queue.ts`). */
   readonly isOrdered: boolean;
   readonly tracer: Tracer | null;
-  readonly hash: TraceHash;
+  readonly hash: TraceHash | null;
   /** Carries messages, and data to and from the disks. */
   readonly wire: Wire;
   readonly initialConfig: InitialClusterConfig;
