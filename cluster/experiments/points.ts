@@ -2,12 +2,12 @@
 import type { Prepared, Row } from "../../lib/experiments/experiment.ts";
 import {
   type PointRunner,
-  runOnWorkers,
   type RunOptions,
   runPoint,
   runPoints,
 } from "../../lib/experiments/runner.ts";
 import type { RunPlan } from "../../lib/experiments/run_plan.ts";
+import { runOnWorkers } from "../../lib/experiments/workers.ts";
 import { clusterLauncher } from "./experiment_clusters.ts";
 import { childUrl } from "../../nodes/system/installation.ts";
 import { scenarioRunner } from "./live_scenarios.ts";

@@ -47,5 +47,6 @@ export function estimateMs(prepared: Prepared, workers: number): number {
     if (typeof usual !== "number" || typeof given !== "number") continue;
     if (usual > 0 && engines.includes(engine)) workMs *= given / usual;
   }
-  return workMs / (engine === "live" ? 1 : Math.max(1, Math.min(workers, pointCount)));
+  return workMs /
+    (engine === "live" ? 1 : Math.max(1, Math.min(workers, pointCount * prepared.runCount)));
 }

@@ -153,6 +153,20 @@ export interface PointContext {
   readonly launch?: ClusterLauncher;
   /** Runs a scenario on real processes. */
   readonly runScenario?: ScenarioRunner;
+  /** The results of {@link Runs.measure}, if workers have made the point's runs already. */
+  readonly measured?: readonly unknown[];
+}
+
+/** The runs of each point of a question, which workers can make side by side. */
+interface Runs {
+  readonly count: number;
+  /** Gives plain data. A later run may ask for the data of the point's `first` one. */
+  measure(
+    index: number,
+    run: number,
+    context: PointContext,
+    first: () => Promise<unknown>,
+  ): Promise<unknown>;
 }
 
 /** The results of all points, in their order. */
@@ -191,6 +205,7 @@ interface Definition<P extends Parameters, Point> {
   validate?(values: Values<P>, engine: Engine): void;
   points(values: Values<P>, engine: Engine): readonly Point[];
   run(point: Point, values: Values<P>, context: PointContext): Findings | Promise<Findings>;
+  readonly runs?: Runs;
   /** Completes rows once all of them are known. Rows keep their order. */
   finish?(rows: readonly Row[]): readonly Row[];
   /**
@@ -225,6 +240,8 @@ export interface Prepared {
   readonly engine: Engine;
   readonly parameters: Readonly<Record<string, ParameterValue>>;
   readonly pointCount: number;
+  /** How many workers can share one point. */
+  readonly runCount: number;
   run(index: number, context: PointContext): Promise<Findings>;
   finish(rows: readonly Row[]): readonly Row[];
   checks(rows: readonly Row[], series: Series): readonly Check[];
@@ -253,6 +270,7 @@ export function defineExperiment<P extends Parameters, Point>(
         engine,
         parameters: { ...definition.settings?.(engine), ...values },
         pointCount: points.length,
+        runCount: definition.runs?.count ?? 1,
         run: async (index, context) => {
           if (!(index in points)) {
             throw new RangeError(

@@ -159,7 +159,8 @@ export class LatencyRecorder {
     const total = this.recorded + count;
     const distance = meanMs - this.mean;
     this.squares += squaresMs2 + distance * distance * this.recorded * count / total;
-    this.mean += distance * count / total;
+    // An empty recorder becomes an exact copy.
+    this.mean += count === total ? distance : distance * count / total;
     this.recorded = total;
     this.least = Math.min(this.least, minMs);
     this.most = Math.max(this.most, maxMs);

@@ -1,5 +1,5 @@
 import { preparePlan } from "../../lib/experiments/prepare.ts";
-import { servePoints } from "../../lib/experiments/runner.ts";
+import { servePoints } from "../../lib/experiments/workers.ts";
 
 /** Two ends of a worker that runs in this thread. */
 export function channel() {

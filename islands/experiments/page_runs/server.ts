@@ -14,7 +14,8 @@ import {
   resultOf,
 } from "../../../lib/experiments/report/result.ts";
 import type { RunPlan } from "../../../lib/experiments/run_plan.ts";
-import { PointFailure, runOnWorkers } from "../../../lib/experiments/runner.ts";
+import { PointFailure } from "../../../lib/experiments/runner.ts";
+import { runOnWorkers } from "../../../lib/experiments/workers.ts";
 import type { Answer } from "../../../contract/ask_api.ts";
 import { reportView } from "../../../contract/report_views.ts";
 import type { RunOutlook } from "../../../contract/run_api.ts";
@@ -174,8 +175,8 @@ function outlookOf(request: RunRequest): Answer<RunOutlook> {
 }
 
 /** One core is left for the page. */
-function workersFor({ pointCount }: Prepared): number {
-  return Math.min(pointCount, Math.max(1, navigator.hardwareConcurrency - 1));
+function workersFor({ pointCount, runCount }: Prepared): number {
+  return Math.min(pointCount * runCount, Math.max(1, navigator.hardwareConcurrency - 1));
 }
 
 /** Null before the first point. */

@@ -43,6 +43,7 @@ export interface Checked {
   /** The series and the warnings that a run makes only if its plots need them. */
   readonly extras: readonly string[];
   readonly pointCount: number;
+  readonly runCount: number;
   readonly workers: number;
   readonly estimateMs: Readonly<Record<Engine, number>>;
   /** The scenario of the first point, for the defaults of the controls. */
@@ -80,6 +81,7 @@ export function check(question: Question): Checked | Mistake {
         ...concernsOf(definition),
       ],
       pointCount: points.length,
+      runCount: definition.runs,
       workers,
       estimateMs: { simulated: timeOn("simulated"), live: timeOn("live") },
       usual,

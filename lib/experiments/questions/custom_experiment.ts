@@ -6,6 +6,7 @@ import {
   type Engine,
   type Experiment,
   type OnProgress,
+  type PointContext,
   type Prepared,
 } from "../experiment.ts";
 import { type Concern, concernsOfFigure } from "../figures/concerns.ts";
@@ -16,7 +17,8 @@ import { TOO_FEW, WHY_EMPTY } from "../report/estimates.ts";
 import { checkOf } from "./bounds.ts";
 import { type Definition, definitionWarnings, readDefinition } from "./definition.ts";
 import { PointTables } from "./point_tables.ts";
-import { OPERATION, placeOf, type Value } from "./varied.ts";
+import { overTime, type RunTables, tablesOf } from "./run_tables.ts";
+import { OPERATION, placeOf, type Point, type Value } from "./varied.ts";
 import { answerSentence, plottedFigures, summaryTable } from "./summary.ts";
 import { runTimeMs } from "./run_time.ts";
 
@@ -39,7 +41,6 @@ export function customExperiment(input: unknown): Experiment {
   );
   const notes = definitionWarnings(input).map((warning) => `Note: ${warning}.`);
   const sources = [...definition.files].map(([path, { about }]) => `${path}: ${about}`);
-  const concerns = concernsOf(definition);
   return defineExperiment({
     name,
     title,
@@ -59,22 +60,27 @@ export function customExperiment(input: unknown): Experiment {
     columns: { ...columns, ...COLUMNS },
     plots,
     points: () => points,
+    runs: {
+      count: runs,
+      measure: (index, run, context, first) =>
+        measure(definition, points[index] as Point, run, context, first as FirstRun),
+    },
     async run(point, _values, context) {
       const tables = new PointTables(point, plots);
-      const warnings: string[] = [];
+      let first: RunTables;
+      const firstRun: FirstRun = () => Promise.resolve(first);
       for (let i = 0; i < runs; i++) {
-        const scenario = definition.scenario(point, context.seed + i);
         const onProgress: OnProgress = (share, activity) =>
           context.onProgress(
             (i + share) / runs,
             activity && `At ${placeOf(point, varied) || "present"}: ${activity}`,
           );
-        const outcome = await outcomeOf(scenario, { ...context, onProgress }, "all");
-        const measured = new MeasuredRun(outcome);
-        tables.add(measured);
-        warnings.push(...runWarnings(measured, runs, concerns));
+        const run = context.measured?.[i] as RunTables | undefined ??
+          await measure(definition, point, i, { ...context, onProgress }, firstRun);
+        if (i === 0) first = run;
+        tables.add(run);
       }
-      return { ...tables.findings(), warnings: [...new Set(warnings)] };
+      return tables.findings();
     },
     // Each bound judges the lag of its own points.
     despiteLag: /^/,
@@ -84,6 +90,22 @@ export function customExperiment(input: unknown): Experiment {
     summary: (rows, _values, series) =>
       rows.length === 0 ? [] : [summaryTable(definition, { rows, series })],
   });
+}
+
+type FirstRun = () => Promise<RunTables>;
+
+async function measure(
+  definition: Definition,
+  point: Point,
+  run: number,
+  context: PointContext,
+  first: FirstRun,
+): Promise<RunTables> {
+  const scenario = definition.scenario(point, context.seed + run);
+  const measured = new MeasuredRun(await outcomeOf(scenario, context, "all"));
+  const tables = tablesOf(measured, runWarnings(measured, definition.runs, concernsOf(definition)));
+  if (!definition.plots.some(({ table }) => table === "time")) return tables;
+  return { ...tables, ...await overTime(measured, run === 0 ? null : first) };
 }
 
 /** Each field of the scenarios by its path, defaults included. One that differs has a list of values. */

@@ -1,22 +1,13 @@
 /** Collects the runs of one point, and makes its rows and the series that the plots need. */
-import { endOf } from "../../faults/faults.ts";
-import { recurs, withOccurrences } from "../../faults/recurrence.ts";
-import { roundStep } from "../../stats/histogram.ts";
 import { type Findings, rounded, type Row } from "../experiment.ts";
-import {
-  ALL_KINDS,
-  type Kind,
-  KINDS,
-  type MeasuredRun,
-  type Span,
-} from "../figures/measured_run.ts";
+import { type Kind, KINDS, type Span } from "../figures/measured_run.ts";
 import { figuresOf, newPools, type Pools } from "../figures/pool.ts";
 import { BEYOND_MIN, hasTooFew, TOO_FEW } from "../report/estimates.ts";
+import { Tally } from "../workload/tally.ts";
 import type { OwnPlot } from "./plots.ts";
+import type { RunTables } from "./run_tables.ts";
 import type { Point } from "./varied.ts";
 
-const SPANS_MAX = 60;
-const FAULTS_SHOWN_MAX = 2_000;
 const PERCENTILES = [
   ...Array.from({ length: 50 }, (_, i) => 2 * i),
   99,
@@ -32,27 +23,33 @@ export class PointTables {
   private readonly ofRuns: Row[] = [];
   private readonly slowest: Row[] = [];
   private runs = 0;
-  private spans: (Span & { readonly pools: Pools })[] = [];
-  private faults: Row[] = [];
+  /** By their starts. */
+  private readonly spans = new Map<number, Span & { readonly pools: Pools }>();
+  private readonly faults: Row[] = [];
+  private readonly warnings = new Set<string>();
 
   constructor(private readonly point: Point, private readonly plots: readonly OwnPlot[]) {}
 
-  add(run: MeasuredRun): void {
-    this.runs++;
-    for (const operation of ALL_KINDS) {
-      const sample = run.sample(operation);
+  /** Call it in the order of the runs. It may change their samples. */
+  add({ samples, slowest, spans, faults, warnings }: RunTables): void {
+    const place = { ...this.point, run: ++this.runs };
+    for (const [operation, packed] of samples) {
+      const sample = { ...packed, tally: Tally.from(packed.tally) };
       if (operation !== "all" && sample.tally.attempted > 0) {
-        this.ofRuns.push({ ...this.point, run: this.runs, operation, ...figuresOf(sample) });
-        this.slowest.push({
-          ...this.point,
-          run: this.runs,
-          operation,
-          ...slowestOf(run, operation),
-        });
+        this.ofRuns.push({ ...place, operation, ...figuresOf(sample) });
       }
       this.pools[operation].add(sample);
     }
-    if (this.plots.some(({ table }) => table === "time")) this.addOverTime(run);
+    for (const { fromUs, toUs, samples } of spans) {
+      const span = this.spans.get(fromUs) ?? { fromUs, toUs, pools: newPools() };
+      this.spans.set(fromUs, span);
+      for (const [kind, packed] of samples) {
+        span.pools[kind].add({ ...packed, tally: Tally.from(packed.tally) });
+      }
+    }
+    for (const row of slowest) this.slowest.push({ ...place, ...row });
+    for (const row of faults) this.faults.push({ ...this.point, ...row });
+    for (const warning of warnings) this.warnings.add(warning);
   }
 
   findings(): Findings {
@@ -65,7 +62,7 @@ export class PointTables {
       ...this.runs > 1 && { runs: this.ofRuns },
       ...this.faults.length > 0 && { faults: this.faults },
     };
-    return { rows: this.table("rows", undefined), series };
+    return { rows: this.table("rows", undefined), series, warnings: [...this.warnings] };
   }
 
   private table(table: OwnPlot["table"], only: Kind | undefined): Row[] {
@@ -81,28 +78,12 @@ export class PointTables {
       case "rows":
         return [pool.row()];
       case "time":
-        return this.spans.map(({ fromUs, toUs, pools }) => ({
+        return Array.from(this.spans.values(), ({ fromUs, toUs, pools }) => ({
           time: (fromUs + toUs) / 2e6,
           ...pools[kind].row(),
         }));
       case "distribution":
         return distributionOf(pool);
-    }
-  }
-
-  /** The first run lays out the time axis. Others add to it only if their faults come at the same times. */
-  private addOverTime(run: MeasuredRun): void {
-    const { scenario, healedAtUs, history: { measuredFrom } } = run.outcome;
-    if (this.runs === 1) {
-      this.spans = spansOf(measuredFrom, healedAtUs).map((span) => ({
-        ...span,
-        pools: newPools(),
-      }));
-      this.faults = faultRows(run).map((row) => ({ ...this.point, ...row }));
-    } else if (scenario.faults.some(recurs)) return;
-    for (const { pools, ...span } of this.spans) {
-      if (span.fromUs < measuredFrom || span.toUs > healedAtUs) continue;
-      for (const kind of ALL_KINDS) pools[kind].add(run.sample(kind, span));
     }
   }
 }
@@ -120,39 +101,5 @@ function distributionOf(pool: Pools[Kind]): Row[] {
     within,
     slower: rounded(100 - within),
     [TOO_FEW]: isAllUnsure ? "ms" : beyond(within) < BEYOND_MIN ? "slower" : null,
-  }));
-}
-
-/** The scenario's seed and its slowest operation of a kind, which lead to an outlier in a replay. */
-function slowestOf({ operations, outcome: { scenario: { seed } } }: MeasuredRun, kind: Kind): Row {
-  const { key, startedAt, endedAt } = operations.filter((each) => each.kind === kind).reduce((
-    slowest,
-    each,
-  ) => each.endedAt - each.startedAt > slowest.endedAt - slowest.startedAt ? each : slowest);
-  return {
-    seed,
-    key,
-    endedUs: endedAt,
-    tookMs: (endedAt - startedAt) / 1_000,
-  };
-}
-
-/** The whole spans of a round length that lie between two times. */
-function spansOf(fromUs: number, toUs: number): Span[] {
-  const stepUs = roundStep(Math.max(1, toUs - fromUs) / SPANS_MAX);
-  const spans: Span[] = [];
-  for (let i = Math.ceil(fromUs / stepUs); (i + 1) * stepUs <= toUs; i++) {
-    spans.push({ fromUs: i * stepUs, toUs: (i + 1) * stepUs });
-  }
-  return spans;
-}
-
-function faultRows({ outcome: { scenario, healedAtUs } }: MeasuredRun): Row[] {
-  const endMs = healedAtUs / 1_000;
-  const begun = withOccurrences(scenario, endMs).faults.filter(({ atMs }) => atMs <= endMs);
-  return begun.slice(0, FAULTS_SHOWN_MAX).map((fault) => ({
-    label: "node" in fault ? `${fault.kind} ${fault.node}` : fault.kind,
-    from: fault.atMs / 1_000,
-    to: Math.min(endMs, endOf(fault)) / 1_000,
   }));
 }

@@ -6,6 +6,7 @@ import {
   BUCKETS_MAX,
   LatencyRecorder,
   type LatencySummary,
+  type RecorderSnapshot,
 } from "../../stats/histogram.ts";
 import type { Operation } from "./mixes.ts";
 
@@ -39,12 +40,33 @@ export interface LoadResult extends LoadFigures {
   readonly operation: Operation;
 }
 
+/** A tally as plain data. A point has thousands of them, so the latencies' counts are packed. */
+export interface TallySnapshot extends Omit<Counts, "attempted"> {
+  readonly latency: Omit<RecorderSnapshot, "counts">;
+  readonly us: Uint32Array;
+  readonly times: Uint32Array;
+}
+
 export class Tally implements Counts {
   ok = 0;
   failed = 0;
   indeterminate = 0;
   /** Of successful operations. */
   readonly latency = new LatencyRecorder();
+
+  static from({ latency, us, times, ...outcomes }: TallySnapshot): Tally {
+    const tally: Tally = Object.assign(new Tally(), outcomes);
+    tally.latency.add({ ...latency, counts: Array.from(us, (each, i) => [each, times[i] ?? 0]) });
+    return tally;
+  }
+
+  snapshot(): TallySnapshot {
+    const { ok, failed, indeterminate } = this;
+    const { counts, ...latency } = this.latency.snapshot();
+    const us = Uint32Array.from(counts, ([each]) => each);
+    const times = Uint32Array.from(counts, ([, each]) => each);
+    return { ok, failed, indeterminate, latency, us, times };
+  }
 
   get attempted(): number {
     return this.ok + this.failed + this.indeterminate;

@@ -1,0 +1,87 @@
+/** What one run adds to the tables of its point. It is plain data, which a worker can hand on. */
+import { endOf } from "../../faults/faults.ts";
+import { recurs, withOccurrences } from "../../faults/recurrence.ts";
+import { roundStep } from "../../stats/histogram.ts";
+import type { Row } from "../experiment.ts";
+import {
+  ALL_KINDS,
+  type Kind,
+  KINDS,
+  type MeasuredRun,
+  type Sample,
+  type Span,
+} from "../figures/measured_run.ts";
+import type { TallySnapshot } from "../workload/tally.ts";
+
+const SPANS_MAX = 60;
+const FAULTS_SHOWN_MAX = 2_000;
+
+export type Samples = ReadonlyMap<Kind, Omit<Sample, "tally"> & { readonly tally: TallySnapshot }>;
+
+export interface RunTables {
+  readonly samples: Samples;
+  readonly slowest: readonly Row[];
+  readonly warnings: readonly string[];
+  /** These two are empty without a plot over time. */
+  readonly spans: readonly (Span & { readonly samples: Samples })[];
+  readonly faults: readonly Row[];
+}
+
+export function tablesOf(run: MeasuredRun, warnings: readonly string[]): RunTables {
+  const slowest = KINDS.map((kind) => slowestOf(run, kind)).filter((row) => row !== null);
+  return { samples: samplesOf(run), slowest, warnings, spans: [], faults: [] };
+}
+
+/**
+ * The first run lays out the time axis; its `first` is null. Others add to the axis only if their faults
+ * come at the same times.
+ */
+export async function overTime(
+  run: MeasuredRun,
+  first: (() => Promise<RunTables>) | null,
+): Promise<Pick<RunTables, "spans" | "faults">> {
+  const { scenario, healedAtUs, history: { measuredFrom } } = run.outcome;
+  if (first !== null && scenario.faults.some(recurs)) return { spans: [], faults: [] };
+  const axis = first === null ? spansOf(measuredFrom, healedAtUs) : (await first()).spans;
+  const spans = axis.filter(({ fromUs, toUs }) => fromUs >= measuredFrom && toUs <= healedAtUs)
+    .map((span) => ({ ...span, samples: samplesOf(run, span) }));
+  return { spans, faults: first === null ? faultRows(run) : [] };
+}
+
+function samplesOf(run: MeasuredRun, span?: Span): Samples {
+  return new Map(ALL_KINDS.map((kind) => {
+    const sample = run.sample(kind, span);
+    return [kind, { ...sample, tally: sample.tally.snapshot() }];
+  }));
+}
+
+/** The scenario's seed and its slowest operation of a kind, which lead to an outlier in a replay. */
+function slowestOf({ operations, outcome }: MeasuredRun, operation: Kind): Row | null {
+  const ofKind = operations.filter(({ kind }) => kind === operation);
+  if (ofKind.length === 0) return null;
+  const { key, startedAt, endedAt } = ofKind.reduce((slowest, each) =>
+    each.endedAt - each.startedAt > slowest.endedAt - slowest.startedAt ? each : slowest
+  );
+  const { seed } = outcome.scenario;
+  return { operation, seed, key, endedUs: endedAt, tookMs: (endedAt - startedAt) / 1_000 };
+}
+
+/** The whole spans of a round length that lie between two times. */
+function spansOf(fromUs: number, toUs: number): Span[] {
+  const stepUs = roundStep(Math.max(1, toUs - fromUs) / SPANS_MAX);
+  const spans: Span[] = [];
+  for (let i = Math.ceil(fromUs / stepUs); (i + 1) * stepUs <= toUs; i++) {
+    spans.push({ fromUs: i * stepUs, toUs: (i + 1) * stepUs });
+  }
+  return spans;
+}
+
+function faultRows({ outcome: { scenario, healedAtUs } }: MeasuredRun): Row[] {
+  const endMs = healedAtUs / 1_000;
+  const begun = withOccurrences(scenario, endMs).faults.filter(({ atMs }) => atMs <= endMs);
+  return begun.slice(0, FAULTS_SHOWN_MAX).map((fault) => ({
+    label: "node" in fault ? `${fault.kind} ${fault.node}` : fault.kind,
+    from: fault.atMs / 1_000,
+    to: Math.min(endMs, endOf(fault)) / 1_000,
+  }));
+}
