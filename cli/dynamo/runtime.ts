@@ -8,13 +8,17 @@ const SIMULATOR = ["--v8-flags=--max-semi-space-size=64"];
 const LONG_RUNS = [`${SIMULATOR},--max-old-space-size=12288`];
 /** A run keeps its history, so collecting the old generation while it is small frees little. */
 const ONE_RUN = [`${LONG_RUNS},--initial-old-space-size=256`];
+/** Each worker has a heap of its own, which V8 would let grow to four times what is alive. */
+const WORKERS = [
+  "--v8-flags=--max-semi-space-size=32,--max-old-space-size=12288,--heap-growing-percent=50",
+];
 
 const FLAGS: Partial<Record<CommandName, readonly string[]>> = {
   node: [NODE_V8_FLAGS],
   // Otherwise garbage lets the memory of a long export or import grow.
   admin: [NODE_V8_FLAGS],
   simulate: ONE_RUN,
-  experiment: LONG_RUNS,
+  experiment: WORKERS,
   fuzz: SIMULATOR,
   explore: SIMULATOR,
   // Otherwise a student's code could ask for a permission on the terminal.

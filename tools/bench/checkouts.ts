@@ -2,6 +2,7 @@
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { pathToFileURL } from "node:url";
+import { wholeNumberIn } from "../../lib/whole_numbers.ts";
 import { ownPath } from "../../nodes/system/installation.ts";
 
 /** The launcher's folder differs between releases. */
@@ -28,6 +29,14 @@ export function chosen<T extends string>(list: string | undefined, all: readonly
   const wrong = names.find((name) => !all.includes(name as T));
   if (wrong !== undefined) throw new Error(`--only takes ${all.join(", ")}: it has '${wrong}'`);
   return all.filter((name) => names.includes(name));
+}
+
+export function countOf(flag: string, text: string): number {
+  const count = wholeNumberIn(text, 1, 10_000_000);
+  if (count === undefined) {
+    throw new Error(`--${flag} must be a whole number from 1: it is '${text}'`);
+  }
+  return count;
 }
 
 /** The program with which a checkout's launcher starts nodes. Only that checkout's imports can bundle it. */

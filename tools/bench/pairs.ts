@@ -21,8 +21,7 @@ import { type BenchOptions, OPERATIONS, runRounds } from "../../cli/bench/rounds
 import { onStopSignal } from "../../cli/bench/stop_signal.ts";
 import type { BenchedSystem } from "../../cli/bench/systems.ts";
 import { tableLines } from "../../lib/text/table.ts";
-import { wholeNumberIn } from "../../lib/whole_numbers.ts";
-import { bundledNode, checkoutsOf, chosen, launcherModule } from "./checkouts.ts";
+import { bundledNode, checkoutsOf, chosen, countOf, launcherModule } from "./checkouts.ts";
 import { runSimulation, type Simulation, SIMULATIONS } from "./simulations.ts";
 
 type Launcher = typeof import("../../cluster/launcher/launcher.ts");
@@ -103,14 +102,6 @@ function rowOf(name: string, figures: readonly Figure[], checkouts: readonly str
   const medians = [ours, theirs].map((all) => `${Number(quartilesOf(all)?.middle.toPrecision(3))}`);
   const ratios = ours.map((value, pair) => value / (theirs[pair] as number));
   return [name, ...medians, formatQuartiles(quartilesOf(ratios))];
-}
-
-function countOf(flag: string, text: string): number {
-  const count = wholeNumberIn(text, 1, 10_000_000);
-  if (count === undefined) {
-    throw new Error(`--${flag} must be a whole number from 1: it is '${text}'`);
-  }
-  return count;
 }
 
 if (import.meta.main) {
