@@ -154,7 +154,7 @@ const COMPARISONS: readonly Equivalent[] = [
   {
     file: "ring/initial_ring.ts",
     code: "2",
-    line: "near.includes(id) ? 2",
+    line: "near.includes(hand) ? 2",
     reason: "Only the order of the penalties counts.",
   },
   {
@@ -224,7 +224,7 @@ export const EQUIVALENTS: readonly Equivalent[] = [
   {
     file: "ring/initial_ring.ts",
     code: "2",
-    line: "near.includes(id) ? 2 :",
+    line: "near.includes(hand) ? 2 :",
     reason: "Only the order counts, and 3 comes last as well.",
   },
   {

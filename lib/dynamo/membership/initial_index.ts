@@ -5,6 +5,7 @@ import type { Member, NodeId } from "../types/ids.ts";
 import type { InitialClusterConfig } from "../types/initial_config.ts";
 
 interface InitialIndex {
+  readonly ids: readonly NodeId[];
   readonly members: ReadonlyMap<NodeId, Member>;
   readonly tokens: ReadonlyMap<Position, Token>;
   readonly positionsOf: ReadonlyMap<NodeId, readonly Position[]>;
@@ -20,6 +21,7 @@ export function initialIndexOf(initialConfig: InitialClusterConfig): InitialInde
   const positionsOf = new Map<NodeId, Position[]>(members.map(({ id }) => [id, []]));
   for (const { owner, position } of tokens) positionsOf.get(owner)?.push(position);
   const made = {
+    ids: members.map(({ id }) => id),
     members: new Map(members.map((member) => [member.id, member])),
     tokens: new Map(tokens.map((token) => [token.position, token])),
     positionsOf,

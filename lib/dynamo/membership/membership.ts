@@ -65,7 +65,9 @@ export class Membership {
     remembered?: MembershipDocument,
   ) {
     this.ring = Ring.over(initialConfig.ring, initialConfig.config.n);
-    this.peers = initialConfig.members.map((member) => member.id).filter((id) => id !== self);
+    const { ids } = initialIndexOf(initialConfig);
+    const own = ids.indexOf(self);
+    this.peers = own < 0 ? ids : ids.toSpliced(own, 1);
     if (remembered === undefined) return;
     this.merge(remembered.state);
     for (const mark of remembered.marks) this.mark(mark);

@@ -50,10 +50,8 @@ export class TreeKeeper {
 
   /** `page`: how many records a scan reads at once. */
   constructor(private ring: Ring, private readonly self: NodeId, private readonly page: number) {
-    for (const range of ring.ranges) {
-      if (ring.primaries(range).includes(self)) {
-        this.trees.set(range, new MerkleTree(ring.range(range)));
-      }
+    for (const range of ring.rangesOf(self)) {
+      this.trees.set(range, new MerkleTree(ring.range(range)));
     }
   }
 

@@ -105,52 +105,54 @@ function giveEachOne(shares: Map<NodeId, number>): void {
   }
 }
 
+/** A member, and how many partitions it has yet to get. */
+interface Hand {
+  readonly id: NodeId;
+  readonly zone: string | undefined;
+  left: number;
+}
+
 function dealPartitions(
   members: readonly RingMember[],
   partitions: number,
   n: number,
   random: Random,
 ): Token[] {
-  const left = fairShares(members, partitions);
-  const zones = new Map(members.map((member) => [member.id, member.zone]));
-  const dealt: NodeId[] = [];
+  const shares = fairShares(members, partitions);
+  const hands = members.map(({ id, zone }): Hand => ({ id, zone, left: shares.get(id) as number }));
+  const dealt: Hand[] = [];
   for (let index = 0; index < partitions; index++) {
     // The last partitions are neighbours of the first: the ring is a circle.
     const ahead = Math.max(0, index + n - partitions);
     const near = [...dealt.slice(Math.max(0, index - n + 1)), ...dealt.slice(0, ahead)];
-    dealt.push(nextOwner(left, near, zones, random));
+    dealt.push(nextOwner(hands, near, random));
   }
-  return dealt.map((owner, i) => ({ position: boundaryOf(i, partitions), owner, epoch: 1 }));
+  return dealt.map(({ id }, i) => ({ position: boundaryOf(i, partitions), owner: id, epoch: 1 }));
 }
 
 /**
  * The node that is furthest from its share. Neighbours on the ring, and nodes in a neighbour's
  * zone, are avoided where possible.
  */
-function nextOwner(
-  left: Map<NodeId, number>,
-  near: readonly NodeId[],
-  zones: ReadonlyMap<NodeId, string | undefined>,
-  random: Random,
-): NodeId {
-  const nearZones = near.map((id) => zones.get(id)).filter((zone) => zone !== undefined);
-  const penaltyOf = (id: NodeId) =>
-    near.includes(id) ? 2 : nearZones.includes(zones.get(id) as string) ? 1 : 0;
-  let best: NodeId[] = [];
+function nextOwner(hands: readonly Hand[], near: readonly Hand[], random: Random): Hand {
+  const nearZones = near.map(({ zone }) => zone);
+  let best: Hand[] = [];
   let leastPenalty = Infinity;
   let mostLeft = 0;
-  for (const [id, count] of left) {
+  for (const hand of hands) {
+    const { zone, left: count } = hand;
     // Most nodes cannot win: in a large cluster, a look at each one's neighbours takes long.
     if (count === 0 || (leastPenalty === 0 && count < mostLeft)) continue;
-    const penalty = penaltyOf(id);
+    const isInNearZone = zone !== undefined && nearZones.includes(zone);
+    const penalty = near.includes(hand) ? 2 : isInNearZone ? 1 : 0;
     if (penalty < leastPenalty || (penalty === leastPenalty && count > mostLeft)) {
-      best = [id];
+      best = [hand];
       leastPenalty = penalty;
       mostLeft = count;
-    } else if (penalty === leastPenalty && count === mostLeft) best.push(id);
+    } else if (penalty === leastPenalty && count === mostLeft) best.push(hand);
   }
-  const owner = best[below(random, best.length)] as NodeId;
-  left.set(owner, (left.get(owner) as number) - 1);
+  const owner = best[below(random, best.length)] as Hand;
+  owner.left--;
   return owner;
 }
 

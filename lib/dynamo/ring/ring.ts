@@ -53,6 +53,7 @@ export class Ring {
   private readonly stepByRange: (OwnerStep | null | undefined)[];
   private cachedGrid: string | undefined;
   private cachedHolders: number | undefined;
+  private rangesByOwner: ReadonlyMap<NodeId, readonly number[]> | undefined;
 
   /** `before`: the ring that this one follows, from which it takes over what has not changed. */
   constructor(state: RingState, n: number, before?: Ring) {
@@ -183,7 +184,18 @@ export class Ring {
 
   /** The ranges that the node owns now. */
   rangesOf(node: NodeId): number[] {
-    return Array.from(this.ranges).filter((range) => this.primaries(range).includes(node));
+    if (this.state.segments !== undefined) {
+      return Array.from(this.ranges).filter((range) => this.primaries(range).includes(node));
+    }
+    // All simulated nodes share the first ring, so one pass serves them all.
+    if (this.rangesByOwner === undefined) {
+      const owned = new Map<NodeId, number[]>(this.state.members.map(({ id }) => [id, []]));
+      for (const range of this.ranges) {
+        for (const id of this.primaries(range)) owned.get(id)?.push(range);
+      }
+      this.rangesByOwner = owned;
+    }
+    return [...this.rangesByOwner.get(node) ?? []];
   }
 
   range(index: number): Range {

@@ -12,3 +12,8 @@ export function lastIndexWhere(length: number, holds: (index: number) => boolean
   }
   return low - 1;
 }
+
+/** The index of the first item that passes, or the length if none does. All later items must pass too. */
+export function firstWhere<T>(items: readonly T[], passes: (item: T) => boolean): number {
+  return 1 + lastIndexWhere(items.length, (index) => !passes(items[index] as T));
+}

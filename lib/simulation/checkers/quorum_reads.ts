@@ -11,7 +11,7 @@
  * is not required: one read may see a write in progress, and the next may miss it. A put may also
  * be missing if a delete may have removed it.
  */
-import { firstWhere } from "../binary_search.ts";
+import { firstWhere } from "../../dynamo/util/search.ts";
 import { type History, type Operation, precedes } from "../workload/history.ts";
 import { type Causality, lastInReach } from "./causality.ts";
 import {

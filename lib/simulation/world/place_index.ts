@@ -2,7 +2,7 @@
  * The places of a disk's records, ordered by position and then key, for scans over a range of the ring.
  * They are kept in short sorted chunks, so neither a change nor a page has to touch all of them.
  */
-import { firstWhere } from "../binary_search.ts";
+import { firstWhere } from "../../dynamo/util/search.ts";
 import type { Effect } from "../../dynamo/types/events.ts";
 import type { KeyPlace } from "../../dynamo/types/records.ts";
 import { compareText } from "../../dynamo/util/compare.ts";
