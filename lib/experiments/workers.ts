@@ -94,7 +94,7 @@ export async function runOnWorkers(
   { newWorker, workers, ...options }: WorkerOptions,
 ): Promise<void> {
   const tasks = pointsLeft(grid.pointCount, options).length * grid.runCount;
-  const started = Array.from({ length: Math.min(workers, tasks) }, newWorker);
+  const started = Array.from({ length: Math.min(workers, tasks) }, () => newWorker());
   for (const worker of started) worker.postMessage({ start: plan });
   const pool = new WorkerPool(started);
   const { signal } = options;

@@ -16,8 +16,8 @@ export function channel() {
   return { port, scope };
 }
 
-export function pointsWorker() {
+export function pointsWorker(prepare = preparePlan) {
   const points = channel();
-  servePoints(points.scope, preparePlan);
+  servePoints(points.scope, prepare);
   return points.port as unknown as Worker;
 }

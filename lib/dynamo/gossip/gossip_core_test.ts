@@ -147,3 +147,18 @@ Deno.test("gossip: a state is the same after its journey as a line", () => {
     assert.deepEqual(stateIn(JSON.parse(JSON.stringify(lineOf(state)))), state);
   }
 });
+
+Deno.test("gossip: counts raise the lives that were told, and never a later one", () => {
+  const gossip = gossipOf("a");
+  const given = [stateOf("b", 5), stateOf("c", 5), stateOf("d", 5)];
+  gossip.absorb(given);
+  const told = gossip.known();
+  const risen = (counts: number[]) =>
+    gossip.advance(told, counts, (id) => id !== "d").map(({ state }) => state.id);
+  assert.deepEqual(risen([9, 9, 7, 3, 5, 1, 9, 9]), ["b"]);
+  assert.deepEqual(risen([1, 0, 6, 2, 5, 0, 5, 0]), [], "a late answer lowers nothing");
+  assert.deepEqual(given[0], stateOf("b", 5));
+  gossip.absorb([{ ...stateOf("c", 1), incarnation: 2 }]);
+  assert.deepEqual(risen([1, 0, 8, 4, 900, 0, 5, 0]), ["b"]);
+  assert.deepEqual(gossip.known().counts, [1, 0, 8, 4, 1, 0, 5, 0]);
+});

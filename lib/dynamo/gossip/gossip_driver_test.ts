@@ -224,7 +224,7 @@ Deno.test("gossiping: nodes that know the same lives tell each other only by how
   const [call] = bench.calls("gossip.counts");
   assert.ok(call !== undefined);
   const { request } = call;
-  const [ownHeartbeat, ownWrites, heartbeatOfN3] = countsOf(request.counts, 2) ?? [];
+  const [ownHeartbeat = 0, ownWrites = 0, heartbeatOfN3] = countsOf(request.counts, 2) ?? [];
   assert.equal(heartbeatOfN3, 20);
   /** By how much n1 is ahead of a peer that knows this heartbeat of n3. */
   const aheadOf = (heartbeat: number, changed: Partial<typeof request> = {}) => {

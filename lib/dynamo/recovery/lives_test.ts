@@ -114,3 +114,11 @@ Deno.test("lives: without gossip, the next 16 peers by id are told of a start", 
   assert.deepEqual(told(["n5", "n1", "n2", "n4"]), ["n4", "n5", "n1", "n2"]);
   assert.equal(told(Array.from({ length: 40 }, (_, i) => `m${i}`)).length, 16);
 });
+
+Deno.test("lives: what was given, told or saved stays as it was when the counts rise", () => {
+  const [lives, given] = [new PeerLives(), life({ writes: 1 })];
+  lives.note("n1", given, "settled");
+  const handed = [given, lives.of("n1"), lives.toTell("n1", given), ...lives.listToSave(["n1"])];
+  lives.note("n1", life({ writes: 2 }), "settled");
+  assert.deepEqual(handed.map((each) => each?.writes), [1, 1, 1, 1]);
+});

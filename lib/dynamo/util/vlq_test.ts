@@ -19,3 +19,8 @@ Deno.test("vlq: text that is cut off, foreign, or too large a number is refused"
     assert.equal(decodeNumbers(text), null, text.slice(0, 20));
   }
 });
+
+Deno.test("vlq: the counts of the largest cluster fit into one text", () => {
+  const numbers = Array.from({ length: 20_000 }, (_, i) => Number.MAX_SAFE_INTEGER - i);
+  assert.deepEqual(decodeNumbers(encodeNumbers(numbers)), numbers);
+});

@@ -58,7 +58,7 @@ export async function outcomeOf(
  * The record tells which losses the faults excuse. A script may also need it, to learn what the context
  * of a refusal covers.
  */
-function needsRecord({ faults, workload }: Scenario): boolean {
+export function needsRecord({ faults, workload }: Scenario): boolean {
   return faults.some(mayTakeCopies) || workload.kind === "script";
 }
 
