@@ -7,18 +7,18 @@ import { runOwn } from "../../tests/support/programs.ts";
 import { PROJECT } from "../../tests/support/sources.ts";
 import { sourceOf } from "./own_file.ts";
 
-async function example(name, point) {
+async function example(name, point, operation = "all") {
   const path = join(PROJECT, "examples", `${name}.json`);
   assert.ok(Deno.readTextFileSync(path).trim().split("\n").length <= 15, name);
   const prepared = preparePlan({ ...await sourceOf(path, {}), given: {} });
-  const { series, warnings = [] } = await runPoint(
+  const { rows, series, warnings = [] } = await runPoint(
     prepared,
     point,
     "1",
     new AbortController().signal,
   );
   assert.deepEqual(warnings, [], name);
-  return series.all[0];
+  return [...rows, ...series.all].find((row) => row.operation === operation);
 }
 
 Deno.test("the examples agree with the models of docs/questions.md", async () => {
@@ -37,6 +37,7 @@ Deno.test("the examples agree with the models of docs/questions.md", async () =>
   near((await example("ycsb", 1)).throughput, 16_000 / (0.95 * 2.05 + 0.05 * 16.05), 0.02);
   near((await example("replace", 1)).recoverMs, 1_000 * 250 * 4_300 / 50_000, 0.1);
   near((await example("slow-node", 3)).p99, 7.96, 0.04);
+  near(100 - (await example("paper-scale", 0, "put")).served, 8.6, 0.35);
 });
 
 Deno.test("a report's directory repeats its run without the files, and replaces none of the user's", async () => {
@@ -58,5 +59,24 @@ Deno.test("a report's directory repeats its run without the files, and replaces 
     await run("a/own.json", "b");
     assert.equal(read("b/rows.csv"), read("a/rows.csv"));
     assert.notEqual(read("b/rows.csv"), read("rows.csv"));
+  });
+});
+
+Deno.test("a question that cannot fit is refused before it writes a file, but its small shard runs", async () => {
+  await withDirectory(async (dir) => {
+    const [file, out] = [join(dir, "own.json"), join(dir, "out")];
+    const question = {
+      question: "Why?",
+      config: { gossipIntervalMs: 1_000 },
+      workload: { operations: 10 },
+      vary: { nodes: [5, 10_000] },
+    };
+    Deno.writeTextFileSync(file, JSON.stringify(question));
+    const run = (...more) => runOwn("cli/experiment.ts", ["run", file, "--out", out, ...more]);
+    const { code, err } = await run();
+    assert.equal(code, 2);
+    assert.match(err, /needs at least 13.0 GiB .* 10,000 gossiping nodes, but the heap has only/);
+    assert.throws(() => Deno.statSync(out), Deno.errors.NotFound);
+    assert.equal((await run("--shard", "1/2")).code, 0);
   });
 });

@@ -27,6 +27,7 @@ import {
   type RunHeader,
   writeReports,
 } from "./directory.ts";
+import { outlookOf } from "./outlook.ts";
 
 /** The flags of a run. */
 export interface RunFlags {
@@ -66,13 +67,17 @@ export async function runInto(
   const { header, points } = await beginOrGoOn(out, prepared, flags);
   // A finished run of another release may have had another grid.
   prepared = { ...prepared, pointCount: header.points };
+  const done = new Set(points.map(({ index }) => index));
+  const wanted = pointsOf(prepared.pointCount, flags.shard);
+  const left = wanted.filter((index) => !done.has(index));
+  for (const line of outlookOf(prepared, left, flags.workers)) console.error(line);
   const file = await RunFile.open(out, header, points);
   let failure: string | null = null;
   try {
     await computePoints(prepared, header, {
       workers: flags.workers,
       signal,
-      done: new Set(points.map(({ index }) => index)),
+      done,
       onPoint: (point) => {
         file.add(point);
         points.push(point);
@@ -88,8 +93,7 @@ export async function runInto(
   }
   const result = await resultIn(out, prepared, { header, points });
   const files = await writeReports(out, prepared, result);
-  const wanted = pointsOf(prepared.pointCount, flags.shard).length;
-  return { result, files, done: points.length, wanted, failure };
+  return { result, files, done: points.length, wanted: wanted.length, failure };
 }
 
 async function beginOrGoOn(

@@ -2,6 +2,7 @@
 import { batch, computed, effect, signal } from "@preact/signals";
 import type { Remote } from "comlink";
 import type { RunView } from "../../contract/run_api.ts";
+import { LARGE_BYTES } from "../../lib/experiments/memory.ts";
 import type { RunsApi } from "../experiments/runs_api.ts";
 import { LiveRun, type Measurement, Simulation } from "./measurement.ts";
 import type { Question } from "./question.ts";
@@ -136,7 +137,8 @@ export class Bench {
     if (checked === null || this.running.value || this.simulated.value || this.isUnchecked.value) {
       return;
     }
-    if (checked.estimateMs.simulated > UNASKED_MS_MAX.simulated) return;
+    const { estimateMs, memory } = checked;
+    if (estimateMs.simulated > UNASKED_MS_MAX.simulated || memory.bytes > LARGE_BYTES) return;
     await this.measure(new Simulation(checked, this.machinery.newWorker));
   }
 

@@ -12,6 +12,7 @@ import type { Parameters, ParameterValue, Values } from "../config/parameters.ts
 import { readParameters } from "../config/parameters.ts";
 import type { Cell, Row, SummaryPart } from "../tables/rows.ts";
 import { whySpoiled } from "./figures/lag.ts";
+import type { Memory } from "./memory.ts";
 
 export type { Cell, Row, SummaryPart };
 
@@ -160,6 +161,8 @@ export interface PointContext {
 /** The runs of each point of a question, which workers can make side by side. */
 interface Runs {
   readonly count: number;
+  /** What the largest simulated run of these points needs. */
+  memory(points: readonly number[]): Memory;
   /** Gives plain data. A later run may ask for the data of the point's `first` one. */
   measure(
     index: number,

@@ -33,7 +33,7 @@ export function memoryBudget(
 }
 
 /** The machine's memory, or the cgroup's if that is less. Infinite without the permission to ask. */
-function memoryOfProcess(): number {
+export function memoryOfProcess(): number {
   const { state } = Deno.permissions.querySync({ name: "sys", kind: "systemMemoryInfo" });
   if (state !== "granted") return Infinity;
   return Math.min(memoryWithoutFiles(), cgroupMemoryLimit());

@@ -2,7 +2,7 @@
 import type { JSX } from "preact";
 import { RunProgress } from "../../../components/runs/run_parts.tsx";
 import { FIGURE_NAMES } from "../../../lib/experiments/figures/figures.ts";
-import { formatAbout, plural } from "../../../lib/text/format.ts";
+import { formatAbout, formatBytes, plural } from "../../../lib/text/format.ts";
 import type { Editor } from "../editor.ts";
 import {
   axisLabel,
@@ -78,11 +78,15 @@ function Status({ editor, editor: { bench } }: Props): JSX.Element | null {
     );
   }
   if (running) return running.answers(checked) ? null : <>An earlier question is still running</>;
-  const { pointCount, estimateMs, plan: { engine } } = checked;
+  const { pointCount, estimateMs, memory, workers, plan: { engine } } = checked;
   const points = plural(pointCount, "point");
   if (main === undefined) {
+    const space = engine === "live" ? "" : ` and ${formatBytes(workers * memory.bytes)}`;
     return (
-      <strong>Not run yet: {points} would take about {formatAbout(estimateMs[engine])}.</strong>
+      <strong>
+        Not run yet: {points} would take about {formatAbout(estimateMs[engine])}
+        {space}.
+      </strong>
     );
   }
   const { state } = main.status.value;

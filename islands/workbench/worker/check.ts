@@ -2,6 +2,7 @@
 import {
   concernsOf,
   customExperiment,
+  memoryOf,
 } from "../../../lib/experiments/questions/custom_experiment.ts";
 import {
   type Definition,
@@ -11,6 +12,7 @@ import {
 import { splitSeed } from "../../../lib/experiments/questions/plan_file.ts";
 import { plottedFigures } from "../../../lib/experiments/questions/summary.ts";
 import { estimateMs } from "../../../lib/experiments/estimate.ts";
+import { type Memory, workersThatFit } from "../../../lib/experiments/memory.ts";
 import { ParameterError } from "../../../lib/config/parameters.ts";
 import type { RunPlan } from "../../../lib/experiments/run_plan.ts";
 import { ScenarioError } from "../../../lib/config/fields.ts";
@@ -46,6 +48,8 @@ export interface Checked {
   readonly runCount: number;
   readonly workers: number;
   readonly estimateMs: Readonly<Record<Engine, number>>;
+  /** What each worker needs to simulate it. */
+  readonly memory: Memory;
   /** The scenario of the first point, for the defaults of the controls. */
   readonly usual: Scenario;
   readonly zones: readonly string[];
@@ -54,6 +58,8 @@ export interface Checked {
 
 /** The dashboard keeps a run's file in one value of Deno KV. */
 const KEPT_BYTES_MAX = 60_000;
+/** In Chromium, the workers of a page share this much. */
+const PAGE_BYTES = 4 * 2 ** 30;
 const OF_LOAD = ["mean", "sd", "p50", "p99", "p999", "throughput"];
 
 export function check(question: Question): Checked | Mistake {
@@ -70,7 +76,10 @@ export function check(question: Question): Checked | Mistake {
       given: {},
     };
     // One core is left for the page, unless that would be half of them.
-    const workers = Math.max(2, navigator.hardwareConcurrency - 1);
+    const cores = Math.max(2, navigator.hardwareConcurrency - 1);
+    const memory = memoryOf(definition, points);
+    const tasks = points.length * definition.runs;
+    const workers = workersThatFit(memory, Math.min(cores, tasks), PAGE_BYTES);
     const own = customExperiment(experiment);
     const timeOn = (each: Engine): number => estimateMs(own.prepare(each, {}), workers);
     return (engine === "live" ? whyNotLive(usual, plan.definition) : null) ?? {
@@ -84,9 +93,11 @@ export function check(question: Question): Checked | Mistake {
       runCount: definition.runs,
       workers,
       estimateMs: { simulated: timeOn("simulated"), live: timeOn("live") },
+      memory,
       usual,
       zones: zoneNames(usual.network.zones ?? {}),
       hints: [
+        ...engine === "simulated" ? memoryHints(memory) : [],
         ...quorumHints(definition),
         ...loadHints(definition, usual),
         ...definitionWarnings(experiment).map((text) => ({ text: `${text}.` })),
@@ -117,6 +128,11 @@ function whyNotLive({ capacity }: Scenario, definition: string): Mistake | null 
     message:
       `the dashboard runs at most ${KEPT_BYTES_MAX} bytes of a question on real processes. Save it as a file, and run that in a terminal`,
   };
+}
+
+function memoryHints({ bytes, cause }: Memory): Hint[] {
+  if (bytes <= PAGE_BYTES) return [];
+  return [{ text: `A page may have too little memory for ${cause}. The command has more.` }];
 }
 
 function quorumHints({ points, plots, varied, scenario }: Definition): Hint[] {

@@ -16,7 +16,7 @@ import type { TallySnapshot } from "../workload/tally.ts";
 const SPANS_MAX = 60;
 const FAULTS_SHOWN_MAX = 2_000;
 
-export type Samples = ReadonlyMap<Kind, Omit<Sample, "tally"> & { readonly tally: TallySnapshot }>;
+type Samples = ReadonlyMap<Kind, Omit<Sample, "tally"> & { readonly tally: TallySnapshot }>;
 
 export interface RunTables {
   readonly samples: Samples;

@@ -1,0 +1,194 @@
+/**
+ * What a run of a scenario costs. The time is right within a factor of a few: it tells seconds from hours.
+ * The constants are from `tools/bench/questions.ts`.
+ */
+import { type Distribution, parseDistribution, parseLegs } from "../../random/latency.ts";
+import type { Scenario } from "../../simulation/scenario/scenario.ts";
+import { PRELOADS_AT_ONCE } from "../../simulation/workload/clients.ts";
+import {
+  ACTS,
+  ACTS_WITH_VALUE,
+  type MixedWorkload,
+} from "../../simulation/workload/workload_plan.ts";
+import { formatBytes, plural } from "../../text/format.ts";
+import { needsRecord } from "../engines/scenario_outcome.ts";
+import type { Engine } from "../experiment.ts";
+import type { Memory } from "../memory.ts";
+import { columnsOf, operationsIn, type Trace } from "../../simulation/workload/trace.ts";
+import { healsItself } from "../../simulation/unfinished.ts";
+
+/** The simulator's time for one call between nodes, and for one member in a round of gossip. */
+const CALL_MS = 0.02;
+const RUMOUR_MS = 0.002;
+/** For the start of a node, for one record in a scan, and for one pass over a byte of a value. */
+const START_MS = 1;
+const SCAN_MS = 0.0015;
+const BYTE_MS = 3e-6;
+/** For real processes: a call, the start of one, and the comparison of one copy of a key. */
+const LIVE = { callMs: 0.6, startMs: 300, copyMs: 0.7 };
+
+/** Peak memory, with the garbage that is not yet collected. A *pair* is what one node keeps of another. */
+const BYTES = {
+  worker: 250e6,
+  node: 60e3,
+  pair: 12,
+  watchedPair: 200,
+  heardPair: 600,
+  heartbeat: 15,
+  copy: 800,
+  operation: 400,
+  recordedOperation: 1_100,
+  valueByte: 1.7,
+};
+/** Less than what V8 keeps alive for each. A value is base64, and its replicas share one string. */
+const LEAST_BYTES = { pair: 8, watchedPair: 140, copy: 100, valueByte: 4 / 3 };
+
+export function runTimeMs(scenario: Scenario, engine: Engine): number {
+  const { nodes: { length: nodes }, config, faults } = scenario;
+  const { operations, puts, keys, lastsMs } = loadOf(scenario);
+  const calls = operations * (config.n + 1);
+  // Replicas that nothing repairs are compared again and again, up to the scenario's limit.
+  const heals = (config.readRepair || healsItself(scenario)) &&
+    (!config.sloppy || config.hintedHandoff);
+  const roundMs = 3 * config.timeoutMs;
+  const healingMs = faults.length === 0 ? 0 : heals ? roundMs : scenario.convergeWithinMs;
+  if (engine === "live") {
+    return nodes * LIVE.startMs + Math.max(lastsMs, calls * LIVE.callMs) + healingMs +
+      keys * config.n * LIVE.copyMs;
+  }
+  const times = (everyMs = 0): number => everyMs > 0 ? lastsMs / everyMs : 0;
+  const restarts = faults.reduce((sum, { everyMs }) => sum + times(everyMs), 0);
+  const rounds = gossipRoundsIn(lastsMs + healingMs, scenario) + restarts;
+  const exchanges = nodes * times(config.antiEntropyIntervalMs);
+  const rereads = healsItself(scenario) ? 0 : keys * healingMs / roundMs;
+  // With anti-entropy, each replica computes the digest of each value.
+  const passes = config.antiEntropyIntervalMs > 0 ? 1 + 2 * config.n : 1;
+  return nodes * START_MS + (calls + exchanges + rereads) * CALL_MS +
+    rounds * nodes * (CALL_MS + nodes * RUMOUR_MS) +
+    times(config.reapIntervalMs) * Math.min(keys, puts) * config.n * SCAN_MS +
+    puts * scenario.workload.valueBytes * passes * BYTE_MS;
+}
+
+export function runMemory(scenario: Scenario): Memory {
+  const { nodes: { length: nodes }, config, workload: { valueBytes } } = scenario;
+  const { operations, puts, keys, lastsMs } = loadOf(scenario);
+  const [gossips, isRecorded] = [config.gossipIntervalMs > 0, needsRecord(scenario)];
+  const [owners, records] = [Math.min(config.n, nodes), Math.min(keys, puts)];
+  // A run that may have lost writes heals to its end, which takes six timeouts or more.
+  const heals = scenario.faults.length > 0 || config.mode !== "dvv";
+  const rounds = gossipRoundsIn(lastsMs + (heals ? 6 * config.timeoutMs : 0), scenario);
+  // The number of nodes that one has heard of triples with each round.
+  const heard = Math.min(1, 3 ** rounds / nodes) * BYTES.heardPair +
+    Math.min(rounds, config.phiWindow) * BYTES.heartbeat;
+  const pair = BYTES.pair + (gossips ? BYTES.watchedPair + heard : 0);
+  // The record keeps every value. A disk keeps a few siblings of a key that is written often.
+  const values = isRecorded ? puts : Math.min(puts, 2 * keys);
+  const parts: [cause: string, bytes: number][] = [
+    [plural(nodes, gossips ? "gossiping node" : "node"), nodes * (BYTES.node + nodes * pair)],
+    [plural(Math.round(records), "key"), records * owners * BYTES.copy],
+    [`values of ${formatBytes(valueBytes)}`, values * valueBytes * BYTES.valueByte],
+    ["the operations", operations * (isRecorded ? BYTES.recordedOperation : BYTES.operation)],
+  ];
+  return {
+    bytes: parts.reduce((sum, [, bytes]) => sum + bytes, BYTES.worker),
+    cause: parts.reduce((most, part) => part[1] > most[1] ? part : most)[0],
+    leastBytes: nodes * (nodes - 1) * (gossips ? LEAST_BYTES.watchedPair : LEAST_BYTES.pair) +
+      surelyPreloaded(scenario) * (LEAST_BYTES.copy + valueBytes * LEAST_BYTES.valueByte),
+  };
+}
+
+/**
+ * How many keys the preload stores before anything can hinder it, even if puts take ten times as long as
+ * usual. What a load stores is never certain: it may fail, delete, or draw few of its keys.
+ */
+function surelyPreloaded(scenario: Scenario): number {
+  const { workload, config, capacity, faults, durationMs, nodes } = scenario;
+  if (workload.kind !== "mix" || !workload.preload || capacity !== undefined) return 0;
+  const putMs = 10 * (requestMs(scenario) + typicalMs(scenario.disk.load)) + 1;
+  const timeoutMs = Math.min(...workload.options.map((each) => each.timeoutMs ?? config.timeoutMs));
+  const mayRefuse = nodes.length < config.n || config.requestsMax < 2 * PRELOADS_AT_ONCE ||
+    config.requestBytesMax < 4 * PRELOADS_AT_ONCE * workload.valueBytes;
+  if (mayRefuse || putMs > timeoutMs) return 0;
+  const calmMs = Math.min(durationMs, ...faults.map(({ atMs }) => atMs));
+  return Math.min(keysOf(workload), PRELOADS_AT_ONCE * Math.floor(calmMs / putMs));
+}
+
+function gossipRoundsIn(ms: number, { config: { gossipIntervalMs } }: Scenario): number {
+  return gossipIntervalMs > 0 ? ms / gossipIntervalMs : 0;
+}
+
+interface Load {
+  /** With those of the preload and the warm-up. */
+  readonly operations: number;
+  readonly puts: number;
+  readonly keys: number;
+  /** In the cluster's own time. */
+  readonly lastsMs: number;
+}
+
+function loadOf(scenario: Scenario): Load {
+  const { workload, durationMs, endWhenIdle } = scenario;
+  const lasting = (busyMs: number): number =>
+    endWhenIdle ? Math.min(busyMs, durationMs) : durationMs;
+  if (workload.kind === "script") {
+    const lastUs = workload.operations.reduce((last, { atUs }) => Math.max(last, atUs), 0);
+    const { length } = workload.operations;
+    const puts = length * putShareOf(workload.operations.map(({ act }) => act));
+    return { operations: length, puts, keys: length, lastsMs: lasting(lastUs / 1_000) };
+  }
+  const { rate, trace, clients, think, preload, inserts = 0, startMs = 0, warmUpMs = 0 } = workload;
+  let apartMs = (requestMs(scenario) + typicalMs(think)) / clients;
+  if (trace !== undefined) apartMs = traceMs(trace) / operationsIn(trace);
+  if (rate !== undefined) apartMs = 1_000 / rate;
+  apartMs = Math.max(apartMs, 0.001);
+  const busyMs = Math.min(durationMs, warmUpMs + workload.operations * apartMs);
+  const preloaded = preload ? keysOf(workload) : 0;
+  const preloadMs = preloaded / PRELOADS_AT_ONCE * requestMs(scenario);
+  const drawn = busyMs / apartMs;
+  const puts = drawn *
+    (trace ? putShareOf(columnsOf(trace).acts) : putShareOf(ACTS, workload.acts));
+  return {
+    operations: preloaded + drawn,
+    puts: preloaded + puts,
+    keys: Math.min(keysOf(workload) + inserts * puts, preloaded + drawn),
+    lastsMs: lasting(Math.max(startMs, preloadMs) + busyMs),
+  };
+}
+
+function keysOf({ trace, keys }: MixedWorkload): number {
+  return trace === undefined ? keys : columnsOf(trace).distinctKeys.length;
+}
+
+/** An update is a get and a put. */
+function putShareOf(
+  acts: typeof ACTS_WITH_VALUE,
+  weights: Readonly<Record<string, number>> = {},
+): number {
+  let [puts, operations] = [0, 0];
+  for (const act of acts) {
+    const weight = weights[act] ?? 1;
+    if (ACTS_WITH_VALUE.includes(act)) puts += weight;
+    operations += act === "update" ? 2 * weight : weight;
+  }
+  return puts / operations || 0;
+}
+
+function traceMs(trace: Trace): number {
+  return (columnsOf(trace).timesUs.at(-1) ?? 0) / 1_000;
+}
+
+/** A heavy tail may have no mean. */
+function typicalMs(latency: Distribution | string): number {
+  const mean = (typeof latency === "string" ? parseDistribution(latency) : latency).mean();
+  return Number.isFinite(mean) ? mean : 100;
+}
+
+/** Of a put. */
+function requestMs({ network: { latency, clients, zones = {} }, disk }: Scenario): number {
+  const { W, A, other, remoteMs } = parseLegs(latency);
+  const farMs = Math.max(remoteMs, ...Object.values(zones).flatMap(Object.values).map(typicalMs));
+  return [W, A, other, clients, clients, disk.store].map(typicalMs).reduce(
+    (sum, ms) => sum + ms,
+    2 * farMs,
+  );
+}
