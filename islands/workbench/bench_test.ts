@@ -154,3 +154,14 @@ Deno.test("a figure that is chosen after the run says why it is empty", async ()
   await editor.edit((question) => withFigures(question, ["recoverMs"]));
   assert.match(JSON.stringify(await drawn()), /points?, recoverMs is empty because no fault/);
 });
+
+Deno.test("runs share the cores, but a quick question that needs much memory waits for a click", async () => {
+  const { bench, editor } = await opened({ question: "q", runs: 2, workload: { operations: 20 } });
+  assert.equal(bench.checked.value.workers, 2);
+  const workload = { keys: 3_000, preload: true, valueBytes: 1_000_000 };
+  await editor.edit((question) => ({ ...question, workload }));
+  const { workers, estimateMs, hints } = bench.checked.value;
+  assert.ok(estimateMs.simulated < 30_000);
+  assert.deepEqual([workers, bench.main.value], [1, undefined]);
+  assert.match(hints[0].text, /too little memory for values of 977 KiB/);
+});

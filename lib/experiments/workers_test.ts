@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { pointsWorker } from "../../tests/support/worker_on_thread.ts";
+import { workerWith } from "../../tests/support/worker_on_thread.ts";
 import { preparePlan } from "./prepare.ts";
 import { runPoint } from "./runner.ts";
 import { runOnWorkers } from "./workers.ts";
@@ -29,7 +29,7 @@ async function spread(plan, workers, points, before = () => {}, stop = new Abort
       await before(index, run);
       return structuredClone(await measure(index, run, ...rest));
     };
-    return pointsWorker(() => prepared);
+    return workerWith(() => prepared);
   };
   const onPoint = (point) => points.push({ ...point, durationMs: 0 });
   const options = { seed: plan.seed, signal: stop.signal, workers, newWorker, onPoint };

@@ -7,6 +7,7 @@ import { type Distribution, type MessageLeg, parseDistribution } from "../random
 import type { SeededRandom } from "../random/seeded.ts";
 import { CLIENTS, type CutMode, type LinkFault, type Links } from "./faults.ts";
 import { copyFields } from "../copy_fields.ts";
+import { sizeOf } from "./message_size.ts";
 
 export const US_PER_MS = 1_000;
 
@@ -206,7 +207,7 @@ export class BandwidthRule implements LinkRule {
   judge(message: InTransit, now: number): Verdict {
     if (!applies(this.links, message)) return PASS;
     const link = `${message.from}>${message.to}`;
-    const bytes = JSON.stringify(message.content).length;
+    const bytes = sizeOf(message.content);
     const startAt = Math.max(now, this.freeAt.get(link) ?? 0);
     const endAt = startAt + Math.ceil(bytes * 1_000_000 / this.bytesPerSecond);
     if (endAt - now > QUEUE_US_MAX) return DROP;

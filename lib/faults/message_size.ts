@@ -32,7 +32,7 @@ export function sizeOf(data: unknown): number {
   return size + punctuationOf(fields);
 }
 
-/** Versions and clocks are most of the traffic. Knowing their form halves the time. */
+/** Versions and clocks are most of the traffic. Their form is known, so only its parts are measured. */
 function sizeOfField(name: string, value: unknown): number {
   if (typeof value === "string" && isPlainField(name)) return value.length + QUOTES;
   if (!Array.isArray(value)) return sizeOf(value);

@@ -16,7 +16,11 @@ export function channel() {
   return { port, scope };
 }
 
-export function pointsWorker(prepare = preparePlan) {
+export function pointsWorker() {
+  return workerWith(preparePlan);
+}
+
+export function workerWith(prepare) {
   const points = channel();
   servePoints(points.scope, prepare);
   return points.port as unknown as Worker;

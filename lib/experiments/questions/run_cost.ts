@@ -20,7 +20,7 @@ import { healsItself } from "../../simulation/unfinished.ts";
 /** The simulator's time for one call between nodes, and for one member in a round of gossip. */
 const CALL_MS = 0.02;
 const RUMOUR_MS = 0.002;
-/** For the start of a node, for one record in a scan, and for one pass over a byte of a value. */
+/** For the start of a node, for one record in a scan, and for one byte of a put. */
 const START_MS = 1;
 const SCAN_MS = 0.0015;
 const BYTE_MS = 3e-6;
@@ -58,15 +58,15 @@ export function runTimeMs(scenario: Scenario, engine: Engine): number {
   }
   const times = (everyMs = 0): number => everyMs > 0 ? lastsMs / everyMs : 0;
   const restarts = faults.reduce((sum, { everyMs }) => sum + times(everyMs), 0);
-  const rounds = gossipRoundsIn(lastsMs + healingMs, scenario) + restarts;
+  // To begin watching all peers costs about as much as a round.
+  const rounds = Math.sign(config.gossipIntervalMs) *
+    (1 + restarts + gossipRoundsIn(lastsMs + healingMs, scenario));
   const exchanges = nodes * times(config.antiEntropyIntervalMs);
   const rereads = healsItself(scenario) ? 0 : keys * healingMs / roundMs;
-  // With anti-entropy, each replica computes the digest of each value.
-  const passes = config.antiEntropyIntervalMs > 0 ? 1 + 2 * config.n : 1;
-  return nodes * START_MS + (calls + exchanges + rereads) * CALL_MS +
+  return (nodes + restarts) * START_MS + (calls + exchanges + rereads) * CALL_MS +
     rounds * nodes * (CALL_MS + nodes * RUMOUR_MS) +
     times(config.reapIntervalMs) * Math.min(keys, puts) * config.n * SCAN_MS +
-    puts * scenario.workload.valueBytes * passes * BYTE_MS;
+    puts * scenario.workload.valueBytes * BYTE_MS;
 }
 
 export function runMemory(scenario: Scenario): Memory {
