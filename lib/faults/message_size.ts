@@ -24,12 +24,18 @@ export function sizeOf(data: unknown): number {
   if (Array.isArray(data)) return sizeOfList(data, sizeOf);
   let [size, fields] = [0, 0];
   for (const name in data) {
-    const value = (data as Record<string, unknown>)[name];
+    const value = sentFormOf((data as Record<string, unknown>)[name]);
     if (value === undefined) continue;
     fields++;
     size += name.length + QUOTES + ":".length + sizeOfField(name, value);
   }
   return size + punctuationOf(fields);
+}
+
+/** A process hides what it attaches to a request behind a `toJSON`. */
+function sentFormOf(value: unknown): unknown {
+  const hasOwnForm = typeof value === "object" && value !== null && "toJSON" in value;
+  return hasOwnForm ? (value.toJSON as () => unknown)() : value;
 }
 
 /** Versions and clocks are most of the traffic. Their form is known, so only its parts are measured. */

@@ -182,7 +182,7 @@ Deno.test("the static site works below any path: a lesson, the time machine, a r
     await page.keyboard.press("Escape");
     await page.getByLabel("Requests", { exact: true }).fill("300000");
     await page.getByLabel("Runs of each point").fill("100");
-    await page.waitForSelector("text=/would take about \\d+ h/");
+    await page.waitForSelector("text=/would take about \\d+ min.* and .* [MG]iB/");
     await page.click("button:text-is('Run')");
     await page.click("button:text-is('Stop')");
     await page.waitForSelector("text=The run has stopped");
