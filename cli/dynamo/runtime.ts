@@ -5,13 +5,11 @@ import type { CommandName } from "./commands.ts";
 /** With V8's usual young generation, a simulation spends half of its time collecting garbage. */
 const SIMULATOR = ["--v8-flags=--max-semi-space-size=64"];
 /** A trace of a million rows can need more than the 4 GB at which V8 gives up. */
-const LONG_RUNS = [`${SIMULATOR},--max-old-space-size=12288`];
+const LARGE_HEAP = "--max-old-space-size=12288";
 /** A run keeps its history, so collecting the old generation while it is small frees little. */
-const ONE_RUN = [`${LONG_RUNS},--initial-old-space-size=256`];
+const ONE_RUN = [`${SIMULATOR},${LARGE_HEAP},--initial-old-space-size=256`];
 /** Each worker has a heap of its own, which V8 would let grow to four times what is alive. */
-const WORKERS = [
-  "--v8-flags=--max-semi-space-size=32,--max-old-space-size=12288,--heap-growing-percent=50",
-];
+const WORKERS = [`--v8-flags=--max-semi-space-size=32,${LARGE_HEAP},--heap-growing-percent=50`];
 
 const FLAGS: Partial<Record<CommandName, readonly string[]>> = {
   node: [NODE_V8_FLAGS],

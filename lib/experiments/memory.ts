@@ -3,7 +3,7 @@ import { formatBytes } from "../text/format.ts";
 
 /** What one worker needs for one run. */
 export interface Memory {
-  /** The likely peak, within a factor of two. */
+  /** The likely peak, usually within a factor of two. */
   readonly bytes: number;
   /** So much must be alive on the heap at once. */
   readonly leastBytes: number;

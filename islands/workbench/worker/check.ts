@@ -132,7 +132,7 @@ function whyNotLive({ capacity }: Scenario, definition: string): Mistake | null 
 
 function memoryHints({ bytes, cause }: Memory): Hint[] {
   if (bytes <= PAGE_BYTES) return [];
-  return [{ text: `A page may have too little memory for ${cause}. The command has more.` }];
+  return [{ text: `A page may have too little memory for ${cause}.` }];
 }
 
 function quorumHints({ points, plots, varied, scenario }: Definition): Hint[] {
