@@ -45,26 +45,28 @@ const PROXIES: Readonly<Record<string, Proxy>> = {
   },
 };
 
-/** Stands for three nodes. The first to get a write of the key `fatal` dies before it answers. */
-class DyingNodes implements AsyncDisposable {
-  /** How often that write has arrived. */
-  arrivals = 0;
-  private readonly listeners = [0, 1, 2].map(() => Deno.listen({ hostname: HOST, port: 0 }));
+/**
+ * Stands for a node that dies before it answers a request, if `diesOf` says so. Only its own connections
+ * break: a proxy whose health checks of all nodes fail has nowhere to repeat a write.
+ */
+class DyingNode implements AsyncDisposable {
+  private readonly listener = Deno.listen({ hostname: HOST, port: 0 });
+  readonly address = `${HOST}:${this.listener.addr.port}`;
   private readonly connections = new Set<Deno.Conn>();
   private readonly server = Deno.serve(
     { hostname: HOST, port: 0, onListen: () => {} },
     async (request) => {
       await request.arrayBuffer();
-      if (request.url.endsWith("/fatal") && ++this.arrivals === 1) this.breakConnections();
+      if (this.diesOf(request)) this.breakConnections();
       return new Response("ok");
     },
   );
-  private readonly accepting = this.listeners.map(async (listener) => {
-    for await (const outer of listener) void this.relay(outer).catch(() => {});
-  });
+  private readonly accepting = this.accept();
 
-  address(node: number): string {
-    return `${HOST}:${this.listeners[node]?.addr.port}`;
+  constructor(private readonly diesOf: (request: Request) => boolean) {}
+
+  private async accept(): Promise<void> {
+    for await (const outer of this.listener) void this.relay(outer).catch(() => {});
   }
 
   private async relay(outer: Deno.Conn): Promise<void> {
@@ -82,8 +84,8 @@ class DyingNodes implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    for (const listener of this.listeners) listener.close();
-    await Promise.all(this.accepting);
+    this.listener.close();
+    await this.accepting;
     this.breakConnections();
     await this.server.shutdown();
   }
@@ -96,12 +98,15 @@ async function arrivalsOf(
   write: RequestInit,
   isWarm: boolean,
 ): Promise<number> {
-  await using nodes = new DyingNodes();
+  let arrivals = 0;
+  const isFirstFatal = ({ url }: Request) => url.endsWith("/fatal") && ++arrivals === 1;
+  await using cluster = new AsyncDisposableStack();
+  const nodes = [0, 1, 2].map(() => cluster.use(new DyingNode(isFirstFatal)));
   await withDirectory(async (cwd) => {
     const { file, args } = PROXIES[name] ?? assert.fail(name);
     const [port] = freePorts(HOST, 1);
     const local = block.replace("8080", `${port}`)
-      .replaceAll(/10\.0\.0\.(\d):9101/g, (_, digit) => nodes.address(digit - 1));
+      .replaceAll(/10\.0\.0\.(\d):9101/g, (_, digit) => nodes[digit - 1].address);
     await Deno.writeTextFile(join(cwd, "config"), file(local));
     const env = { XDG_CONFIG_HOME: cwd, XDG_DATA_HOME: cwd };
     const proxy = runTask(name, { args: [...args], cwd, env });
@@ -122,7 +127,7 @@ async function arrivalsOf(
     // The proxy may pass the broken connection on.
     await send("fatal", write).catch(() => {});
   });
-  return nodes.arrivals;
+  return arrivals;
 }
 
 const PUT = { method: "PUT", body: "value" };
