@@ -14,6 +14,8 @@ export class SimulatedWork implements Tracer {
   private readonly traffic = { messages: NaN, bytes: NaN, repairBytes: NaN };
   /** The ids of the replies under way that answer a call of a repair. */
   private readonly repairReplies = new Set<number>();
+  /** Such replies once they have arrived. A fault may deliver the same event again, without its id. */
+  private readonly repairEvents = new WeakSet<Event>();
   /** The last message of the preload. With W below N, some arrive after the load has begun. */
   private lastOfPreload = 0;
   private dueUs = 0;
@@ -39,9 +41,9 @@ export class SimulatedWork implements Tracer {
   arrived(id: number, _at: number, event?: Event): void {
     // The copies that a fault makes have the id 0.
     if (event === undefined || (id > 0 && id <= this.lastOfPreload)) return;
-    const answersRepair = this.repairReplies.delete(id);
+    if (this.repairReplies.delete(id)) this.repairEvents.add(event);
     if (event.kind === "peer") this.count(sizeOf(event.request), servesRepair(event.request));
-    if (event.kind === "reply") this.count(id > 0 ? sizeOf(event.reply) : 0, answersRepair);
+    if (event.kind === "reply") this.count(sizeOf(event.reply), this.repairEvents.has(event));
   }
 
   /** Call it before each step. */

@@ -224,6 +224,21 @@ Deno.test("figures: a reply that has not arrived has no bytes yet", async () => 
   assert.ok(bytes > 20_000 && bytes <= 2 * 20_000, `${bytes}`);
 });
 
+Deno.test("figures: a reply that arrives twice has its bytes twice", async () => {
+  const trafficWith = async (probability) =>
+    (await ask({
+      nodes: 3,
+      config: { antiEntropyIntervalMs: 100 },
+      workload: { rate: 100, operations: 300, valueBytes: 3_000, preload: true, acts: { get: 1 } },
+      faults: [{ kind: "duplicate", probability, withinMs: 1, atMs: 50, forMs: 1e6 }],
+    })).rows[0];
+  const [once, twice] = [await trafficWith(0), await trafficWith(1)];
+  for (const name of ["messages", "bytes", "repairBytes"]) {
+    const ratio = twice[name] / once[name];
+    assert.ok(Math.abs(ratio - 2) < 0.05, `${name} ${ratio}`);
+  }
+});
+
 Deno.test("figures: a mean of few runs is marked if a run has nothing of it", async () => {
   const { rows: [row] } = await ask({ workload: PUTS, runs: 3 });
   assert.equal(row.repairBytesHigh, 0);
