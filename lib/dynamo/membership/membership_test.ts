@@ -313,6 +313,13 @@ Deno.test("membership: all parts of a range are joined together, and no part by 
   assert.deepEqual(joinableGroups(membership.ring), [[0, 1, 2]]);
 });
 
+Deno.test("membership: the first ring has nothing to join, and is not searched for it", () => {
+  const { ring } = new Membership(initialConfigOf(5, "random-tokens"), "n1");
+  assert.ok([...ring.ranges].every((range) => ring.isBoundary(ring.range(range).start)));
+  const watched = Object.create(ring, { isBoundary: { value: () => assert.fail("a search") } });
+  assert.deepEqual(joinableGroups(watched), []);
+});
+
 Deno.test("membership: joined ranges with different slots are numbered anew", () => {
   const membership = new Membership(initialConfigOf(5, "random-tokens"), "n1");
   const [range = 0] = Array.from({ length: membership.ring.rangeCount }, (_, i) => i);

@@ -32,6 +32,8 @@ type Group = readonly number[];
 export function joinableGroups(ring: Ring): readonly Group[] {
   // Partitions are never joined. There may be 65,536 of them, and this is asked at every look at the moves.
   if (ring.state.partitioning !== "random-tokens") return [];
+  // The first ring has a token between any two ranges. Each of a thousand simulated nodes would search it.
+  if (ring.state.segments === undefined) return [];
   const moving = new Set(ring.steps.map(({ range }) => range));
   const isFirst = (range: number) => ring.isBoundary(ring.range(range).start);
   const ranges = [...ring.ranges];
