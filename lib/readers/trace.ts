@@ -13,7 +13,7 @@ import { traceTimes } from "./trace_times.ts";
 import { VALUE_BYTES_MIN } from "../simulation/workload/workload_plan.ts";
 
 const ROWS_MAX = 1_000_000;
-/** A run keeps every value that it writes in memory. */
+/** A run with the checkers' record keeps every value that it writes in memory. */
 const WRITTEN_BYTES_MAX = 1e9;
 /** The header must be among this many lines. */
 const PROBED = 100;

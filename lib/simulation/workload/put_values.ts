@@ -27,19 +27,16 @@ export class PutValues {
 
   /** Makes the value of a put. */
   add(id: number, given: string | undefined): string {
-    if (given === undefined && this.padding !== "") {
-      const head = this.headOf(id);
-      this.byHead.set(head, id);
-      return head + this.padding;
-    }
+    // Deno keeps a long result of `btoa` outside the heap. A joined text would count against its limit.
     const value = given === undefined
-      ? this.headOf(id)
+      ? btoa(`w${id}`.padEnd(this.valueBytes, "."))
       : btoa(`w${id} ${given}`.slice(0, VALUE_BYTES_MAX));
-    this.byValue.set(value, id);
+    if (given === undefined && this.padding !== "") this.byHead.set(this.headOf(id), id);
+    else this.byValue.set(value, id);
     return value;
   }
 
-  /** Makes the value of a put again, if no script gave it. */
+  /** Makes the value of a put again, if no script gave it. It takes little memory until it is read. */
   paddedValueOf(id: number): string {
     return this.headOf(id) + this.padding;
   }
