@@ -11,15 +11,14 @@ const LONG_MS = 10_000;
 /** The lines to print for the points that are `left`. Throws `ParameterError` if one of them cannot fit. */
 export function outlookOf(prepared: Prepared, left: readonly number[], cores: number): string[] {
   if (prepared.definition === undefined || left.length === 0) return [];
-  const { memory: { bytes, cause }, limitBytes, workers, refusal } = roomFor(prepared, left, cores);
+  const { workers, bytes, warning, refusal } = roomFor(prepared, left, cores);
   if (refusal !== null) throw new ParameterError(refusal);
   const ms = estimateMs({ ...prepared, pointCount: left.length }, workers);
-  if (ms < LONG_MS && bytes < Math.min(LARGE_BYTES, limitBytes)) return [];
+  if (ms < LONG_MS && bytes < LARGE_BYTES && warning === null) return [];
   const where = prepared.engine === "live"
     ? "on real processes"
-    : `and ${formatBytes(workers * bytes)} of memory, on ${plural(workers, "core")}`;
-  const estimate = `estimate: about ${formatAbout(ms)} ${where}`;
-  if (bytes <= limitBytes) return [estimate];
-  const limit = formatBytes(limitBytes);
-  return [estimate, `warning: a run can have only ${limit}, which ${cause} may exhaust`];
+    : `and ${formatBytes(bytes)} of memory, on ${plural(workers, "core")}`;
+  const about = prepared.experiment.runs?.mayEndSooner() ? "up to about" : "about";
+  const estimate = `estimate: ${about} ${formatAbout(ms)} ${where}`;
+  return warning === null ? [estimate] : [estimate, `warning: ${warning}`];
 }

@@ -1,5 +1,8 @@
 import assert from "node:assert/strict";
 import { preparePlan } from "../../lib/experiments/prepare.ts";
+import { whyTooLarge } from "../../lib/experiments/memory.ts";
+import { runMemory } from "../../lib/experiments/questions/run_cost.ts";
+import { parseScenario } from "../../lib/simulation/scenario/scenario.ts";
 import { outlookOf } from "./outlook.ts";
 
 function told(fields, engine = "simulated") {
@@ -15,8 +18,28 @@ Deno.test("outlook: only a large question tells its time and memory", () => {
   assert.match(told(long, "live"), /^estimate: about .* on real processes$/);
 });
 
-Deno.test("outlook: what is only likely to exhaust the heap gets a warning, and one core", () => {
+Deno.test("outlook: what is only likely to exhaust the memory gets a warning, and one core", () => {
   const workload = { operations: 10_000_000, keys: 1_000_000, valueBytes: 1_000_000 };
-  assert.match(told({ workload, runs: 2 }), /on 1 core\nwarning: .* values of 977 KiB may exhaust/);
-  assert.throws(() => told({ workload: { ...workload, preload: true } }), /needs at least/);
+  assert.match(told({ workload, runs: 2 }), /on 1 core\nwarning: a run may crash/);
+});
+
+Deno.test("outlook: a refusal names the cause of its lower bound", () => {
+  const workload = { operations: 1_000_000, keys: 1_000_000, valueBytes: 1_000_000 };
+  const gossip = { nodes: 10_000, config: { gossipIntervalMs: 1_000 } };
+  assert.throws(() => told({ ...gossip, workload }), /at least 13.0 GiB .*: use fewer nodes$/);
+  if (Deno.build.os !== "linux") return;
+  assert.throws(() => told({ workload: { ...workload, preload: true } }), /: use smaller values$/);
+});
+
+Deno.test("outlook: long values may exceed the heap, and all workers count for a large question", () => {
+  const values = { preload: true, operations: 10, valueBytes: 1_000_000 };
+  assert.match(told({ workload: { ...values, keys: 300 }, runs: 2 }), /1.4 GiB/);
+  const memory = [runMemory(parseScenario({ workload: { ...values, keys: 4_000 } }))];
+  assert.equal(whyTooLarge(memory, { heapBytes: 1e9, totalBytes: 8e9 }), null);
+});
+
+Deno.test("outlook: a healing that may never end gives an upper limit", () => {
+  const config = { gossipIntervalMs: 1_000, sloppy: true };
+  const faults = [{ kind: "crash", node: "n1", atMs: 0, downMs: 500 }];
+  assert.match(told({ nodes: 500, config, faults }), /^estimate: up to about 5 min/);
 });

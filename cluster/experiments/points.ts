@@ -1,6 +1,6 @@
 /** Computes the points of a run: on workers, or on clusters of real processes. */
 import { getHeapStatistics } from "node:v8";
-import { largest, type Memory, whyTooLarge, workersThatFit } from "../../lib/experiments/memory.ts";
+import { peakBytes, whyAtRisk, whyTooLarge, workersThatFit } from "../../lib/experiments/memory.ts";
 import type { Prepared, Row } from "../../lib/experiments/experiment.ts";
 import {
   PointFailure,
@@ -25,25 +25,33 @@ interface PointsOptions extends Omit<RunOptions, "seed"> {
 
 /** How some points fit into this machine. */
 interface Room {
-  readonly memory: Memory;
-  /** The most that one run can have. */
-  readonly limitBytes: number;
   readonly workers: number;
+  /** What they are likely to need together. */
+  readonly bytes: number;
+  readonly warning: string | null;
   /** Null unless a run is certain to fail. */
   readonly refusal: string | null;
 }
 
 export function roomFor(prepared: Prepared, points: readonly number[], cores: number): Room {
   const { engine, experiment: { runs }, runCount } = prepared;
-  const memory = engine === "simulated" && runs !== undefined ? runs.memory(points) : largest([]);
+  const memory = engine === "simulated" && runs !== undefined ? runs.memory(points) : [];
   // Each worker has a heap of the same size as this thread's.
-  const [heapBytes, machineBytes] = [getHeapStatistics().heap_size_limit, memoryOfProcess()];
+  const [heapBytes, totalBytes] = [getHeapStatistics().heap_size_limit, memoryOfProcess()];
+  const workers = workersThatFit(memory, Math.min(cores, points.length * runCount), totalBytes);
+  const utmostBytes = Math.max(heapBytes, withSwap(totalBytes));
   return {
-    memory,
-    limitBytes: Math.min(heapBytes, machineBytes),
-    workers: workersThatFit(memory, Math.min(cores, points.length * runCount), machineBytes),
-    refusal: whyTooLarge(memory, heapBytes),
+    workers,
+    bytes: workers * peakBytes(memory),
+    warning: whyAtRisk(memory, { heapBytes, totalBytes }),
+    refusal: whyTooLarge(memory, { heapBytes, totalBytes: utmostBytes }),
   };
+}
+
+/** Only Linux has a fixed swap space. Other systems add to theirs as they need it. */
+function withSwap(bytes: number): number {
+  const isKnown = bytes < Infinity && Deno.build.os === "linux";
+  return isKnown ? bytes + Deno.systemMemoryInfo().swapTotal : Infinity;
 }
 
 /**

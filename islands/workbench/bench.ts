@@ -137,8 +137,8 @@ export class Bench {
     if (checked === null || this.running.value || this.simulated.value || this.isUnchecked.value) {
       return;
     }
-    const { estimateMs, memory } = checked;
-    if (estimateMs.simulated > UNASKED_MS_MAX.simulated || memory.bytes > LARGE_BYTES) return;
+    const { estimateMs, bytes } = checked;
+    if (estimateMs.simulated > UNASKED_MS_MAX.simulated || bytes > LARGE_BYTES) return;
     await this.measure(new Simulation(checked, this.machinery.newWorker));
   }
 

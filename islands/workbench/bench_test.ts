@@ -163,5 +163,10 @@ Deno.test("runs share the cores, but a quick question that needs much memory wai
   const { workers, estimateMs, hints } = bench.checked.value;
   assert.ok(estimateMs.simulated < 30_000);
   assert.deepEqual([workers, bench.main.value], [1, undefined]);
-  assert.match(hints[0].text, /too little memory for values of 977 KiB/);
+  assert.match(hints[0].text, /may crash, .* values of 1,000,000 bytes/);
+  await editor.edit((question) => ({
+    ...question,
+    workload: { ...workload, keys: 200, operations: 10 },
+  }));
+  assert.deepEqual([bench.checked.value.workers, bench.main.value], [2, undefined]);
 });

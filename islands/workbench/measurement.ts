@@ -55,8 +55,10 @@ export class Simulation extends Measurement<readonly PointResult[]> {
     const { of, of: { plan, workers }, engine, newWorker, data } = this;
     // Only Chromium tells its limit. Its objects can be half as large as those of Deno.
     const { memory: heap } = performance as { memory?: { jsHeapSizeLimit: number } };
-    const memory = { ...of.memory, leastBytes: of.memory.leastBytes / 2 };
-    const failure = whyTooLarge(memory, heap?.jsHeapSizeLimit ?? Infinity);
+    const memory = of.memory
+      .map((parts) => parts.map((part) => ({ ...part, leastBytes: part.leastBytes / 2 })));
+    const heapBytes = heap?.jsHeapSizeLimit ?? Infinity;
+    const failure = whyTooLarge(memory, { heapBytes, totalBytes: Infinity });
     if (failure !== null) return this.tell({ state: "failed", failure });
     try {
       await runOnWorkers(of, { ...plan, engine }, {

@@ -161,7 +161,9 @@ export interface PointContext {
 /** The runs of each point of a question, which workers can make side by side. */
 interface Runs {
   readonly count: number;
-  /** What the largest simulated run of these points needs. */
+  /** Whether the estimate counts a long healing that a run may not need. */
+  mayEndSooner(): boolean;
+  /** What the simulated runs of these points need. */
   memory(points: readonly number[]): Memory;
   /** Gives plain data. A later run may ask for the data of the point's `first` one. */
   measure(

@@ -78,13 +78,14 @@ function Status({ editor, editor: { bench } }: Props): JSX.Element | null {
     );
   }
   if (running) return running.answers(checked) ? null : <>An earlier question is still running</>;
-  const { pointCount, estimateMs, memory, workers, plan: { engine } } = checked;
+  const { pointCount, estimateMs, mayEndSooner, bytes, plan: { engine } } = checked;
   const points = plural(pointCount, "point");
   if (main === undefined) {
-    const space = engine === "live" ? "" : ` and ${formatBytes(workers * memory.bytes)}`;
+    const space = engine === "live" ? "" : ` and ${formatBytes(bytes)}`;
+    const about = mayEndSooner ? "up to about" : "about";
     return (
       <strong>
-        Not run yet: {points} would take about {formatAbout(estimateMs[engine])}
+        Not run yet: {points} would take {about} {formatAbout(estimateMs[engine])}
         {space}.
       </strong>
     );

@@ -12,7 +12,12 @@ import {
 import { splitSeed } from "../../../lib/experiments/questions/plan_file.ts";
 import { plottedFigures } from "../../../lib/experiments/questions/summary.ts";
 import { estimateMs } from "../../../lib/experiments/estimate.ts";
-import { type Memory, workersThatFit } from "../../../lib/experiments/memory.ts";
+import {
+  type Memory,
+  peakBytes,
+  whyAtRisk,
+  workersThatFit,
+} from "../../../lib/experiments/memory.ts";
 import { ParameterError } from "../../../lib/config/parameters.ts";
 import type { RunPlan } from "../../../lib/experiments/run_plan.ts";
 import { ScenarioError } from "../../../lib/config/fields.ts";
@@ -48,8 +53,10 @@ export interface Checked {
   readonly runCount: number;
   readonly workers: number;
   readonly estimateMs: Readonly<Record<Engine, number>>;
-  /** What each worker needs to simulate it. */
+  readonly mayEndSooner: boolean;
   readonly memory: Memory;
+  /** What all workers together are likely to need. */
+  readonly bytes: number;
   /** The scenario of the first point, for the defaults of the controls. */
   readonly usual: Scenario;
   readonly zones: readonly string[];
@@ -93,7 +100,9 @@ export function check(question: Question): Checked | Mistake {
       runCount: definition.runs,
       workers,
       estimateMs: { simulated: timeOn("simulated"), live: timeOn("live") },
+      mayEndSooner: own.runs?.mayEndSooner() ?? false,
       memory,
+      bytes: workers * peakBytes(memory),
       usual,
       zones: zoneNames(usual.network.zones ?? {}),
       hints: [
@@ -130,9 +139,9 @@ function whyNotLive({ capacity }: Scenario, definition: string): Mistake | null 
   };
 }
 
-function memoryHints({ bytes, cause }: Memory): Hint[] {
-  if (bytes <= PAGE_BYTES) return [];
-  return [{ text: `A page may have too little memory for ${cause}.` }];
+function memoryHints(memory: Memory): Hint[] {
+  const risk = whyAtRisk(memory, { heapBytes: PAGE_BYTES, totalBytes: PAGE_BYTES });
+  return risk === null ? [] : [{ text: `In a page, ${risk}.` }];
 }
 
 function quorumHints({ points, plots, varied, scenario }: Definition): Hint[] {

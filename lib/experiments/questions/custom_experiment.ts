@@ -13,7 +13,7 @@ import { type Concern, concernsOfFigure } from "../figures/concerns.ts";
 import { FIGURE_NAMES, FIGURES } from "../figures/figures.ts";
 import { MeasuredRun } from "../figures/measured_run.ts";
 import { runWarnings } from "../figures/run_warnings.ts";
-import { largest, type Memory } from "../memory.ts";
+import type { Memory } from "../memory.ts";
 import { TOO_FEW, WHY_EMPTY } from "../report/estimates.ts";
 import { checkOf } from "./bounds.ts";
 import { type Definition, definitionWarnings, readDefinition } from "./definition.ts";
@@ -21,7 +21,7 @@ import { PointTables } from "./point_tables.ts";
 import { overTime, type RunTables, tablesOf } from "./run_tables.ts";
 import { OPERATION, placeOf, type Point, type Value } from "./varied.ts";
 import { answerSentence, plottedFigures, summaryTable } from "./summary.ts";
-import { runMemory, runTimeMs } from "./run_cost.ts";
+import { mayNeverHeal, runMemory, runTimeMs } from "./run_cost.ts";
 
 const COLUMNS: Experiment["columns"] = {
   [OPERATION]: "get, put or delete",
@@ -63,6 +63,7 @@ export function customExperiment(input: unknown): Experiment {
     points: () => points,
     runs: {
       count: runs,
+      mayEndSooner: () => points.some((point) => mayNeverHeal(definition.scenario(point, 1))),
       memory: (indexes) => memoryOf(definition, indexes.map((index) => points[index] as Point)),
       measure: (index, run, context, first) =>
         measure(definition, points[index] as Point, run, context, first as FirstRun),
@@ -95,7 +96,7 @@ export function customExperiment(input: unknown): Experiment {
 }
 
 export function memoryOf({ scenario }: Definition, points: readonly Point[]): Memory {
-  return largest(points.map((point) => runMemory(scenario(point, 1))));
+  return points.map((point) => runMemory(scenario(point, 1)));
 }
 
 type FirstRun = () => Promise<RunTables>;

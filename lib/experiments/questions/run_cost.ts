@@ -2,6 +2,8 @@
  * What a run of a scenario costs. The time is right within a factor of a few: it tells seconds from hours.
  * The constants are from `tools/bench/questions.ts`.
  */
+import { isMembershipFault } from "../../faults/faults.ts";
+import { defaultsOf } from "../../random/keys.ts";
 import { type Distribution, parseDistribution, parseLegs } from "../../random/latency.ts";
 import type { Scenario } from "../../simulation/scenario/scenario.ts";
 import { PRELOADS_AT_ONCE } from "../../simulation/workload/clients.ts";
@@ -10,10 +12,10 @@ import {
   ACTS_WITH_VALUE,
   type MixedWorkload,
 } from "../../simulation/workload/workload_plan.ts";
-import { formatBytes, plural } from "../../text/format.ts";
+import { plural } from "../../text/format.ts";
 import { needsRecord } from "../engines/scenario_outcome.ts";
 import type { Engine } from "../experiment.ts";
-import type { Memory } from "../memory.ts";
+import type { MemoryPart } from "../memory.ts";
 import { columnsOf, operationsIn, type Trace } from "../../simulation/workload/trace.ts";
 import { healsItself } from "../../simulation/unfinished.ts";
 
@@ -24,16 +26,18 @@ const RUMOUR_MS = 0.002;
 const START_MS = 1;
 const SCAN_MS = 0.0015;
 const BYTE_MS = 3e-6;
+/** Every node builds its own ring anew after a change of members: the time for each pair of nodes. */
+const CHANGE_MS = 0.05;
 /** For real processes: a call, the start of one, and the comparison of one copy of a key. */
 const LIVE = { callMs: 0.6, startMs: 300, copyMs: 0.7 };
 
 /** Peak memory, with the garbage that is not yet collected. A *pair* is what one node keeps of another. */
 const BYTES = {
-  worker: 250e6,
   node: 60e3,
   pair: 12,
   watchedPair: 200,
   heardPair: 600,
+  changedPair: 1_500,
   heartbeat: 15,
   copy: 800,
   operation: 400,
@@ -42,16 +46,15 @@ const BYTES = {
 };
 /** Less than what V8 keeps alive for each. A value is base64, and its replicas share one string. */
 const LEAST_BYTES = { pair: 8, watchedPair: 140, copy: 100, valueByte: 4 / 3 };
+/** Deno keeps longer values outside the heap. */
+const HEAP_VALUE_BYTES_MAX = 6_000;
 
 export function runTimeMs(scenario: Scenario, engine: Engine): number {
   const { nodes: { length: nodes }, config, faults } = scenario;
   const { operations, puts, keys, lastsMs } = loadOf(scenario);
   const calls = operations * (config.n + 1);
-  // Replicas that nothing repairs are compared again and again, up to the scenario's limit.
-  const heals = (config.readRepair || healsItself(scenario)) &&
-    (!config.sloppy || config.hintedHandoff);
   const roundMs = 3 * config.timeoutMs;
-  const healingMs = faults.length === 0 ? 0 : heals ? roundMs : scenario.convergeWithinMs;
+  const healingMs = healingMsOf(scenario, engine);
   if (engine === "live") {
     return nodes * LIVE.startMs + Math.max(lastsMs, calls * LIVE.callMs) + healingMs +
       keys * config.n * LIVE.copyMs;
@@ -65,36 +68,65 @@ export function runTimeMs(scenario: Scenario, engine: Engine): number {
   const rereads = healsItself(scenario) ? 0 : keys * healingMs / roundMs;
   return (nodes + restarts) * START_MS + (calls + exchanges + rereads) * CALL_MS +
     rounds * nodes * (CALL_MS + nodes * RUMOUR_MS) +
+    faults.filter(isMembershipFault).length * nodes ** 2 * CHANGE_MS +
     times(config.reapIntervalMs) * Math.min(keys, puts) * config.n * SCAN_MS +
     puts * scenario.workload.valueBytes * BYTE_MS;
 }
 
-export function runMemory(scenario: Scenario): Memory {
+/** Replicas that nothing repairs are compared up to the scenario's limit, if a fault has left any unequal. */
+export function mayNeverHeal(scenario: Scenario): boolean {
+  const { faults, config: { readRepair, sloppy, hintedHandoff } } = scenario;
+  const heals = (readRepair || healsItself(scenario)) && (!sloppy || hintedHandoff);
+  return faults.length > 0 && !heals;
+}
+
+/** How long a run goes on after its load, in the cluster's own time. */
+function healingMsOf(scenario: Scenario, engine: Engine): number {
+  const { faults, config: { mode, timeoutMs }, convergeWithinMs } = scenario;
+  if (mayNeverHeal(scenario)) return convergeWithinMs;
+  if (engine === "live") return faults.length > 0 ? 3 * timeoutMs : 0;
+  return faults.length > 0 || mode !== "dvv" ? 6 * timeoutMs : 0;
+}
+
+export function runMemory(scenario: Scenario): MemoryPart[] {
   const { nodes: { length: nodes }, config, workload: { valueBytes } } = scenario;
   const { operations, puts, keys, lastsMs } = loadOf(scenario);
   const [gossips, isRecorded] = [config.gossipIntervalMs > 0, needsRecord(scenario)];
   const [owners, records] = [Math.min(config.n, nodes), Math.min(keys, puts)];
-  // A run that may have lost writes heals to its end, which takes six timeouts or more.
-  const heals = scenario.faults.length > 0 || config.mode !== "dvv";
-  const rounds = gossipRoundsIn(lastsMs + (heals ? 6 * config.timeoutMs : 0), scenario);
+  const rounds = gossipRoundsIn(lastsMs + healingMsOf(scenario, "simulated"), scenario);
   // The number of nodes that one has heard of triples with each round.
   const heard = Math.min(1, 3 ** rounds / nodes) * BYTES.heardPair +
     Math.min(rounds, config.phiWindow) * BYTES.heartbeat;
-  const pair = BYTES.pair + (gossips ? BYTES.watchedPair + heard : 0);
+  const pair = BYTES.pair + (gossips ? BYTES.watchedPair + heard : 0) +
+    (scenario.faults.some(isMembershipFault) ? BYTES.changedPair : 0);
   // The record keeps every value. A disk keeps a few siblings of a key that is written often.
   const values = isRecorded ? puts : Math.min(puts, 2 * keys);
-  const parts: [cause: string, bytes: number][] = [
-    [plural(nodes, gossips ? "gossiping node" : "node"), nodes * (BYTES.node + nodes * pair)],
-    [plural(Math.round(records), "key"), records * owners * BYTES.copy],
-    [`values of ${formatBytes(valueBytes)}`, values * valueBytes * BYTES.valueByte],
-    ["the operations", operations * (isRecorded ? BYTES.recordedOperation : BYTES.operation)],
-  ];
-  return {
-    bytes: parts.reduce((sum, [, bytes]) => sum + bytes, BYTES.worker),
-    cause: parts.reduce((most, part) => part[1] > most[1] ? part : most)[0],
-    leastBytes: nodes * (nodes - 1) * (gossips ? LEAST_BYTES.watchedPair : LEAST_BYTES.pair) +
-      surelyPreloaded(scenario) * (LEAST_BYTES.copy + valueBytes * LEAST_BYTES.valueByte),
-  };
+  const preloaded = surelyPreloaded(scenario);
+  return [{
+    cause: plural(nodes, gossips ? "gossiping node" : "node"),
+    remedy: "use fewer nodes",
+    bytes: nodes * (BYTES.node + nodes * pair),
+    leastBytes: nodes * (nodes - 1) * (gossips ? LEAST_BYTES.watchedPair : LEAST_BYTES.pair),
+    isOnHeap: true,
+  }, {
+    cause: plural(Math.round(records), "key"),
+    remedy: "use fewer keys",
+    bytes: records * owners * BYTES.copy,
+    leastBytes: preloaded * LEAST_BYTES.copy,
+    isOnHeap: true,
+  }, {
+    cause: `values of ${plural(valueBytes, "byte")}`,
+    remedy: "use smaller values",
+    bytes: values * valueBytes * BYTES.valueByte,
+    leastBytes: preloaded * valueBytes * LEAST_BYTES.valueByte,
+    isOnHeap: valueBytes <= HEAP_VALUE_BYTES_MAX,
+  }, {
+    cause: "the operations",
+    remedy: "use more runs of fewer operations",
+    bytes: operations * (isRecorded ? BYTES.recordedOperation : BYTES.operation),
+    leastBytes: 0,
+    isOnHeap: true,
+  }];
 }
 
 /**
@@ -150,9 +182,19 @@ function loadOf(scenario: Scenario): Load {
   return {
     operations: preloaded + drawn,
     puts: preloaded + puts,
-    keys: Math.min(keysOf(workload) + inserts * puts, preloaded + drawn),
+    keys: Math.min(keysOf(workload), preloaded + distinctIn(drawn, workload)) + inserts * puts,
     lastsMs: lasting(Math.max(startMs, preloadMs) + busyMs),
   };
+}
+
+/** Roughly how many different keys so many draws give, if there is no lack of keys. */
+function distinctIn(draws: number, workload: MixedWorkload): number {
+  const { pattern, keys, trace } = workload;
+  if (pattern === undefined || pattern === "uniform" || trace !== undefined) return draws;
+  const { skew = 0, hotKeys = 0, hotShare = 0 } = { ...defaultsOf(pattern, keys), ...workload };
+  if (pattern === "hot-set") return Math.min(draws, hotKeys + (1 - hotShare) * draws);
+  // Heaps' law.
+  return Math.min(draws, 2 * draws ** (1 / Math.max(1, skew)));
 }
 
 function keysOf({ trace, keys }: MixedWorkload): number {
