@@ -311,13 +311,8 @@ Deno.test("membership: all parts of a range are joined together, and no part by 
   ));
   membership.merge({ members: [], tokens: [], registers });
   assert.deepEqual(joinableGroups(membership.ring), [[0, 1, 2]]);
-});
-
-Deno.test("membership: the first ring has nothing to join, and is not searched for it", () => {
-  const { ring } = new Membership(initialConfigOf(5, "random-tokens"), "n1");
-  assert.ok([...ring.ranges].every((range) => ring.isBoundary(ring.range(range).start)));
-  const watched = Object.create(ring, { isBoundary: { value: () => assert.fail("a search") } });
-  assert.deepEqual(joinableGroups(watched), []);
+  membership.ring.isBoundary = () => assert.fail("a ring is searched only once");
+  assert.deepEqual(joinableGroups(membership.ring), [[0, 1, 2]]);
 });
 
 Deno.test("membership: joined ranges with different slots are numbered anew", () => {

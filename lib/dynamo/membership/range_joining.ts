@@ -28,12 +28,18 @@ import { STRIDE_MAX } from "./epochs.ts";
 /** Ranges next to each other, without a token between them, all with their planned owners. */
 type Group = readonly number[];
 
-/** The groups of ranges that can be joined. */
+/** A ring never changes, and its groups are asked for at every look at the moves. */
+const groupsByRing = new WeakMap<Ring, readonly Group[]>();
+
+/** The groups of ranges that can be joined. Partitions are never joined. */
 export function joinableGroups(ring: Ring): readonly Group[] {
-  // Partitions are never joined. There may be 65,536 of them, and this is asked at every look at the moves.
   if (ring.state.partitioning !== "random-tokens") return [];
-  // The first ring has a token between any two ranges. Each of a thousand simulated nodes would search it.
-  if (ring.state.segments === undefined) return [];
+  const groups = groupsByRing.get(ring) ?? findGroups(ring);
+  groupsByRing.set(ring, groups);
+  return groups;
+}
+
+function findGroups(ring: Ring): Group[] {
   const moving = new Set(ring.steps.map(({ range }) => range));
   const isFirst = (range: number) => ring.isBoundary(ring.range(range).start);
   const ranges = [...ring.ranges];
