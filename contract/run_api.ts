@@ -59,6 +59,10 @@ export interface RunOutlook {
   readonly points: number;
   /** Roughly, on this machine. */
   readonly estimateMs: number;
+  /** Of a simulated question: the memory of all its workers, roughly. */
+  readonly estimateBytes?: number;
+  /** Why that may be too much. */
+  readonly warning?: string;
   readonly command: string;
 }
 

@@ -1,5 +1,5 @@
 /** Tells what a large question will cost, before it begins. */
-import { roomFor } from "../../cluster/experiments/points.ts";
+import { roomFor } from "../../cluster/experiments/room.ts";
 import { ParameterError } from "../../lib/config/parameters.ts";
 import { estimateMs } from "../../lib/experiments/estimate.ts";
 import type { Prepared } from "../../lib/experiments/experiment.ts";
@@ -18,7 +18,7 @@ export function outlookOf(prepared: Prepared, left: readonly number[], cores: nu
   const where = prepared.engine === "live"
     ? "on real processes"
     : `and ${formatBytes(bytes)} of memory, on ${plural(workers, "core")}`;
-  const about = prepared.experiment.runs?.mayEndSooner() ? "up to about" : "about";
+  const about = prepared.experiment.runs?.mayEndSooner(prepared.engine) ? "up to about" : "about";
   const estimate = `estimate: ${about} ${formatAbout(ms)} ${where}`;
   return warning === null ? [estimate] : [estimate, `warning: ${warning}`];
 }

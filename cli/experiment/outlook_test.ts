@@ -34,12 +34,19 @@ Deno.test("outlook: a refusal names the cause of its lower bound", () => {
 Deno.test("outlook: long values may exceed the heap, and all workers count for a large question", () => {
   const values = { preload: true, operations: 10, valueBytes: 1_000_000 };
   assert.match(told({ workload: { ...values, keys: 300 }, runs: 2 }), /1.4 GiB/);
-  const memory = [runMemory(parseScenario({ workload: { ...values, keys: 4_000 } }))];
-  assert.equal(whyTooLarge(memory, { heapBytes: 1e9, totalBytes: 8e9 }), null);
+  const refusalAt = (valueBytes) => {
+    const parts = runMemory(parseScenario({ workload: { ...values, keys: 200_000, valueBytes } }));
+    return whyTooLarge([parts], { heapBytes: 1e9, totalBytes: 8e9 });
+  };
+  assert.match(refusalAt(6_144), /the heap has only/);
+  assert.equal(refusalAt(6_145), null);
 });
 
-Deno.test("outlook: a healing that may never end gives an upper limit", () => {
+Deno.test("outlook: a healing that a run may not need gives an upper limit", () => {
   const config = { gossipIntervalMs: 1_000, sloppy: true };
   const faults = [{ kind: "crash", node: "n1", atMs: 0, downMs: 500 }];
   assert.match(told({ nodes: 500, config, faults }), /^estimate: up to about 5 min/);
+  const strict = { nodes: 1_000, config: { gossipIntervalMs: 1_000 }, faults };
+  assert.match(told(strict), /^estimate: up to about/);
+  assert.match(told({ ...strict, workload: { rate: 10 } }), /^estimate: about/);
 });

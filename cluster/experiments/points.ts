@@ -1,6 +1,4 @@
 /** Computes the points of a run: on workers, or on clusters of real processes. */
-import { getHeapStatistics } from "node:v8";
-import { peakBytes, whyAtRisk, whyTooLarge, workersThatFit } from "../../lib/experiments/memory.ts";
 import type { Prepared, Row } from "../../lib/experiments/experiment.ts";
 import {
   PointFailure,
@@ -14,44 +12,13 @@ import type { RunPlan } from "../../lib/experiments/run_plan.ts";
 import { runOnWorkers } from "../../lib/experiments/workers.ts";
 import { clusterLauncher } from "./experiment_clusters.ts";
 import { childUrl } from "../../nodes/system/installation.ts";
-import { memoryOfProcess } from "../../nodes/system/memory_budget.ts";
+import { roomFor } from "./room.ts";
 import { scenarioRunner } from "./live_scenarios.ts";
 import type { Lag } from "../../lib/experiments/figures/lag.ts";
 
 interface PointsOptions extends Omit<RunOptions, "seed"> {
   /** Cores to use. */
   readonly workers: number;
-}
-
-/** How some points fit into this machine. */
-interface Room {
-  readonly workers: number;
-  /** What they are likely to need together. */
-  readonly bytes: number;
-  readonly warning: string | null;
-  /** Null unless a run is certain to fail. */
-  readonly refusal: string | null;
-}
-
-export function roomFor(prepared: Prepared, points: readonly number[], cores: number): Room {
-  const { engine, experiment: { runs }, runCount } = prepared;
-  const memory = engine === "simulated" && runs !== undefined ? runs.memory(points) : [];
-  // Each worker has a heap of the same size as this thread's.
-  const [heapBytes, totalBytes] = [getHeapStatistics().heap_size_limit, memoryOfProcess()];
-  const workers = workersThatFit(memory, Math.min(cores, points.length * runCount), totalBytes);
-  const utmostBytes = Math.max(heapBytes, withSwap(totalBytes));
-  return {
-    workers,
-    bytes: workers * peakBytes(memory),
-    warning: whyAtRisk(memory, { heapBytes, totalBytes }),
-    refusal: whyTooLarge(memory, { heapBytes, totalBytes: utmostBytes }),
-  };
-}
-
-/** Only Linux has a fixed swap space. Other systems add to theirs as they need it. */
-function withSwap(bytes: number): number {
-  const isKnown = bytes < Infinity && Deno.build.os === "linux";
-  return isKnown ? bytes + Deno.systemMemoryInfo().swapTotal : Infinity;
 }
 
 /**

@@ -2,7 +2,7 @@
 import { batch, computed, effect, signal } from "@preact/signals";
 import type { Remote } from "comlink";
 import type { RunView } from "../../contract/run_api.ts";
-import { LARGE_BYTES } from "../../lib/experiments/memory.ts";
+import { LARGE_BYTES, type Memory, whyTooLarge } from "../../lib/experiments/memory.ts";
 import type { RunsApi } from "../experiments/runs_api.ts";
 import { LiveRun, type Measurement, Simulation } from "./measurement.ts";
 import type { Question } from "./question.ts";
@@ -70,6 +70,8 @@ export class Bench {
         message: "this site has no real processes. Choose “Simulated”",
       });
     }
+    const excess = checked.plan.engine === "simulated" ? whyTooLargeForPage(checked.memory) : null;
+    if (excess !== null) return this.refuse({ path: "", message: excess });
     batch(() => {
       this.isUnchecked.value = false;
       this.mistake.value = null;
@@ -171,4 +173,15 @@ export class Bench {
       this.refuse({ path: "plots", message: `the result cannot be drawn: ${error.message}` })
     );
   }
+}
+
+/** Only Chromium tells its limit, and not to workers. Its objects can be half as large as those of Deno. */
+function whyTooLargeForPage(memory: Memory): string | null {
+  const { memory: heap } = performance as { memory?: { jsHeapSizeLimit: number } };
+  const halved = memory
+    .map((parts) => parts.map((part) => ({ ...part, leastBytes: part.leastBytes / 2 })));
+  return whyTooLarge(halved, {
+    heapBytes: heap?.jsHeapSizeLimit ?? Infinity,
+    totalBytes: Infinity,
+  });
 }

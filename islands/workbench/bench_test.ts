@@ -170,3 +170,13 @@ Deno.test("runs share the cores, but a quick question that needs much memory wai
   }));
   assert.deepEqual([bench.checked.value.workers, bench.main.value], [2, undefined]);
 });
+
+Deno.test("a question that cannot fit into the page is refused without a click", async () => {
+  const { bench, editor } = await opened({ question: "q", workload: { operations: 20 } });
+  using browser = new DisposableStack();
+  performance.memory = { jsHeapSizeLimit: 2 ** 32 };
+  browser.defer(() => delete performance.memory);
+  const config = { gossipIntervalMs: 1_000 };
+  await editor.edit((question) => ({ ...question, nodes: 10_000, config }));
+  assert.match(bench.mistake.value.message, /needs at least .*: use fewer nodes/);
+});

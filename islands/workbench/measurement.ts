@@ -2,7 +2,6 @@
 import { signal } from "@preact/signals";
 import type { Problem } from "../../contract/api.ts";
 import type { RunShare, RunState, RunView } from "../../contract/run_api.ts";
-import { whyTooLarge } from "../../lib/experiments/memory.ts";
 import type { PointResult, Result } from "../../lib/experiments/report/result.ts";
 import { PointFailure } from "../../lib/experiments/runner.ts";
 import { runOnWorkers } from "../../lib/experiments/workers.ts";
@@ -53,13 +52,6 @@ export class Simulation extends Measurement<readonly PointResult[]> {
 
   async run(): Promise<void> {
     const { of, of: { plan, workers }, engine, newWorker, data } = this;
-    // Only Chromium tells its limit. Its objects can be half as large as those of Deno.
-    const { memory: heap } = performance as { memory?: { jsHeapSizeLimit: number } };
-    const memory = of.memory
-      .map((parts) => parts.map((part) => ({ ...part, leastBytes: part.leastBytes / 2 })));
-    const heapBytes = heap?.jsHeapSizeLimit ?? Infinity;
-    const failure = whyTooLarge(memory, { heapBytes, totalBytes: Infinity });
-    if (failure !== null) return this.tell({ state: "failed", failure });
     try {
       await runOnWorkers(of, { ...plan, engine }, {
         seed: plan.seed,

@@ -162,7 +162,7 @@ export interface PointContext {
 interface Runs {
   readonly count: number;
   /** Whether the estimate counts a long healing that a run may not need. */
-  mayEndSooner(): boolean;
+  mayEndSooner(engine: Engine): boolean;
   /** What the simulated runs of these points need. */
   memory(points: readonly number[]): Memory;
   /** Gives plain data. A later run may ask for the data of the point's `first` one. */

@@ -17,7 +17,7 @@ export interface MemoryPart {
 export type Memory = readonly (readonly MemoryPart[])[];
 
 /** The most that one run can have on its heap, and in all. */
-export interface MemoryLimits {
+interface MemoryLimits {
   readonly heapBytes: number;
   readonly totalBytes: number;
 }
@@ -48,7 +48,7 @@ export function whyTooLarge(memory: Memory, limits: MemoryLimits): string | null
 /** Null unless a run is likely to exceed a limit. */
 export function whyAtRisk(memory: Memory, limits: MemoryLimits): string | null {
   const excess = excessOf(memory, "bytes", limits);
-  return excess && `a run may crash, as it needs about ${excess}`;
+  return excess && `a run may crash, as it could need about ${excess}`;
 }
 
 function excessOf(memory: Memory, measure: Measure, limits: MemoryLimits): string | null {

@@ -96,6 +96,10 @@ export const Run = z.object({
 export const Outlook = z.object({
   points: z.number().openapi({ description: "Units of work, which are kept one by one" }),
   estimateMs: z.number().openapi({ description: "Roughly, on this machine" }),
+  estimateBytes: z.number().optional().openapi({
+    description: "Of a simulated question: the memory of all its workers, roughly",
+  }),
+  warning: z.string().optional().openapi({ description: "Why that memory may be too much" }),
   command: z.string(),
 }).openapi("RunOutlook");
 

@@ -17,6 +17,8 @@ import {
 } from "../../lib/experiments/report/result.ts";
 import type { RunPlan } from "../../lib/experiments/run_plan.ts";
 import { environmentOf, otherGrid } from "../../cluster/experiments/environment.ts";
+import { roomFor } from "../../cluster/experiments/room.ts";
+import { pointsOf } from "../../lib/experiments/runner.ts";
 import type { RunStore } from "./run_store.ts";
 import { ProblemError } from "../../nodes/http/problems.ts";
 import { StorageError } from "../../nodes/storage/storage.ts";
@@ -127,12 +129,27 @@ export class Runs {
   outlook(plan: RunPlan): RunOutlook {
     const prepared = preparePlan(plan);
     const { command } = environmentOf(plan, null);
-    return { points: prepared.pointCount, estimateMs: this.#estimateMs(prepared), command };
+    return {
+      points: prepared.pointCount,
+      estimateMs: this.#estimateMs(prepared),
+      ...this.#requireMemory(prepared),
+      command,
+    };
+  }
+
+  /** Throws `ParameterError` if a question cannot fit. Its process will have the same heap as this one. */
+  #requireMemory(prepared: Prepared): Pick<RunOutlook, "estimateBytes" | "warning"> {
+    if (prepared.definition === undefined || prepared.engine === "live") return {};
+    const points = pointsOf(prepared.pointCount);
+    const { bytes, warning, refusal } = roomFor(prepared, points, this.options.workers);
+    if (refusal !== null) throw new ParameterError(refusal);
+    return { estimateBytes: Math.round(bytes), ...warning !== null && { warning } };
   }
 
   /** Puts a run into the queue. Throws `ParameterError`, or a {@link ProblemError} at a limit. */
   async add(plan: RunPlan): Promise<RunView> {
     const prepared = preparePlan(plan);
+    this.#requireMemory(prepared);
     this.#requireRoom();
     const record: RunRecord = {
       id: ++this.#lastId,

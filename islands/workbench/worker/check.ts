@@ -100,7 +100,7 @@ export function check(question: Question): Checked | Mistake {
       runCount: definition.runs,
       workers,
       estimateMs: { simulated: timeOn("simulated"), live: timeOn("live") },
-      mayEndSooner: own.runs?.mayEndSooner() ?? false,
+      mayEndSooner: own.runs?.mayEndSooner(engine) ?? false,
       memory,
       bytes: workers * peakBytes(memory),
       usual,

@@ -21,7 +21,7 @@ import { PointTables } from "./point_tables.ts";
 import { overTime, type RunTables, tablesOf } from "./run_tables.ts";
 import { OPERATION, placeOf, type Point, type Value } from "./varied.ts";
 import { answerSentence, plottedFigures, summaryTable } from "./summary.ts";
-import { mayNeverHeal, runMemory, runTimeMs } from "./run_cost.ts";
+import { mayEndSooner, runMemory, runTimeMs } from "./run_cost.ts";
 
 const COLUMNS: Experiment["columns"] = {
   [OPERATION]: "get, put or delete",
@@ -63,7 +63,8 @@ export function customExperiment(input: unknown): Experiment {
     points: () => points,
     runs: {
       count: runs,
-      mayEndSooner: () => points.some((point) => mayNeverHeal(definition.scenario(point, 1))),
+      mayEndSooner: (engine) =>
+        points.some((point) => mayEndSooner(definition.scenario(point, 1), engine)),
       memory: (indexes) => memoryOf(definition, indexes.map((index) => points[index] as Point)),
       measure: (index, run, context, first) =>
         measure(definition, points[index] as Point, run, context, first as FirstRun),

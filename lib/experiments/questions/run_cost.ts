@@ -26,10 +26,13 @@ const RUMOUR_MS = 0.002;
 const START_MS = 1;
 const SCAN_MS = 0.0015;
 const BYTE_MS = 3e-6;
-/** Every node builds its own ring anew after a change of members: the time for each pair of nodes. */
-const CHANGE_MS = 0.05;
+/** For each pair of ranges in a change of members: every move of one makes the nodes go over all. */
+const CHANGE_MS = 0.004;
 /** For real processes: a call, the start of one, and the comparison of one copy of a key. */
 const LIVE = { callMs: 0.6, startMs: 300, copyMs: 0.7 };
+
+/** What a call and its reply carry besides a value. */
+const FRAME_BYTES = 300;
 
 /** Peak memory, with the garbage that is not yet collected. A *pair* is what one node keeps of another. */
 const BYTES = {
@@ -37,7 +40,7 @@ const BYTES = {
   pair: 12,
   watchedPair: 200,
   heardPair: 600,
-  changedPair: 1_500,
+  changedRange: 400,
   heartbeat: 15,
   copy: 800,
   operation: 400,
@@ -47,14 +50,23 @@ const BYTES = {
 /** Less than what V8 keeps alive for each. A value is base64, and its replicas share one string. */
 const LEAST_BYTES = { pair: 8, watchedPair: 140, copy: 100, valueByte: 4 / 3 };
 /** Deno keeps longer values outside the heap. */
-const HEAP_VALUE_BYTES_MAX = 6_000;
+const HEAP_VALUE_BYTES_MAX = 6_144;
 
 export function runTimeMs(scenario: Scenario, engine: Engine): number {
+  return timeMsWith(healingMsOf(scenario, engine), scenario, engine);
+}
+
+/** Whether most of that time is for a healing, which a run is spared if its faults meet no write. */
+export function mayEndSooner(scenario: Scenario, engine: Engine): boolean {
+  const calmMs = healingMsOf({ ...scenario, faults: [] }, engine);
+  return runTimeMs(scenario, engine) > 2 * timeMsWith(calmMs, scenario, engine);
+}
+
+function timeMsWith(healingMs: number, scenario: Scenario, engine: Engine): number {
   const { nodes: { length: nodes }, config, faults } = scenario;
   const { operations, puts, keys, lastsMs } = loadOf(scenario);
   const calls = operations * (config.n + 1);
   const roundMs = 3 * config.timeoutMs;
-  const healingMs = healingMsOf(scenario, engine);
   if (engine === "live") {
     return nodes * LIVE.startMs + Math.max(lastsMs, calls * LIVE.callMs) + healingMs +
       keys * config.n * LIVE.copyMs;
@@ -68,22 +80,24 @@ export function runTimeMs(scenario: Scenario, engine: Engine): number {
   const rereads = healsItself(scenario) ? 0 : keys * healingMs / roundMs;
   return (nodes + restarts) * START_MS + (calls + exchanges + rereads) * CALL_MS +
     rounds * nodes * (CALL_MS + nodes * RUMOUR_MS) +
-    faults.filter(isMembershipFault).length * nodes ** 2 * CHANGE_MS +
+    faults.filter(isMembershipFault).length * rangesOf(scenario) ** 2 * CHANGE_MS +
     times(config.reapIntervalMs) * Math.min(keys, puts) * config.n * SCAN_MS +
     puts * scenario.workload.valueBytes * BYTE_MS;
 }
 
-/** Replicas that nothing repairs are compared up to the scenario's limit, if a fault has left any unequal. */
-export function mayNeverHeal(scenario: Scenario): boolean {
-  const { faults, config: { readRepair, sloppy, hintedHandoff } } = scenario;
-  const heals = (readRepair || healsItself(scenario)) && (!sloppy || hintedHandoff);
-  return faults.length > 0 && !heals;
+function rangesOf(
+  { nodes, config: { partitioning, partitions, tokensPerNode } }: Scenario,
+): number {
+  if (partitioning !== "random-tokens") return partitions;
+  return nodes.reduce((sum, { weight }) => sum + weight * tokensPerNode, 0);
 }
 
 /** How long a run goes on after its load, in the cluster's own time. */
 function healingMsOf(scenario: Scenario, engine: Engine): number {
-  const { faults, config: { mode, timeoutMs }, convergeWithinMs } = scenario;
-  if (mayNeverHeal(scenario)) return convergeWithinMs;
+  const { faults, config: { mode, timeoutMs, readRepair, sloppy, hintedHandoff } } = scenario;
+  // Replicas that nothing repairs are compared again and again, up to the scenario's limit.
+  const heals = (readRepair || healsItself(scenario)) && (!sloppy || hintedHandoff);
+  if (faults.length > 0 && !heals) return scenario.convergeWithinMs;
   if (engine === "live") return faults.length > 0 ? 3 * timeoutMs : 0;
   return faults.length > 0 || mode !== "dvv" ? 6 * timeoutMs : 0;
 }
@@ -97,15 +111,18 @@ export function runMemory(scenario: Scenario): MemoryPart[] {
   // The number of nodes that one has heard of triples with each round.
   const heard = Math.min(1, 3 ** rounds / nodes) * BYTES.heardPair +
     Math.min(rounds, config.phiWindow) * BYTES.heartbeat;
-  const pair = BYTES.pair + (gossips ? BYTES.watchedPair + heard : 0) +
-    (scenario.faults.some(isMembershipFault) ? BYTES.changedPair : 0);
+  const pair = BYTES.pair + (gossips ? BYTES.watchedPair + heard : 0);
+  // Nodes share their first ring, but no later one.
+  const ring = scenario.faults.some(isMembershipFault)
+    ? rangesOf(scenario) * BYTES.changedRange
+    : 0;
   // The record keeps every value. A disk keeps a few siblings of a key that is written often.
   const values = isRecorded ? puts : Math.min(puts, 2 * keys);
   const preloaded = surelyPreloaded(scenario);
   return [{
     cause: plural(nodes, gossips ? "gossiping node" : "node"),
     remedy: "use fewer nodes",
-    bytes: nodes * (BYTES.node + nodes * pair),
+    bytes: nodes * (BYTES.node + ring + nodes * pair),
     leastBytes: nodes * (nodes - 1) * (gossips ? LEAST_BYTES.watchedPair : LEAST_BYTES.pair),
     isOnHeap: true,
   }, {
@@ -159,7 +176,7 @@ interface Load {
 }
 
 function loadOf(scenario: Scenario): Load {
-  const { workload, durationMs, endWhenIdle } = scenario;
+  const { workload, network, durationMs, endWhenIdle } = scenario;
   const lasting = (busyMs: number): number =>
     endWhenIdle ? Math.min(busyMs, durationMs) : durationMs;
   if (workload.kind === "script") {
@@ -169,7 +186,9 @@ function loadOf(scenario: Scenario): Load {
     return { operations: length, puts, keys: length, lastsMs: lasting(lastUs / 1_000) };
   }
   const { rate, trace, clients, think, preload, inserts = 0, startMs = 0, warmUpMs = 0 } = workload;
-  let apartMs = (requestMs(scenario) + typicalMs(think)) / clients;
+  // The limit of the bandwidth begins after the preload.
+  const sendMs = 1_000 * (FRAME_BYTES + workload.valueBytes) / (network.bytesPerSecond ?? Infinity);
+  let apartMs = (requestMs(scenario) + sendMs + typicalMs(think)) / clients;
   if (trace !== undefined) apartMs = traceMs(trace) / operationsIn(trace);
   if (rate !== undefined) apartMs = 1_000 / rate;
   apartMs = Math.max(apartMs, 0.001);

@@ -37,6 +37,14 @@ Deno.test("cost: a change of members counts, and so does the healing of lww", ()
   assert.ok(timeOf(lww) > 4 * timeOf(calm));
   assert.ok(timeOf(join) > 2 * timeOf(lww));
   assert.ok(memoryOf(join).bytes > 1.5 * memoryOf(lww).bytes);
+  for (const ring of [{ partitions: 4_096 }, { partitioning: "random-tokens" }]) {
+    assert.ok(timeOf({ ...join, nodes: 100, config: { ...GOSSIP, ...ring } }) > 20_000);
+  }
+});
+
+Deno.test("cost: narrow links make the gossip last longer", () => {
+  const wide = { nodes: 100, config: GOSSIP, workload: { clients: 1, valueBytes: 50_000 } };
+  assert.ok(timeOf({ ...wide, network: { bytesPerSecond: 100_000 } }) > 10 * timeOf(wide));
 });
 
 Deno.test("cost: a skewed load stores few of its keys", () => {

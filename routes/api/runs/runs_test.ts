@@ -160,6 +160,27 @@ Deno.test("a plan says what a run would do and starts nothing", async () => {
   assert.deepEqual((await json(fixture.ask("/api/runs"))).runs, []);
 });
 
+Deno.test("a question's plan tells its memory, and one that cannot fit is not queued", async () => {
+  await using fixture = dashboardFixture();
+  const ofNodes = (nodes) => ({
+    experiment: {
+      question: "q",
+      nodes,
+      config: { gossipIntervalMs: 1_000 },
+      workload: { rate: 1 },
+    },
+  });
+  const { estimateBytes, warning } = await json(
+    fixture.post("/api/runs?plan=true", ofNodes(2_500)),
+  );
+  assert.ok(estimateBytes > 1e10);
+  assert.match(warning, /may crash.* 2,500 gossiping nodes/);
+  for (const path of ["/api/runs?plan=true", "/api/runs"]) {
+    assert.match((await json(fixture.post(path, ofNodes(10_000)), 400)).detail, /needs at least/);
+  }
+  assert.deepEqual((await json(fixture.ask("/api/runs"))).runs, []);
+});
+
 Deno.test("runs are found again after a restart; one that was running is stopped and can go on", async () => {
   const directory = await Deno.makeTempDir();
   try {
