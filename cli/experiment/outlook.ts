@@ -3,7 +3,6 @@ import { roomFor } from "../../cluster/experiments/room.ts";
 import { ParameterError } from "../../lib/config/parameters.ts";
 import { estimateMs } from "../../lib/experiments/estimate.ts";
 import type { Prepared } from "../../lib/experiments/experiment.ts";
-import { LARGE_BYTES } from "../../lib/experiments/memory.ts";
 import { formatAbout, formatBytes, plural } from "../../lib/text/format.ts";
 
 const LONG_MS = 10_000;
@@ -11,10 +10,10 @@ const LONG_MS = 10_000;
 /** The lines to print for the points that are `left`. Throws `ParameterError` if one of them cannot fit. */
 export function outlookOf(prepared: Prepared, left: readonly number[], cores: number): string[] {
   if (prepared.definition === undefined || left.length === 0) return [];
-  const { workers, bytes, warning, refusal } = roomFor(prepared, left, cores);
+  const { workers, bytes, isLarge, warning, refusal } = roomFor(prepared, left, cores);
   if (refusal !== null) throw new ParameterError(refusal);
   const ms = estimateMs({ ...prepared, pointCount: left.length }, workers);
-  if (ms < LONG_MS && bytes < LARGE_BYTES && warning === null) return [];
+  if (ms < LONG_MS && !isLarge && warning === null) return [];
   const where = prepared.engine === "live"
     ? "on real processes"
     : `and ${formatBytes(bytes)} of memory, on ${plural(workers, "core")}`;

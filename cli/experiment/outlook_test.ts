@@ -5,14 +5,15 @@ import { runMemory } from "../../lib/experiments/questions/run_cost.ts";
 import { parseScenario } from "../../lib/simulation/scenario/scenario.ts";
 import { outlookOf } from "./outlook.ts";
 
-function told(fields, engine = "simulated") {
+function told(fields, engine = "simulated", cores = 2) {
   const definition = JSON.stringify({ question: "q", ...fields });
-  return outlookOf(preparePlan({ experiment: "own", definition, engine, given: {} }), [0], 2)
+  return outlookOf(preparePlan({ experiment: "own", definition, engine, given: {} }), [0], cores)
     .join("\n");
 }
 
 Deno.test("outlook: only a large question tells its time and memory", () => {
   assert.equal(told({}), "");
+  assert.equal(told({ runs: 32 }, "simulated", 32), "");
   const long = { workload: { operations: 500_000 }, runs: 6 };
   assert.match(told(long), /^estimate: about \d min.* and \d+ MiB of memory, on 2 cores$/);
   assert.match(told(long, "live"), /^estimate: about .* on real processes$/);
@@ -33,7 +34,7 @@ Deno.test("outlook: a refusal names the cause of its lower bound", () => {
 
 Deno.test("outlook: long values may exceed the heap, and all workers count for a large question", () => {
   const values = { preload: true, operations: 10, valueBytes: 1_000_000 };
-  assert.match(told({ workload: { ...values, keys: 300 }, runs: 2 }), /1.4 GiB/);
+  assert.match(told({ workload: { ...values, keys: 400 }, runs: 2 }), /1.7 GiB/);
   const refusalAt = (valueBytes) => {
     const parts = runMemory(parseScenario({ workload: { ...values, keys: 200_000, valueBytes } }));
     return whyTooLarge([parts], { heapBytes: 1e9, totalBytes: 8e9 });

@@ -1,13 +1,20 @@
 /** How the points of a run fit into this machine's memory. */
 import { getHeapStatistics } from "node:v8";
 import type { Prepared } from "../../lib/experiments/experiment.ts";
-import { peakBytes, whyAtRisk, whyTooLarge, workersThatFit } from "../../lib/experiments/memory.ts";
+import {
+  isLarge,
+  peakBytes,
+  whyAtRisk,
+  whyTooLarge,
+  workersThatFit,
+} from "../../lib/experiments/memory.ts";
 import { memoryOfProcess } from "../../nodes/system/memory_budget.ts";
 
 interface Room {
   readonly workers: number;
   /** What they are likely to need together. */
   readonly bytes: number;
+  readonly isLarge: boolean;
   readonly warning: string | null;
   /** Null unless a run is certain to fail. */
   readonly refusal: string | null;
@@ -23,6 +30,7 @@ export function roomFor(prepared: Prepared, points: readonly number[], cores: nu
   return {
     workers,
     bytes: workers * peakBytes(memory),
+    isLarge: isLarge(memory, workers),
     warning: whyAtRisk(memory, { heapBytes, totalBytes }),
     refusal: whyTooLarge(memory, { heapBytes, totalBytes: utmostBytes }),
   };

@@ -2,7 +2,7 @@
 import { batch, computed, effect, signal } from "@preact/signals";
 import type { Remote } from "comlink";
 import type { RunView } from "../../contract/run_api.ts";
-import { LARGE_BYTES, type Memory, whyTooLarge } from "../../lib/experiments/memory.ts";
+import { isLarge, type Memory, whyTooLarge } from "../../lib/experiments/memory.ts";
 import type { RunsApi } from "../experiments/runs_api.ts";
 import { LiveRun, type Measurement, Simulation } from "./measurement.ts";
 import type { Question } from "./question.ts";
@@ -139,8 +139,8 @@ export class Bench {
     if (checked === null || this.running.value || this.simulated.value || this.isUnchecked.value) {
       return;
     }
-    const { estimateMs, bytes } = checked;
-    if (estimateMs.simulated > UNASKED_MS_MAX.simulated || bytes > LARGE_BYTES) return;
+    const { estimateMs, memory, workers } = checked;
+    if (estimateMs.simulated > UNASKED_MS_MAX.simulated || isLarge(memory, workers)) return;
     await this.measure(new Simulation(checked, this.machinery.newWorker));
   }
 

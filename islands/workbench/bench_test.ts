@@ -166,7 +166,7 @@ Deno.test("runs share the cores, but a quick question that needs much memory wai
   assert.match(hints[0].text, /may crash, .* values of 1,000,000 bytes/);
   await editor.edit((question) => ({
     ...question,
-    workload: { ...workload, keys: 200, operations: 10 },
+    workload: { ...workload, keys: 400, operations: 10 },
   }));
   assert.deepEqual([bench.checked.value.workers, bench.main.value], [2, undefined]);
 });
@@ -179,4 +179,13 @@ Deno.test("a question that cannot fit into the page is refused without a click",
   const config = { gossipIntervalMs: 1_000 };
   await editor.edit((question) => ({ ...question, nodes: 10_000, config }));
   assert.match(bench.mistake.value.message, /needs at least .*: use fewer nodes/);
+});
+
+Deno.test("a small question starts by itself on many cores", async () => {
+  using machine = new DisposableStack();
+  Object.defineProperty(navigator, "hardwareConcurrency", { value: 32, configurable: true });
+  machine.defer(() => delete navigator.hardwareConcurrency);
+  const { bench } = await opened({ question: "q", runs: 12, workload: { operations: 20 } });
+  assert.equal(bench.checked.value.workers, 12);
+  assert.equal(bench.main.value?.status.value.state, "done");
 });

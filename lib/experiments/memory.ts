@@ -24,14 +24,21 @@ interface MemoryLimits {
 
 type Measure = "bytes" | "leastBytes";
 
-/** If all workers together need this much, a user is told of it before they begin. */
-export const LARGE_BYTES = 2 ** 30;
+const LARGE_BYTES = 2 ** 30;
 /** A worker that has nothing to do, with its young generation. */
 const WORKER_BYTES = 250e6;
 
 /** What one worker is likely to need for the largest run. */
 export function peakBytes(memory: Memory): number {
   return WORKER_BYTES + memory.reduce((most, parts) => Math.max(most, sumOf(parts, "bytes")), 0);
+}
+
+/**
+ * Whether a user must be told of the memory before the runs begin. The workers themselves do not count,
+ * or every question would be large on a machine with many cores.
+ */
+export function isLarge(memory: Memory, workers: number): boolean {
+  return workers * (peakBytes(memory) - WORKER_BYTES) > LARGE_BYTES;
 }
 
 /** Runs that fit one after the other must not fail because they run side by side. */

@@ -27,7 +27,7 @@ const START_MS = 1;
 const SCAN_MS = 0.0015;
 const BYTE_MS = 3e-6;
 /** For each pair of ranges in a change of members: every move of one makes the nodes go over all. */
-const CHANGE_MS = 0.004;
+const CHANGE_MS = 0.007;
 /** For real processes: a call, the start of one, and the comparison of one copy of a key. */
 const LIVE = { callMs: 0.6, startMs: 300, copyMs: 0.7 };
 
