@@ -165,7 +165,14 @@ function fromFlags(flags: Flags, all: Parameters<typeof initialConfigOptions>[0]
     workload: { operations: flags.ops, clients: flags.clients, keys: flags.keys },
   });
   warnOfUnused(scenario, "network.latency");
-  const faults = faultsFor(scenario, kindsOf(flags.faults ?? "none"));
+  const kinds = kindsOf(flags.faults ?? "none");
+  const faults = faultsFor(scenario, kinds);
+  const missing = kinds.filter((kind) => !faults.some((fault) => fault.kind === kind));
+  if (missing.length > 0 && flags.faults !== "all") {
+    const what = `--faults names ${missing.join(", ")}, which this run does not have`;
+    const why = "some faults need a spare node, gossip or W above 1";
+    writeAll(Deno.stderr, `warning: ${what}: ${why}. Write them into a scenario for --replay\n`);
+  }
   return faults.length === 0 ? scenario : parseScenario({ ...scenario, faults });
 }
 

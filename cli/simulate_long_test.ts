@@ -17,6 +17,12 @@ Deno.test("simulate: a run in which no write was acknowledged is not a success",
   assert.equal(code, 1);
 });
 
+Deno.test("simulate: a fault that is named but cannot happen gets a warning", async () => {
+  const { code, err } = await run("simulate", "--ops", "50", "--faults", "join,crash");
+  assert.match(err, /warning: --faults names join, which this run does not have/);
+  assert.equal(code, 0);
+});
+
 Deno.test("simulate: invalid input exits with 2 and names field, value and what is allowed", async () => {
   await withDirectory(async (directory) => {
     const file = (name: string, scenario: unknown) => {
