@@ -1,6 +1,6 @@
 /**
  * What a run of a scenario costs. The time is right within a factor of a few: it tells seconds from hours.
- * The constants are from `tools/bench/questions.ts`.
+ * Most constants are from `tools/bench/questions.ts`.
  */
 import { isMembershipFault } from "../../faults/faults.ts";
 import { defaultsOf } from "../../random/keys.ts";
@@ -26,7 +26,10 @@ const RUMOUR_MS = 0.002;
 const START_MS = 1;
 const SCAN_MS = 0.0015;
 const BYTE_MS = 3e-6;
-/** For each pair of ranges in a change of members: every move of one makes the nodes go over all. */
+/**
+ * A change of members takes this long for each pair of ranges, because the nodes go over all ranges
+ * whenever one has moved. It is fitted to joins on 5 to 600 nodes.
+ */
 const CHANGE_MS = 0.007;
 /** For real processes: a call, the start of one, and the comparison of one copy of a key. */
 const LIVE = { callMs: 0.6, startMs: 300, copyMs: 0.7 };
@@ -212,7 +215,7 @@ function distinctIn(draws: number, workload: MixedWorkload): number {
   if (pattern === undefined || pattern === "uniform" || trace !== undefined) return draws;
   const { skew = 0, hotKeys = 0, hotShare = 0 } = { ...defaultsOf(pattern, keys), ...workload };
   if (pattern === "hot-set") return Math.min(draws, hotKeys + (1 - hotShare) * draws);
-  // Heaps' law.
+  // Heaps' law: with a skew of 3, for example, eight times the draws give only twice the keys.
   return Math.min(draws, 2 * draws ** (1 / Math.max(1, skew)));
 }
 
