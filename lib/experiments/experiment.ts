@@ -123,6 +123,11 @@ interface Evidence<V> {
   readonly series: Series;
 }
 
+/** The content of a question's file, or a sentence on why no question can state the same. */
+export type StatedQuestion =
+  | { readonly question: Record<string, unknown> }
+  | { readonly whyNot: string };
+
 interface Definition<P extends Parameters, Point> {
   readonly name: string;
   readonly title: string;
@@ -169,6 +174,8 @@ interface Definition<P extends Parameters, Point> {
    */
   answer?(rows: readonly Row[], values: Values<P>, series: Series): string;
   summary?(rows: readonly Row[], values: Values<P>, series: Series): readonly SummaryPart[];
+  /** The same load for the workbench. The question's `reading` says what differs. */
+  asQuestion?(values: Values<P>, seed: string): StatedQuestion;
 }
 
 /** An experiment in the catalogue, where the types of its points are hidden. */
