@@ -1,5 +1,6 @@
 import { preparePlan } from "../../lib/experiments/prepare.ts";
 import { servePoints } from "../../lib/experiments/workers.ts";
+import { serve } from "../../lib/worker_calls.ts";
 
 /** Two ends of a worker that runs in this thread. */
 export function channel() {
@@ -24,4 +25,13 @@ export function workerWith(prepare) {
   const points = channel();
   servePoints(points.scope, prepare);
   return points.port as unknown as Worker;
+}
+
+/** A worker that serves `api` in this thread. */
+export function workerOnThread(api: object): Worker {
+  const [worker, scope] = [new EventTarget(), new EventTarget()];
+  const postTo = (target: EventTarget) => (data: unknown) =>
+    queueMicrotask(() => target.dispatchEvent(new MessageEvent("message", { data })));
+  serve(api, Object.assign(scope, { postMessage: postTo(worker) }));
+  return Object.assign(worker, { postMessage: postTo(scope), terminate: () => {} }) as Worker;
 }
