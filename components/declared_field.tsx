@@ -2,7 +2,7 @@
  * A form field drawn from its declaration: label with unit, control, explanation, range, and the error
  * at the field. Fields that are rarely needed are folded by theme.
  */
-import type { ComponentChildren } from "preact";
+import type { ComponentChildren, JSX } from "preact";
 import { useRef } from "preact/hooks";
 import {
   changedValues,
@@ -18,25 +18,35 @@ interface DeclaredFieldProps {
   readonly onValue: (value: string) => void;
 }
 
-function DeclaredField(props: DeclaredFieldProps) {
-  const { field, value, error } = props;
-  const { name, label, why, unit, input } = field;
-  const isChanged = value !== field.default;
+function helpOf({ field, field: { why, input, options }, value }: DeclaredFieldProps): string {
+  const sentences = [options?.[value] === undefined ? why : `${why}: ${options[value]}`];
+  if (input.kind === "number") sentences.push(rangeOf(input.least, input.most));
+  if (value !== field.default && field.default !== "") sentences.push(`Default: ${field.default}`);
+  return sentences.join(". ");
+}
+
+function DeclaredField(props: DeclaredFieldProps & { readonly isRow?: boolean }) {
+  const { field: { name, label, unit, input }, error, isRow } = props;
+  const help = <small id={`${name}-why`}>{helpOf(props)}</small>;
   const notes = (
     <>
       {error !== undefined && <p class="field-error" id={`${name}-error`}>{error}</p>}
-      <small id={`${name}-why`}>
-        {why}
-        {field.options?.[value] !== undefined && `: ${field.options[value]}`}
-        {input.kind === "number" && <>. {rangeOf(input.least, input.most)}</>}
-        {isChanged && field.default !== "" && <>. Default: {field.default}</>}
-      </small>
+      {!isRow ? help : (
+        <details class="control-help">
+          <summary title={helpOf(props)}>
+            help<span class="unseen">{` on ${label}`}</span>
+          </summary>
+          {help}
+        </details>
+      )}
     </>
   );
   const title = <>{label}{unit !== undefined && <span class="unit">, {unit}</span>}</>;
+  const isWide = input.kind === "text" || input.kind === "choices";
+  const look = isRow ? "control" : `field ${isWide ? "field-wide" : ""}`;
   if (input.kind === "choices") {
     return (
-      <fieldset class="field field-wide" aria-describedby={describedBy(props)}>
+      <fieldset class={look} aria-describedby={describedBy(props)}>
         <legend>{title}</legend>
         <input type="hidden" name={name} value="" />
         <CheckBoxes {...props} options={input.options} />
@@ -45,7 +55,7 @@ function DeclaredField(props: DeclaredFieldProps) {
     );
   }
   return (
-    <div class={`field ${input.kind === "text" ? "field-wide" : ""}`}>
+    <div class={look}>
       <label for={`${name}-input`}>{title}</label>
       <Control {...props} />
       {notes}
@@ -146,19 +156,30 @@ interface FieldsProps {
   readonly onValue: (name: string, value: string) => void;
 }
 
-export function DeclaredFields({ fields, values, errors, onValue }: FieldsProps) {
+function drawn({ fields, values, errors, onValue }: FieldsProps, isRow: boolean): JSX.Element[] {
+  return fields.map((field) => (
+    <DeclaredField
+      key={field.name}
+      field={field}
+      value={values[field.name] ?? field.default}
+      error={errors[field.name]}
+      onValue={(value) => onValue(field.name, value)}
+      isRow={isRow}
+    />
+  ));
+}
+
+export function DeclaredFields(props: FieldsProps): JSX.Element {
+  return <div class="fields">{drawn(props, false)}</div>;
+}
+
+/** A group of settings at the side of a `Frame`: a row for each field, with its help folded. */
+export function FieldRows(props: FieldsProps & { readonly title: string }): JSX.Element {
   return (
-    <div class="fields">
-      {fields.map((field) => (
-        <DeclaredField
-          key={field.name}
-          field={field}
-          value={values[field.name] ?? field.default}
-          error={errors[field.name]}
-          onValue={(value) => onValue(field.name, value)}
-        />
-      ))}
-    </div>
+    <fieldset>
+      <legend>{props.title}</legend>
+      {drawn(props, true)}
+    </fieldset>
   );
 }
 

@@ -18,6 +18,7 @@ import { LaunchError } from "../cluster/launcher/launch_error.ts";
 import { explain, withoutColours } from "../cluster/launcher/start_failures.ts";
 import { IS_PACKAGE, ownPath, SCRIPTS_FOLDER } from "../nodes/system/installation.ts";
 import experiments from "../static/experiments.css" with { type: "text" };
+import frame from "../static/frame.css" with { type: "text" };
 import app from "../static/app.css" with { type: "text" };
 import cluster from "../static/cluster.css" with { type: "text" };
 import cart from "../static/cart.css" with { type: "text" };
@@ -88,6 +89,7 @@ const STYLES = {
   cluster,
   load,
   experiments,
+  frame,
   pbs,
   simulate,
   cart,
