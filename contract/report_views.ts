@@ -4,9 +4,9 @@ import type { ComparisonView, PlotView, ReportView, TableView } from "./run_api.
 import type { Experiment, Row } from "../lib/experiments/experiment.ts";
 import { formatValue } from "../lib/config/parameters.ts";
 import { headsOf } from "../lib/experiments/report/column_heads.ts";
-import { columnsOf } from "../lib/tables/csv.ts";
+import { columnsOf, rowsToCsv } from "../lib/tables/csv.ts";
 import { differencesOf, parameterDifferences } from "../lib/experiments/report/differences.ts";
-import { NARROW, type Overlay, plotSvg } from "../lib/experiments/report/plot_svg.ts";
+import { NARROW, plotSvg } from "../lib/experiments/report/plot_svg.ts";
 import { publishedRows } from "../lib/experiments/report/published.ts";
 import {
   answerOf,
@@ -14,7 +14,7 @@ import {
   type Result,
   summaryOfResult,
 } from "../lib/experiments/report/result.ts";
-import type { Drawn } from "../lib/experiments/report/plot_data.ts";
+import { type Drawn, type Overlay, savedRows } from "../lib/experiments/report/plot_data.ts";
 
 /** The files have all rows. */
 const ROWS_SHOWN_MAX = 200;
@@ -70,13 +70,14 @@ export function reportView(
 type Numbered = readonly [id: string, result: Result];
 
 export function comparisonView(experiment: Experiment, a: Numbered, b: Numbered): ComparisonView {
-  const note = `solid: run ${a[0]}, dashed: run ${b[0]}`;
+  const names = [`run ${a[0]}`, `run ${b[0]}`] as const;
+  const note = `solid: ${names[0]}, dashed: ${names[1]}`;
   const { figures, compared, onlyA, onlyB } = differencesOf(experiment, a[1], b[1]);
   const parameters = parameterDifferences(a[1], b[1]);
   const headOf = headsOf(experiment);
   return {
     warnings: { a: a[1].warnings ?? [], b: b[1].warnings ?? [] },
-    plots: plotViews(experiment, a[1], { result: b[1], note }),
+    plots: plotViews(experiment, a[1], { result: b[1], note, names }),
     parameters,
     shared: Object.entries(a[1].parameters)
       .filter(([name]) => !parameters.some((each) => each.name === name))
@@ -108,7 +109,8 @@ export function plotViews(
     const svg = plotSvg(spec, result, overlay, width);
     if (svg === null) return [];
     const narrowSvg = plotSvg(spec, result, overlay, NARROW) ?? svg;
-    return [{ name: spec.name, title: spec.title, svg, narrowSvg, from: spec.from }];
+    const csv = rowsToCsv(savedRows(spec, result, overlay));
+    return [{ name: spec.name, title: spec.title, svg, narrowSvg, from: spec.from, csv }];
   });
 }
 

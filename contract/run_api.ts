@@ -85,6 +85,8 @@ export interface PlotView {
   readonly narrowSvg: string;
   /** The table behind the plot. */
   readonly from: string;
+  /** All rows of the plot, the dashed ones too. */
+  readonly csv: string;
 }
 
 /** The report of a run, or of its points so far. */

@@ -1,30 +1,31 @@
 /** A plot of a result, with its data and its downloads. */
+import type { JSX } from "preact";
 import type { PlotView, TableView } from "../../contract/run_api.ts";
 import { DataTable } from "../data_table.tsx";
 import { QuietButton } from "../buttons.tsx";
 import { savePng, saveText } from "../save_file.ts";
-import { toCsv } from "../../lib/tables/csv.ts";
 
 interface PlotFigureProps {
   readonly plot: PlotView;
   readonly table?: TableView | undefined;
-  /** The URL of the run's files. Without it, the page makes the files. */
+  /** The URL of the run's files, which a browser without scripts gets. */
   readonly files?: string | undefined;
-  /** The page has no island, so buttons would do nothing. */
-  readonly isStatic?: boolean;
 }
 
-export function PlotFigure({ plot, table, files, isStatic }: PlotFigureProps) {
-  const { name, title, svg, narrowSvg, from } = plot;
-  const button = (kind: string, save: (file: string) => void) => (
-    <QuietButton
-      class="js-only"
-      aria-label={`Download ${kind}: ${title}`}
-      onClick={() => save(`${name}.${kind.toLowerCase()}`)}
-    >
-      {kind}
-    </QuietButton>
-  );
+export function PlotFigure({ plot, table, files }: PlotFigureProps): JSX.Element {
+  const { name, title, svg, narrowSvg, from, csv } = plot;
+  const download = (kind: string, save: (file: string) => void, served?: string): JSX.Element => {
+    const shared = {
+      "aria-label": `Download ${kind}: ${title}`,
+      onClick(event: Event): void {
+        event.preventDefault();
+        save(`${name}.${kind.toLowerCase()}`);
+      },
+    };
+    return files === undefined || served === undefined
+      ? <QuietButton class="js-only" {...shared}>{kind}</QuietButton>
+      : <a href={files + served} download {...shared}>{kind}</a>;
+  };
   return (
     <figure class="plot-frame report-plot">
       {/* The server draws the plot and escapes its text. */}
@@ -37,29 +38,10 @@ export function PlotFigure({ plot, table, files, isStatic }: PlotFigureProps) {
             <DataTable label={`${title}: its data`} columns={table.heads} rows={table.rows} />
           </details>
         )}
-        <span class="downloads" hidden={isStatic}>
-          {files === undefined
-            ? (
-              <>
-                {table &&
-                  button(
-                    "CSV",
-                    (file) => saveText(toCsv(table.heads, table.rows), file, "text/csv"),
-                  )}
-                {button("SVG", (file) => saveText(svg, file, "image/svg+xml"))}
-              </>
-            )
-            : (
-              <>
-                <a href={`${files}${from}.csv`} download aria-label={`Download CSV: ${title}`}>
-                  CSV
-                </a>
-                <a href={`${files}${name}.svg`} download aria-label={`Download SVG: ${title}`}>
-                  SVG
-                </a>
-              </>
-            )}
-          {button("PNG", (file) => void savePng(svg, file))}
+        <span class="downloads">
+          {download("CSV", (file) => saveText(csv, file, "text/csv"), `${from}.csv`)}
+          {download("SVG", (file) => saveText(svg, file, "image/svg+xml"), `${name}.svg`)}
+          {download("PNG", (file) => void savePng(svg, file))}
         </span>
       </div>
     </figure>

@@ -1,6 +1,6 @@
-import { Comparison } from "../../components/runs/comparison.tsx";
+import ComparisonPage from "../../islands/comparison.tsx";
 import { define } from "../../server/define.ts";
-import { page } from "../../server/fresh/fresh.ts";
+import { islandPage } from "../../server/pages/island_page.ts";
 import { ProblemError } from "../../nodes/http/problems.ts";
 
 export const handler = define.handlers({
@@ -15,9 +15,9 @@ export const handler = define.handlers({
     // The earlier run is the one to compare with.
     const [a, b] = Number(first) < Number(second) ? [first, second] : [second, first];
     const comparison = await laboratory.comparison(a, b);
-    state.document = { title: `Runs ${a} and ${b}`, island: null };
-    return page({ a: laboratory.runs.find(a), b: laboratory.runs.find(b), comparison });
+    const props = { a: laboratory.runs.find(a), b: laboratory.runs.find(b), comparison };
+    return islandPage(state, "comparison", `Runs ${a} and ${b}`, props);
   },
 });
 
-export default define.page<typeof handler>(({ data }) => <Comparison {...data} />);
+export default define.page<typeof handler>(({ data }) => <ComparisonPage {...data} />);

@@ -79,6 +79,13 @@ export async function hydrated(page: Page): Promise<void> {
   await page.waitForSelector("#island[data-live]", { state: "attached" });
 }
 
+/** The text of the file that a click saves. */
+export async function download(page: Page, selector: string): Promise<string> {
+  const downloading = page.waitForEvent("download");
+  await page.click(selector);
+  return await Deno.readTextFile(await (await downloading).path());
+}
+
 /** Opens a tab of a cluster's page. */
 export async function openTab(page: Page, tab: TabId): Promise<void> {
   await page.click(`#${tab}-tab`);

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import type { Page } from "playwright-core";
 import { runOwn } from "../support/programs.ts";
 import { startDashboard } from "./dashboard_process.ts";
-import { checkFirstScreen, checkPage, hydrated, inBrowser } from "./dashboard_session.ts";
+import { checkFirstScreen, checkPage, download, hydrated, inBrowser } from "./dashboard_session.ts";
 
 const LOOKS = [
   { name: "light", colorScheme: "light" as const, viewport: { width: 1280, height: 860 } },
@@ -74,7 +74,9 @@ Deno.test("an experiment is run from the form, stopped, resumed, compared, and f
       assert.match(await page.innerText("#checks"), /✓ passed/);
       await page.click(".compare-form button");
       await page.waitForSelector("text=solid: run 1, dashed: run 2");
-      assert.equal(await page.locator(".report-plot button:visible").count(), 0);
+      await hydrated(page);
+      const csv = await download(page, "[aria-label^='Download CSV']");
+      assert.match(csv, /,drawn\r\n.*,run 1\r\n.*,run 2\r\n$/s);
       await page.click("text=Different parameters");
       assert.match(await page.innerText("#parameters"), /4,?000\s+200/);
     });

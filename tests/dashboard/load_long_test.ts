@@ -1,13 +1,6 @@
 /** Load on the cluster's page, in a real browser. */
 import assert from "node:assert/strict";
-import type { Page } from "playwright-core";
-import { hydrated, inBrowser, loadEnded, startLoad } from "./dashboard_session.ts";
-
-async function download(page: Page, selector: string): Promise<string> {
-  const downloading = page.waitForEvent("download");
-  await page.click(selector);
-  return await Deno.readTextFile(await (await downloading).path());
-}
+import { download, hydrated, inBrowser, loadEnded, startLoad } from "./dashboard_session.ts";
 
 Deno.test("load: live figures while a node is killed, then a histogram of gets and puts", async () => {
   await inBrowser([], async ({ open, dashboard }) => {

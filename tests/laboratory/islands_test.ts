@@ -14,6 +14,7 @@ import { PROJECT } from "../support/sources.ts";
 const PAGES: Readonly<Record<typeof ISLANDS[number], string>> = {
   clusters: "/clusters",
   cluster: "/clusters/a",
+  comparison: "/runs/compare?run=1&run=1",
   experiments: "/experiments",
   experiment: "/experiments/load-balance",
   workbench: "/experiments/own",
@@ -39,7 +40,7 @@ Deno.test("islands: each renders without a DOM, from the JSON props of its page"
   await using dashboard = dashboardFixture();
   await dashboard.post("/api/clusters", { name: "a" });
   await dashboard.post("/api/runs", { experiment: "load-balance", set: { rings: 1, nodes: 5 } });
-  await dashboard.post("/api/runs/1/stop");
+  await (await dashboard.ask("/api/runs/1/events")).text();
   for (const [name, path] of Object.entries(PAGES)) {
     await t.step(name, async () => {
       const module = await import(`../../islands/${name}.tsx`);

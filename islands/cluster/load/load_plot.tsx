@@ -3,7 +3,9 @@ import { signal } from "@preact/signals";
 import { useMemo } from "preact/hooks";
 import { PlotFigure } from "../../../components/runs/plot_figure.tsx";
 import type { PlotView, TableView } from "../../../contract/run_api.ts";
+import { savedRows } from "../../../lib/experiments/report/plot_data.ts";
 import { drawnLoad, loadPlots } from "../../../lib/load/plots.ts";
+import { toCsv } from "../../../lib/tables/csv.ts";
 import type { MeasuredLoad } from "./load_tables.ts";
 
 type Library = typeof import("../../../lib/experiments/report/plot_svg.ts");
@@ -43,6 +45,7 @@ function figureOf(
   const overlay = compared === null ? undefined : {
     result: drawnLoad(compared.findings, run.findings),
     note: `solid: ${run.name}, dashed: ${compared.name}`,
+    names: [run.name, compared.name] as const,
   };
   // A running load is drawn every second on the nodes' own machine: in one width, without its table.
   const isLive = run.state === "running";
@@ -50,11 +53,13 @@ function figureOf(
   if (svg === null) return null;
   const narrowSvg = isLive ? svg : plotSvg(spec, drawn, overlay, NARROW) ?? svg;
   const { title, from, x, y, color = "", xLabel, yLabel } = spec;
-  const plot = { name: `${run.cluster.id}-load-${run.run}-${name}`, title, from, svg, narrowSvg };
+  const saved = savedRows(spec, drawn, overlay).filter((row) => !Number.isNaN(row[y]));
+  const whose = saved.some((row) => "drawn" in row) ? ["drawn"] : [];
+  const columns = [color, x, y, ...whose];
+  const heads = [color, xLabel, yLabel, ...whose];
+  const rows = saved.map((row) => columns.map((column) => row[column] ?? null));
+  const file = `${run.cluster.id}-load-${run.run}-${name}`;
+  const plot = { name: file, title, from, svg, narrowSvg, csv: toCsv(heads, rows) };
   if (isLive) return { plot };
-  const columns = [color, x, y];
-  const rows = (drawn.series[from] ?? []).filter((row) => !Number.isNaN(row[y]))
-    .map((row) => columns.map((column) => row[column] ?? null));
-  const heads = [color, xLabel, yLabel];
   return { plot, table: { name, columns, heads, rows, rowCount: rows.length } };
 }

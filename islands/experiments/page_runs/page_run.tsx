@@ -96,7 +96,7 @@ export function PageRunView({ runs, title: ownTitle }: PageRunProps) {
 async function saveFile(event: MouseEvent, runs: PageRuns): Promise<void> {
   const link = event.target instanceof Element ? event.target.closest("a") : null;
   const href = link?.getAttribute("href") ?? "";
-  if (!href.startsWith(FILES)) return;
+  if (event.defaultPrevented || !href.startsWith(FILES)) return;
   event.preventDefault();
   const name = href.slice(FILES.length);
   const text = await runs.file(name);

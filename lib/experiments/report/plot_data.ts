@@ -12,6 +12,15 @@ export interface Drawn {
   readonly environment?: { readonly points: { readonly done: number; readonly total: number } };
 }
 
+/** A second result in the same plot, drawn with dashes. */
+export interface Overlay {
+  readonly result: Drawn;
+  /** Says which is which, in the plot's corner. */
+  readonly note: string;
+  /** What the saved rows call the first result and this one. */
+  readonly names?: readonly [solid: string, dashed: string];
+}
+
 /** The published rows that have a measured counterpart for the same parameters. */
 export function comparableRows(spec: PlotSpec, { reference, parameters = {} }: Drawn): Row[] {
   const has = (all: Readonly<Record<string, unknown>>, part: Row) =>
@@ -33,6 +42,20 @@ export function pointRows(spec: PlotSpec, { rows, series }: Drawn): readonly Row
 /** The rows of a result that can be drawn. */
 export function drawnRows(spec: PlotSpec, result: Drawn): readonly Row[] {
   return pointRows(spec, result).filter((row) => isDrawable(spec, row));
+}
+
+/** All rows of a plot, for its CSV. If some are dashed, the column `drawn` says whose each row is. */
+export function savedRows(spec: PlotSpec, result: Drawn, overlay?: Overlay): readonly Row[] {
+  const own = pointRows(spec, result);
+  const others = overlay ? pointRows(spec, overlay.result) : comparableRows(spec, result);
+  if (others.length === 0) return own;
+  const [solid, dashed] = overlay
+    ? overlay.names ?? ["solid", "dashed"]
+    : ["measured", "published"];
+  return [
+    ...own.map((row) => ({ ...row, drawn: solid })),
+    ...others.map((row) => ({ ...row, drawn: dashed })),
+  ];
 }
 
 function sortedBy(rows: readonly Row[], column: string): Row[] {

@@ -14,6 +14,7 @@ import {
   type Drawn,
   drawnRows,
   facetOf,
+  type Overlay,
   pointRows,
 } from "./plot_data.ts";
 import { ABOVE_BARS, failedMarks, haloMarks } from "./plot_failures.ts";
@@ -43,13 +44,6 @@ const FACET_HEIGHT_MANY = 160;
 /** Between two small plots, with the name of the lower one. */
 const FACET_GAP = 50;
 const FOOTNOTE_HEIGHT = 15;
-
-/** A second result in the same plot, drawn with dashes. */
-export interface Overlay {
-  readonly result: Drawn;
-  /** Says which is which, in the plot's corner. */
-  readonly note: string;
-}
 
 /** The plot of a result as a self-contained SVG; null when there is nothing to draw. */
 export function plotSvg(

@@ -1,10 +1,10 @@
 /** Two runs of an experiment: their plots over each other, and what differs. */
-import type { ComparisonView, RunView } from "../../contract/run_api.ts";
-import { formatAbout, formatCount, plural } from "../../lib/text/format.ts";
-import { DataTable } from "../data_table.tsx";
-import { PlotFigure } from "./plot_figure.tsx";
-import { Fold, Lead, Notices } from "./result_parts.tsx";
-import { RunSettings, RunStateMark, Verdict } from "./run_parts.tsx";
+import type { ComparisonView, RunView } from "../contract/run_api.ts";
+import { formatAbout, formatCount, plural } from "../lib/text/format.ts";
+import { DataTable } from "../components/data_table.tsx";
+import { PlotFigure } from "../components/runs/plot_figure.tsx";
+import { Fold, Lead, Notices } from "../components/runs/result_parts.tsx";
+import { RunSettings, RunStateMark, Verdict } from "../components/runs/run_parts.tsx";
 
 interface ComparisonProps {
   readonly a: RunView;
@@ -12,10 +12,13 @@ interface ComparisonProps {
   readonly comparison: ComparisonView;
 }
 
-export function Comparison({ a, b, comparison }: ComparisonProps) {
+export default function ComparisonPage({ a, b, comparison }: ComparisonProps) {
   const { plots, parameters, shared, figures, onlyA, onlyB } = comparison;
   const [firstPlot, ...otherPlots] = plots.map((plot) => (
-    <PlotFigure key={plot.name} plot={plot} isStatic />
+    <PlotFigure
+      key={plot.name}
+      plot={plot}
+    />
   ));
   return (
     <>
