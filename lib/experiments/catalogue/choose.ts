@@ -20,6 +20,9 @@ import { parseLegs } from "../../random/latency.ts";
 import { outcomeOf } from "../engines/scenario_outcome.ts";
 import type { Estimate } from "../../stats/intervals.ts";
 import { stepsPerSecondOf } from "../../choose/load.ts";
+import { questionOfScenario } from "../questions/from_scenario.ts";
+import { runTimeMs } from "../questions/run_cost.ts";
+import { SEED_DEFAULT } from "../questions/plan_file.ts";
 
 /** The model's queues are rough. Its intervals cover a load that is off by this share, and so many steps. */
 const LOAD_ERROR = 0.1;
@@ -85,12 +88,16 @@ export const CHOOSE = defineExperiment({
   }],
   validate: (question) => void latencyOf(question),
   points: (_, engine) => engine === "live" ? [0] : [0, 1, 2],
+  workMs(engine, question) {
+    const advice = adviceFor(question);
+    return clustersOf(advice).slice(0, engine === "live" ? 1 : 3)
+      .reduce((ms, each) => ms + runTimeMs(trialOf(advice, each, engine, 1).scenario, engine), 0);
+  },
   despiteLag: /can be read|gets an error/,
   async run(place, question, context) {
     const advice = adviceFor(question);
-    const { best, alternatives } = advice;
     const { engine, seed } = context;
-    const whole = [...best === null ? [] : [best], ...alternatives][place];
+    const whole = clustersOf(advice)[place];
     if (whole === undefined) return { rows: [] };
     const trial = trialOf(advice, whole, engine, seed);
     const { nodes } = trial.shape;
@@ -104,7 +111,7 @@ export const CHOOSE = defineExperiment({
       return Object.entries(estimates).filter(([figure]) => isAsked(figure, question))
         .map(([figure, { measured, low, high }]) => ({
           cluster,
-          isBest: whole === best,
+          isBest: whole === advice.best,
           engine,
           when: phaseOf(failure),
           figure,
@@ -130,7 +137,24 @@ export const CHOOSE = defineExperiment({
   checks: ({ rows, values, engine }) => checksOf(rows, values, engine),
   answer: (rows, question) => `${answerFor(adviceFor(question))} ${findingOf(rows)}`.trim(),
   summary: (rows, question) => rows.length === 0 ? [] : [tableOf(rows, question)],
+  asQuestion(asked, seed) {
+    const advice = adviceFor(asked);
+    const { best } = advice;
+    if (best === null) return { whyNot: "No cluster fits, so there is none to open." };
+    const { scenario, shape, question: { rate, nodeRate } } = trialOf(advice, best, "simulated", 1);
+    const isScaled = shape.nodes < best.nodes || Math.round(rate) !== asked.rate;
+    const whole = `${plural(best.nodes, "node")} at ${plural(asked.rate, "request")} a second`;
+    const slower = nodeRate < asked.nodeRate ? ", with slower nodes to match its lower rate" : "";
+    const note = isScaled ? `As in choose's simulation, this stands for ${whole}${slower}.` : "";
+    return {
+      question: { ...questionOfScenario(scenario, note), ...seed !== SEED_DEFAULT && { seed } },
+    };
+  },
 });
+
+function clustersOf({ best, alternatives }: Advice): Advice["alternatives"] {
+  return best === null ? alternatives : [best, ...alternatives];
+}
 
 function isAsked(figure: string, { puts }: Question): boolean {
   return (puts > 0 || !/^put|fresh|kept/.test(figure)) && (puts < 1 || !/^get|fresh/.test(figure));

@@ -3,54 +3,65 @@ import {
   checkAtLeast,
   checkThat,
   defineExperiment,
+  type Experiment,
   numberIn,
   rounded,
   type Row,
 } from "../experiment.ts";
-import { decimal, decimals, integer, latency, requireAtMost } from "../../config/parameters.ts";
+import {
+  decimal,
+  decimals,
+  integer,
+  latency,
+  requireAtMost,
+  type Values,
+} from "../../config/parameters.ts";
 import { NOTICED_MS, RESILIENT } from "../engines/simulated_outage.ts";
 import { withOccurrences } from "../../faults/recurrence.ts";
-import { crashes, measureLoad, PUTS } from "../engines/scenario_load.ts";
+import { crashes, type Load, measureLoad, PUTS } from "../engines/scenario_load.ts";
+import { statedLoad } from "./stated_load.ts";
 
 /** Percentiles that differ by less count as equal: the histogram rounds them. */
 const ALIKE = 0.01;
 const SPAN = "a rate that delays almost no put, and one that delays over 5% of them";
 
-export const FAILURE_RATE = defineExperiment({
+const PARAMETERS = {
+  rates: decimals({
+    default: [0, 1, 2, 5, 10, 20, 30, 40, 50],
+    least: 0,
+    most: 1_000,
+    about: "failures per second, over all nodes",
+  }),
+  downMs: decimal({
+    default: 40,
+    least: 1,
+    most: 60_000,
+    about: "how long a failed node is down, ms",
+  }),
+  nodes: integer({ default: 8, least: 1, most: 100, about: "number of nodes in the cluster" }),
+  n: integer({ default: 4, least: 1, most: 20, about: "copies of each key" }),
+  r: integer({ default: 1, least: 1, most: 20, about: "nodes that must answer a get" }),
+  w: integer({ default: 3, least: 1, most: 20, about: "nodes that must store a put" }),
+  latency: latency({
+    default: "10",
+    about: "of each message between a coordinator and another node",
+  }),
+  clients: integer({ default: 10, least: 1, most: 1_000, about: "number of clients" }),
+  operations: integer({
+    default: 6_000,
+    least: 10,
+    most: 1_000_000,
+    about: "number of puts at each rate",
+  }),
+};
+
+export const FAILURE_RATE: Experiment = defineExperiment({
   name: "failure-rate",
   title: "Puts while nodes keep failing",
   question: "How long do puts take, and how many are acknowledged, as nodes fail more often?",
   reproduces: "the original Dynamo Simulator, Figure 4",
   engines: ["simulated"],
-  parameters: {
-    rates: decimals({
-      default: [0, 1, 2, 5, 10, 20, 30, 40, 50],
-      least: 0,
-      most: 1_000,
-      about: "failures per second, over all nodes",
-    }),
-    downMs: decimal({
-      default: 40,
-      least: 1,
-      most: 60_000,
-      about: "how long a failed node is down, ms",
-    }),
-    nodes: integer({ default: 8, least: 1, most: 100, about: "number of nodes in the cluster" }),
-    n: integer({ default: 4, least: 1, most: 20, about: "copies of each key" }),
-    r: integer({ default: 1, least: 1, most: 20, about: "nodes that must answer a get" }),
-    w: integer({ default: 3, least: 1, most: 20, about: "nodes that must store a put" }),
-    latency: latency({
-      default: "10",
-      about: "of each message between a coordinator and another node",
-    }),
-    clients: integer({ default: 10, least: 1, most: 1_000, about: "number of clients" }),
-    operations: integer({
-      default: 6_000,
-      least: 10,
-      most: 1_000_000,
-      about: "number of puts at each rate",
-    }),
-  },
+  parameters: PARAMETERS,
   varies: "the failures per second",
   reading:
     "A put needs only W of its N owners, so a node that is down delays it only if too few others are up. Then the call is refused, and the next node on the ring takes its place. The 99th percentile shows this once it happens to one put in a hundred. A put is not acknowledged if its coordinator, or the node that forwarded it, fails before the answer: these clients do not retry. Latencies are those of acknowledged puts.",
@@ -108,22 +119,9 @@ export const FAILURE_RATE = defineExperiment({
     requireAtMost("w", w, "N", n);
   },
   points: ({ rates }) => [...rates],
-  async run(rate, { nodes, n, r, w, latency, downMs, clients, operations }, context) {
+  async run(rate, values, context) {
     let failures = 0;
-    const load = {
-      nodes,
-      network: { latency },
-      config: { ...RESILIENT, n, r, w, sloppy: true },
-      workload: {
-        acts: PUTS,
-        clients,
-        operations,
-        keys: 1_000,
-        routing: "balancer",
-        startMs: NOTICED_MS,
-      },
-      faults: crashes(rate, downMs, NOTICED_MS),
-    };
+    const load = loadOf(rate, values, NOTICED_MS);
     const { put } = await measureLoad(load, context, ({ outcome: { scenario, healedAtUs } }) => {
       failures += withOccurrences(scenario, healedAtUs / 1_000).faults.length;
     });
@@ -135,6 +133,21 @@ export const FAILURE_RATE = defineExperiment({
       ms: row[figure] ?? null,
     }));
     return { rows: [row], series: { latency: points } };
+  },
+  asQuestion(values, seed) {
+    const gapsMs = values.rates.flatMap((rate) => crashes(rate, values.downMs, 0))
+      .map(({ everyMs = 0 }) => rounded(everyMs));
+    const hasCrashes = gapsMs.length > 0;
+    const calm = values.rates.includes(0)
+      ? " The rate 0 is left out: remove the fault to see it."
+      : "";
+    return statedLoad(FAILURE_RATE, seed, {
+      // The load starts at once, or a fault that the user adds would be over before it.
+      load: loadOf(Math.max(...values.rates), values, 0),
+      vary: hasCrashes ? { "faults[0].everyMs": gapsMs } : {},
+      plots: [{ y: "mean" }, { y: "p99" }, { y: "served" }],
+      note: hasCrashes ? `The axis is the time between crashes: 20 ms is 50 a second.${calm}` : "",
+    });
   },
   claims: {
     "share of puts acknowledged without failures": "the rate 0",
@@ -172,6 +185,24 @@ export const FAILURE_RATE = defineExperiment({
     ];
   },
 });
+
+function loadOf(rate: number, values: Values<typeof PARAMETERS>, startMs: number): Load {
+  const { nodes, n, r, w, latency, downMs, clients, operations } = values;
+  return {
+    nodes,
+    network: { latency },
+    config: { ...RESILIENT, n, r, w, sloppy: true },
+    workload: {
+      acts: PUTS,
+      clients,
+      operations,
+      keys: 1_000,
+      routing: "balancer",
+      ...startMs > 0 && { startMs },
+    },
+    faults: crashes(rate, downMs, startMs),
+  };
+}
 
 /** Roughly the share of puts whose coordinator finds more than N - W other replicas down. */
 function delayedShare(

@@ -1,5 +1,12 @@
 /** The original's Figure 3 with a few hot keys, whose nodes have more work than others. */
-import { type Check, checkThat, defineExperiment, numberIn } from "../experiment.ts";
+import {
+  type Check,
+  checkThat,
+  defineExperiment,
+  type Experiment,
+  numberIn,
+  rounded,
+} from "../experiment.ts";
 import {
   bucketMs,
   choices,
@@ -9,49 +16,53 @@ import {
   quorumsOf,
   requireAtMost,
   requireNodes,
+  type Values,
 } from "../../config/parameters.ts";
 import { DURATION_MS_MAX } from "../../faults/faults.ts";
 import type { KeyPattern } from "../../random/keys.ts";
-import { GETS_AND_PUTS, measureLoad, nodeIds } from "../engines/scenario_load.ts";
+import { GETS_AND_PUTS, type Load, measureLoad, nodeIds } from "../engines/scenario_load.ts";
+import { statedLoad } from "./stated_load.ts";
 import { FIGURES } from "../figures/figures.ts";
 import { failureWarnings } from "./sentences.ts";
 
 const PATTERNS: readonly KeyPattern[] = ["uniform", "zipfian", "hot-set"];
 const HOT = "the patterns uniform and hot-set, a hotShare above the even one, and N below nodes";
 
-export const HOT_KEYS = defineExperiment({
+const PARAMETERS = {
+  patterns: choices(PATTERNS, { default: PATTERNS, about: "how keys are drawn" }),
+  quorums: quorums({ default: ["3/1/3", "3/3/1"], about: "configurations, N/R/W" }),
+  nodes: integer({ default: 8, least: 3, most: 100, about: "number of nodes in the cluster" }),
+  keys: integer({ default: 1_000, least: 10, most: 100_000, about: "number of different keys" }),
+  hotKeys: integer({ default: 4, least: 1, most: 1_000, about: "hot-set: number of hot keys" }),
+  hotShare: decimal({
+    default: 0.9,
+    least: 0,
+    most: 1,
+    about: "hot-set: share of requests for hot keys",
+  }),
+  stepMs: decimal({
+    default: 0.1,
+    least: 0,
+    most: 100,
+    about: "time a node needs for each event; without it, busy nodes have no queue",
+  }),
+  clients: integer({ default: 32, least: 1, most: 1_000, about: "number of clients" }),
+  operations: integer({
+    default: 8_000,
+    least: 10,
+    most: 1_000_000,
+    about: "number of operations: half gets, half puts",
+  }),
+  bucketMs: bucketMs(0.5),
+};
+
+export const HOT_KEYS: Experiment = defineExperiment({
   name: "hot-keys",
   title: "A few hot keys",
   question: "How do a few popular keys affect response times and the balance of the nodes?",
   reproduces: "the original Dynamo Simulator, Figure 3 (hot keys)",
   engines: ["simulated"],
-  parameters: {
-    patterns: choices(PATTERNS, { default: PATTERNS, about: "how keys are drawn" }),
-    quorums: quorums({ default: ["3/1/3", "3/3/1"], about: "configurations, N/R/W" }),
-    nodes: integer({ default: 8, least: 3, most: 100, about: "number of nodes in the cluster" }),
-    keys: integer({ default: 1_000, least: 10, most: 100_000, about: "number of different keys" }),
-    hotKeys: integer({ default: 4, least: 1, most: 1_000, about: "hot-set: number of hot keys" }),
-    hotShare: decimal({
-      default: 0.9,
-      least: 0,
-      most: 1,
-      about: "hot-set: share of requests for hot keys",
-    }),
-    stepMs: decimal({
-      default: 0.1,
-      least: 0,
-      most: 100,
-      about: "time a node needs for each event; without it, busy nodes have no queue",
-    }),
-    clients: integer({ default: 32, least: 1, most: 1_000, about: "number of clients" }),
-    operations: integer({
-      default: 8_000,
-      least: 10,
-      most: 1_000_000,
-      about: "number of operations: half gets, half puts",
-    }),
-    bucketMs: bucketMs(0.5),
-  },
+  parameters: PARAMETERS,
   varies: "how keys are drawn, and N, R and W",
   reading:
     "Each line is a histogram of gets. A node handles one event at a time, so requests can queue at the nodes that hold popular keys. The table compares the busiest node with the mean of all nodes: 1 is an even load. The checks compare the hot set with uniform keys.",
@@ -88,13 +99,9 @@ export const HOT_KEYS = defineExperiment({
   points: ({ patterns, quorums }) =>
     quorums.flatMap((quorum) => patterns.map((pattern) => ({ pattern, quorum }))),
   async run({ pattern, quorum }, values, context) {
-    const { nodes, stepMs, clients, operations, keys, hotKeys, hotShare } = values;
-    const hot = pattern === "hot-set" && { hotKeys, hotShare };
+    const { nodes, stepMs } = values;
     const pools = await measureLoad({
-      nodes,
-      network: { latency: "exp(1)" },
-      config: { ...quorumsOf(quorum), timeoutMs: 60_000, patienceMs: 60_000 },
-      workload: { acts: GETS_AND_PUTS, clients, operations, keys, pattern, ...hot },
+      ...loadOf(pattern, quorumsOf(quorum), values),
       faults: nodeIds(nodes).map((node) => ({
         kind: "slow-node",
         atMs: 0,
@@ -115,6 +122,18 @@ export const HOT_KEYS = defineExperiment({
       series: { histogram },
       warnings: failureWarnings(pools.all.value("served") < 100),
     };
+  },
+  asQuestion(values, seed) {
+    const { patterns, quorums, stepMs } = values;
+    const load = loadOf(patterns.includes("hot-set") ? "hot-set" : "uniform", {}, values);
+    // Unlike a fault for each node, a capacity also holds for nodes that the user adds.
+    const capacity = { stepsPerSecond: rounded(1_000 / stepMs, 6), queueMax: 1_000_000 };
+    return statedLoad(HOT_KEYS, seed, {
+      load: stepMs > 0 ? { ...load, capacity } : load,
+      vary: { "workload.pattern": patterns, quorums },
+      plots: [{ y: "mean" }, { x: "distribution", operation: "get" }, { y: "busiest" }],
+      note: "Each seed puts the popular keys on other nodes, so single runs differ widely.",
+    });
   },
   claims: {
     "hot keys load the busiest node more": HOT,
@@ -146,3 +165,18 @@ export const HOT_KEYS = defineExperiment({
     });
   },
 });
+
+function loadOf(
+  pattern: KeyPattern,
+  quorum: Load["config"],
+  values: Values<typeof PARAMETERS>,
+): Load {
+  const { nodes, clients, operations, keys, hotKeys, hotShare } = values;
+  const hot = pattern === "hot-set" && { hotKeys, hotShare };
+  return {
+    nodes,
+    network: { latency: "exp(1)" },
+    config: { ...quorum, timeoutMs: 60_000, patienceMs: 60_000 },
+    workload: { acts: GETS_AND_PUTS, clients, operations, keys, pattern, ...hot },
+  };
+}

@@ -7,33 +7,39 @@ import { newPools, type Pools } from "../figures/pool.ts";
 import { outcomeOf } from "./scenario_outcome.ts";
 
 /** A run keeps all its operations in memory, so a longer load is divided among several. */
-const RUN_OPERATIONS_MAX = 200_000;
+export const RUN_OPERATIONS_MAX = 200_000;
 
 export const PUTS = { "put-with-context": 1 };
 export const GETS_AND_PUTS = { get: 1, ...PUTS };
 
-interface Load extends ScenarioInput {
+export interface Load extends ScenarioInput {
   readonly workload: { readonly operations: number; readonly [field: string]: unknown };
   readonly runs?: number;
 }
 
 /** As everywhere in the catalogue, disks take no time and reads repair nothing, unless the load says so. */
+export function scenarioOf({ workload, config, ...rest }: Load, operations: number): ScenarioInput {
+  return {
+    disk: { load: "0", store: "0" },
+    config: { readRepair: false, siblingsMax: 10_000, ...config },
+    workload: { valueBytes: 100, sharedContexts: true, ...workload, operations },
+    ...rest,
+  };
+}
+
 export async function measureLoad(
-  { runs = 1, workload, config, ...rest }: Load,
+  { runs = 1, ...load }: Load,
   context: PointContext,
   onRun?: (run: MeasuredRun) => void,
 ): Promise<Pools> {
   const pools = newPools();
-  const parts = Math.ceil(workload.operations / RUN_OPERATIONS_MAX);
-  const operations = Math.ceil(workload.operations / parts);
+  const parts = Math.ceil(load.workload.operations / RUN_OPERATIONS_MAX);
+  const operations = Math.ceil(load.workload.operations / parts);
   for (let i = 0; i < runs * parts; i++) {
     const scenario = parseScenario({
       seed: context.seed + i,
       durationMs: DURATION_MS_MAX,
-      disk: { load: "0", store: "0" },
-      config: { readRepair: false, siblingsMax: 10_000, ...config },
-      workload: { valueBytes: 100, sharedContexts: true, ...workload, operations },
-      ...rest,
+      ...scenarioOf(load, operations),
     });
     const onProgress = (share: number): void => context.onProgress((i + share) / (runs * parts));
     const run = new MeasuredRun(await outcomeOf(scenario, { ...context, onProgress }, "load"));

@@ -110,7 +110,7 @@ function chooserOf(workload: MixedWorkload): KeyChooser | undefined {
 }
 
 /** A rate also counts the put of an update, and the get that reads a put back. */
-function operationsPerAct({ acts, trace, readBack = 0 }: MixedWorkload): number {
+export function operationsPerAct({ acts, trace, readBack = 0 }: MixedWorkload): number {
   if (trace !== undefined) {
     const rows = columnsOf(trace).acts;
     const puts = rows.filter((act) => ACTS_WITH_VALUE.includes(act)).length;

@@ -1,0 +1,49 @@
+/** States the load of a ready experiment as a question. */
+import { ParameterError } from "../../config/parameters.ts";
+import { formatCount } from "../../text/format.ts";
+import { type Load, PUTS, RUN_OPERATIONS_MAX, scenarioOf } from "../engines/scenario_load.ts";
+import type { Experiment, StatedQuestion } from "../experiment.ts";
+import { readDefinition } from "../questions/definition.ts";
+import { leanFields, STATED_RUNS } from "../questions/from_scenario.ts";
+import { SEED_DEFAULT } from "../questions/plan_file.ts";
+
+/** A shorter run would mostly measure its start. */
+const CLIENT_OPERATIONS_MIN = 100;
+
+interface Statement {
+  readonly load: Load;
+  readonly vary: Readonly<Record<string, readonly unknown[]>>;
+  readonly plots: readonly object[];
+  /** What else differs from the experiment. */
+  readonly note?: string;
+}
+
+/** The runs share the experiment's operations, so the question takes about as long. */
+export function statedLoad(
+  { name, question }: Experiment,
+  seed: string,
+  { load, vary, plots, note = "" }: Statement,
+): StatedQuestion {
+  const { operations: total, clients } = load.workload;
+  const runs = Math.max(STATED_RUNS, Math.ceil(total / RUN_OPERATIONS_MAX));
+  const least = Math.min(total, CLIENT_OPERATIONS_MIN * Number(clients));
+  const operations = Math.max(least, Math.ceil(total / runs));
+  const size = `${runs} runs of ${formatCount(operations)} requests`;
+  // Without gets, read repair changes no request, and lets the cluster heal after the load.
+  const config = { readRepair: load.workload.acts === PUTS, ...load.config };
+  const file = {
+    question,
+    reading: `This is the load of ${name}, in ${size} with other seeds. ${note}`.trim(),
+    ...leanFields(scenarioOf({ ...load, config }, operations)),
+    vary: Object.fromEntries(Object.entries(vary).map(([path, all]) => [path, [...new Set(all)]])),
+    runs,
+    plots,
+  };
+  try {
+    readDefinition(file);
+  } catch (error) {
+    if (!(error instanceof ParameterError)) throw error;
+    return { whyNot: `A question cannot state these parameters: its ${error.message}.` };
+  }
+  return { question: seed === SEED_DEFAULT ? file : { ...file, seed } };
+}

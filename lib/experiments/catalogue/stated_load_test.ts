@@ -1,0 +1,42 @@
+import assert from "node:assert/strict";
+import { ask } from "../../../tests/support/own_results.ts";
+import { adviceFor } from "../../choose/advice.ts";
+import { readQuestion } from "../../choose/question.ts";
+import { relativeError } from "../experiment.ts";
+import { preparePlan } from "../prepare.ts";
+import { readDefinition } from "../questions/definition.ts";
+import { runPoint } from "../runner.ts";
+import { CHOOSE } from "./choose.ts";
+import { trialOf } from "./choose_trial.ts";
+
+function stated(experiment, given) {
+  const prepared = preparePlan({ experiment, engine: "simulated", given });
+  return { prepared, ...prepared.experiment.asQuestion(prepared.parameters, "1") };
+}
+
+Deno.test("with the same seed, a stated question gives its experiment's figures", async () => {
+  const cases = [
+    ["hot-keys", { patterns: "hot-set", quorums: "3/3/1" }, 0],
+    ["write-buffer", {}, 0],
+    ["failure-rate", { rates: "40" }, 0.02],
+  ];
+  for (const [name, given, errorMax] of cases) {
+    const { prepared, question } = stated(name, { ...given, operations: "400" });
+    const [own] = (await runPoint(prepared, 0, "1", new AbortController().signal)).rows;
+    const [row] = (await ask({ ...question, name, runs: 1 })).rows;
+    for (const figure of ["mean", "p99"]) {
+      assert.ok(relativeError(row[figure], own[figure]) <= errorMax, `${name} ${figure}`);
+    }
+  }
+  assert.match(stated("hot-keys", { stepMs: "0.0001" }).whyNot, /stepsPerSecond must be/);
+});
+
+Deno.test("the question of choose is its trial, with a count, a rate and no defaults", () => {
+  const advice = adviceFor(readQuestion({}));
+  const { scenario } = trialOf(advice, advice.best, "simulated", 1);
+  const { question } = CHOOSE.asQuestion(advice.question, "1");
+  const workload = { ...scenario.workload, think: "0", rate: 1_000 };
+  const expected = { ...scenario, name: "", durationMs: 3_600_000, workload };
+  assert.deepEqual(readDefinition(question).scenario({}, 1), expected);
+  assert.deepEqual([question.nodes, question.config.n], [3, undefined]);
+});

@@ -1,0 +1,98 @@
+/** States a scenario as a question. People go on editing it, so it keeps only the fields that matter. */
+import { ScenarioError } from "../../config/fields.ts";
+import { ConfigError } from "../../dynamo/types/config.ts";
+import { parseDistribution } from "../../random/latency.ts";
+import {
+  parseScenario,
+  type Scenario,
+  usualDurationMs,
+} from "../../simulation/scenario/scenario.ts";
+import { operationsPerAct } from "../../simulation/workload/demand.ts";
+import type { WorkloadPlan } from "../../simulation/workload/workload_plan.ts";
+
+type Input = Record<string, unknown>;
+
+export const STATED_RUNS = 5;
+
+/** An invalid scenario gives a question with the same mistake. `note` opens the question's reading. */
+export function questionOfScenario(file: object, note = ""): Input {
+  const scenario = parsed(file);
+  const { name = "", faults = [], workload } = scenario ?? {};
+  const reading = [
+    note,
+    "Each run has its own seed, so none replays the scenario.",
+    faults.length > 0 && "Tables count the whole run, before and after a fault together.",
+    workload && "readBack" in workload && workload.readBack &&
+    "Stale gets are a share of all gets, while choose counts only those right after a put.",
+  ];
+  return {
+    question: `${name || "This scenario"}: how many requests are served, and how fast?`,
+    reading: reading.filter(Boolean).join(" "),
+    runs: STATED_RUNS,
+    plots: [{ x: "time", y: "p99" }, { x: "time", y: "served" }],
+    ...leanFields(file),
+  };
+}
+
+/** The fewest fields that give the same runs. A scenario that names files keeps its own. */
+export function leanFields(file: object): Input {
+  const { format: _format, release: _release, name: _name, ...given } = file as Input;
+  const full = parsed(given);
+  if (full === null) return given;
+  const scenario = withoutIdleLimit({ ...full, workload: withRate(full.workload) });
+  const { nodes, config, network, disk, workload } = scenario;
+  const counted = { ...scenario, nodes: nodes.length };
+  const mix = workload.kind === "mix" &&
+    { acts: Object.fromEntries(Object.entries(workload.acts).filter(([, weight]) => weight > 0)) };
+  return needed({
+    ...meaningOf(counted) === meaningOf(scenario) ? counted : scenario,
+    config: needed(config, (config) => ({ nodes, config })),
+    network: needed(network, (network) => ({ ...scenario, network })),
+    disk: needed(disk, (disk) => ({ disk })),
+    workload: needed({ ...workload, ...mix }, (workload) => ({ ...scenario, workload })),
+  }, (all) => all);
+}
+
+/** Defaults depend on other fields, so this tries the scenario without each field in turn. */
+function needed(fields: object, scenarioWith: (fields: object) => object): Input {
+  const meaning = meaningOf(scenarioWith(fields));
+  return Object.keys(fields).reduce((kept, name) => {
+    const { [name]: _, ...rest } = kept;
+    return meaningOf(scenarioWith(rest)) === meaning ? rest : kept;
+  }, fields as Input);
+}
+
+const meaningOf = (input: object): string => JSON.stringify(parsed(input));
+
+function parsed(input: object): Scenario | null {
+  try {
+    return parseScenario(input);
+  } catch (error) {
+    if (error instanceof ScenarioError || error instanceof ConfigError) return null;
+    throw error;
+  }
+}
+
+/** An open loop with exponential pauses is the same as a rate. */
+function withRate(workload: WorkloadPlan): WorkloadPlan {
+  if (workload.kind !== "mix" || !workload.openLoop) return workload;
+  const { shape } = parseDistribution(workload.think);
+  if (shape.kind !== "exp") return workload;
+  const exact = 1_000 * shape.rate * workload.clients * operationsPerAct(workload);
+  const rate = Number(exact.toPrecision(5));
+  return parsed({ workload: { rate } }) === null ? workload : { ...workload, think: "0", rate };
+}
+
+/** A `durationMs` far beyond the end of the load does nothing, until somebody adds requests. */
+function withoutIdleLimit(scenario: Scenario): Scenario {
+  const { workload, durationMs, endWhenIdle } = scenario;
+  if (!endWhenIdle || workload.kind !== "mix" || workload.curve || workload.preload) {
+    return scenario;
+  }
+  const { operations, rate = 0, startMs = 0, warmUpMs = 0 } = workload;
+  const loadMs = startMs + warmUpMs + 1_000 * operations / rate;
+  const usualMs = usualDurationMs(workload);
+  return 5 * loadMs < Math.min(durationMs, usualMs)
+    ? { ...scenario, durationMs: usualMs }
+    : scenario;
+}
