@@ -1,5 +1,6 @@
 /** Entry of the workers that compute the points of an experiment in a page. */
 import { preparePlan } from "../lib/experiments/prepare.ts";
-import { servePoints, type WorkerScope } from "../lib/experiments/workers.ts";
+import { PointsWorker } from "../lib/experiments/workers.ts";
+import { serve } from "../lib/worker_calls.ts";
 
-servePoints(self as unknown as WorkerScope, preparePlan);
+serve(new PointsWorker(preparePlan));

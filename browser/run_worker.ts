@@ -1,7 +1,5 @@
 /** Entry of the worker that runs experiments for a page without a dashboard. */
-import { type RunScope, RunServer } from "../islands/experiments/page_runs/server.ts";
+import { RunServer } from "../islands/experiments/page_runs/server.ts";
+import { serve } from "../lib/worker_calls.ts";
 
-new RunServer(
-  self as unknown as RunScope,
-  (script) => new Worker(script, { type: "module" }),
-);
+serve(new RunServer((script) => new Worker(script, { type: "module" })));

@@ -1,4 +1,5 @@
 /** Entry of the worker that runs WARS trials for the PBS page. */
-import { serveWars, type WorkerScope } from "../lib/wars/pool.ts";
+import { WarsWorker } from "../lib/wars/pool.ts";
+import { serve } from "../lib/worker_calls.ts";
 
-serveWars(self as unknown as WorkerScope);
+serve(new WarsWorker());

@@ -1,4 +1,5 @@
 /** The worker that `deno task pbs` starts on each core: see `lib/wars/pool.ts`. */
-import { serveWars, type WorkerScope } from "../lib/wars/pool.ts";
+import { WarsWorker } from "../lib/wars/pool.ts";
+import { serve } from "../lib/worker_calls.ts";
 
-serveWars(self as unknown as WorkerScope);
+serve(new WarsWorker());

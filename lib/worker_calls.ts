@@ -6,7 +6,12 @@
  * to a worker that has ended. And it gives each callback a channel of its own, on which progress
  * may arrive after the result.
  */
-import { type Endpoint, expose, wrap } from "comlink";
+// The package's main file is CommonJS, which slows the start of every worker in Deno.
+// @ts-types="comlink"
+import { type Endpoint, expose, transfer, wrap } from "comlink/dist/esm/comlink.mjs";
+
+/** Marks the buffers of a result, so that they are handed over without a copy. */
+export { transfer };
 
 /**
  * The worker's methods. An argument may be a callback, which returns nothing to the worker. It is
@@ -20,8 +25,8 @@ export type Calls<Api> = {
 
 export interface Connection<Api> {
   readonly calls: Calls<Api>;
-  /** Terminates the worker. Open and later calls are rejected. */
-  close(): void;
+  /** Terminates the worker. Open and later calls are rejected, by default with an `AbortError`. */
+  close(reason?: unknown): void;
 }
 
 /** The worker's script did not load, or threw outside a call. */
@@ -88,5 +93,5 @@ export function connect<Api>(worker: Worker, signal?: AbortSignal): Connection<A
     get: (_, name: string) =>
       name === "then" ? undefined : (...args: unknown[]) => send(name, args),
   });
-  return { calls, close: () => end() };
+  return { calls, close: end };
 }

@@ -2,6 +2,7 @@
  * Runs an experiment on workers. A worker's task is a whole point, or one run of a question's point.
  * The runs of a point are added up in their own order, so the result is the same with any number of workers.
  */
+import { type Calls, connect, WorkerFailure } from "../worker_calls.ts";
 import type { OnProgress, Prepared } from "./experiment.ts";
 import type { PointResult } from "./report/result.ts";
 import type { RunPlan } from "./run_plan.ts";
@@ -21,65 +22,61 @@ interface RunResult {
   readonly durationMs: number;
 }
 
-/** One run of a point, or the point itself, with its runs if they are `measured` already. */
-type Task =
-  | { readonly index: number; readonly run: number }
-  | { readonly index: number; readonly measured?: readonly unknown[] };
+/** A task is never stopped from within: the worker is terminated instead. */
+const UNSTOPPED = new AbortController().signal;
 
-/** The first message to a worker is the plan. `first` answers `needsFirst`. */
-type ToWorker = { readonly start: RunPlan } | { readonly first: unknown } | Task;
-type FromWorker =
-  | { readonly share: number }
-  | { readonly needsFirst: true }
-  | { readonly result: PointResult | RunResult }
-  | { readonly failure: string };
+/** The worker's side. */
+export class PointsWorker {
+  private plan: RunPlan | null = null;
+  private prepared: Prepared | null = null;
+  private first = Promise.withResolvers<unknown>();
 
-export interface WorkerScope {
-  onmessage: ((event: MessageEvent) => void) | null;
-  postMessage(message: FromWorker): void;
-}
+  constructor(private readonly prepare: (plan: RunPlan) => Prepared) {}
 
-/** The worker's side. Call it with `self` and a function that finds the experiment. */
-export function servePoints(scope: WorkerScope, prepare: (start: RunPlan) => Prepared): void {
-  let prepared: Prepared | null = null;
-  let seed = "";
-  let onFirst = (_data: unknown): void => {};
-  // A task is never stopped from within: the worker is terminated instead.
-  const { signal } = new AbortController();
-  const onProgress: OnProgress = (share) => scope.postMessage({ share });
+  start(plan: RunPlan): void {
+    this.plan = plan;
+  }
 
-  async function perform(task: Task): Promise<PointResult | RunResult> {
-    if (prepared === null) throw new Error("the first message to a worker must be its start");
-    const { index, ...given } = task;
-    if (!("run" in given)) return await runPoint(prepared, index, seed, signal, onProgress, given);
+  /** A whole point, or the sum of its runs if they are `measured` already. */
+  point(index: number, onProgress: OnProgress, measured?: unknown[]): Promise<PointResult> {
+    const { prepared, seed } = this.started();
+    return runPoint(prepared, index, seed, UNSTOPPED, onProgress, measured && { measured });
+  }
+
+  /** One run of a point. If it needs the first run, it calls `askFirst` and waits for `giveFirst`. */
+  async run(
+    index: number,
+    run: number,
+    onProgress: OnProgress,
+    askFirst: () => void,
+  ): Promise<RunResult> {
+    const { prepared, seed } = this.started();
     const startedMs = performance.now();
     let waitedMs = 0;
-    const context = contextFor(prepared, index, seed, signal, onProgress);
-    const data = await prepared.experiment.runs?.measure(index, given.run, context, async () => {
+    const context = contextFor(prepared, index, seed, UNSTOPPED, onProgress);
+    const data = await prepared.experiment.runs?.measure(index, run, context, async () => {
       const askedMs = performance.now();
-      scope.postMessage({ needsFirst: true });
-      const first = await new Promise((resolve) => onFirst = resolve);
+      askFirst();
+      const first = await this.first.promise;
       waitedMs = performance.now() - askedMs;
       return first;
     });
     return { data, durationMs: performance.now() - startedMs - waitedMs };
   }
 
-  scope.onmessage = async ({ data }: MessageEvent<ToWorker>) => {
-    if ("first" in data) return onFirst(data.first);
-    if ("start" in data) {
-      prepared = prepare(data.start);
-      seed = data.start.seed;
-      return;
-    }
-    try {
-      scope.postMessage({ result: await perform(data) });
-    } catch (error) {
-      const failure = error instanceof Error ? error.stack ?? error.message : `${error}`;
-      scope.postMessage({ failure });
-    }
-  };
+  giveFirst(data: unknown): void {
+    this.first.resolve(data);
+    this.first = Promise.withResolvers();
+  }
+
+  private started(): { prepared: Prepared; seed: string } {
+    if (this.plan === null) throw new Error("the first call to a worker must be its start");
+    this.prepared ??= this.prepare(this.plan);
+    return { prepared: this.prepared, seed: this.plan.seed };
+  }
 }
+
+type PointCalls = Calls<PointsWorker>;
 
 interface WorkerOptions extends RunOptions {
   readonly newWorker: () => Worker;
@@ -94,26 +91,22 @@ export async function runOnWorkers(
   { newWorker, workers, ...options }: WorkerOptions,
 ): Promise<void> {
   const tasks = pointsLeft(grid.pointCount, options).length * grid.runCount;
-  const started = Array.from({ length: Math.min(workers, tasks) }, () => newWorker());
-  for (const worker of started) worker.postMessage({ start: plan });
-  const pool = new WorkerPool(started);
-  const { signal } = options;
+  const started = Array.from(
+    { length: Math.min(workers, tasks) },
+    () => connect<PointsWorker>(newWorker(), options.signal),
+  );
+  // If a worker does not start, its first task fails and says why.
+  for (const { calls } of started) calls.start(plan).catch(() => {});
+  const pool = new WorkerPool(started.map(({ calls }) => calls));
   const runner: PointRunner = (index, onProgress) =>
     grid.runCount > 1
-      ? spreadRuns(pool, index, grid.runCount, { signal, onProgress })
-      : pool.lend((worker) => ask(worker, { index }, { signal, onProgress }));
+      ? spreadRuns(pool, index, grid.runCount, onProgress)
+      : pool.lend(index, (worker) => worker.point(index, onProgress));
   try {
     await runPoints(grid, started.map(() => runner), options);
   } finally {
-    for (const worker of started) worker.terminate();
+    for (const worker of started) worker.close();
   }
-}
-
-interface TaskContext {
-  readonly signal: AbortSignal;
-  readonly onProgress: OnProgress;
-  /** The first run of the task's point. */
-  readonly first?: Promise<RunResult> | undefined;
 }
 
 /**
@@ -124,42 +117,49 @@ async function spreadRuns(
   pool: WorkerPool,
   index: number,
   count: number,
-  { signal, onProgress }: TaskContext,
+  onProgress: OnProgress,
 ): Promise<PointResult> {
   const shares = new Array<number>(count).fill(0);
   const measured: unknown[] = [];
   let [left, runsMs] = [count, 0];
   let first: Promise<RunResult> | undefined;
-  const measure = async (worker: Worker, run: number): Promise<PointResult | null> => {
+  const measure = async (worker: PointCalls, run: number): Promise<PointResult | null> => {
     const onShare: OnProgress = (share) => {
       shares[run] = share;
       onProgress(shares.reduce((sum, each) => sum + each) / count);
     };
-    const asked = ask<RunResult>(worker, { index, run }, { signal, onProgress: onShare, first });
+    const asked = new Promise<RunResult>((resolve, reject) => {
+      const askFirst = (): void =>
+        void first?.then(({ data }) => worker.giveFirst(data)).catch(reject);
+      worker.run(index, run, onShare, askFirst).then(resolve, reject);
+    });
     first ??= asked;
     const { data, durationMs } = await asked;
     measured[run] = data;
     runsMs += durationMs;
-    if (--left === 0) return await ask(worker, { index, measured }, { signal, onProgress });
+    if (--left === 0) return await worker.point(index, onProgress, measured);
     onShare(1);
     return null;
   };
-  const ends = await Promise.all(shares.map((_, run) => pool.lend((each) => measure(each, run))));
+  const ends = await Promise.all(
+    shares.map((_, run) => pool.lend(index, (each) => measure(each, run))),
+  );
   const point = ends.find((end) => end !== null) as PointResult;
   return { ...point, durationMs: point.durationMs + runsMs };
 }
 
 /** Lends workers in the order of the requests. A failure also ends the requests that wait. */
 class WorkerPool {
-  private readonly idle: Worker[];
-  private readonly waiting: PromiseWithResolvers<Worker>[] = [];
+  private readonly idle: PointCalls[];
+  private readonly waiting: PromiseWithResolvers<PointCalls>[] = [];
 
-  constructor(workers: readonly Worker[]) {
+  constructor(workers: readonly PointCalls[]) {
     this.idle = [...workers];
   }
 
-  async lend<T>(use: (worker: Worker) => Promise<T>): Promise<T> {
-    const turn = Promise.withResolvers<Worker>();
+  /** A failure names the point `index`. */
+  async lend<T>(index: number, use: (worker: PointCalls) => Promise<T>): Promise<T> {
+    const turn = Promise.withResolvers<PointCalls>();
     this.waiting.push(turn);
     this.serve();
     const worker = await turn.promise;
@@ -169,35 +169,19 @@ class WorkerPool {
       this.serve();
       return result;
     } catch (error) {
-      for (const { reject } of this.waiting.splice(0)) reject(error);
-      throw error;
+      const failure = failureOf(index, detailOf(error));
+      for (const { reject } of this.waiting.splice(0)) reject(failure);
+      throw failure;
     }
   }
 
   private serve(): void {
-    if (this.idle.length > 0) this.waiting.shift()?.resolve(this.idle.pop() as Worker);
+    if (this.idle.length > 0) this.waiting.shift()?.resolve(this.idle.pop() as PointCalls);
   }
 }
 
-function ask<Result extends PointResult | RunResult = PointResult>(
-  worker: Worker,
-  task: Task,
-  { signal, onProgress, first }: TaskContext,
-): Promise<Result> {
-  signal.throwIfAborted();
-  const { promise, resolve, reject } = Promise.withResolvers<Result>();
-  const onAbort = (): void => reject(signal.reason);
-  signal.addEventListener("abort", onAbort);
-  worker.onmessage = ({ data }: MessageEvent<FromWorker>) => {
-    if ("share" in data) onProgress(data.share);
-    else if ("result" in data) resolve(data.result as Result);
-    else if ("failure" in data) reject(failureOf(task.index, data.failure));
-    else first?.then((run) => worker.postMessage({ first: run.data }), reject);
-  };
-  worker.onerror = (event) => {
-    event.preventDefault();
-    reject(failureOf(task.index, event.message));
-  };
-  worker.postMessage(task);
-  return promise.finally(() => signal.removeEventListener("abort", onAbort));
+/** Only an error that a task has thrown has a stack from within the worker. */
+function detailOf(error: unknown): string {
+  if (error instanceof WorkerFailure) return error.message;
+  return error instanceof Error ? error.stack ?? error.message : `${error}`;
 }

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { workerWith } from "../../tests/support/worker_on_thread.ts";
+import { workerOnThread } from "../../tests/support/worker_on_thread.ts";
 import { preparePlan } from "./prepare.ts";
 import { runPoint } from "./runner.ts";
-import { runOnWorkers } from "./workers.ts";
+import { PointsWorker, runOnWorkers } from "./workers.ts";
 
 function planOf(more = {}) {
   const definition = JSON.stringify({
@@ -29,7 +29,7 @@ async function spread(plan, workers, points, before = () => {}, stop = new Abort
       await before(index, run);
       return structuredClone(await measure(index, run, ...rest));
     };
-    return workerWith(() => prepared);
+    return workerOnThread(new PointsWorker(() => prepared));
   };
   const onPoint = (point) => points.push({ ...point, durationMs: 0 });
   const options = { seed: plan.seed, signal: stop.signal, workers, newWorker, onPoint };

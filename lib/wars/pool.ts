@@ -8,11 +8,12 @@ import { distributionOf, type Shape } from "../random/distribution.ts";
 import { LEGS, type Legs, legsFrom } from "../random/latency.ts";
 import { SeededRandom } from "../random/seeded.ts";
 import { requireWhole } from "../whole_numbers.ts";
+import { connect, type Connection } from "../worker_calls.ts";
 import { BLOCK_TRIALS, requireModel, WarsEngine, type WarsModel, WarsTally } from "./wars.ts";
 
 interface PoolOptions {
   readonly workers: number;
-  /** Starts a worker whose script calls {@link serveWars}. */
+  /** Starts a worker whose script serves a {@link WarsWorker}. */
   readonly createWorker: () => Worker;
   readonly onProgress?: (trialsDone: number) => void;
   readonly signal?: AbortSignal;
@@ -24,19 +25,11 @@ export const TRIALS_MAX = 4_000_000_000;
 const AHEAD = 2;
 
 interface Start {
-  readonly kind: "start";
   readonly seed: number | string;
   readonly model: Omit<WarsModel, "legs">;
   readonly legs: readonly Shape[];
   readonly remoteMs: number;
 }
-type ToWorker =
-  | Start
-  | { readonly kind: "block"; readonly index: number; readonly trials: number }
-  | { readonly kind: "collect" };
-type FromWorker =
-  | { readonly kind: "done"; readonly trials: number }
-  | { readonly kind: "counts"; readonly counts: readonly Uint32Array[] };
 
 /** Runs `trials` on workers, or fewer when the signal is aborted. */
 export async function runWarsOnWorkers(
@@ -49,70 +42,40 @@ export async function runWarsOnWorkers(
   requireWhole("trials", trials, 1, TRIALS_MAX);
   requireWhole("workers", options.workers, 1, 1_024);
   const blocks = Math.ceil(trials / BLOCK_TRIALS);
-  const run = { next: 0, done: 0 };
-  const take = (): ToWorker | null => {
-    if (run.next === blocks || options.signal?.aborted === true) return null;
-    const index = run.next++;
-    return {
-      kind: "block",
-      index,
-      trials: Math.min(BLOCK_TRIALS, trials - index * BLOCK_TRIALS),
-    };
+  let [next, done] = [0, 0];
+  const runBlocks = async ({ calls }: Connection<WarsWorker>): Promise<void> => {
+    while (next < blocks && !options.signal?.aborted) {
+      const index = next++;
+      const count = Math.min(BLOCK_TRIALS, trials - index * BLOCK_TRIALS);
+      await calls.runBlock(index, count);
+      done += count;
+      options.onProgress?.(done);
+    }
   };
-  const onDone = (count: number) => {
-    run.done += count;
-    options.onProgress?.(run.done);
-  };
-  const workers = Array.from({ length: Math.min(options.workers, blocks) }, options.createWorker);
+  // The signal does not terminate the workers, because they hold the counts of finished blocks.
+  const workers = Array.from(
+    { length: Math.min(options.workers, blocks) },
+    () => connect<WarsWorker>(options.createWorker()),
+  );
+  const tally = new WarsTally(model);
   try {
-    const parts = await Promise.all(
-      workers.map((worker) => shareOf(worker, startOf(model, seed), take, onDone)),
-    );
-    const tally = new WarsTally(model);
-    for (const counts of parts) tally.merge(counts);
+    await Promise.all(workers.map(async (worker) => {
+      const started = worker.calls.start(startOf(model, seed));
+      await Promise.all([started, ...Array.from({ length: AHEAD }, () => runBlocks(worker))]);
+      tally.merge(await worker.calls.counts());
+    }));
     return tally;
+  } catch (cause) {
+    throw new Error(`a WARS worker failed: ${(cause as Error).message}`, { cause });
   } finally {
-    for (const worker of workers) worker.terminate();
+    for (const worker of workers) worker.close();
   }
-}
-
-/** The counts from one worker's share of the blocks. */
-function shareOf(
-  worker: Worker,
-  start: Start,
-  take: () => ToWorker | null,
-  onDone: (trials: number) => void,
-): Promise<readonly Uint32Array[]> {
-  return new Promise((resolve, reject) => {
-    const ask = (message: ToWorker) => worker.postMessage(message);
-    let asked = 0;
-    const askMore = () => {
-      for (let block = take(); block !== null; block = take()) {
-        ask(block);
-        if (++asked === AHEAD) return;
-      }
-      if (asked === 0) ask({ kind: "collect" });
-    };
-    worker.onmessage = ({ data }: MessageEvent<FromWorker>) => {
-      if (data.kind === "counts") return resolve(data.counts);
-      asked--;
-      onDone(data.trials);
-      askMore();
-    };
-    worker.onerror = (event) => {
-      event.preventDefault();
-      reject(new Error(`a WARS worker failed: ${event.message}`));
-    };
-    ask(start);
-    askMore();
-  });
 }
 
 function startOf(model: WarsModel, seed: number | string): Start {
   const { legs, ...rest } = model;
   // Shapes are plain data and can be posted. The specs of measured samples could not be parsed.
   return {
-    kind: "start",
     seed,
     model: rest,
     legs: LEGS.map((leg) => legs[leg].shape),
@@ -120,29 +83,29 @@ function startOf(model: WarsModel, seed: number | string): Start {
   };
 }
 
-/** The part of a worker's global scope that is used here. */
-export interface WorkerScope {
-  onmessage: ((event: MessageEvent) => void) | null;
-  postMessage(message: unknown): void;
-}
+/** The worker's side. */
+export class WarsWorker {
+  private engine: WarsEngine | null = null;
+  private random = SeededRandom.from(0);
 
-/** The worker's side. Call it with `self`. */
-export function serveWars(scope: WorkerScope): void {
-  let engine: WarsEngine | null = null;
-  let random = SeededRandom.from(0);
-  scope.onmessage = ({ data }: MessageEvent<ToWorker>) => {
-    if (data.kind === "start") {
-      engine = new WarsEngine({ ...data.model, legs: legsOf(data) });
-      random = SeededRandom.from(data.seed);
-      return;
-    }
-    if (engine === null) throw new Error("the first message to a WARS worker must be its start");
-    if (data.kind === "collect") {
-      return scope.postMessage({ kind: "counts", counts: engine.tally.counts() });
-    }
-    engine.runBlock(data.index, data.trials, random);
-    scope.postMessage({ kind: "done", trials: data.trials });
-  };
+  start(start: Start): void {
+    this.engine = new WarsEngine({ ...start.model, legs: legsOf(start) });
+    this.random = SeededRandom.from(start.seed);
+  }
+
+  runBlock(index: number, trials: number): void {
+    this.started().runBlock(index, trials, this.random);
+  }
+
+  /** The counts from this worker's share of the blocks. */
+  counts(): readonly Uint32Array[] {
+    return this.started().tally.counts();
+  }
+
+  private started(): WarsEngine {
+    if (this.engine === null) throw new Error("the first call to a WARS worker must be its start");
+    return this.engine;
+  }
 }
 
 function legsOf({ legs, remoteMs }: Start): Legs {

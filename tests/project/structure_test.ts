@@ -85,6 +85,7 @@ const ROOMS: Readonly<Record<string, readonly string[]>> = {
     "lib/wars",
     "lib/stats",
     "lib/whole_numbers.ts",
+    "lib/worker_calls.ts",
     "lib/random",
   ],
   "lib/choose": [
@@ -99,7 +100,7 @@ const ROOMS: Readonly<Record<string, readonly string[]>> = {
   ],
   "lib/experiments": inLib(
     "experiments choose wars readers tables stats autoscale simulation faults client config " +
-      "text random dynamo whole_numbers.ts",
+      "text random dynamo whole_numbers.ts worker_calls.ts",
   ),
   "lib/load": inLib("load experiments tables stats client node_api text random"),
   // A new folder may import nothing until it has its place in the order.

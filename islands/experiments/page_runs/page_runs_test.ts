@@ -1,14 +1,12 @@
 import assert from "node:assert/strict";
 import { RELEASE } from "../../../lib/simulation/scenario/release.ts";
-import { channel, pointsWorker } from "../../../tests/support/worker_on_thread.ts";
-import type { FromWorker, ToWorker } from "./messages.ts";
-import { type RunScope, RunServer } from "./server.ts";
-import { PageRuns, type RunPort } from "./session.ts";
+import { pointsWorker, workerOnThread } from "../../../tests/support/worker_on_thread.ts";
+import { RunServer } from "./server.ts";
+import { PageRuns } from "./session.ts";
 
 function pageRuns(): PageRuns {
-  const { port, scope } = channel();
-  new RunServer(scope as RunScope, pointsWorker);
-  return new PageRuns(() => port as RunPort, { points: "points.js", version: RELEASE });
+  const worker = workerOnThread(new RunServer(pointsWorker));
+  return new PageRuns(() => worker, { points: "points.js", version: RELEASE });
 }
 
 const REQUEST = { experiment: "load-balance", engine: "model", seed: "1" } as const;
@@ -36,16 +34,13 @@ Deno.test("a run in the page: what it would do, what is wrong, and its report", 
 
 Deno.test("a worker that cannot be loaded is an answer, and the next question tries again", async () => {
   let started = 0;
-  const newPort = () => {
+  const newWorker = () => {
     started++;
-    const port: RunPort = {
-      onmessage: null as ((event: MessageEvent<FromWorker>) => void) | null,
-      onerror: null,
-      postMessage: (_: ToWorker) => queueMicrotask(() => port.onerror?.({} as ErrorEvent)),
-    };
-    return port;
+    const worker = workerOnThread({});
+    worker.postMessage = () => queueMicrotask(() => worker.dispatchEvent(new Event("error")));
+    return worker;
   };
-  const runs = new PageRuns(newPort, { points: "", version: "" });
+  const runs = new PageRuns(newWorker, { points: "", version: "" });
   for (const count of [1, 2]) {
     const answer = await runs.outlook(REQUEST);
     assert.ok(!answer.ok && answer.problem.detail === "It could not be loaded");

@@ -18,17 +18,29 @@ import { PointFailure } from "../../../lib/experiments/runner.ts";
 import { runOnWorkers } from "../../../lib/experiments/workers.ts";
 import type { Answer } from "../../../contract/ask_api.ts";
 import { reportView } from "../../../contract/report_views.ts";
-import type { RunOutlook } from "../../../contract/run_api.ts";
+import type { ReportView, RunOutlook, RunShare } from "../../../contract/run_api.ts";
 import { fieldErrorsOf, planOf } from "../../../contract/run_request.ts";
 import type { RunRequest } from "../runs_api.ts";
-import type { FromWorker, PageRun, RunSetting, ToWorker } from "./messages.ts";
 
 /** Drawing the plots takes time from the points. */
 const REPORT_EVERY_MS = 1_000;
 
-export interface RunScope {
-  onmessage: ((event: MessageEvent<ToWorker>) => void) | null;
-  postMessage(message: FromWorker): void;
+/** A run in the page: there is at most one, and a new one takes its place. */
+export interface PageRun {
+  readonly state: "running" | "stopped" | "done" | "failed";
+  readonly progress: RunShare;
+  /** Why it failed; null if it did not. */
+  readonly failure: string | null;
+  /** Repeats the run on the command line. */
+  readonly command: string;
+}
+
+/** What the worker must know before it can start a run. */
+export interface RunSetting {
+  /** The address of the script that computes points. */
+  readonly points: string;
+  /** Of this program. */
+  readonly version: string;
 }
 
 interface Started {
@@ -43,41 +55,29 @@ interface Started {
 export class RunServer {
   private started: Started | null = null;
 
-  constructor(
-    private readonly scope: RunScope,
-    private readonly newWorker: (script: string) => Worker,
-  ) {
-    scope.onmessage = ({ data }) => this.onMessage(data);
+  constructor(private readonly newWorker: (script: string) => Worker) {}
+
+  outlook(request: RunRequest): Answer<RunOutlook> {
+    return outlookOf(request);
   }
 
-  private onMessage(message: ToWorker): void {
-    switch (message.kind) {
-      case "outlook": {
-        const { question, request } = message;
-        this.scope.postMessage({ kind: "outlook", question, answer: outlookOf(request) });
-        break;
-      }
-      case "start": {
-        const { question, request, setting } = message;
-        const answer = outlookOf(request);
-        this.scope.postMessage({ kind: "outlook", question, answer });
-        if (answer.ok) void this.run(planFor(request), setting);
-        break;
-      }
-      case "stop":
-        this.started?.stop.abort();
-        break;
-      case "file":
-        this.scope.postMessage({
-          kind: "file",
-          question: message.question,
-          text: this.file(message.name),
-        });
-    }
-  }
-
-  private async run(plan: RunPlan, { points: script, version }: RunSetting): Promise<void> {
+  stop(): void {
     this.started?.stop.abort();
+  }
+
+  /** Gives the outlook first. If the request is not refused, runs it in place of the present run. */
+  async run(
+    request: RunRequest,
+    { points: script, version }: RunSetting,
+    onOutlook: (answer: Answer<RunOutlook>) => void,
+    onRun: (run: PageRun) => void,
+    onReport: (report: ReportView) => void,
+  ): Promise<void> {
+    const answer = outlookOf(request);
+    onOutlook(answer);
+    if (!answer.ok) return;
+    this.stop();
+    const plan = planFor(request);
     const prepared = preparePlan(plan);
     const started: Started = {
       plan,
@@ -97,7 +97,7 @@ export class RunServer {
     const tell = (change: Partial<PageRun>) => {
       run = { ...run, ...change };
       // Another run may have taken its place.
-      if (this.started === started) this.scope.postMessage({ kind: "run", run });
+      if (this.started === started) onRun(run);
     };
     let reportedMs = performance.now();
     let failure: string | null = null;
@@ -110,7 +110,7 @@ export class RunServer {
         onPoint: (point) => {
           started.points.push(point);
           if (performance.now() - reportedMs < REPORT_EVERY_MS) return;
-          this.report(started);
+          this.report(started, onReport);
           reportedMs = performance.now();
         },
         onProgress: (progress) => tell({ progress }),
@@ -119,20 +119,20 @@ export class RunServer {
       if (!(error instanceof PointFailure)) throw error;
       failure = error.message;
     }
-    this.report(started);
+    this.report(started, onReport);
     const isComplete = started.points.length === prepared.pointCount;
     tell({ state: failure !== null ? "failed" : isComplete ? "done" : "stopped", failure });
   }
 
-  private report(started: Started): void {
+  private report(started: Started, onReport: (report: ReportView) => void): void {
     if (this.started !== started) return;
     const result = resultSoFar(started);
     if (result === null) return;
     const report = reportView({ experiment: started.prepared.experiment, result });
-    this.scope.postMessage({ kind: "report", report });
+    onReport(report);
   }
 
-  private file(name: string): string | null {
+  file(name: string): string | null {
     const { started } = this;
     if (started === null) return null;
     const result = resultSoFar(started);
@@ -156,6 +156,7 @@ function outlookOf(request: RunRequest): Answer<RunOutlook> {
         points: prepared.pointCount,
         estimateMs: Math.round(estimateMs(prepared, workersFor(prepared))),
         command: commandOf(plan),
+        workbench: prepared.experiment.asQuestion?.(prepared.parameters, plan.seed),
       },
     };
   } catch (error) {

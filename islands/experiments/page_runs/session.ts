@@ -5,104 +5,63 @@
 import { signal } from "@preact/signals";
 import type { Answer } from "../../../contract/ask_api.ts";
 import type { ReportView, RunOutlook } from "../../../contract/run_api.ts";
+import { type Calls, connect, type Connection } from "../../../lib/worker_calls.ts";
 import type { RunRequest, RunStarter } from "../runs_api.ts";
-import type { FromWorker, PageRun, RunSetting, ToWorker } from "./messages.ts";
-
-/** The part of a worker that is used here. */
-export interface RunPort {
-  onmessage: ((event: MessageEvent<FromWorker>) => void) | null;
-  /** Its script did not load, or has a fault. */
-  onerror: ((event: ErrorEvent) => void) | null;
-  postMessage(message: ToWorker): void;
-}
+import type { PageRun, RunServer, RunSetting } from "./server.ts";
 
 export class PageRuns implements RunStarter {
   readonly run = signal<PageRun | null>(null);
   readonly report = signal<ReportView | null>(null);
-  #port: RunPort | null = null;
-  #questions = 0;
-  readonly #answers = new Map<number, (answer: Answer<RunOutlook>) => void>();
-  readonly #files = new Map<number, (text: string | null) => void>();
+  #worker: Connection<RunServer> | null = null;
 
   /** The worker is started by the first question: its script is large. */
-  constructor(private readonly newPort: () => RunPort, private readonly setting: RunSetting) {}
+  constructor(private readonly newWorker: () => Worker, private readonly setting: RunSetting) {}
 
   outlook(request: RunRequest): Promise<Answer<RunOutlook>> {
-    return this.#ask({ kind: "outlook", question: ++this.#questions, request });
+    return this.#ask((calls) => calls.outlook(request)).catch(failureAnswer);
   }
 
-  async start(request: RunRequest): Promise<Answer<null>> {
-    const { setting } = this;
-    const question = ++this.#questions;
-    const answer = await this.#ask({ kind: "start", question, request, setting });
-    if (!answer.ok) return answer;
-    this.report.value = null;
-    return { ...answer, value: null };
+  /** Resolves when the run begins or is refused. */
+  start(request: RunRequest): Promise<Answer<null>> {
+    const { promise, resolve } = Promise.withResolvers<Answer<null>>();
+    const onOutlook = (answer: Answer<RunOutlook>): void => {
+      if (answer.ok) this.report.value = null;
+      resolve(answer.ok ? { ...answer, value: null } : answer);
+    };
+    const onRun = (run: PageRun): void => void (this.run.value = run);
+    const onReport = (report: ReportView): void => void (this.report.value = report);
+    this.#ask((calls) => calls.run(request, this.setting, onOutlook, onRun, onReport))
+      .catch((error) => resolve(failureAnswer(error)));
+    return promise;
   }
 
   stop(): void {
-    this.#port?.postMessage({ kind: "stop" });
+    if (this.#worker !== null) this.#ask((calls) => calls.stop()).catch(() => {});
   }
 
   /** A file of the report; null if there is none with that name. */
   file(name: string): Promise<string | null> {
-    const question = ++this.#questions;
-    const text = new Promise<string | null>((resolve) => this.#files.set(question, resolve));
-    this.#open().postMessage({ kind: "file", question, name });
-    return text;
+    return this.#ask((calls) => calls.file(name)).catch(() => null);
   }
 
-  #ask(message: Extract<ToWorker, { kind: "outlook" | "start" }>): Promise<Answer<RunOutlook>> {
-    const answer = new Promise<Answer<RunOutlook>>((resolve) =>
-      this.#answers.set(message.question, resolve)
-    );
-    this.#open().postMessage(message);
-    return answer;
-  }
-
-  #open(): RunPort {
-    if (this.#port === null) {
-      this.#port = this.newPort();
-      this.#port.onmessage = ({ data }) => this.#onMessage(data);
-      this.#port.onerror = ({ message }) => this.#onFailure(message);
-    }
-    return this.#port;
-  }
-
-  /** Answers what is open, and starts a new worker with the next question. */
-  #onFailure(detail: string | undefined): void {
-    this.#port = null;
-    const problem = {
-      type: "about:blank",
-      title: "The script that runs experiments has failed",
-      status: 0,
-      detail: detail || "It could not be loaded",
-    };
-    for (const answer of this.#answers.values()) answer({ ok: false, node: null, problem });
-    for (const answer of this.#files.values()) answer(null);
-    this.#answers.clear();
-    this.#files.clear();
-    const run = this.run.peek();
-    if (run?.state === "running") {
-      this.run.value = { ...run, state: "failed", failure: problem.detail };
+  /** A failure ends the worker and its run. The next question starts a new worker. */
+  async #ask<T>(call: (calls: Calls<RunServer>) => Promise<T>): Promise<T> {
+    const worker = this.#worker ??= connect<RunServer>(this.newWorker());
+    try {
+      return await call(worker.calls);
+    } catch (error) {
+      worker.close(error);
+      if (this.#worker === worker) this.#worker = null;
+      const run = this.run.peek();
+      if (run?.state === "running") {
+        this.run.value = { ...run, state: "failed", failure: (error as Error).message };
+      }
+      throw error;
     }
   }
+}
 
-  #onMessage(message: FromWorker): void {
-    switch (message.kind) {
-      case "outlook":
-        this.#answers.get(message.question)?.(message.answer);
-        this.#answers.delete(message.question);
-        break;
-      case "file":
-        this.#files.get(message.question)?.(message.text);
-        this.#files.delete(message.question);
-        break;
-      case "run":
-        this.run.value = message.run;
-        break;
-      case "report":
-        this.report.value = message.report;
-    }
-  }
+function failureAnswer({ message: detail }: Error): Answer<never> {
+  const title = "The script that runs experiments has failed";
+  return { ok: false, node: null, problem: { type: "about:blank", title, status: 0, detail } };
 }

@@ -1,0 +1,10 @@
+import { serve } from "../../../lib/worker_calls.ts";
+
+/** A worker that serves `api` in this thread. */
+export function workerOnThread(api: object): Worker {
+  const [worker, scope] = [new EventTarget(), new EventTarget()];
+  const postTo = (target: EventTarget) => (data: unknown) =>
+    queueMicrotask(() => target.dispatchEvent(new MessageEvent("message", { data })));
+  serve(api, Object.assign(scope, { postMessage: postTo(worker) }));
+  return Object.assign(worker, { postMessage: postTo(scope), terminate: () => {} }) as Worker;
+}
