@@ -1,4 +1,5 @@
 /** Entry of the time machine's worker. */
-import { type TimelineScope, TimelineServer } from "../islands/time_machine/server.ts";
+import { TimelineServer } from "../islands/time_machine/server.ts";
+import { serve } from "../lib/worker_calls.ts";
 
-new TimelineServer(self as unknown as TimelineScope);
+serve(new TimelineServer());

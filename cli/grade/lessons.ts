@@ -4,8 +4,7 @@ import { join } from "node:path";
 import { type Lesson, readLesson } from "../../islands/lesson/lesson.ts";
 import { type Choice, indexOfAnswer } from "../../islands/lesson/parts.ts";
 import { judge } from "../../islands/lesson/task.ts";
-import type { RunView, ToWorker } from "../../islands/time_machine/protocol.ts";
-import { type TimelineScope, TimelineServer } from "../../islands/time_machine/server.ts";
+import { TimelineServer } from "../../islands/time_machine/server.ts";
 import { fileText } from "../../lib/file_text.ts";
 import { parseJsonText } from "../../lib/simulation/scenario/json_text.ts";
 import { EXERCISES, LESSONS } from "../../server/pages/lessons.ts";
@@ -110,23 +109,10 @@ async function gradeTask(lesson: Lesson, entry: Entry | undefined): Promise<Grad
     );
   }
   const { scenario, mutant } = lesson;
-  const run = await replay({ kind: "open", run: 1, scenario, mutant, faults, operations });
-  if (typeof run === "string") return failed(`The changes cannot be replayed: ${run}`);
+  const run = await new TimelineServer().open({ scenario, mutant, faults, operations });
+  if (run === null || typeof run === "string") {
+    return failed(`The changes cannot be replayed: ${run}`);
+  }
   const { met, text } = judge(lesson.task, run);
   return { result: met ? "pass" : "fail", detail: text };
-}
-
-/** The run as the page gets it, or the reason why it is refused. */
-function replay(data: ToWorker): Promise<RunView | string> {
-  return new Promise((resolve) => {
-    const scope: TimelineScope = {
-      onmessage: null,
-      postMessage(message) {
-        if (message.kind === "ready") resolve(message.view);
-        if (message.kind === "refused") resolve(message.reason);
-      },
-    };
-    new TimelineServer(scope);
-    scope.onmessage?.(new MessageEvent("message", { data }));
-  });
 }

@@ -1,14 +1,11 @@
-/** What the time machine's page and its worker say to each other. All of it can be posted. */
-import type { ExportFormat } from "../../lib/simulation/report/trace_export.ts";
+/** What the time machine's worker returns to its page. All of it can be posted. */
 import type { Scenario } from "../../lib/simulation/scenario/scenario.ts";
 import type { Frame } from "../../lib/simulation/time_machine/frame.ts";
 import type { Mark } from "../../lib/simulation/time_machine/marks.ts";
 import type { Replication } from "../../lib/simulation/time_machine/replication.ts";
 import type { RequestRecord } from "../../lib/simulation/time_machine/request_records.ts";
-import type { Explanation } from "../../lib/simulation/time_machine/why.ts";
 import type { Act, CartRule } from "../../lib/simulation/workload/workload_plan.ts";
 import type { Instants, Step } from "./instants.ts";
-import type { LinkedRun } from "./link.ts";
 import type { MessageColumns } from "./messages.ts";
 
 /**
@@ -17,27 +14,8 @@ import type { MessageColumns } from "./messages.ts";
  */
 export type Side = "main" | "other";
 
-export type ToWorker =
-  /** Runs a scenario, given as the text of its file or as an object, with what was added by hand. */
-  | { readonly kind: "open"; readonly run: number } & Omit<LinkedRun, "at" | "traceHash">
-  /** Runs an edited scenario. With `fork`, the run so far stays as the other side. */
-  | {
-    readonly kind: "edit";
-    readonly run: number;
-    readonly scenario: Scenario;
-    readonly fork: boolean;
-  }
-  /** Forgets the other side. */
-  | { readonly kind: "join" }
-  | { readonly kind: "frame"; readonly request: number; readonly side: Side; readonly at: number }
-  /** Asks for the main run's trace in a format that other tools read. */
-  | { readonly kind: "trace"; readonly request: number; readonly format: ExportFormat }
-  /** Asks why one of the main run's marks happened. */
-  | { readonly kind: "explain"; readonly request: number; readonly mark: number }
-  /** Asks how one of its requests was served, and what took the time. */
-  | { readonly kind: "explain-served"; readonly request: number; readonly operation: number }
-  /** Asks for one of its messages in words. */
-  | { readonly kind: "describe"; readonly request: number; readonly message: number };
+/** The finished run, or the reason why it was refused. Null if another run has taken its place. */
+export type RunOutcome = RunView | string | null;
 
 /** A finished run. */
 export interface RunView {
@@ -118,23 +96,8 @@ export interface MessageStory {
   readonly causes: readonly { readonly at: number; readonly text: string }[];
 }
 
-export type FromWorker =
-  | { readonly kind: "progress"; readonly run: number; readonly at: number }
-  /** With `fork`, the run so far has become the other one. */
-  | { readonly kind: "ready"; readonly run: number; readonly view: RunView; readonly fork: boolean }
-  /** The scenario was refused, or could not be run. */
-  | { readonly kind: "refused"; readonly run: number; readonly reason: string }
-  | {
-    readonly kind: "frame";
-    readonly request: number;
-    readonly frame: Frame;
-    /** What happened at that very instant. */
-    readonly happened: readonly string[];
-  }
-  | { readonly kind: "traced"; readonly request: number; readonly text: string }
-  | {
-    readonly kind: "explained";
-    readonly request: number;
-    readonly explanation: Explanation | null;
-  }
-  | { readonly kind: "described"; readonly request: number; readonly story: MessageStory };
+export interface FrameView {
+  readonly frame: Frame;
+  /** What happened at that very instant. */
+  readonly happened: readonly string[];
+}

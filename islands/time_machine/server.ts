@@ -3,7 +3,7 @@ import { happenedAt, instantsOf } from "./instants.ts";
 import { ConfigError } from "../../lib/dynamo/types/config.ts";
 import { mutantNamed } from "../../lib/simulation/mutants/mutants.ts";
 import { TraceMemory } from "../../lib/simulation/report/trace.ts";
-import { exportTrace } from "../../lib/simulation/report/trace_export.ts";
+import { type ExportFormat, exportTrace } from "../../lib/simulation/report/trace_export.ts";
 import { runScenario } from "../../lib/simulation/run.ts";
 import { ScenarioError } from "../../lib/config/fields.ts";
 import {
@@ -24,13 +24,22 @@ import { replicationOf } from "../../lib/simulation/time_machine/replication.ts"
 import { withRoomFor } from "../../lib/simulation/time_machine/room.ts";
 import type { Things } from "../../lib/simulation/time_machine/things.ts";
 import { editable, Timeline, TimelineError } from "../../lib/simulation/time_machine/timeline.ts";
-import { Why } from "../../lib/simulation/time_machine/why.ts";
+import { type Explanation, Why } from "../../lib/simulation/time_machine/why.ts";
 import type { FaultHook } from "../../lib/simulation/world/fault_hook.ts";
 import { isWrite, type Operation } from "../../lib/simulation/workload/history.ts";
+import { transfer } from "../../lib/worker_calls.ts";
 import { cargoOf } from "./cargo.ts";
 import { shoppersOf } from "./client_names.ts";
+import type { LinkedRun } from "./link.ts";
 import { buffersOf, columnsOf, typicalUsOf } from "./messages.ts";
-import type { FromWorker, MessageStory, OperationView, RunView, ToWorker } from "./protocol.ts";
+import type {
+  FrameView,
+  MessageStory,
+  OperationView,
+  RunOutcome,
+  RunView,
+  Side,
+} from "./protocol.ts";
 
 /** Events between two looks at the messages of the page. */
 const EVENTS_AT_ONCE = 20_000;
@@ -39,74 +48,68 @@ const TRACE_ENTRIES_MAX = 1_000_000;
 const LABELS_MAX = 100_000;
 const OPERATIONS_MAX = 20_000;
 
-export interface TimelineScope {
-  onmessage: ((event: MessageEvent<ToWorker>) => void) | null;
-  postMessage(message: FromWorker, transfer?: Transferable[]): void;
-}
+/** A scenario, as the text of its file or as an object, with what was added by hand. */
+type Opened = Omit<LinkedRun, "at" | "traceHash">;
+/** Is told how far a run has come, virtual µs. */
+type OnProgress = (at: number) => void;
 
 export class TimelineServer {
   private main: Timeline | null = null;
   private other: Timeline | null = null;
-  private run = 0;
+  private runs = 0;
 
-  constructor(private readonly scope: TimelineScope) {
-    scope.onmessage = ({ data }) => this.onMessage(data);
+  open(opened: Opened, onProgress?: OnProgress): Promise<RunOutcome> {
+    return this.run(
+      () => Timeline.start(scenarioOf(opened), bugOf(opened.mutant)),
+      false,
+      onProgress,
+    );
   }
 
-  private onMessage(message: ToWorker): void {
-    switch (message.kind) {
-      case "open":
-        this.begin(message.run, () => Timeline.start(scenarioOf(message), bugOf(message.mutant)));
-        break;
-      case "edit":
-        this.begin(message.run, () => this.edited(message.scenario), message.fork);
-        break;
-      case "join":
-        this.other = null;
-        break;
-      case "frame": {
-        const timeline = this[message.side];
-        if (timeline === null) return;
-        // The last instant shows the faults of the run, not the healing that follows it.
-        const at = message.at === timeline.healedAt ? message.at - 1 : message.at;
-        this.scope.postMessage({
-          kind: "frame",
-          request: message.request,
-          frame: { ...timeline.frameAt(at), at: message.at },
-          happened: happenedAt(timeline.recorder, at, timeline.things),
-        });
-        break;
-      }
-      case "trace": {
-        const { main } = this;
-        if (main === null) return;
-        const tracer = new TraceMemory(TRACE_ENTRIES_MAX);
-        runScenario(main.scenario, { json: false, tracer, ...main.hook });
-        const text = exportTrace(message.format, tracer.entries);
-        this.scope.postMessage({ kind: "traced", request: message.request, text });
-        break;
-      }
-      case "explain": {
-        const { main } = this;
-        const mark = main?.marks[message.mark];
-        const explanation = main === null || mark === undefined ? null : whyOf(main).explain(mark);
-        this.scope.postMessage({ kind: "explained", request: message.request, explanation });
-        break;
-      }
-      case "explain-served": {
-        const explanation = this.main && whyOf(this.main).served(message.operation);
-        this.scope.postMessage({ kind: "explained", request: message.request, explanation });
-        break;
-      }
-      case "describe": {
-        const { main } = this;
-        const described = main?.recorder.messages[message.message];
-        if (main === null || described === undefined) return;
-        const story = storyOf(described, main.things);
-        this.scope.postMessage({ kind: "described", request: message.request, story });
-        break;
-      }
-    }
+  /** Runs an edited scenario. With `fork`, the run so far stays as the other side. */
+  edit(scenario: Scenario, fork: boolean, onProgress?: OnProgress): Promise<RunOutcome> {
+    return this.run(() => this.edited(scenario), fork, onProgress);
+  }
+
+  /** Forgets the other side. */
+  join(): void {
+    this.other = null;
+  }
+
+  frame(side: Side, shownAt: number): FrameView | null {
+    const timeline = this[side];
+    if (timeline === null) return null;
+    // The last instant shows the faults of the run, not the healing that follows it.
+    const at = shownAt === timeline.healedAt ? shownAt - 1 : shownAt;
+    return {
+      frame: { ...timeline.frameAt(at), at: shownAt },
+      happened: happenedAt(timeline.recorder, at, timeline.things),
+    };
+  }
+
+  /** The main run's trace in a format that other tools read. */
+  trace(format: ExportFormat): string {
+    if (this.main === null) throw new TimelineError("There is no run to trace");
+    const tracer = new TraceMemory(TRACE_ENTRIES_MAX);
+    runScenario(this.main.scenario, { json: false, tracer, ...this.main.hook });
+    return exportTrace(format, tracer.entries);
+  }
+
+  /** Why one of the main run's marks happened. */
+  explain(index: number): Explanation | null {
+    const mark = this.main?.marks[index];
+    return this.main && mark ? whyOf(this.main).explain(mark) : null;
+  }
+
+  /** How one of the main run's requests was served, and what took the time. */
+  explainServed(operation: number): Explanation | null {
+    return this.main && whyOf(this.main).served(operation);
+  }
+
+  /** One of the main run's messages in words. */
+  describe(index: number): MessageStory | null {
+    const message = this.main?.recorder.messages[index];
+    return this.main && message ? storyOf(message, this.main.things) : null;
   }
 
   private edited(scenario: Scenario): Timeline {
@@ -115,39 +118,30 @@ export class TimelineServer {
   }
 
   /** Runs to the end, unless another run is begun meanwhile. */
-  private begin(run: number, start: () => Timeline, fork = false): void {
-    this.run = run;
-    const { scope } = this;
-    const refuse = (error: unknown) => {
+  private async run(
+    start: () => Timeline,
+    fork: boolean,
+    onProgress?: OnProgress,
+  ): Promise<RunOutcome> {
+    const run = ++this.runs;
+    try {
+      const timeline = start();
+      while (!timeline.advance(EVENTS_AT_ONCE)) {
+        onProgress?.(timeline.endAt);
+        // Lets calls of the page in.
+        await new Promise((resolve) => setTimeout(resolve, 0));
+        if (this.runs !== run) return null;
+      }
+      if (fork) this.other = this.main;
+      this.main = timeline;
+      const view = viewOf(timeline);
+      const { message, event } = view.instants;
+      return transfer(view, [...buffersOf(view.messages), message.buffer, event.buffer]);
+    } catch (error) {
       const isExpected = error instanceof ScenarioError || error instanceof ConfigError ||
         error instanceof TimelineError;
       if (!isExpected) throw error;
-      scope.postMessage({ kind: "refused", run, reason: error.message });
-    };
-    const advance = (timeline: Timeline) => {
-      if (this.run !== run) return;
-      try {
-        if (timeline.advance(EVENTS_AT_ONCE)) {
-          if (fork) this.other = this.main;
-          this.main = timeline;
-          const view = viewOf(timeline);
-          scope.postMessage(
-            { kind: "ready", run, view, fork },
-            [...buffersOf(view.messages), view.instants.message.buffer, view.instants.event.buffer],
-          );
-          return;
-        }
-      } catch (error) {
-        return refuse(error);
-      }
-      scope.postMessage({ kind: "progress", run, at: timeline.endAt });
-      // Lets messages of the page in.
-      setTimeout(() => advance(timeline), 0);
-    };
-    try {
-      advance(start());
-    } catch (error) {
-      refuse(error);
+      return error.message;
     }
   }
 }
@@ -164,9 +158,7 @@ function bugOf(name: string | null): { readonly createHook?: () => FaultHook } {
   return { createHook: mutant.createHook };
 }
 
-function scenarioOf(
-  { scenario, faults, operations }: Extract<ToWorker, { kind: "open" }>,
-): Scenario {
+function scenarioOf({ scenario, faults, operations }: Opened): Scenario {
   const opened = editable(
     typeof scenario === "string" ? parseScenarioText(scenario) : parseScenario(scenario),
   );

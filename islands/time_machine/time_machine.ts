@@ -12,20 +12,15 @@ import type { Frame } from "../../lib/simulation/time_machine/frame.ts";
 import type { Mark } from "../../lib/simulation/time_machine/marks.ts";
 import type { Explanation } from "../../lib/simulation/time_machine/why.ts";
 import type { Act } from "../../lib/simulation/workload/workload_plan.ts";
+import type { Calls } from "../../lib/worker_calls.ts";
 import { withFault, withRequest } from "./edits.ts";
 import { FrameLoader } from "./frame_loader.ts";
 import { neighbourOf, type Step } from "./instants.ts";
 import type { LinkedRun } from "./link.ts";
 import { AS_IT_WAS, BY_HAND, EARLIER, isFile, linkedPartsOf, type Origin } from "./origin.ts";
 import { advanced, type Pace } from "./pace.ts";
-import type {
-  FromWorker,
-  MessageStory,
-  OperationView,
-  RunView,
-  Side,
-  ToWorker,
-} from "./protocol.ts";
+import type { MessageStory, OperationView, RunView, Side } from "./protocol.ts";
+import type { TimelineServer } from "./server.ts";
 import { answerAt } from "./messages.ts";
 
 /** Virtual seconds in a real second. */
@@ -66,7 +61,6 @@ const QUESTIONS: Partial<Record<Mark["kind"], string>> = {
 const TICK_MS_MAX = 100;
 
 interface Selected {
-  readonly request: number;
   readonly message: number;
   /** Null until the worker has described it. */
   readonly story: MessageStory | null;
@@ -79,12 +73,6 @@ interface Asked {
   readonly at: number;
   /** Null until the worker has answered. */
   readonly explanation: Explanation | null;
-}
-
-/** The part of a worker that is used here. */
-export interface TimelinePort {
-  onmessage: ((event: MessageEvent<FromWorker>) => void) | null;
-  postMessage(message: ToWorker): void;
 }
 
 /** What most parts of the page are given: the time machine, and the run that they show. */
@@ -139,17 +127,14 @@ export class TimeMachine {
   readonly differs = signal(false);
   /** Says that another release saved the file that was opened; otherwise null. */
   readonly releaseNote = signal<string | null>(null);
-  /** Who waits for a trace, by request. */
-  private readonly traces = new Map<number, (text: string) => void>();
   private runs = 0;
   private requests = 0;
   private readonly loader: FrameLoader;
   /** Where to go when the run that is being opened is ready. */
   private goal: number | null = null;
 
-  constructor(private readonly port: TimelinePort) {
-    this.loader = new FrameLoader(this, (message) => port.postMessage(message));
-    port.onmessage = ({ data }) => this.onMessage(data);
+  constructor(private readonly worker: Calls<TimelineServer>) {
+    this.loader = new FrameLoader(this, worker);
   }
 
   // Runs ------------------------------------------------------------------------------------------
@@ -159,12 +144,8 @@ export class TimeMachine {
    * the instant to show (virtual µs), and the trace hash to expect.
    */
   open(scenario: unknown, link: Omit<LinkedRun, "scenario"> = UNCHANGED): void {
-    const { faults, operations, mutant, key } = link;
-    this.key.value = typeof key === "string" ? key : null;
-    this.start(
-      { kind: "open", run: ++this.runs, scenario, faults, operations, mutant },
-      { source: scenario, link, title: AS_IT_WAS, past: [] },
-    );
+    this.key.value = typeof link.key === "string" ? link.key : null;
+    void this.start({ source: scenario, link, title: AS_IT_WAS, past: [] });
   }
 
   /** Whether the main run, or the one that is being executed, is this scenario without changes. */
@@ -195,9 +176,7 @@ export class TimeMachine {
 
   /** The run's trace as a file for other tools. */
   trace(format: ExportFormat): Promise<string> {
-    const request = ++this.requests;
-    this.port.postMessage({ kind: "trace", request, format });
-    return new Promise((resolve) => this.traces.set(request, resolve));
+    return this.worker.trace(format);
   }
 
   /** Shows the run that has confirmed the explanation beside this one. */
@@ -216,17 +195,15 @@ export class TimeMachine {
     const last = origin.past.at(-1);
     if (last === undefined || this.goal !== null) return;
     if (last.scenario === this.other.value?.scenario) this.join();
-    this.start(
-      { kind: "edit", run: ++this.runs, scenario: last.scenario, fork: false },
-      { ...origin, title: last.title, past: origin.past.slice(0, -1) },
-    );
+    const past = origin.past.slice(0, -1);
+    void this.start({ ...origin, title: last.title, past }, last.scenario);
   }
 
   /** Stops comparing. */
   join(): void {
     this.other.value = null;
     this.frames.other.value = null;
-    this.port.postMessage({ kind: "join" });
+    void this.worker.join();
   }
 
   /** Changes the scenario. The change can be undone. A run that is being opened takes none. */
@@ -235,63 +212,42 @@ export class TimeMachine {
     if (run === null || this.goal !== null) return;
     // Without a comparison, changes by hand are what has happened.
     const isPlain = !fork && this.other.value === null && origin.title === AS_IT_WAS;
-    this.start({ kind: "edit", run: ++this.runs, scenario: change(run.scenario), fork }, {
-      ...origin,
-      title: title ?? (isPlain ? AS_IT_WAS : BY_HAND),
-      past: [...origin.past, { scenario: run.scenario, title: origin.title }],
-    });
+    title ??= isPlain ? AS_IT_WAS : BY_HAND;
+    const past = [...origin.past, { scenario: run.scenario, title: origin.title }];
+    void this.start({ ...origin, title, past }, change(run.scenario), fork);
   }
 
-  private start(message: ToWorker, origin: Origin): void {
+  /** Executes the `edited` scenario, or else opens the origin's source. Only the latest run counts. */
+  private async start(origin: Origin, edited?: Scenario, fork = false): Promise<void> {
+    const run = ++this.runs;
+    const { faults, operations, mutant } = origin.link;
     this.wanted.value = origin;
-    this.goal = message.kind === "open" ? origin.link.at : null;
+    this.goal = edited ? null : origin.link.at;
     this.refusal.value = null;
     this.progress.value = 0;
     this.message.value = null;
     this.why.value = null;
-    this.port.postMessage(message);
+    const onProgress = (at: number): void => {
+      if (run === this.runs) this.progress.value = at;
+    };
+    const running = edited
+      ? this.worker.edit(edited, fork, onProgress)
+      : this.worker.open({ scenario: origin.source, faults, operations, mutant }, onProgress);
+    const outcome = await running;
+    if (outcome === null || run !== this.runs) return;
+    if (typeof outcome === "string") return this.onRefused(outcome);
+    const isByHand = this.goal === null || isFile(origin);
+    batch(() => this.onReady(outcome, fork));
+    this.goTo(this.goal ?? this.at.value);
+    this.goal = null;
+    this.onRun?.(outcome, isByHand);
   }
 
-  private onMessage(message: FromWorker): void {
-    if ("run" in message && message.run !== this.runs) return;
-    switch (message.kind) {
-      case "progress":
-        this.progress.value = message.at;
-        break;
-      case "refused":
-        this.progress.value = null;
-        this.refusal.value = message.reason;
-        this.wanted.value = this.origin.value;
-        this.goal = null;
-        break;
-      case "ready": {
-        const isByHand = this.goal === null || isFile(this.wanted.value);
-        batch(() => this.onReady(message.view, message.fork));
-        this.goTo(this.goal ?? this.at.value);
-        this.goal = null;
-        this.onRun?.(message.view, isByHand);
-        break;
-      }
-      case "frame":
-        this.loader.onFrame(message);
-        break;
-      case "traced":
-        this.traces.get(message.request)?.(message.text);
-        this.traces.delete(message.request);
-        break;
-      case "explained": {
-        const asked = this.why.value;
-        if (asked?.request !== message.request) return;
-        this.why.value = { ...asked, explanation: message.explanation };
-        this.onExplained?.();
-        break;
-      }
-      case "described": {
-        const selected = this.message.value;
-        if (selected?.request !== message.request) return;
-        this.message.value = { ...selected, story: message.story };
-      }
-    }
+  private onRefused(reason: string): void {
+    this.progress.value = null;
+    this.refusal.value = reason;
+    this.wanted.value = this.origin.value;
+    this.goal = null;
   }
 
   private onReady(view: RunView, fork: boolean): void {
@@ -381,26 +337,31 @@ export class TimeMachine {
       this.why.value = null;
       return;
     }
-    const request = this.ask(QUESTIONS[mark.kind] ?? `Why? ${mark.text}`, mark.at, mark.key);
-    this.port.postMessage({ kind: "explain", request, mark: index });
+    const onAnswer = this.ask(QUESTIONS[mark.kind] ?? `Why? ${mark.text}`, mark.at, mark.key);
+    void this.worker.explain(index).then(onAnswer);
   }
 
   /** Goes to the end of a request that was served, and asks what took the time. */
   askWhyServed({ id, key, kind, endedAt }: OperationView): void {
-    const request = this.ask(
+    const onAnswer = this.ask(
       `Why did this ${kind === "get" ? "read" : kind === "list" ? "listing" : "write"} succeed?`,
       endedAt,
       key,
     );
-    this.port.postMessage({ kind: "explain-served", request, operation: id });
+    void this.worker.explainServed(id).then(onAnswer);
   }
 
-  private ask(title: string, at: number, key: string | undefined): number {
+  /** Shows the question. Returns a function that shows its answer, if the question is still open. */
+  private ask(title: string, at: number, key?: string): (answer: Explanation | null) => void {
     this.playing.value = false;
     if (key !== undefined) this.key.value = key;
     this.goTo(at);
-    this.why.value = { request: ++this.requests, title, at, explanation: null };
-    return this.requests;
+    const asked = this.why.value = { request: ++this.requests, title, at, explanation: null };
+    return (explanation) => {
+      if (this.why.value !== asked) return;
+      this.why.value = { ...asked, explanation };
+      this.onExplained?.();
+    };
   }
 
   selectMessage(message: number | null): void {
@@ -408,8 +369,9 @@ export class TimeMachine {
       this.message.value = null;
       return;
     }
-    const request = ++this.requests;
-    this.message.value = { request, message, story: null };
-    this.port.postMessage({ kind: "describe", request, message });
+    const selected = this.message.value = { message, story: null };
+    void this.worker.describe(message).then((story) => {
+      if (this.message.value === selected) this.message.value = { message, story };
+    });
   }
 }

@@ -5,12 +5,8 @@ import { stopsOf } from "../../islands/lesson/stops.ts";
 import { judge, type Step, type Task } from "../../islands/lesson/task.ts";
 import { FAULT_MS, nodeFault, TIMED_ACTS } from "../../islands/time_machine/edits.ts";
 import type { RunView } from "../../islands/time_machine/protocol.ts";
-import { type TimelineScope, TimelineServer } from "../../islands/time_machine/server.ts";
-import {
-  type TimelinePort,
-  TimeMachine,
-  UNCHANGED,
-} from "../../islands/time_machine/time_machine.ts";
+import { timeMachine } from "../../islands/stage/testing/time_machine.ts";
+import { UNCHANGED } from "../../islands/time_machine/time_machine.ts";
 import { EXERCISES, LESSONS } from "./lessons.ts";
 
 /** The lesson's run as the page has it, after the steps were taken as the tab Change takes them. */
@@ -19,25 +15,11 @@ async function runOf(
   steps: readonly Step[] = [],
   handEdited: Partial<LinkedRun> = {},
 ): Promise<RunView> {
-  let ready = Promise.withResolvers<void>();
-  const port: TimelinePort = {
-    onmessage: null,
-    postMessage: (data) => scope.onmessage?.(new MessageEvent("message", { data })),
-  };
-  const scope: TimelineScope = {
-    onmessage: null,
-    postMessage(data) {
-      port.onmessage?.(new MessageEvent("message", { data }));
-      if (data.kind === "ready") ready.resolve();
-      if (data.kind === "refused") ready.reject(new Error(data.reason));
-    },
-  };
-  new TimelineServer(scope);
-  const machine = new TimeMachine(port);
+  const { machine, settled } = timeMachine();
   const after = async (change: () => void) => {
-    ready = Promise.withResolvers();
     change();
-    await ready.promise;
+    await settled();
+    if (machine.refusal.value !== null) throw new Error(machine.refusal.value);
     return machine.main.value as RunView;
   };
   let run = await after(() => machine.open(scenario, { ...UNCHANGED, mutant, ...handEdited }));

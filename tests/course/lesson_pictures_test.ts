@@ -186,7 +186,7 @@ Deno.test("every picture is drawn of runs that were not made for it", async () =
     "gossip",
     "ranges",
   ] as const;
-  const machine = new TimeMachine({ onmessage: null, postMessage: () => {} });
+  const machine = new TimeMachine({});
   for (const [i, scenario] of scenarios.entries()) {
     const at = await played(scenario);
     for (const { run, frame } of [0, 90, 390].map(at)) {

@@ -2,9 +2,7 @@
 import assert from "node:assert/strict";
 import type { Lesson } from "../../islands/lesson/lesson.ts";
 import { LessonPlayer } from "../../islands/lesson/player.ts";
-import type { FromWorker, ToWorker } from "../../islands/time_machine/protocol.ts";
-import { type TimelineScope, TimelineServer } from "../../islands/time_machine/server.ts";
-import { type TimelinePort, TimeMachine } from "../../islands/time_machine/time_machine.ts";
+import { TimelineServer } from "../../islands/time_machine/server.ts";
 import { EXERCISES, LESSONS } from "../../server/pages/lessons.ts";
 import { judge } from "../../islands/lesson/task.ts";
 import { timeMachine } from "../../islands/stage/testing/time_machine.ts";
@@ -16,26 +14,12 @@ const WORD_MS = 300;
 
 /** A player whose worker runs in this thread, once its run is ready. No frames are drawn. */
 async function playerOf(lesson: Lesson, isStill: boolean): Promise<LessonPlayer> {
-  const ready = Promise.withResolvers<void>();
-  const port: TimelinePort = {
-    onmessage: null,
-    postMessage(data) {
-      if (data.kind === "frame") return;
-      queueMicrotask(() => scope.onmessage?.({ data } as MessageEvent<ToWorker>));
-    },
-  };
-  const scope: TimelineScope = {
-    onmessage: null,
-    postMessage(data) {
-      port.onmessage?.({ data } as MessageEvent<FromWorker>);
-      if (data.kind !== "progress") ready.resolve();
-    },
-  };
-  new TimelineServer(scope);
-  const player = new LessonPlayer(new TimeMachine(port), lesson, () => isStill);
+  const server = Object.assign(new TimelineServer(), { frame: () => null });
+  const { machine, settled } = timeMachine(server);
+  const player = new LessonPlayer(machine, lesson, () => isStill);
   // A quick student answers before the run is ready.
   player.watch();
-  await ready.promise;
+  await settled();
   return player;
 }
 

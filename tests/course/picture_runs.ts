@@ -1,7 +1,6 @@
 /** Short runs for the lessons' pictures, and the instant of a run as a picture gets it. */
 import type { Instant } from "../../islands/pictures/parts.tsx";
-import type { FromWorker } from "../../islands/time_machine/protocol.ts";
-import { type TimelineScope, TimelineServer } from "../../islands/time_machine/server.ts";
+import { TimelineServer } from "../../islands/time_machine/server.ts";
 
 /** `[5, 0, "put", "n1", "milk"]`: at 5 ms, client 0 puts milk into the cart through n1. */
 type Request = [
@@ -89,24 +88,12 @@ export const RUNS = {
 
 /** Runs the scenario as the page's worker does, and returns a function that looks at an instant. */
 export async function played(scenario: unknown): Promise<(atMs: number) => Instant> {
-  const ready = Promise.withResolvers<Instant["run"]>();
-  let last: FromWorker | undefined;
-  const scope: TimelineScope = {
-    onmessage: null,
-    postMessage(data) {
-      last = data;
-      if (data.kind === "ready") ready.resolve(data.view);
-      if (data.kind === "refused") ready.reject(new Error(data.reason));
-    },
-  };
-  new TimelineServer(scope);
-  const send = (data: object) =>
-    scope.onmessage?.(new MessageEvent("message", { data: data as never }));
-  send({ kind: "open", run: 1, scenario, faults: [], operations: [], mutant: null });
-  const run = await ready.promise;
+  const server = new TimelineServer();
+  const run = await server.open({ scenario, faults: [], operations: [], mutant: null });
+  if (run === null || typeof run === "string") throw new Error(`${run}`);
   return (atMs) => {
-    send({ kind: "frame", request: 1, side: "main", at: Math.round(1_000 * atMs) });
-    if (last?.kind !== "frame") throw new Error("The worker sent no frame");
-    return { run, frame: last.frame, item: "cart" };
+    const view = server.frame("main", Math.round(1_000 * atMs));
+    if (view === null) throw new Error("The worker has no frame");
+    return { run, frame: view.frame, item: "cart" };
   };
 }

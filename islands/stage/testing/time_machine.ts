@@ -1,23 +1,13 @@
-import type { FromWorker, ToWorker } from "../../time_machine/protocol.ts";
-import { type TimelineScope, TimelineServer } from "../../time_machine/server.ts";
-import { type TimelinePort, TimeMachine } from "../../time_machine/time_machine.ts";
+import { connect } from "../../../lib/worker_calls.ts";
+import { TimelineServer } from "../../time_machine/server.ts";
+import { TimeMachine } from "../../time_machine/time_machine.ts";
 import { CartStage } from "../cart_stage.ts";
 import { readPlot } from "../plot.ts";
+import { workerOnThread } from "./worker_on_thread.ts";
 
 /** A time machine whose worker runs in this thread, and what it takes to wait for it. */
-export function timeMachine() {
-  const port: TimelinePort = {
-    onmessage: null,
-    postMessage: (data: ToWorker) =>
-      queueMicrotask(() => scope.onmessage?.({ data } as MessageEvent<ToWorker>)),
-  };
-  const scope: TimelineScope = {
-    onmessage: null,
-    postMessage: (data: FromWorker) =>
-      queueMicrotask(() => port.onmessage?.({ data } as MessageEvent<FromWorker>)),
-  };
-  new TimelineServer(scope);
-  const machine = new TimeMachine(port);
+export function timeMachine(server = new TimelineServer()) {
+  const machine = new TimeMachine(connect<TimelineServer>(workerOnThread(server)).calls);
   const settled = async () => {
     do await new Promise((resolve) => setTimeout(resolve, 1)); while (
       machine.progress.value !== null

@@ -12,6 +12,8 @@ import { ClientLog } from "./client_log.tsx";
 import { Controls, Instant, useKeys } from "./controls.tsx";
 import { MessageKinds } from "./message_kinds.tsx";
 import { acceptLoss, lastingActs } from "./node_acts.ts";
+import { connect } from "../../../lib/worker_calls.ts";
+import type { TimelineServer } from "../server.ts";
 import { RunStage } from "./run_stage.tsx";
 import { BeliefsPanel, KeysPanel, MarksPanel } from "./panels.tsx";
 import { type InLesson, RunPanel } from "./run_panel.tsx";
@@ -24,7 +26,7 @@ const SPAN_MS = 20;
 /** A time machine with its worker. Null on the server and without scripts. */
 export function createMachine(script: string | null): TimeMachine | null {
   if (typeof document === "undefined" || script === null) return null;
-  return new TimeMachine(new Worker(script, { type: "module" }));
+  return new TimeMachine(connect<TimelineServer>(new Worker(script, { type: "module" })).calls);
 }
 
 /** Lets the machine's time pass while it plays. At rest the page asks for no frame of the screen. */
