@@ -3,10 +3,11 @@ import { dirname, resolve } from "node:path";
 import { Fields } from "../lib/config/fields.ts";
 import type { CurveOptions } from "../lib/readers/curve_csv.ts";
 import { type FileFields, splitAbout } from "../lib/readers/file_fields.ts";
+import type { Kind } from "../lib/readers/file_kind.ts";
 import { FILE_FIELDS, type FileField, type Files } from "../lib/readers/named_files.ts";
 import { LineError } from "../lib/tables/measurements.ts";
 import { readUserFile } from "../nodes/system/user_file.ts";
-import { writeAll } from "./options.ts";
+import { EXIT_REFUSED, fail, writeAll } from "./options.ts";
 import { refuseTable } from "./table_flags.ts";
 
 /**
@@ -28,9 +29,12 @@ export async function readNamedFiles(
     for (const path of paths) {
       if (typeof path !== "string" || carried.includes(path)) continue;
       const read = await readerOf(name as FileField, section, options);
+      let text = "";
       try {
-        files.set(path, read(readUserFile(resolve(dirname(from), path), "table")));
+        text = readUserFile(resolve(dirname(from), path), "table");
+        files.set(path, read(text));
       } catch (error) {
+        await refuseWrongKind(`${field} '${path}'`, text, name as FileField);
         const { message, option } = error as LineError;
         const line = error instanceof LineError ? `line ${error.line}: ` : "";
         refuseTable(`Cannot read ${field} '${path}': ${line}${message}`, option);
@@ -39,6 +43,13 @@ export async function readNamedFiles(
     }
   }
   return files;
+}
+
+/** Exits with 2 if a text that could not be read is another kind of file. */
+export async function refuseWrongKind(what: string, text: string, wanted: Kind): Promise<void> {
+  const { kindOfFile, wrongKind } = await import("../lib/readers/file_kind.ts");
+  const why = wrongKind(kindOfFile(text), wanted);
+  if (why !== null) fail(`Cannot read ${what}: ${why}`, EXIT_REFUSED);
 }
 
 /** The readers are slow to load, and most runs have no such file. */

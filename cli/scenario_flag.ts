@@ -12,7 +12,7 @@ import { warnOfFiles, withCurvePoints } from "./curve_file.ts";
 import { EXIT_REFUSED, fail, writeAll } from "./options.ts";
 import { TABLE_FLAGS } from "./table_flags.ts";
 import { withFiles } from "../lib/readers/named_files.ts";
-import { readNamedFiles } from "./named_files.ts";
+import { readNamedFiles, refuseWrongKind } from "./named_files.ts";
 
 /**
  * Reads the file of a flag such as `replay`. Exits with 2, naming the file or field, if it is
@@ -46,6 +46,7 @@ export async function readScenarioFile(
     return scenario;
   } catch (error) {
     if (error instanceof ConfigError || error instanceof ScenarioError) {
+      await refuseWrongKind(`--${flag} '${path}'`, text, "scenario");
       fail(error.message, EXIT_REFUSED);
     }
     throw error;

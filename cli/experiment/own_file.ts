@@ -6,13 +6,15 @@ import { ownFileName } from "../../lib/experiments/report/result.ts";
 import type { RunPlan } from "../../lib/experiments/run_plan.ts";
 import type { CurveOptions } from "../../lib/readers/curve_csv.ts";
 import { fileOfPlan, SEED_DEFAULT, splitSeed } from "../../lib/experiments/questions/plan_file.ts";
+import { questionOfScenario } from "../../lib/experiments/questions/from_scenario.ts";
+import { kindOfFile, wrongKind } from "../../lib/readers/file_kind.ts";
 import { parseJsonText } from "../../lib/simulation/scenario/json_text.ts";
 import { readUserFile } from "../../nodes/system/user_file.ts";
 import { withCurvePoints } from "../curve_file.ts";
 import { readNamedFiles } from "../named_files.ts";
 import { log } from "../options.ts";
 
-/** `name` is one of the catalogue, or the path of a file that describes an experiment. */
+/** `name` is one of the catalogue, or the path of a question or a scenario. */
 export async function sourceOf(
   name: string,
   curve: CurveOptions,
@@ -21,7 +23,7 @@ export async function sourceOf(
   const text = await Promise.try(readUserFile, name, "JSON file" as const).catch((error) => {
     throw new ParameterError(`Cannot read ${name}: ${error.message}`);
   });
-  const { input: given, doubtful } = await withCurvePoints(parseJsonText(text, name), name, curve);
+  const { input: given, doubtful } = await withCurvePoints(questionIn(text, name), name, curve);
   const files = new Map([...doubtful, ...await readNamedFiles(given, name, curve)]);
   const { seed, experiment: input } = splitSeed(given);
   if (files.size > 0) input.files = { ...input.files as object, ...Object.fromEntries(files) };
@@ -31,6 +33,14 @@ export async function sourceOf(
     definition: JSON.stringify(input),
     seed,
   };
+}
+
+function questionIn(text: string, name: string): unknown {
+  const kind = kindOfFile(text);
+  if (kind === "scenario") return questionOfScenario(parseJsonText(text, name) as object);
+  const why = wrongKind(kind, "question");
+  if (why !== null) throw new ParameterError(`Cannot read ${name}: ${why}`);
+  return parseJsonText(text, name);
 }
 
 /**

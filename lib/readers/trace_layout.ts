@@ -88,9 +88,15 @@ function isTwitterRow(row: readonly string[]): boolean {
   return cells.length >= 7 && hasNumbers && actOf(cells.at(-2) ?? "") !== undefined;
 }
 
-export function layoutOf(text: string): Layout {
+/** A header that names only two of time, key and operation. */
+interface Incomplete {
+  readonly line: number;
+  readonly missing: string;
+}
+
+export function findLayout(text: string): Layout | Incomplete | null {
   const lines = text.slice(0, 1_000 * PROBED).split("\n", PROBED);
-  let why = "the format is unknown";
+  let incomplete: Incomplete | null = null;
   for (const [i, line] of lines.entries()) {
     // JSON names the same words as a header, in every line.
     if (/^[\s[]*\{/.test(line)) break;
@@ -106,17 +112,24 @@ export function layoutOf(text: string): Layout {
       }
       const at = columnsOf(heads);
       const missing = (["time", "key", "operation"] as const).filter((role) => at[role] === -1);
-      if (missing.length === 1) {
-        why = `the format is unknown, as line ${i + 1} names no ${missing[0]}`;
-      }
       // A title may name all three too, but is not split like the rows.
       const fits = (row: string): boolean => trialCells(row, separator).length === heads.length;
+      if (missing.length === 1 && fits(lines[i + 1] ?? "")) {
+        incomplete = { line: i + 1, missing: missing.join() };
+      }
       if (missing.length > 0 || separator === " " && !lines.slice(i + 1).some(fits)) continue;
       return { separator, heads, at, above: lines.slice(0, i + 1) };
     }
   }
+  return incomplete;
+}
+
+export function layoutOf(text: string): Layout {
+  const found = findLayout(text);
+  if (found !== null && "heads" in found) return found;
+  const why = found === null ? "" : `, as line ${found.line} names no ${found.missing}`;
   throw new RangeError(
-    `${why}: a trace is a table with the header time,key,operation and rows such as ` +
+    `the format is unknown${why}: a trace is a table with the header time,key,operation and rows such as ` +
       "0.25,cart:7,get, or has the seven columns of Twitter's cache traces",
   );
 }

@@ -69,6 +69,12 @@ class Properties {
   }
 }
 
+export function hasCoreProperty(text: string): boolean {
+  const names = text.matchAll(/^[^\S\r\n]*([a-z]+(?:count|proportion))[\s=:]/gm);
+  for (const [, name = ""] of names) if (CORE_PROPERTY.test(name)) return true;
+  return false;
+}
+
 /** Throws {@link LineError} or {@link RangeError}. */
 export function readYcsb(text: string): FileFields {
   // A search is much cheaper than splitting a large file of another kind into properties.

@@ -12,10 +12,38 @@ import { LineError } from "../tables/measurements.ts";
 import { plainText } from "../tables/table.ts";
 import type { CurveOptions } from "./curve_csv.ts";
 import { type FileFields, leftOut, someOf } from "./file_fields.ts";
-import { isEmpty, type Pair, refuseUnknown, zoneName, zoneTable } from "./zone_table.ts";
+import { jsonIn, zoneJson } from "./zone_json.ts";
+import {
+  isEmpty,
+  NoMatrixError,
+  type Pair,
+  refuseUnknown,
+  zoneName,
+  zoneTable,
+} from "./zone_table.ts";
 import { ID, ID_RULE } from "../config/fields.ts";
 
 type Kind = "round-trips" | "one-way";
+
+/** The file leaves open whether its latencies are round trips or one way. */
+export class UnclearTripsError extends RangeError {
+  static readonly why =
+    "the file does not say clearly whether its latencies are round trips or one way";
+
+  constructor() {
+    super(`${UnclearTripsError.why}: add "zonesAre": "round-trips" or "one-way" to network`);
+  }
+}
+
+interface Table {
+  readonly pairs: readonly Pair[];
+  /** The text around the pairs. */
+  readonly prose: readonly string[];
+  readonly unread?: readonly string[];
+  readonly nearby?: readonly string[];
+  /** JSON has none. */
+  readonly separator?: string;
+}
 
 const HALF_TRIP = /\b(rtt ?\/ ?2|half (of )?(the |an? )?(rtt|round ?trip))/g;
 /** In prose, "every 5 seconds" and "us" name no unit of the table. */
@@ -28,29 +56,45 @@ export function readZoneMatrix(
   are: Kind | undefined,
   options: CurveOptions,
 ): FileFields {
+  const json = jsonIn(text);
+  if (json !== undefined) return jsonMatrixIn(zoneJson(json), are);
   const first = firstPart(text);
   try {
-    if (first !== null) matrixIn(first, "round-trips", options, true);
+    if (first !== null) matrixIn(tableIn(first, options, true), "round-trips", options, true);
   } catch (error) {
     // The rest of the file may still settle a decimal mark, or have a latency above 0.
     const isFinal = error instanceof LineError
       ? error.option === undefined
-      : (error as Error).message.startsWith("the format is unknown");
+      : error instanceof NoMatrixError;
     if (isFinal) throw error;
   }
-  return matrixIn(text, are, options, false);
+  return matrixIn(tableIn(text, options, false), are, options, false);
 }
 
-function matrixIn(
-  text: string,
-  are: Kind | undefined,
-  options: CurveOptions,
-  isCut: boolean,
-): FileFields {
+/** JSON has a decimal point, and its values have no line numbers. */
+function jsonMatrixIn(table: Table, are: Kind | undefined): FileFields {
+  try {
+    table.pairs.filter(({ text }) => text.includes(",")).forEach(refuseLatency);
+    return matrixIn(table, are, { decimal: "point" }, false);
+  } catch (error) {
+    throw error instanceof LineError ? new RangeError(error.message) : error;
+  }
+}
+
+function tableIn(text: string, options: CurveOptions, isCut: boolean): Table {
   const lines = plainText(text).normalize().split("\n");
   const { pairs, headLines, unread, separator, nearby } = zoneTable(lines, options.column, isCut);
   const tableLines = new Set([...headLines, ...pairs.map(({ line }) => line)]);
   const prose = lines.filter((line, i) => !tableLines.has(i + 1) && /[\p{L}\d]/u.test(line));
+  return { pairs, prose, unread, separator, nearby };
+}
+
+function matrixIn(
+  { pairs, prose, unread = [], nearby = [], separator = "" }: Table,
+  are: Kind | undefined,
+  options: CurveOptions,
+  isCut: boolean,
+): FileFields {
   const cells = pairs.filter(({ text }) => !isEmpty(text))
     .map((pair) => ({ ...pair, ...quantityOf(pair.text) ?? refuseLatency(pair) }));
   if (cells.every(({ from, to }) => from === to)) refuseUnknown();
@@ -99,7 +143,7 @@ function matrixIn(
     leftOut([
       empty > 0 && `${plural(empty, "cell")} with no value or 0`,
       unread.length > 0 && `the values of ${someOf(unread)}`,
-      prose.length > 0 && plural(prose.length, "other line"),
+      prose.length > 0 && plural(prose.length, separator === "" ? "other field" : "other line"),
     ]),
   ];
   const entries = [...zones].map(([from, row]) => [from, Object.fromEntries(row)]);
@@ -129,12 +173,7 @@ function kindOf(
 ): { kind: Kind; reason: string } {
   const said = kindIn(heads) ?? kindIn(prose);
   const kind = are ?? said;
-  if (kind === undefined) {
-    throw new RangeError(
-      "the file does not say clearly whether its latencies are round trips or one way: " +
-        'add "zonesAre": "round-trips" or "one-way" to network',
-    );
-  }
+  if (kind === undefined) throw new UnclearTripsError();
   if (said === kind) return { kind, reason: "as the file says" };
   const conflict = said === undefined ? "" : `, although the file says ${said.replace("-", " ")}`;
   return { kind, reason: `as "zonesAre" says${conflict}` };

@@ -2,6 +2,8 @@
 import { hasShortUnit, isMissing, isQuantity, namesLatency, wordsOf } from "../tables/cells.ts";
 import type { CsvLine } from "../tables/csv.ts";
 import { LineError } from "../tables/measurements.ts";
+import { firstPart } from "../tables/first_part.ts";
+import { plainText } from "../tables/table.ts";
 import { someOf } from "./file_fields.ts";
 import { SEPARATORS, trialCells } from "./text_rows.ts";
 
@@ -40,11 +42,26 @@ export function zoneName(label: string): string {
   return code ?? (plain.match(/[\p{L}\d]+/gu) ?? []).join("-");
 }
 
+export class NoMatrixError extends RangeError {}
+
 export function refuseUnknown(): never {
-  throw new RangeError(
+  throw new NoMatrixError(
     "the format is unknown: write the same regions in the first row and the first column, " +
       "or the header from,to,rtt_ms and rows such as us,eu,80",
   );
+}
+
+/** True if rows pair regions with each other, even if one of the rows is malformed. */
+export function hasZoneTable(text: string): boolean {
+  const first = firstPart(text);
+  let lines: string[] | undefined;
+  try {
+    lines = plainText(first ?? text).normalize().split("\n");
+    return zoneTable(lines, undefined, first !== null).pairs.length > 0;
+  } catch (error) {
+    if (!(error instanceof NoMatrixError || error instanceof LineError)) throw error;
+    return error instanceof LineError && lines !== undefined;
+  }
 }
 
 /** `isCut` says that the file goes on below these lines. Throws {@link LineError} or {@link RangeError}. */

@@ -1,9 +1,12 @@
 /** Reads a file that was dropped on the page. Its content says what it is. */
 import type { FileFields } from "../../../lib/readers/file_fields.ts";
 import type { FileField } from "../../../lib/readers/named_files.ts";
+import { KIND_WORDS, kindOfFile } from "../../../lib/readers/file_kind.ts";
+import { questionOfScenario } from "../../../lib/experiments/questions/from_scenario.ts";
+import { jsonEndsAt, placeOf } from "../../../lib/simulation/scenario/json_place.ts";
 import { readTrace } from "../../../lib/readers/trace.ts";
 import { readYcsb } from "../../../lib/readers/ycsb.ts";
-import { readZoneMatrix } from "../../../lib/readers/zone_matrix.ts";
+import { readZoneMatrix, UnclearTripsError } from "../../../lib/readers/zone_matrix.ts";
 import { DECIMAL_MARKS, LineError } from "../../../lib/tables/measurements.ts";
 import type { CurveOptions } from "../../../lib/readers/curve_csv.ts";
 import { readChosenFile } from "../../../lib/file_text.ts";
@@ -33,6 +36,14 @@ const CHOICES: Readonly<Record<string, readonly ReadOptions[]>> = {
   dates: [{ dates: "day-first" }, { dates: "month-first" }],
 };
 
+const READERS: Readonly<Record<FileField, (text: string, options: ReadOptions) => FileFields>> = {
+  ycsb: readYcsb,
+  trace: readTrace,
+  zones: (text, options) => readZoneMatrix(text, options.zonesAre, options),
+};
+const JSON_TAKEN =
+  '. The workbench takes a question, a scenario, or a matrix such as {"eu": {"us": 80}}';
+
 export async function readDropped(
   file: File,
   options: ReadOptions,
@@ -40,27 +51,29 @@ export async function readDropped(
   const read = await readChosenFile(file, "table");
   if ("error" in read) return read;
   const { text } = read;
-  if (/^\s*\{/.test(text)) return { json: text };
-  const readers: [FileField, string, () => FileFields][] = [
-    ["ycsb", "a YCSB workload", () => readYcsb(text)],
-    ["trace", "a trace", () => readTrace(text, options)],
-    ["zones", "a matrix", () => readZoneMatrix(text, options.zonesAre, options)],
-  ];
-  for (const [kind, what, reader] of readers) {
-    try {
-      const named = { name: file.name, kind, ...reader() };
-      return kind === "zones" ? withChosenZones(named, options) : named;
-    } catch (error) {
-      if (!(error instanceof LineError || error instanceof RangeError)) throw error;
-      if (!error.message.startsWith("the format is unknown:")) {
-        return unread(`'${file.name}' as ${what}`, error);
-      }
-    }
+  const kind = kindOfFile(text);
+  const refusal = `Cannot read '${file.name}': it is ${KIND_WORDS[kind]}`;
+  switch (kind) {
+    case "question":
+      return { json: text };
+    case "scenario":
+      return { json: JSON.stringify(questionOfScenario(JSON.parse(text.trim()))) };
+    case "invalid-json":
+      return { error: `${refusal} at ${placeOf(text, jsonEndsAt(text))}` };
+    case "result":
+    case "other-json":
+      return { error: refusal + JSON_TAKEN };
+    case "binary":
+    case "unknown":
+      return { error: refusal };
   }
-  return {
-    error:
-      `Cannot read '${file.name}': it is no YCSB workload (lines such as recordcount=1000), no trace (columns time, key and operation), no matrix of latencies between zones, and no question in JSON`,
-  };
+  try {
+    const named = { name: file.name, kind, ...READERS[kind](text, options) };
+    return kind === "zones" ? withChosenZones(named, options) : named;
+  } catch (error) {
+    if (!(error instanceof LineError || error instanceof RangeError)) throw error;
+    return unread(`'${file.name}' as ${KIND_WORDS[kind]}`, error);
+  }
 }
 
 function withChosenZones(
@@ -91,9 +104,11 @@ function unread(what: string, error: LineError | RangeError): Unread {
       choices: CHOICES[`${error.option}`] ?? [],
     };
   }
-  const [why, advice] = error.message.split(': add "zonesAre"');
+  if (!(error instanceof UnclearTripsError)) {
+    return { error: `Cannot read ${what}: ${error.message}` };
+  }
   return {
-    error: `Cannot read ${what}: ${why}`,
-    choices: advice ? [{ zonesAre: "round-trips" }, { zonesAre: "one-way" }] : [],
+    error: `Cannot read ${what}: ${UnclearTripsError.why}`,
+    choices: [{ zonesAre: "round-trips" }, { zonesAre: "one-way" }],
   };
 }

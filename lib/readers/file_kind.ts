@@ -1,0 +1,61 @@
+/** Tells what a user's file is by marks in its content. A file with a mistake keeps its kind. */
+import { unixText } from "./text_rows.ts";
+import { findLayout } from "./trace_layout.ts";
+import { hasCoreProperty } from "./ycsb.ts";
+import { jsonIn, matricesIn } from "./zone_json.ts";
+import { hasZoneTable } from "./zone_table.ts";
+
+/** Each completes "it is …". */
+export const KIND_WORDS = {
+  "question": "a question",
+  "scenario": "a scenario",
+  "ycsb": "a YCSB workload",
+  "trace": "a trace",
+  "zones": "a matrix of latencies",
+  "result": "the result of a run",
+  "other-json": "JSON of another kind",
+  "invalid-json": "invalid JSON",
+  "binary": "not text: save a workbook as CSV, or unpack an archive",
+  "unknown":
+    "no YCSB workload (lines such as recordcount=1000), no trace (columns time, key and operation), no matrix of latencies between zones, and no question in JSON",
+} as const;
+export type Kind = keyof typeof KIND_WORDS;
+
+/** Without `name` and `version`, which any JSON may have. */
+const SCENARIO_FIELDS =
+  "seed nodes spares config network disk capacity knobs workload durationMs endWhenIdle convergeWithinMs faults order"
+    .split(" ");
+
+export function kindOfFile(text: string): Kind {
+  if (text.includes("\0")) return "binary";
+  const json = jsonIn(text);
+  if (json !== undefined) return kindOfJson(json);
+  if (/^\s*\{/.test(text)) return "invalid-json";
+  if (hasCoreProperty(text)) return "ycsb";
+  const layout = findLayout(unixText(text));
+  if (layout !== null && "heads" in layout) return "trace";
+  if (hasZoneTable(text)) return "zones";
+  return layout === null ? "unknown" : "trace";
+}
+
+/** Questions and scenarios need no `format`, and a question has a scenario's fields too. */
+function kindOfJson(json: Readonly<Record<string, unknown>>): Kind {
+  const { format, question } = json;
+  if (format === "dynamo-experiment" || typeof question === "string") return "question";
+  if (format === "dynamo-scenario") return "scenario";
+  if ("experiment" in json && "rows" in json) return "result";
+  if ("vary" in json || "plots" in json || json.cluster instanceof Object) return "question";
+  const names = Object.keys(json);
+  const known = names.filter((name) => SCENARIO_FIELDS.includes(name)).length;
+  if (known > 0 && 2 * known >= names.length) return "scenario";
+  return matricesIn(json).length > 0 ? "zones" : "other-json";
+}
+
+/** Null if the file may be what is wanted, so that the reader's own message says more. */
+export function wrongKind(kind: Kind, wanted: Kind): string | null {
+  if ([wanted, "unknown", "binary"].includes(kind)) return null;
+  // The reader of a scenario points to a misspelled field, and both point to a mistake of syntax.
+  if (wanted === "scenario" && kind === "other-json") return null;
+  if ((wanted === "scenario" || wanted === "question") && kind === "invalid-json") return null;
+  return `it is ${KIND_WORDS[kind]}, not ${KIND_WORDS[wanted]}`;
+}
