@@ -4,38 +4,49 @@ import {
   answerOf,
   FIRST_TRIALS,
   pbsAddress,
+  type PbsState,
   pbsState,
   questionOf,
   SEED,
+  stateAt,
 } from "../islands/pbs/pbs_model.ts";
+import type { PbsView } from "../islands/pbs/pbs_session.ts";
 import { SeededRandom } from "../lib/random/seeded.ts";
 import { runWars } from "../lib/wars/wars.ts";
+import { onDemand } from "../nodes/http/on_demand.ts";
 import { define, type RouteContext } from "../server/define.ts";
 import type { PageResponse } from "../server/fresh/fresh.ts";
 import { readForm } from "../server/pages/forms.ts";
 import { islandPage } from "../server/pages/island_page.ts";
 
+/** The plots' library would slow down the dashboard's start. */
+const plotsModule = onDemand("127.0.0.1", () => import("../islands/pbs/pbs_plots.ts"));
+
+async function firstView({ values, chosen }: PbsState): Promise<PbsView | null> {
+  const asked = questionOf(values);
+  if ("errors" in asked) return null;
+  const { target } = asked.question;
+  const tally = runWars(asked.question, FIRST_TRIALS, SeededRandom.from(SEED));
+  const answer = answerOf(tally, target, chosen);
+  const { pbsPlots } = await plotsModule();
+  return { values, answer, plots: pbsPlots(answer, target, null) };
+}
+
 async function view(
   { state: server, url }: RouteContext,
   samplesError: string | null,
 ): Promise<PageResponse<PbsPageProps>> {
-  const state = pbsState(url.searchParams);
-  const asked = questionOf(state.values);
+  const state = stateAt(url);
   const { scriptOf } = await server.assets;
-  const [trials, simulation] = [scriptOf("wars_worker"), scriptOf("timed_reads_worker")];
+  const [trials, services] = [scriptOf("wars_worker"), scriptOf("pbs_worker")];
   const props: PbsPageProps = {
     state,
     samplesError,
     samplesSummary: url.searchParams.get("samples"),
-    errors: "errors" in asked ? asked.errors : {},
-    answer: "errors" in asked ? null : answerOf(
-      runWars(asked.question, FIRST_TRIALS, SeededRandom.from(SEED)),
-      asked.question.target,
-      state.chosen,
-    ),
-    scripts: trials === null || simulation === null ? null : { trials, simulation },
+    view: await firstView(state),
+    scripts: trials === null || services === null ? null : { trials, services },
   };
-  const status = samplesError === null && "question" in asked ? 200 : 400;
+  const status = samplesError === null && props.view !== null ? 200 : 400;
   return islandPage(server, "pbs", "Staleness", props, status);
 }
 

@@ -5,10 +5,18 @@ Deno.test("the staleness page answers without scripts", async () => {
   const { ask } = dashboardFixture();
   const html = await (await ask("/pbs?r=1&w=1")).text();
   assert.match(html, /R = 3, W = 1 meets the target/);
-  assert.match(html, /for this store, where any owner .* W=2 survives one lost disk/);
+  assert.match(html, /W=2 survives one lost disk.*for this store, where any owner/s);
   assert.match(html, /name="latency" value="all=LNKD-DISK"/);
   assert.match(html, /<a href="\?r=2&amp;w=2"/);
-  assert.match(html, /<path class="curve curve-model" d="M0\.0/);
+  assert.match(html, /<svg [^>]*aria-label="Reads that see the write"/);
+});
+
+Deno.test("the staleness page opens on a trade-off, and an empty query keeps its answer", async () => {
+  const { ask } = dashboardFixture();
+  const html = await (await ask("/pbs")).text();
+  assert.match(html, /R = 2, W = 2 meets the target.*R=1 W=1.*too stale.*too slow/s);
+  assert.match(html, /<a href="\?read=2&amp;r=1&amp;w=1"/);
+  assert.match(await (await ask("/pbs?")).text(), /R = 3, W = 1 meets the target/);
 });
 
 Deno.test("a wrong field is shown with its error, and samples become a latency", async () => {

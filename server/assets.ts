@@ -40,6 +40,7 @@ export const ISLANDS = [
   "choose",
   "clusters",
   "cluster",
+  "comparison",
   "experiments",
   "experiment",
   "learn",
@@ -54,9 +55,9 @@ export type Island = typeof ISLANDS[number];
 /** `browser/NAME.ts`: scripts that run only in a browser. Islands get a worker's URL as a prop. */
 const BROWSER_SCRIPTS = [
   "hydrate",
+  "pbs_worker",
   "points_worker",
   "run_worker",
-  "timed_reads_worker",
   "timeline_worker",
   "wars_worker",
   "workbench_worker",

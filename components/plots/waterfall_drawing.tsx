@@ -2,7 +2,7 @@
  * One request, with a line for each replica. Positions are percentages, so text keeps its size on a
  * narrow page.
  */
-import { formatTickMs, tickClass } from "./axes.ts";
+import { formatMs } from "../../lib/text/format.ts";
 import { axisTicks, describeAnswer, type Waterfall, type WaterfallBar } from "./waterfall.ts";
 import { ownerClass } from "../owner.tsx";
 
@@ -86,4 +86,14 @@ function Bar(
       <rect x={across(bar.fromMs)} y={y + 20} width={width} height="9" rx="2" />
     </g>
   );
+}
+
+/** The start of an axis needs no unit. */
+function formatTickMs(ms: number): string {
+  return ms === 0 ? "0" : formatMs(ms);
+}
+
+/** The class of a tick's text at this place of the axis, so that it is not cut off at an end. */
+function tickClass(place: number): string {
+  return `axis-text ${place < 0.04 ? "at-start" : place > 0.94 ? "at-end" : ""}`;
 }

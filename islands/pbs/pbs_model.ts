@@ -11,8 +11,8 @@ import {
   suggestedQuorum,
   type Target,
 } from "../../lib/wars/quorum_choice.ts";
-import { tellingTimes } from "../../lib/wars/report.ts";
 import {
+  allQuorums,
   type Quorum,
   WARS_COORDINATORS,
   type WarsCoordinator,
@@ -22,6 +22,7 @@ import { durationMs } from "../../lib/random/duration.ts";
 import { type Legs, parseLegs, PROFILES, SpecError } from "../../lib/random/latency.ts";
 import {
   changedValues,
+  defaultsOf,
   type FieldDeclaration,
   type FieldValues,
 } from "../../contract/forms/fields.ts";
@@ -34,6 +35,7 @@ export const REFINED_TRIALS = 2_000_000;
 export const SEED = 1;
 const N_MAX = 10;
 const MS_MAX = 60_000;
+const PERCENT_MIN = 0.001;
 
 const ms = { kind: "number", isWhole: false, least: 0, most: MS_MAX } as const;
 
@@ -41,14 +43,13 @@ export const TARGET_FIELDS: readonly FieldDeclaration[] = [
   {
     name: "consistent",
     label: "Consistent reads",
-    unit: "%",
-    why: "Share of reads that must see the last write",
-    input: { kind: "number", isWhole: false, least: 0.001, most: 100 },
-    default: "99.9",
+    why: "Share of reads that must see the last write, such as 99.9%. A bare number is in % too",
+    input: { kind: "text" },
+    default: "99.9%",
   },
   {
     name: "after",
-    label: "Age of the write",
+    label: "Read after",
     unit: "ms",
     why: "Time from the answer to the write until the read",
     input: ms,
@@ -60,13 +61,13 @@ export const TARGET_FIELDS: readonly FieldDeclaration[] = [
     unit: "ms",
     why: "99.9% of reads may take at most this long. Empty: no limit",
     input: ms,
-    default: "10",
+    default: "2",
   },
   {
     name: "write",
     label: "Slowest writes",
     unit: "ms",
-    why: "The same for writes",
+    why: "99.9% of writes may take at most this long. Empty: no limit",
     input: ms,
     default: "50",
   },
@@ -75,9 +76,9 @@ export const TARGET_FIELDS: readonly FieldDeclaration[] = [
 export const MODEL_FIELDS: readonly FieldDeclaration[] = [
   {
     name: "latency",
-    label: "Latency of messages between nodes",
+    label: "Latency",
     unit: "ms",
-    why: `A measured system (${
+    why: `One way between nodes. A measured system (${
       PROFILES.map(({ name }) => name).join(", ")
     }), a distribution such as exp(0.2), or one for each leg: W=exp(0.1);A,R,S=exp(1)`,
     input: { kind: "text" },
@@ -101,6 +102,10 @@ export const MODEL_FIELDS: readonly FieldDeclaration[] = [
 ];
 
 const PBS_FIELDS: readonly FieldDeclaration[] = [...TARGET_FIELDS, ...MODEL_FIELDS];
+/** What an address means by a field that it leaves out. Shared links rely on these defaults. */
+const ADDRESS_FIELDS = PBS_FIELDS.map((field) =>
+  field.name === "read" ? { ...field, default: "10" } : field
+);
 
 export interface PbsQuestion {
   readonly n: number;
@@ -118,10 +123,17 @@ export interface PbsState {
   readonly chosen: Quorum | null;
 }
 
+/** Without a query, the page opens on its fields' defaults. An empty query is a shared link. */
+export function stateAt({ href, searchParams }: URL): PbsState {
+  const hasQuery = /^[^#]*\?/.test(href);
+  return hasQuery ? pbsState(searchParams) : { values: defaultsOf(PBS_FIELDS), chosen: null };
+}
+
 export function pbsState(query: URLSearchParams): PbsState {
   const values = Object.fromEntries(
-    PBS_FIELDS.map(({ name, default: usual }) => [name, query.get(name)?.trim() ?? usual]),
+    ADDRESS_FIELDS.map(({ name, default: usual }) => [name, query.get(name)?.trim() ?? usual]),
   );
+  if (Number(values["consistent"]) > 0) values["consistent"] += "%";
   const [r, w] = ["r", "w"].map((name) => Number(query.get(name)));
   const n = Number(values["n"]);
   const isChosen = [r, w].every((count) =>
@@ -132,12 +144,18 @@ export function pbsState(query: URLSearchParams): PbsState {
 
 /** The address of a state, relative to the page. Fields at their defaults are left out. */
 export function pbsAddress({ values, chosen }: PbsState): string {
-  const query = new URLSearchParams(changedValues(PBS_FIELDS, values));
+  const query = new URLSearchParams(changedValues(ADDRESS_FIELDS, values));
+  if (query.has("consistent")) query.set("consistent", withoutPercent(values["consistent"]));
   if (chosen !== null) {
     query.set("r", `${chosen.r}`);
     query.set("w", `${chosen.w}`);
   }
-  return `?${query}`;
+  // A question mark at the end of a link is easily lost.
+  return query.size === 0 ? `?n=${values["n"]}` : `?${query}`;
+}
+
+function withoutPercent(text = ""): string {
+  return text.trim().replace(/\s*%$/, "");
 }
 
 /** The question that the fields ask, or what is wrong with them. */
@@ -161,6 +179,11 @@ export function questionOf(
       }: it is '${text}'`;
     }
   }
+  const share = values["consistent"];
+  const consistent = Number(withoutPercent(share));
+  if (!(consistent >= PERCENT_MIN && consistent <= 100)) {
+    errors["consistent"] = `must be a share from ${PERCENT_MIN}% to 100%: it is '${share}'`;
+  }
   const latency = values["latency"] ?? "";
   const legs = legsOf(latency, errors);
   const coordinator = WARS_COORDINATORS.find((choice) => choice === values["coordinator"]);
@@ -172,7 +195,7 @@ export function questionOf(
   if (Object.keys(errors).length > 0 || legs === null || coordinator === undefined) {
     return { errors };
   }
-  const { consistent = 100, after = 0, read, write, n = 1 } = numbers;
+  const { after = 0, read, write, n = 1 } = numbers;
   const target: Target = {
     consistent: consistent / 100,
     afterMs: after,
@@ -192,17 +215,25 @@ function legsOf(latency: string, errors: Record<string, string>): Legs | null {
   }
 }
 
+/** Nodes of the cluster that is simulated or started: some of them do not store a given key. */
+export function nodesFor(n: number): number {
+  return Math.max(5, n + 1);
+}
+
 // The answer --------------------------------------------------------------------------------------
 
-export interface CurvePoint {
+interface CurvePoint {
   readonly x: number;
   readonly y: number;
 }
 
-/** One quorum in detail. */
-export interface QuorumDetail extends Quorum {
+export interface QuorumCurve extends Quorum {
   /** The share of reads that see the write, by the time since its answer, ms. */
   readonly staleness: readonly CurvePoint[];
+}
+
+/** One quorum in detail. */
+interface QuorumDetail extends QuorumCurve {
   /** The latency in ms that a share of requests does not exceed, by that share. */
   readonly reads: readonly CurvePoint[];
   readonly writes: readonly CurvePoint[];
@@ -215,6 +246,8 @@ export interface PbsAnswer {
   readonly quorums: readonly QuorumFigures[];
   readonly suggested: Quorum;
   readonly detail: QuorumDetail;
+  /** The fastest quorums that can be stale, and the one in detail. */
+  readonly curves: readonly QuorumCurve[];
 }
 
 /** Shares at which latencies are shown, evenly spaced in the number of nines. */
@@ -224,34 +257,36 @@ const CURVE_POINTS = 80;
 export function answerOf(tally: WarsTally, target: Target, chosen: Quorum | null): PbsAnswer {
   const ranking = rankQuorums(tally, target);
   const { r, w } = suggestedQuorum(ranking, target);
+  const shown = chosen ?? { r, w };
+  const times = timesOf(tally, shown, target);
+  const drawn = allQuorums(2).filter(({ r, w }) => r + w <= tally.n);
+  if (!drawn.some(({ r, w }) => r === shown.r && w === shown.w)) drawn.push(shown);
   return {
     trials: tally.trials,
     quorums: ranking.toSorted((a, b) => a.r - b.r || a.w - b.w),
     suggested: { r, w },
-    detail: detailOf(tally, chosen ?? { r, w }, target),
+    detail: {
+      ...curveOf(tally, shown, times),
+      reads: SHARES.map((p) => ({ x: p, y: tally.readMs(shown.r, p) })),
+      writes: SHARES.map((p) => ({ x: p, y: tally.writeMs(shown.w, p) })),
+    },
+    curves: drawn.map((quorum) => curveOf(tally, quorum, times)),
   };
 }
 
-function detailOf(tally: WarsTally, { r, w }: Quorum, { afterMs }: Target): QuorumDetail {
-  const visibleMs = tally.tVisibilityMs({ r, w }, 0.999);
+/**
+ * Times that cover the rise of the quorum's curve, or that of the stalest one if it is flat. They
+ * are closest at the start, where curves are steepest.
+ */
+function timesOf(tally: WarsTally, quorum: Quorum, { afterMs }: Target): number[] {
+  const visibleMs = tally.tVisibilityMs(quorum, 0.999) || tally.tVisibilityMs({ r: 1, w: 1 }, 0.99);
   const endMs = Math.max(visibleMs, afterMs, 1) * 1.15;
-  const consistent = tally.sketchOf({ r, w })?.distribution() ?? (() => 1);
-  return {
-    r,
-    w,
-    staleness: Array.from({ length: CURVE_POINTS + 1 }, (_, i) => {
-      const t = endMs * i / CURVE_POINTS;
-      return { x: t, y: consistent(t) };
-    }),
-    reads: SHARES.map((p) => ({ x: p, y: tally.readMs(r, p) })),
-    writes: SHARES.map((p) => ({ x: p, y: tally.writeMs(w, p) })),
-  };
+  return Array.from({ length: CURVE_POINTS + 1 }, (_, i) => endMs * (i / CURVE_POINTS) ** 2);
 }
 
-/** When to read in a check by simulation: at the answer, and over the rise of the curve. */
-export function checkTimes({ staleness }: QuorumDetail): number[] {
-  const end = staleness.at(-1)?.x ?? 1;
-  return tellingTimes(end).filter((t) => t <= end && (t === 0 || t >= end / 100));
+function curveOf(tally: WarsTally, quorum: Quorum, times: readonly number[]): QuorumCurve {
+  const consistent = tally.sketchOf(quorum)?.distribution() ?? (() => 1);
+  return { ...quorum, staleness: times.map((t) => ({ x: t, y: consistent(t) })) };
 }
 
 /** Half the width of the widest 95% interval of the consistent shares, in percentage points. */

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { SeededRandom } from "../../lib/random/seeded.ts";
 import { runWars } from "../../lib/wars/wars.ts";
+import { ask } from "../../tests/support/own_results.ts";
 import { latencyFromSamples } from "./measured_samples.ts";
 import {
   answerOf,
@@ -12,6 +13,7 @@ import {
   uncertaintyOf,
   verdictOf,
 } from "./pbs_model.ts";
+import { workbenchQuestion } from "./workbench_question.ts";
 
 function answerFor(address: string) {
   const state = pbsState(new URLSearchParams(address));
@@ -19,11 +21,15 @@ function answerFor(address: string) {
   assert.ok("question" in asked, JSON.stringify(asked));
   const { question } = asked;
   const tally = runWars(question, 20_000, SeededRandom.from(SEED));
-  return { target: question.target, answer: answerOf(tally, question.target, state.chosen) };
+  return {
+    question,
+    target: question.target,
+    answer: answerOf(tally, question.target, state.chosen),
+  };
 }
 
 Deno.test("pbs page: its address holds the whole state, without defaults", () => {
-  for (const address of ["?", "?read=&latency=exp%280.2%29&n=5&r=2&w=1", "?consistent=99"]) {
+  for (const address of ["?n=3", "?read=&latency=exp%280.2%29&n=5&r=2&w=1", "?consistent=99"]) {
     assert.equal(pbsAddress(pbsState(new URLSearchParams(address))), address);
   }
   // A quorum beyond N is no choice.
@@ -100,4 +106,25 @@ Deno.test("pbs page: rounding never turns a chance into certainty", () => {
   assert.equal(percent(1), "100%");
   assert.equal(percent(0.9999999), "99.999%");
   assert.equal(percent(0.5), "50%");
+});
+
+Deno.test("pbs page: a share is in percent, with or without its sign", () => {
+  const { values } = pbsState(new URLSearchParams("consistent=50"));
+  assert.equal(values["consistent"], "50%");
+  for (const consistent of ["50", "50%", " 50 % "]) {
+    const expected = { question: { target: { consistent: 0.5 } } };
+    assert.partialDeepStrictEqual(questionOf({ ...values, consistent }), expected);
+  }
+  assert.ok("errors" in questionOf({ ...values, consistent: "101%" }));
+});
+
+Deno.test("pbs page: its question for the workbench is as stale as the model", async () => {
+  for (const coordinator of ["replica", "same-replica"]) {
+    const { question, answer } = answerFor(`n=2&r=1&w=1&coordinator=${coordinator}`);
+    const file = workbenchQuestion(question, answer);
+    const workload = { ...file.workload as object, operations: 1_000 };
+    const { rows: [get] } = await ask({ ...file, workload, runs: 1 });
+    const predicted = /not 10 ms later.* (\d+)% at 2\/1\/1/.exec(`${file.reading}`)?.[1];
+    assert.ok(Math.abs(Number(get?.stale) - Number(predicted)) < 7, `${file.reading}`);
+  }
 });

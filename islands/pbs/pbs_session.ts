@@ -6,84 +6,75 @@ import { type Signal, signal } from "@preact/signals";
 import { runWarsOnWorkers } from "../../lib/wars/pool.ts";
 import type { Quorum, WarsTally } from "../../lib/wars/wars.ts";
 import type { FieldValues } from "../../contract/forms/fields.ts";
+import type { PlotView } from "../../contract/run_api.ts";
+import { connect, type Connection } from "../../lib/worker_calls.ts";
 import {
   answerOf,
-  checkTimes,
-  type CurvePoint,
   FIRST_TRIALS,
   type PbsAnswer,
   type PbsQuestion,
   type PbsState,
   questionOf,
+  type QuorumCurve,
   REFINED_TRIALS,
   SEED,
 } from "./pbs_model.ts";
-import { checkTimedReads } from "./timed_reads_check.ts";
+import type { PBS_SERVICES } from "./pbs_services.ts";
 
 /** Starts the page's workers. */
 interface PbsWorkers {
   readonly trials: () => Worker;
-  readonly simulation: () => Worker;
+  readonly services: () => Worker;
 }
 
-interface PbsCheck {
-  /** 0 … 1. */
-  readonly progress: number;
-  /** Null until the simulation has ended. */
-  readonly points: readonly CurvePoint[] | null;
+/** An answer with its plots, and the fields that it answers. */
+export interface PbsView {
+  readonly values: FieldValues;
+  readonly answer: PbsAnswer;
+  readonly plots: readonly PlotView[];
 }
 
-/** Puts of the check. Its points are then accurate to about a percentage point. */
-const CHECK_TRIALS = 8_000;
 /** More workers would start later than one is done. */
 const WORKERS_MAX = 4;
 
 export class PbsSession {
   readonly values: Signal<FieldValues>;
   readonly chosen: Signal<Quorum | null>;
-  readonly errors: Signal<FieldValues>;
-  readonly answer: Signal<PbsAnswer | null>;
+  /** The last valid answer stays until there is a new one. */
+  readonly view: Signal<PbsView | null>;
   /** Whether better figures are on their way. */
   readonly refining = signal(false);
-  readonly check = signal<PbsCheck | null>(null);
+  /** The progress of a check by simulation, from 0 to 1; null if none runs. */
+  readonly progress = signal<number | null>(null);
   /** Why the last run or check failed. */
   readonly failure = signal<string | null>(null);
+  /** The trials of the present fields. */
   private tally: WarsTally | null = null;
+  private simulated: QuorumCurve | null = null;
+  private drawing: Connection<typeof PBS_SERVICES> | null = null;
   private run = new AbortController();
   private checking = new AbortController();
 
-  constructor(
-    state: PbsState,
-    errors: FieldValues,
-    answer: PbsAnswer | null,
-    private readonly workers: PbsWorkers,
-  ) {
+  constructor(state: PbsState, view: PbsView | null, private readonly workers: PbsWorkers) {
     this.values = signal(state.values);
     this.chosen = signal(state.chosen);
-    this.errors = signal(errors);
-    this.answer = signal(answer);
+    this.view = signal(view);
   }
 
-  /** A change of the fields. The last valid answer stays until there is a new one. */
-  async change(values: FieldValues): Promise<void> {
-    this.values.value = values;
-    this.endCheck();
-    await this.ask();
-  }
-
-  choose(chosen: Quorum): void {
+  async choose(chosen: Quorum | null): Promise<void> {
     this.chosen.value = chosen;
     this.endCheck();
-    const asked = questionOf(this.values.value);
-    if (this.tally !== null && "question" in asked) this.show(this.tally, asked.question);
+    await this.show();
   }
 
-  /** Runs the trials: a few, then many. */
-  async ask(): Promise<void> {
-    const asked = questionOf(this.values.value);
-    this.errors.value = "errors" in asked ? asked.errors : {};
+  /** Takes the fields' values, and runs the trials: a few, then many. */
+  async ask(values: FieldValues): Promise<void> {
+    this.values.value = values;
+    this.endCheck();
     this.run.abort();
-    this.refining.value = false;
+    this.tally = null;
+    const asked = questionOf(values);
+    this.refining.value = "question" in asked;
     if ("errors" in asked) return;
     const run = this.run = new AbortController();
     this.failure.value = null;
@@ -92,17 +83,15 @@ export class PbsSession {
     if (chosen.value !== null && Math.max(chosen.value.r, chosen.value.w) > question.n) {
       chosen.value = null;
     }
-    this.refining.value = true;
     try {
       for (const trials of [FIRST_TRIALS, REFINED_TRIALS]) {
         const tally = await this.runTrials(question, trials, run.signal);
         if (run.signal.aborted) return;
         this.tally = tally;
-        this.show(tally, question);
+        await this.show();
       }
     } catch (error) {
-      if (run.signal.aborted) return;
-      this.failure.value = messageOf(error);
+      if (!run.signal.aborted) this.failure.value = messageOf(error);
     } finally {
       if (!run.signal.aborted) this.refining.value = false;
     }
@@ -120,52 +109,48 @@ export class PbsSession {
     });
   }
 
-  private show(tally: WarsTally, { target }: PbsQuestion): void {
-    this.answer.value = answerOf(tally, target, this.chosen.value);
+  /** The worker answers in order, so the last view is that of the last call. */
+  private async show(): Promise<void> {
+    const values = this.values.value;
+    const asked = questionOf(values);
+    if (this.tally === null || "errors" in asked) return;
+    const { target } = asked.question;
+    const answer = answerOf(this.tally, target, this.chosen.value);
+    const { calls, close } = this.drawing ??= connect(this.workers.services());
+    const plots = await calls.draw(answer, target, this.simulated).catch((error) => {
+      close();
+      this.drawing = null;
+      this.failure.value = `The worker that draws the plots failed: ${messageOf(error)}`;
+      return [];
+    });
+    this.view.value = { values, answer, plots };
   }
 
   /** Simulates the quorum that is shown. */
   async startCheck(): Promise<void> {
     const asked = questionOf(this.values.value);
-    const detail = this.answer.value?.detail;
+    const detail = this.view.value?.answer.detail;
     if ("errors" in asked || detail === undefined) return;
-    this.endCheck();
-    const checking = this.checking = new AbortController();
     const { n, latency } = asked.question;
-    this.check.value = { progress: 0, points: null };
+    this.endCheck();
+    const { signal } = this.checking = new AbortController();
+    const { calls, close } = connect<typeof PBS_SERVICES>(this.workers.services(), signal);
+    this.progress.value = 0;
     try {
-      const points = await checkTimedReads(
-        {
-          nodes: nodesFor(n),
-          quorums: { n, r: detail.r, w: detail.w },
-          latency,
-          timesMs: checkTimes(detail),
-          trials: CHECK_TRIALS,
-          seed: SEED,
-        },
-        this.workers.simulation(),
-        {
-          signal: checking.signal,
-          onProgress: (progress) => this.check.value = { progress, points: null },
-        },
-      );
-      this.check.value = { progress: 1, points };
+      this.simulated = await calls.check({ n, latency }, detail, (at) => this.progress.value = at);
+      await this.show();
     } catch (error) {
-      if (checking.signal.aborted) return;
-      this.check.value = null;
-      this.failure.value = messageOf(error);
+      if (!signal.aborted) this.failure.value = `The simulation failed: ${messageOf(error)}`;
+    } finally {
+      close();
+      if (!signal.aborted) this.progress.value = null;
     }
   }
 
   endCheck(): void {
     this.checking.abort();
-    this.check.value = null;
+    this.progress.value = this.simulated = null;
   }
-}
-
-/** Nodes of the cluster that is simulated or started: some of them do not store a given key. */
-export function nodesFor(n: number): number {
-  return Math.max(5, n + 1);
 }
 
 const messageOf = (error: unknown) => error instanceof Error ? error.message : `${error}`;

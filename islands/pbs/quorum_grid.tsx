@@ -1,34 +1,40 @@
 /** All R and W of one N, each with its figures and whether it meets the target. */
 import { Table } from "../../components/table.tsx";
 import { formatMs } from "../../lib/text/format.ts";
-import type { QuorumFigures } from "../../lib/wars/quorum_choice.ts";
+import { missedLimits, type QuorumFigures, type Target } from "../../lib/wars/quorum_choice.ts";
 import type { Quorum } from "../../lib/wars/wars.ts";
 import { type PbsAnswer, percent } from "./pbs_model.ts";
 
 interface QuorumGridProps {
   readonly answer: PbsAnswer;
+  readonly target: Target;
   /** The address of the page with this quorum chosen. */
   readonly addressOf: (quorum: Quorum) => string;
   readonly onChoose: (quorum: Quorum) => void;
 }
 
-export function QuorumGrid({ answer, addressOf, onChoose }: QuorumGridProps) {
+const MISSES = { consistent: "stale", read: "slow", write: "slow" };
+
+/** The model gives no time to a request that needs only the coordinator's own copy. */
+const timeOf = (ms: number): string => ms === 0 ? "no wait" : formatMs(ms);
+
+export function QuorumGrid({ answer, target, addressOf, onChoose }: QuorumGridProps) {
   const { quorums, suggested, detail } = answer;
-  const n = Math.round(Math.sqrt(quorums.length));
-  const counts = Array.from({ length: n }, (_, i) => i + 1);
+  const firstRow = quorums.filter(({ r }) => r === 1);
   return (
     <Table
       label="All R and W"
       class="quorum-grid"
-      columns={[null, ...counts.map((w) => `W = ${w}`)]}
+      columns={[null, ...firstRow.map(({ w, writeMs }) => `W=${w}\n${timeOf(writeMs)}`)]}
     >
-      {counts.map((r) => (
+      {quorums.filter(({ w }) => w === 1).map(({ r, readMs }) => (
         <tr key={r}>
-          <th scope="row">R = {r}</th>
-          {quorums.slice((r - 1) * n, r * n).map((figures) => (
+          <th scope="row">{`R=${r}\n${timeOf(readMs)}`}</th>
+          {quorums.filter((figures) => figures.r === r).map((figures) => (
             <Cell
               key={figures.w}
               figures={figures}
+              target={target}
               isSuggested={figures.r === suggested.r && figures.w === suggested.w}
               isChosen={figures.r === detail.r && figures.w === detail.w}
               address={addressOf(figures)}
@@ -43,6 +49,7 @@ export function QuorumGrid({ answer, addressOf, onChoose }: QuorumGridProps) {
 
 interface CellProps {
   readonly figures: QuorumFigures;
+  readonly target: Target;
   readonly isSuggested: boolean;
   readonly isChosen: boolean;
   readonly address: string;
@@ -50,26 +57,24 @@ interface CellProps {
 }
 
 /** A link, so that a choice works without scripts. */
-function Cell({ figures, isSuggested, isChosen, address, onChoose }: CellProps) {
-  const { r, w, meets, pConsistent, readMs, writeMs } = figures;
+function Cell({ figures, target, isSuggested, isChosen, address, onChoose }: CellProps) {
+  const { r, w, meets, pConsistent } = figures;
+  const misses = new Set(missedLimits(figures, target).map((limit) => MISSES[limit]));
+  const verdict = meets ? "meets" : `too ${[...misses].join(" and ")}`;
+  const badge = meets ? "fastest" : "closest";
+  const words = isSuggested ? `${verdict}, ${badge}` : verdict;
   return (
     <td class={meets ? "meets" : "misses"}>
       <a
         href={address}
+        aria-label={`R ${r}, W ${w}: ${words}, ${percent(pConsistent)} consistent`}
         aria-current={isChosen ? "true" : undefined}
         onClick={(event) => {
           event.preventDefault();
           onChoose();
         }}
       >
-        <strong>
-          <span aria-hidden="true">{meets ? "✓" : "✗"}</span> {meets ? "meets" : "misses"}
-          {isSuggested && <span class="badge">{meets ? "fastest" : "closest"}</span>}
-        </strong>
-        <span class="unseen">R {r}, W {w}:</span>
-        <span>{percent(pConsistent)} consistent</span>
-        <span>read {formatMs(readMs)}</span>
-        <span>write {formatMs(writeMs)}</span>
+        {words} <strong>{percent(pConsistent)}</strong>
       </a>
     </td>
   );

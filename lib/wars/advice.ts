@@ -15,6 +15,11 @@ export const PATHS: Readonly<Record<WarsCoordinator, string>> = {
   "same-replica": "this store, if each key's requests all go to the same owner",
 };
 
+/** Whether a read and a write that leave together always arrive together. */
+export function hasTies({ W, R }: Legs): boolean {
+  return [W, R].every(({ shape }) => shape.kind === "constant") && W.mean() === R.mean();
+}
+
 /** What the figures leave out, and for W=1 what a lost disk costs. */
 export function caveats(coordinator: WarsCoordinator, legs: Legs, n: number, w: number): string[] {
   const loss = n === 1
@@ -24,12 +29,10 @@ export function caveats(coordinator: WarsCoordinator, legs: Legs, n: number, w: 
   const forward = "The coordinator's own copy counts as 0 ms. A request to a node that does not " +
     "store the key is forwarded, which adds a round trip to these latencies.";
   const far = "These figures leave out far=, because the model has no zones.";
-  const hasTies = [legs.W, legs.R].every(({ shape }) => shape.kind === "constant") &&
-    legs.W.mean() === legs.R.mean();
   const ties = "With equal constant latencies, a read can arrive together with the write. It " +
     "counts as fresh here, but the least jitter makes some of these reads stale.";
   return [
-    ...coordinator === "proxy" ? [] : [forward, ...hasTies ? [ties] : []],
+    ...coordinator === "proxy" ? [] : [forward, ...hasTies(legs) ? [ties] : []],
     ...legs.far === undefined ? [] : [far],
     ...w === 1 ? [loss] : [],
   ];

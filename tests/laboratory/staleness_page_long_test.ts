@@ -14,25 +14,28 @@ testInBrowser("the staleness page", ["--no-cluster"], {
       const page = await open("/pbs", { colorScheme: "dark" });
       await hydrated(page);
       // Without a limit for writes, W = 3 allows the fastest reads.
-      await page.fill("[name=consistent]", "100");
+      await page.fill("[name=consistent]", "100%");
       await page.fill("[name=read]", "1");
       await page.fill("[name=write]", "");
-      await page.waitForSelector(".verdict:has-text('R = 1, W = 3 meets the target')");
+      await page.waitForSelector(".bench-answer:has-text('R = 1, W = 3 meets the target')");
       await page.waitForSelector("text=2,000,000 trials");
       await checkPage(page, "staleness, dark");
       await checkFirstScreen(page);
 
-      await page.click(".quorum-grid a:has-text('R 1, W 1')");
-      await page.waitForSelector("h2:text-is('R = 1, W = 1')");
+      await page.click(".quorum-grid a[aria-label^='R 1, W 1']");
+      await page.waitForSelector("#detail:has-text('R=1 W=1')");
       await page.click("text=Check by simulation");
-      await page.waitForSelector(".curve-dot >> nth=3");
+      await page.waitForSelector(".plot-wide [stroke-dasharray='5,4'] path");
       const linked = await open(new URL(page.url()).pathname + new URL(page.url()).search);
       assert.equal(await linked.inputValue("[name=read]"), "1");
-      await linked.waitForSelector("h2:text-is('R = 1, W = 1')");
+      await linked.waitForSelector("#detail:has-text('R=1 W=1')");
+      await linked.click("text=Open in the workbench");
+      await linked.waitForSelector("h1:has-text('How stale and how fast')");
+      await linked.close();
 
-      await page.fill("[name=n]", "0");
+      await page.fill("#n-input", "0");
       await page.waitForSelector(".field-error:has-text('from 1 to 10')");
-      await page.fill("[name=n]", "3");
+      await page.fill("#n-input", "3");
       await page.click("text=Start this cluster");
       await page.waitForURL("**/clusters/*");
       await page.click(".cluster-head .fold summary");
@@ -56,7 +59,7 @@ testInBrowser("the staleness page", ["--no-cluster"], {
       buffer: Buffer.from("W,A,R,S\n4000,1000,1000,1000\n"),
     });
     await page.waitForFunction(() =>
-      document.querySelector<HTMLInputElement>("[name=latency]")?.value === "W=4;A=1;R=1;S=1"
+      document.querySelector<HTMLInputElement>("#latency-input")?.value === "W=4;A=1;R=1;S=1"
     );
     await page.selectOption("[name=unit]", "");
     await page.setInputFiles("[type=file]", {

@@ -1,0 +1,5 @@
+/** Entry of the worker that draws and simulates for the PBS page. */
+import { PBS_SERVICES } from "../islands/pbs/pbs_services.ts";
+import { serve } from "../lib/worker_calls.ts";
+
+serve(PBS_SERVICES);
