@@ -98,6 +98,7 @@ Deno.test("choose: if nothing fits, following the answer gives a cluster", () =>
     /Ask again with three zones; or survive only a node\./,
   );
   assert.match(answerFor(advise({ rate: "1e9", nodeRate: "1" })), /use stronger nodes/);
+  assert.throws(() => readQuestion({ fresh: "101%" }), /such as 99.9%: it is '101%'/);
   assert.throws(() => readQuestion({ fresh: "99" }), /'fresh' must be a number from 0 to 1/);
 });
 

@@ -16,7 +16,6 @@ export type Failure = typeof FAILURES[number];
 
 const SPEC = "ms such as 2, a spec such as exp(0.5), or a profile such as LNKD-DISK";
 const P99 = decimal({ default: 1, least: 0.001, most: 600_000, about: "" });
-const SHARE = decimal({ default: 1, least: 0, most: 1, about: "" });
 
 /** A latency that holds for every message. An empty one is allowed if it is the default. */
 function oneWay(usual: string, about: string) {
@@ -26,8 +25,13 @@ function oneWay(usual: string, about: string) {
 }
 
 function share(usual: number, about: string) {
-  const parse = (text: string): number =>
-    SHARE.parse(text.trim().replace(/^([\d.]+)\s*%$/, "$1e-2"));
+  const parse = (text: string): number => {
+    const value = Number(text.trim().replace(/^([\d.]+)\s*%$/, "$1e-2") || NaN);
+    if (value >= 0 && value <= 1) return value;
+    throw new ParameterError(
+      `must be a number from 0 to 1, or a percentage such as 99.9%: it is '${text}'`,
+    );
+  };
   const allowed = "a share such as 0.9 or 90%";
   return { about, default: usual, allowed, input: { kind: "text" } as const, parse };
 }
