@@ -18,6 +18,9 @@ interface DeclaredFieldProps {
   readonly onValue: (value: string) => void;
 }
 
+/** A longer text would be cut off beside its label, so it gets a line of its own. */
+const ROW_CHARACTERS_MAX = 20;
+
 function helpOf({ field, field: { why, input, options }, value }: DeclaredFieldProps): string {
   const sentences = [options?.[value] === undefined ? why : `${why}: ${options[value]}`];
   if (input.kind === "number") sentences.push(rangeOf(input.least, input.most));
@@ -26,7 +29,7 @@ function helpOf({ field, field: { why, input, options }, value }: DeclaredFieldP
 }
 
 function DeclaredField(props: DeclaredFieldProps & { readonly isRow?: boolean }) {
-  const { field: { name, label, unit, input }, error, isRow } = props;
+  const { field: { name, label, unit, input }, value, error, isRow } = props;
   const help = <small id={`${name}-why`}>{helpOf(props)}</small>;
   const notes = (
     <>
@@ -43,7 +46,11 @@ function DeclaredField(props: DeclaredFieldProps & { readonly isRow?: boolean })
   );
   const title = <>{label}{unit !== undefined && <span class="unit">, {unit}</span>}</>;
   const isWide = input.kind === "text" || input.kind === "choices";
-  const look = isRow ? "control" : `field ${isWide ? "field-wide" : ""}`;
+  const isLong = input.kind === "text" &&
+    Math.max(value.length, props.field.default.length) > ROW_CHARACTERS_MAX;
+  const look = isRow
+    ? `control ${isLong ? "control-long" : ""}`
+    : `field ${isWide ? "field-wide" : ""}`;
   if (input.kind === "choices") {
     return (
       <fieldset class={look} aria-describedby={describedBy(props)}>

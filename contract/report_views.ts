@@ -13,6 +13,7 @@ import {
   readingOf,
   type Result,
   summaryOfResult,
+  valuesOf,
 } from "../lib/experiments/report/result.ts";
 import { type Drawn, type Overlay, savedRows } from "../lib/experiments/report/plot_data.ts";
 
@@ -64,6 +65,7 @@ export function reportView(
       ["Runtime", environment.runtime],
       ["System", `${environment.os}, ${environment.cores} cores`],
     ],
+    workbench: experiment.asQuestion?.(valuesOf(experiment, result), result.seed),
   };
 }
 

@@ -1,6 +1,12 @@
 /** The JSON of the API's experiments and runs, as the pages read it. */
 import type { ExperimentDescription } from "../lib/experiments/catalogue/description.ts";
-import type { Cell, Check, Engine, NotChecked } from "../lib/experiments/experiment.ts";
+import type {
+  Cell,
+  Check,
+  Engine,
+  NotChecked,
+  StatedQuestion,
+} from "../lib/experiments/experiment.ts";
 import type { Picture } from "../lib/experiments/report/picture.ts";
 
 export type RunState = "queued" | "running" | "stopped" | "done" | "failed";
@@ -54,6 +60,9 @@ export interface RunShare {
   readonly activity?: string;
 }
 
+/** A run whose estimate is longer waits for a click on Run. */
+export const UNASKED_MS_MAX = { simulated: 30_000, live: 60_000 };
+
 /** What a run would do. */
 export interface RunOutlook {
   readonly points: number;
@@ -64,6 +73,8 @@ export interface RunOutlook {
   /** Why that may be too much. */
   readonly warning?: string;
   readonly command: string;
+  /** Only some experiments can state themselves as a question. */
+  readonly workbench?: StatedQuestion | undefined;
 }
 
 /** A table of a report, cut to its first rows. */
@@ -114,6 +125,7 @@ export interface ReportView {
   readonly parameters: readonly (readonly [string, string, string])[];
   /** Where and how the run was made. */
   readonly facts: readonly (readonly [string, string])[];
+  readonly workbench?: StatedQuestion | undefined;
 }
 
 /** Two runs of one experiment, `a` and `b`. */

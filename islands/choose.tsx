@@ -1,23 +1,23 @@
 /** How many nodes, and which N, R and W. The model answers at once; the simulation runs in the page. */
 import { useSignal } from "@preact/signals";
+import type { JSX } from "preact";
 import { useEffect, useMemo } from "preact/hooks";
 import { DataTable } from "../components/data_table.tsx";
-import { DeclaredFields, FoldedFields } from "../components/declared_field.tsx";
+import { FieldRows } from "../components/declared_field.tsx";
+import { ProblemNote } from "../components/problem_note.tsx";
+import { Frame } from "../components/runs/frame.tsx";
 import { PlotFigure } from "../components/runs/plot_figure.tsx";
 import { Fold, Lead, Notices } from "../components/runs/result_parts.tsx";
 import { RunStateMark, Verdict } from "../components/runs/run_parts.tsx";
 import { changedValues, type FieldValues, valuesOf } from "../contract/forms/fields.ts";
-import {
-  type ChoiceView,
-  choiceView,
-  FIELDS,
-  FOLDED_GROUPS,
-  MAIN_FIELDS,
-} from "./choose/choice_view.ts";
+import { ChoiceSimulation } from "./choose/choice_simulation.ts";
+import { type ChoiceView, choiceView, FIELDS, GROUPS } from "./choose/choice_view.ts";
 import { createPageRuns, PageRunView, type RunScripts } from "./experiments/page_runs/page_run.tsx";
 import type { PageRuns } from "./experiments/page_runs/session.ts";
+import { WorkbenchLink } from "./experiments/workbench_link.tsx";
 import { MeasuredLatencies } from "./pbs/measured_latencies.tsx";
 import { withZones } from "../lib/choose/question.ts";
+import { formatAbout } from "../lib/text/format.ts";
 
 export interface ChoosePageProps {
   readonly values: FieldValues;
@@ -28,23 +28,24 @@ export interface ChoosePageProps {
 
 /** Waits for the end of the typing. */
 const ANSWER_AFTER_MS = 400;
+const MEASURED = { latency: "inside a zone", zoneLatency: "between zones" };
 
 export default function ChoosePage(first: ChoosePageProps) {
-  const runs = useMemo(() => createPageRuns(first.scripts), []);
+  const simulation = useMemo(() => new ChoiceSimulation(createPageRuns(first.scripts)), []);
   const values = useSignal(first.values);
   const answered = useSignal({ values: first.values, view: first.view });
   const change = (name: string, value: string) => values.value = { ...values.value, [name]: value };
   // A static site has rendered the page without its query.
   useEffect(() => void (values.value = valuesOf(FIELDS, new URLSearchParams(location.search))), []);
   useEffect(() => {
+    simulation.forget();
     const timer = setTimeout(() => {
       const set = changedValues(FIELDS, values.value);
       const view = choiceView(values.value);
       answered.value = { values: values.value, view };
       const query = `${new URLSearchParams(set)}`;
       history.replaceState(null, "", query === "" ? location.pathname : `?${query}`);
-      if ("errors" in view) runs?.stop();
-      else void runs?.start({ experiment: "choose", set: withZones(set) });
+      if ("answer" in view) void simulation.ask(withZones(set));
     }, ANSWER_AFTER_MS);
     return () => clearTimeout(timer);
   }, [values.value]);
@@ -55,45 +56,75 @@ export default function ChoosePage(first: ChoosePageProps) {
     errors: "errors" in view ? view.errors : {},
     onValue: change,
   };
-  return (
+  const settings = (
     <>
-      <h1>How many nodes, and which N, R and W?</h1>
-      <p class="choose-answer" role="status">
-        {isOutdated
-          ? "Working it out…"
-          : "errors" in view
-          ? "Correct the marked fields."
-          : view.answer}
-        {!isOutdated && "answer" in view &&
-          runs?.report.value?.checks.some(({ passed }) => !passed) &&
-          " The simulation below contradicts the figures behind this."}
-      </p>
-      <div class="choose">
-        <div class="choose-question">
-          <form action="/choose" noValidate onSubmit={(event) => event.preventDefault()}>
-            <DeclaredFields {...form} fields={MAIN_FIELDS} />
-            {Object.entries(FOLDED_GROUPS).map(([title, fields]) => (
-              <FoldedFields key={title} {...form} title={title} fields={fields} />
-            ))}
-            <button type="submit" class="no-js-only">Answer</button>
-          </form>
-          <div class="js-only">
-            {([["latency", "inside a zone"], ["zoneLatency", "between zones"]] as const).map((
-              [name, where],
-            ) => (
-              <MeasuredLatencies
-                key={name}
-                title={`Use measurements from ${where}`}
-                error={null}
-                summary={null}
-                onSpec={(spec) => change(name, spec)}
-              />
-            ))}
-          </div>
-        </div>
-        {"parts" in view && <Choice view={view} runs={runs} />}
+      <form id="question" action="/choose" noValidate onSubmit={(event) => event.preventDefault()}>
+        {Object.entries(GROUPS).map(([title, fields]) => (
+          <FieldRows key={title} {...form} title={title} fields={fields} />
+        ))}
+      </form>
+      <div class="js-only">
+        {Object.entries(MEASURED).map(([name, where]) => (
+          <MeasuredLatencies
+            key={name}
+            title={`Use measurements from ${where}`}
+            error={null}
+            summary={null}
+            onSpec={(spec) => change(name, spec)}
+          />
+        ))}
       </div>
     </>
+  );
+  const runs = simulation.started.value;
+  return (
+    <Frame title="How many nodes, and which N, R and W?" settings={settings}>
+      <RunBar simulation={simulation} />
+      <ProblemNote problem={simulation.problem.value} />
+      <div class="bench-result choice">
+        <p class="bench-answer" role="status">
+          {isOutdated ? "Working it out…" : "errors" in view ? "Correct the marked fields." : (
+            <>
+              <strong>By the model.</strong> {view.answer}
+              {runs?.report.value?.checks.some(({ passed }) => !passed) &&
+                " The simulation below contradicts the figures behind this."}
+            </>
+          )}
+        </p>
+        {"parts" in view && <Choice view={view} runs={runs} />}
+      </div>
+    </Frame>
+  );
+}
+
+function RunBar({ simulation }: { readonly simulation: ChoiceSimulation }): JSX.Element {
+  const [runs, outlook] = [simulation.started.value, simulation.outlook.value];
+  const [run, report] = [runs?.run.value, runs?.report.value];
+  const isRunning = run?.state === "running";
+  return (
+    <div class="row bench-bar">
+      <button type="submit" form="question" class="no-js-only">Answer</button>
+      <button
+        type="button"
+        class={run ? "js-only secondary" : "js-only"}
+        disabled={outlook === null && runs === null && simulation.problem.value === null}
+        onClick={() => isRunning ? runs?.stop() : void simulation.start()}
+      >
+        {isRunning ? "Stop" : "Run"}
+      </button>
+      <p class="small" role="status">
+        {run && (
+          <>
+            Simulation: <RunStateMark state={run.state} />{" "}
+            {report && <Verdict of={{ ...report, state: run.state }} />}
+          </>
+        )}
+        {outlook && !runs && (
+          <strong>Not simulated yet: it would take about {formatAbout(outlook.estimateMs)}.</strong>
+        )}
+      </p>
+      <WorkbenchLink stated={(outlook ?? report)?.workbench} />
+    </div>
   );
 }
 
@@ -103,7 +134,6 @@ interface ChoiceProps {
 }
 
 function Choice({ view, runs }: ChoiceProps) {
-  const run = runs?.run.value;
   const report = runs?.report.value;
   const [main, ...further] = view.parts.map(({ title, text, rows }) => ({
     title,
@@ -120,15 +150,13 @@ function Choice({ view, runs }: ChoiceProps) {
   }));
   const simulated = (
     <div class="js-only">
-      <p>
-        Simulation: <RunStateMark state={run?.state ?? "queued"} />{" "}
-        {run && report && <Verdict of={{ ...report, state: run.state }} />}
-      </p>
-      {report?.plots[0] && <PlotFigure plot={report.plots[0]} />}
+      {report?.plots[0]
+        ? <PlotFigure plot={report.plots[0]} />
+        : <p class="small">The plot comes with the simulation.</p>}
     </div>
   );
   return (
-    <div class="choose-details">
+    <>
       {report && <Notices of={report} />}
       {main && (
         <Lead plot={simulated} title={main.title}>
@@ -140,7 +168,7 @@ function Choice({ view, runs }: ChoiceProps) {
           {view.command !== null && (
             <>
               <h2 class="sub">Start it on one machine</h2>
-              <pre>{view.command}</pre>
+              <pre class="curl">{view.command}</pre>
             </>
           )}
           {further.map((part) => <Fold key={part.title} {...part} />)}
@@ -151,12 +179,14 @@ function Choice({ view, runs }: ChoiceProps) {
       </Fold>
       {view.command !== null && (
         <Fold title="Try it on real processes">
-          <pre>{view.verify}</pre>
+          <pre class="curl">{view.verify}</pre>
         </Fold>
       )}
-      <Fold title="The simulation’s report">
-        <PageRunView runs={runs} title="Tried in the simulator" />
-      </Fold>
-    </div>
+      {runs && (
+        <Fold title="The simulation’s report">
+          <PageRunView runs={runs} title="Tried in the simulator" />
+        </Fold>
+      )}
+    </>
   );
 }

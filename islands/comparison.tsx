@@ -2,6 +2,7 @@
 import type { ComparisonView, RunView } from "../contract/run_api.ts";
 import { formatAbout, formatCount, plural } from "../lib/text/format.ts";
 import { DataTable } from "../components/data_table.tsx";
+import { Frame } from "../components/runs/frame.tsx";
 import { PlotFigure } from "../components/runs/plot_figure.tsx";
 import { Fold, Lead, Notices } from "../components/runs/result_parts.tsx";
 import { RunSettings, RunStateMark, Verdict } from "../components/runs/run_parts.tsx";
@@ -21,67 +22,67 @@ export default function ComparisonPage({ a, b, comparison }: ComparisonProps) {
     />
   ));
   return (
-    <>
-      <header>
-        <p class="crumb">
-          <a href="/experiments">Experiments</a> / <a href={a.links.experiment}>{a.experiment}</a>
+    <Frame
+      title={
+        <>
+          Runs {a.id} and {b.id} of <a href={a.links.experiment}>{a.title}</a>
+        </>
+      }
+    >
+      {[a, b].map((run) => (
+        <p key={run.id} class="run-line small">
+          <a href={`/runs/${run.id}`}>Run {run.id}</a> <RunStateMark state={run.state} />{" "}
+          <Verdict of={run} /> <RunSettings run={run} /> took {formatAbout(run.durationMs)}
         </p>
-        <h1>
-          Runs {a.id} and {b.id} <span class="run-number">{a.title}</span>
-        </h1>
-        {[a, b].map((run) => (
-          <p key={run.id} class="run-line">
-            <a href={`/runs/${run.id}`}>Run {run.id}</a> <RunStateMark state={run.state} />{" "}
-            <Verdict of={run} /> <RunSettings run={run} /> took {formatAbout(run.durationMs)}
-          </p>
-        ))}
-      </header>
-      <p class="report-answer">
-        {differenceSentence(comparison)}
-        {onlyA + onlyB > 0 &&
-          ` Rows that only one run has: ${onlyA} in run ${a.id}, ${onlyB} in run ${b.id}.`}
-      </p>
-      <Notices of={{ ...a, warnings: comparison.warnings.a }} prefix={`Run ${a.id}: `} />
-      <Notices of={{ ...b, warnings: comparison.warnings.b }} prefix={`Run ${b.id}: `} />
-      {figures.rowCount === 0
-        ? <div class="plots">{firstPlot}</div>
-        : (
-          <Lead plot={firstPlot} title="Different figures">
-            <DataTable label="Figures of both runs" columns={figures.heads} rows={figures.rows} />
-            <p class="small">
-              Those in the plots come first, with the largest change at the top.
-              {figures.rowCount > figures.rows.length &&
-                ` The first ${figures.rows.length} are shown.`}
-            </p>
-          </Lead>
-        )}
-      {otherPlots.length > 0 && (
-        <Fold title="More plots">
-          <div class="plots">{otherPlots}</div>
-        </Fold>
-      )}
-      <Fold id="parameters" title="Different parameters">
-        {parameters.length === 0
-          ? <p class="empty">None: both runs have the same parameters.</p>
+      ))}
+      <div class="bench-result">
+        <p class="bench-answer">
+          {differenceSentence(comparison)}
+          {onlyA + onlyB > 0 &&
+            ` Rows that only one run has: ${onlyA} in run ${a.id}, ${onlyB} in run ${b.id}.`}
+        </p>
+        <Notices of={{ ...a, warnings: comparison.warnings.a }} prefix={`Run ${a.id}: `} />
+        <Notices of={{ ...b, warnings: comparison.warnings.b }} prefix={`Run ${b.id}: `} />
+        {figures.rowCount === 0
+          ? <div class="plots">{firstPlot}</div>
           : (
-            <DataTable
-              label="Parameters of both runs"
-              columns={["parameter", `run ${a.id}`, `run ${b.id}`]}
-              rows={parameters.map((each) => [each.name, each.a, each.b])}
-            />
+            <Lead plot={firstPlot} title="Different figures">
+              <DataTable label="Figures of both runs" columns={figures.heads} rows={figures.rows} />
+              <p class="small">
+                Those in the plots come first, with the largest change at the top.
+                {figures.rowCount > figures.rows.length &&
+                  ` The first ${figures.rows.length} are shown.`}
+              </p>
+            </Lead>
           )}
-        {shared.length > 0 && (
-          <p class="run-settings">
-            The same in both runs: {shared.map(([name, value], i) => (
-              <span key={name}>
-                {i > 0 && ", "}
-                <code>{name}={value}</code>
-              </span>
-            ))}
-          </p>
+        {otherPlots.length > 0 && (
+          <Fold title="More plots">
+            <div class="plots">{otherPlots}</div>
+          </Fold>
         )}
-      </Fold>
-    </>
+        <Fold id="parameters" title="Different parameters">
+          {parameters.length === 0
+            ? <p class="empty">None: both runs have the same parameters.</p>
+            : (
+              <DataTable
+                label="Parameters of both runs"
+                columns={["parameter", `run ${a.id}`, `run ${b.id}`]}
+                rows={parameters.map((each) => [each.name, each.a, each.b])}
+              />
+            )}
+          {shared.length > 0 && (
+            <p class="run-settings">
+              The same in both runs: {shared.map(([name, value], i) => (
+                <span key={name}>
+                  {i > 0 && ", "}
+                  <code>{name}={value}</code>
+                </span>
+              ))}
+            </p>
+          )}
+        </Fold>
+      </div>
+    </Frame>
   );
 }
 

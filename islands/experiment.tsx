@@ -2,20 +2,22 @@
  * An experiment: its question, the form that runs it, and its runs so far. The form is made from the
  * declarations of the parameters and works without scripts.
  */
+import type { JSX } from "preact";
 import { useMemo } from "preact/hooks";
-import { DeclaredFields, FoldedFields } from "../components/declared_field.tsx";
+import { FieldRows } from "../components/declared_field.tsx";
 import { ExperimentPicture } from "../components/runs/experiment_picture.tsx";
-import { OutlookNote } from "../components/runs/outlook_note.tsx";
+import { Frame } from "../components/runs/frame.tsx";
 import { ProblemNote } from "../components/problem_note.tsx";
 import { RunTable } from "../components/runs/run_table.tsx";
 import type { Engine } from "../lib/experiments/experiment.ts";
 import type { Picture } from "../lib/experiments/report/picture.ts";
 import type { ExperimentView, RunView } from "../contract/run_api.ts";
-import { formatAbout } from "../lib/text/format.ts";
+import { formatAbout, plural } from "../lib/text/format.ts";
 import { submitRun, useCheck } from "./experiments/run_form.ts";
 import { RunFormModel, type RunFormStart } from "./experiments/run_form_model.ts";
 import { RunsApi } from "./experiments/runs_api.ts";
 import { createPageRuns, PageRunView, type RunScripts } from "./experiments/page_runs/page_run.tsx";
+import { WorkbenchLink } from "./experiments/workbench_link.tsx";
 
 export interface ExperimentPageProps {
   readonly experiment: ExperimentView;
@@ -32,14 +34,12 @@ const ENGINES: Readonly<Record<Engine, readonly [title: string, why: string]>> =
     "The store’s own protocol in virtual time. The same seed gives the same rows.",
   ],
   live: [
-    "Live",
-    "Real node processes on this machine, in real time. Figures vary from run to run.",
+    "Real processes",
+    "The nodes run on this machine, in real time. Figures vary from run to run.",
   ],
   model: ["Model", "A closed form or random draws, without the protocol. The fastest."],
 };
 
-/** As many fields as fit beside each other without a thought; the others are folded. */
-const FIRST_FIELDS = 4;
 /** Waits for the end of the typing. */
 const CHECK_AFTER_MS = 250;
 
@@ -48,86 +48,83 @@ export default function ExperimentPage(
 ) {
   const pageRuns = useMemo(() => createPageRuns(scripts), []);
   const model = useMemo(() => new RunFormModel(experiment, start, pageRuns ?? new RunsApi()), []);
+  const outlook = model.outlook.value;
   return (
-    <>
-      <header class="lede lede-wide">
-        <p class="crumb">
-          <a href="/experiments">Experiments</a>
+    <Frame title={experiment.question} settings={<RunForm model={model} />}>
+      <RunBar model={model} />
+      <ProblemNote problem={generalProblem(model)} />
+      <div class="bench-result">
+        <p class="bench-answer">
+          <strong>{experiment.title}.</strong> Reproduces {experiment.reproduces}.
         </p>
-        <h1>{experiment.question}</h1>
-        <p>
-          {experiment.title}. Reproduces {experiment.reproduces}.
-        </p>
-        {experiment.name === "table-1" && (
-          <p>
-            <a href="/experiments/own">The workbench</a>{" "}
-            asks the same question, and runs it on real processes with its true delays.
-          </p>
-        )}
-      </header>
-      <div class="experiment">
-        <RunForm model={model} />
-        <aside>
-          {picture !== null && (
-            <figure class="experiment-result">
+        {scripts !== null && <PageRunView runs={pageRuns} />}
+        <div class="bench-columns">
+          {picture !== null && !pageRuns?.run.value && (
+            <figure>
               <ExperimentPicture picture={picture} />
               <figcaption class="small">The shape of its answer, from a real run</figcaption>
             </figure>
           )}
-        </aside>
+          <div>
+            <h2>How it runs</h2>
+            {experiment.engines.map((engine) => (
+              <p key={engine} class="small">
+                <strong>{ENGINES[engine][0]}.</strong> {ENGINES[engine][1]} With the defaults about
+                {" "}
+                {formatAbout(experiment.estimateMs[engine] ?? 0)}.
+              </p>
+            ))}
+            {experiment.name === "table-1" && (
+              <p class="small">
+                <a href="/experiments/own">The workbench</a>{" "}
+                asks the same question, and runs it on real processes with its true delays.
+              </p>
+            )}
+            {outlook && <h2>The same in a terminal</h2>}
+            {outlook && <pre class="curl">{outlook.command}</pre>}
+          </div>
+        </div>
+        {runs.length > 0 && (
+          <section aria-labelledby="runs-title">
+            <h2 id="runs-title" class="sub">Runs of this experiment</h2>
+            <RunTable runs={runs} />
+          </section>
+        )}
       </div>
-      {scripts !== null && <PageRunView runs={pageRuns} />}
-      {runs.length > 0 && (
-        <section aria-labelledby="runs-title">
-          <h2 id="runs-title">Runs of this experiment</h2>
-          <RunTable runs={runs} />
-        </section>
-      )}
-    </>
+    </Frame>
   );
 }
 
-function RunForm({ model }: { readonly model: RunFormModel }) {
-  const { experiment, fields } = model;
+function RunForm({ model }: { readonly model: RunFormModel }): JSX.Element {
   useCheck(model, model.request.value, CHECK_AFTER_MS);
-  const shared = {
-    values: model.values.value,
-    errors: model.errors.value,
-    onValue: (name: string, value: string) => model.change(name, value),
-  };
-  const folded = fields.length > FIRST_FIELDS + 1 ? fields.slice(FIRST_FIELDS) : [];
   return (
     <form
+      id="run-form"
       class="run-form"
       method="post"
-      action={`/experiments/${experiment.name}`}
+      action={`/experiments/${model.experiment.name}`}
       noValidate
       onSubmit={(event) => submitRun(event, model)}
     >
-      <ProblemNote problem={generalProblem(model)} />
-      <EngineChoice model={model} />
-      <DeclaredFields
-        {...shared}
-        fields={folded.length === 0 ? fields : fields.slice(0, FIRST_FIELDS)}
+      <FieldRows
+        title="Parameters"
+        fields={model.fields}
+        values={model.values.value}
+        errors={model.errors.value}
+        onValue={(name, value) => model.change(name, value)}
       />
-      {folded.length > 0 && (
-        <FoldedFields {...shared} title={`${folded.length} more parameters`} fields={folded} />
-      )}
-      <div class="run-bar">
-        <label class="seed">
-          Seed
-          <input
-            name="seed"
-            type="text"
-            required
-            maxLength={100}
-            autoComplete="off"
-            value={model.seed.value}
-            onInput={(event) => model.seed.value = event.currentTarget.value}
-          />
-        </label>
-        <button type="submit" aria-busy={model.busy.value}>Run</button>
-        <OutlookNote outlook={model.outlook.value} />
+      <div class="control">
+        <label for="seed">Seed</label>
+        <input
+          id="seed"
+          name="seed"
+          type="text"
+          required
+          maxLength={100}
+          autoComplete="off"
+          value={model.seed.value}
+          onInput={(event) => model.seed.value = event.currentTarget.value}
+        />
       </div>
     </form>
   );
@@ -142,28 +139,32 @@ function generalProblem(model: RunFormModel) {
   return isAtFields ? null : problem;
 }
 
-function EngineChoice({ model }: { readonly model: RunFormModel }) {
-  const { engines, estimateMs } = model.experiment;
+function RunBar({ model }: { readonly model: RunFormModel }): JSX.Element {
+  const outlook = model.outlook.value;
   return (
-    <fieldset class="engines">
-      <legend>Engine</legend>
-      {engines.map((engine) => (
-        <label key={engine} class="check">
-          <input
-            type="radio"
-            name="engine"
-            value={engine}
-            checked={model.engine.value === engine}
-            onChange={() => model.engine.value = engine}
-          />
-          <span>
+    <div class="row bench-bar run-form">
+      <fieldset class="row" aria-label="Where it runs">
+        {model.experiment.engines.map((engine) => (
+          <label key={engine}>
+            <input
+              type="radio"
+              form="run-form"
+              name="engine"
+              value={engine}
+              checked={model.engine.value === engine}
+              onChange={() => model.engine.value = engine}
+            />
             {ENGINES[engine][0]}
-            <small>
-              {ENGINES[engine][1]} With the defaults about {formatAbout(estimateMs[engine] ?? 0)}.
-            </small>
-          </span>
-        </label>
-      ))}
-    </fieldset>
+          </label>
+        ))}
+      </fieldset>
+      <button type="submit" form="run-form" aria-busy={model.busy.value}>Run</button>
+      <p class="small" role="status">
+        {outlook === null
+          ? "Correct the errors first."
+          : `About ${formatAbout(outlook.estimateMs)} for ${plural(outlook.points, "point")}`}
+      </p>
+      {model.checked.value === model.request.value && <WorkbenchLink stated={outlook?.workbench} />}
+    </div>
   );
 }

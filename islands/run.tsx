@@ -2,6 +2,7 @@
 import { useEffect, useMemo } from "preact/hooks";
 import { ActForm } from "../components/act_form.tsx";
 import { ProblemNote } from "../components/problem_note.tsx";
+import { Frame } from "../components/runs/frame.tsx";
 import { Report } from "../components/runs/report.tsx";
 import { RunProgress, RunSettings, RunStateMark, Verdict } from "../components/runs/run_parts.tsx";
 import { EmptyState, LoadingState } from "../components/states.tsx";
@@ -9,6 +10,7 @@ import type { ReportView, RunView } from "../contract/run_api.ts";
 import { formatAbout } from "../lib/text/format.ts";
 import { isOpen, RunModel } from "./experiments/run_model.ts";
 import { RunsApi } from "./experiments/runs_api.ts";
+import { WorkbenchLink } from "./experiments/workbench_link.tsx";
 
 export interface RunPageProps {
   readonly run: RunView;
@@ -27,24 +29,29 @@ export default function RunPage(
   const open = isOpen(run.state);
   useEffect(() => open ? follow(model) : undefined, [open]);
   return (
-    <>
-      <header class="run-head">
-        <div>
-          <p class="crumb">
-            <a href="/experiments">Experiments</a> /{" "}
-            <a href={run.links.experiment}>{run.experiment}</a>
-          </p>
-          <h1>
-            {run.title} <span class="run-number">run {run.id}</span>
-          </h1>
-          <p class="run-line">
-            <span>{question}</span> <RunStateMark state={run.state} /> <Verdict of={run} />{" "}
-            <RunSettings run={run} />
-            {run.state === "done" && <span>took {formatAbout(run.durationMs)}</span>}
-          </p>
-        </div>
+    <Frame
+      title={
+        <>
+          {question} <span class="run-number">run {run.id}</span>
+        </>
+      }
+    >
+      <div class="row bench-bar">
         <RunActions model={model} />
-      </header>
+        <p class="run-line small">
+          <a href={run.links.experiment}>{run.title}</a> <RunStateMark state={run.state} />{" "}
+          <Verdict of={run} /> <RunSettings run={run} />
+          {run.state === "done" && <span>took {formatAbout(run.durationMs)}</span>}
+        </p>
+        <details class="end">
+          <summary>Delete</summary>
+          <form method="post" action={`/runs/${run.id}/delete`}>
+            <p>Deletes this run with its results.</p>
+            <button type="submit" class="act-hard">Delete run {run.id}</button>
+          </form>
+        </details>
+        <WorkbenchLink stated={report?.workbench} />
+      </div>
       {open && <RunProgress run={run} label={`Progress of run ${run.id}`} />}
       <ProblemNote problem={model.problem.value} />
       {run.failure !== null && (
@@ -54,16 +61,18 @@ export default function RunPage(
           <p>Its finished points are kept. Resume it to compute the others.</p>
         </div>
       )}
-      {report === null ? <NoReport run={run} /> : (
-        <Report
-          report={report}
-          files={`/api/runs/${run.id}/files/`}
-          command={run.command}
-          isOwn={run.links.experiment.includes("?")}
-        />
-      )}
+      <div class="bench-result">
+        {report === null ? <NoReport run={run} /> : (
+          <Report
+            report={report}
+            files={`/api/runs/${run.id}/files/`}
+            command={run.command}
+            isOwn={run.links.experiment.includes("?")}
+          />
+        )}
+      </div>
       {report !== null && others.length > 0 && <CompareForm run={run} others={others} />}
-    </>
+    </Frame>
   );
 }
 
@@ -80,7 +89,7 @@ function RunActions({ model }: { readonly model: RunModel }) {
   const run = model.run.value;
   const busy = model.busy.value;
   return (
-    <div class="row run-actions">
+    <>
       {isOpen(run.state) && (
         <ActForm
           action={`/runs/${run.id}/stop`}
@@ -100,14 +109,7 @@ function RunActions({ model }: { readonly model: RunModel }) {
       <a role="button" class="secondary" href={formUrlOf(run)}>
         Change and run again
       </a>
-      <details class="end">
-        <summary>Delete</summary>
-        <form method="post" action={`/runs/${run.id}/delete`}>
-          <p>Deletes this run with its results.</p>
-          <button type="submit" class="act-hard">Delete run {run.id}</button>
-        </form>
-      </details>
-    </div>
+    </>
   );
 }
 

@@ -2,8 +2,9 @@
 import type { ComponentChildren, JSX } from "preact";
 
 interface FrameProps {
-  readonly title: string;
-  readonly settings: ComponentChildren;
+  readonly title: ComponentChildren;
+  /** A finished run has nothing to set, so its report gets the whole width. */
+  readonly settings?: ComponentChildren;
   /** A `.bench-bar` of actions, and then a `.bench-result`. */
   readonly children: ComponentChildren;
 }
@@ -13,10 +14,12 @@ export function Frame({ title, settings, children }: FrameProps): JSX.Element {
     <div class="bench">
       <div class="bench-main">
         <h1>{title}</h1>
-        <a class="bench-jump" href="#settings">Change the settings</a>
+        {settings && <a class="bench-jump" href="#settings">Change the settings</a>}
         {children}
       </div>
-      <section class="bench-settings" id="settings" aria-label="Settings">{settings}</section>
+      {settings && (
+        <section class="bench-settings" id="settings" aria-label="Settings">{settings}</section>
+      )}
     </div>
   );
 }

@@ -38,7 +38,7 @@ export function Report({ report, files, command, isOwn }: ReportProps) {
   }));
   return (
     <>
-      {answer !== "" && <p class="report-answer">{answer}</p>}
+      {answer !== "" && <p class="bench-answer">{answer}</p>}
       <Notices of={report} />
       {points.done < points.total && (
         <p class="notice-line">

@@ -35,13 +35,17 @@ function field(name: keyof Question, label: string, unit?: string): FieldDeclara
   return { name, label, unit, why: why + forms, input, default: `${usual}` };
 }
 
-export const MAIN_FIELDS: readonly FieldDeclaration[] = [
-  field("rate", "Requests a second"),
-  field("survive", "Survive"),
-  field("fresh", "Fresh reads"),
-  field("p99Ms", "p99", "ms"),
-];
-export const FOLDED_GROUPS: Readonly<Record<string, readonly FieldDeclaration[]>> = {
+function shareField(name: "fresh" | "puts", label: string): FieldDeclaration {
+  return { ...field(name, label), default: `${100 * QUESTION[name].default}%` };
+}
+
+export const GROUPS: Readonly<Record<string, readonly FieldDeclaration[]>> = {
+  "What you need": [
+    field("rate", "Requests a second"),
+    field("survive", "Survive"),
+    shareField("fresh", "Fresh reads"),
+    field("p99Ms", "p99", "ms"),
+  ],
   Network: [
     {
       ...field("zones", "Zones"),
@@ -52,17 +56,14 @@ export const FOLDED_GROUPS: Readonly<Record<string, readonly FieldDeclaration[]>
     field("latency", "Latency inside a zone", "ms"),
   ],
   "Load and capacity": [
-    field("puts", "Share of puts"),
+    shareField("puts", "Share of puts"),
     field("routing", "Clients ask"),
     field("nodeRate", "One node’s requests a second"),
     field("keys", "Keys"),
     field("nodeKeys", "One node’s keys"),
   ],
 };
-export const FIELDS: readonly FieldDeclaration[] = [
-  ...Object.values(FOLDED_GROUPS).flat(),
-  ...MAIN_FIELDS,
-];
+export const FIELDS: readonly FieldDeclaration[] = Object.values(GROUPS).flat();
 
 export function choiceView(values: FieldValues): ChoiceView {
   const given = changedValues(FIELDS, values);

@@ -35,6 +35,8 @@ export class RunFormModel {
   readonly outlook;
   readonly problem;
   readonly busy = signal(false);
+  /** The request that `outlook` is about. */
+  readonly checked;
   #asked = 0;
 
   constructor(
@@ -55,6 +57,7 @@ export class RunFormModel {
       seed: this.seed.value,
       set: settingsOf(this.fields, this.values.value),
     }));
+    this.checked = signal(this.request.peek());
   }
 
   change(name: string, value: string): void {
@@ -64,9 +67,11 @@ export class RunFormModel {
   /** Asks the server what the run would do. Only the answer to the latest question counts. */
   async check(): Promise<void> {
     const asked = ++this.#asked;
-    const answer = await this.api.outlook(this.request.peek());
+    const request = this.request.peek();
+    const answer = await this.api.outlook(request);
     if (asked !== this.#asked || this.busy.peek()) return;
     batch(() => {
+      this.checked.value = request;
       this.outlook.value = answer.ok ? answer.value : null;
       this.problem.value = answer.ok ? null : answer.problem;
     });

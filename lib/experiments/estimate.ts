@@ -39,7 +39,8 @@ const UNKNOWN_MS = 5_000;
 /** The time of the run on this many cores, ms. The live engine uses the machine as a whole. */
 export function estimateMs(prepared: Prepared, workers: number): number {
   const { experiment, engine, parameters, pointCount } = prepared;
-  let workMs = experiment.workMs?.(engine) ?? WORK_MS[experiment.name]?.[engine] ?? UNKNOWN_MS;
+  let workMs = experiment.workMs?.(engine, parameters) ?? WORK_MS[experiment.name]?.[engine] ??
+    UNKNOWN_MS;
   workMs *= pointCount / Math.max(1, experiment.prepare(engine, {}).pointCount);
   for (const [name, engines] of Object.entries(AMOUNTS)) {
     const usual = experiment.parameters[name]?.default;

@@ -139,7 +139,7 @@ interface Definition<P extends Parameters, Point> {
   /** What a run cannot set. Its result lists these with the parameters. */
   settings?(engine: Engine): Prepared["parameters"];
   /** How long all points take on one core, roughly. `estimate.ts` knows that of the catalogue. */
-  workMs?(engine: Engine): number;
+  workMs?(engine: Engine, values: Values<P>): number;
   /** What differs from point to point. */
   readonly varies: string;
   /** How to read the plots and the table. */

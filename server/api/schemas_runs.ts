@@ -101,6 +101,9 @@ export const Outlook = z.object({
   }),
   warning: z.string().optional().openapi({ description: "Why that memory may be too much" }),
   command: z.string(),
+  workbench: z.looseObject({}).optional().openapi({
+    description: "Of some ready experiments: the same load as a `question`, or else `whyNot`",
+  }),
 }).openapi("RunOutlook");
 
 export const Experiment = z.object({

@@ -134,6 +134,7 @@ export class Runs {
       estimateMs: this.#estimateMs(prepared),
       ...this.#requireMemory(prepared),
       command,
+      workbench: prepared.experiment.asQuestion?.(prepared.parameters, plan.seed),
     };
   }
 

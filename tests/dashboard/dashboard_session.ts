@@ -46,7 +46,7 @@ export async function inBrowser(
 export async function checkFirstScreen(page: Page): Promise<void> {
   await page.setViewportSize({ width: 1366, height: 768 });
   const parts = [
-    ".report-answer, .choose-answer",
+    ".bench-answer",
     ".report-lead svg[role=img]:visible",
     ".report-lead > section .table-scroll",
   ];

@@ -38,13 +38,13 @@ Deno.test("an experiment is run from the form, stopped, resumed, compared, and f
       await page.fill('[name="set.rounds"]', "1");
       await page.fill('[name="set.operations"]', "4000");
       // The server's answer to the field before has as many points.
-      await page.waitForSelector('.run-form .curl:has-text("operations=4000")');
+      await page.waitForSelector('.bench-result .curl:has-text("operations=4000")');
       await page.waitForSelector("text=42 points");
       assert.match(
-        await page.innerText(".run-form .curl"),
+        await page.innerText(".bench-result .curl"),
         /--set nodes=9 --set rounds=1 --set operations=4000/,
       );
-      await page.click(".run-bar button");
+      await page.click(".bench-bar button");
 
       await page.waitForURL("**/runs/1");
       await hydrated(page);
@@ -55,7 +55,7 @@ Deno.test("an experiment is run from the form, stopped, resumed, compared, and f
       await reaches(page, "stopped");
       assert.ok(await page.isVisible(".notice-line"));
       assert.match(await page.innerText(".notice-line"), /Drawn from \d+ of 42 points/);
-      assert.match(await page.innerText(".report-answer"), /^From \d+ of 42 points: With sloppy/);
+      assert.match(await page.innerText(".bench-answer"), /^From \d+ of 42 points: With sloppy/);
       await page.click("button:text-is('Resume')");
       await reaches(page, "running");
       await page.click("button:text-is('Stop')");
@@ -67,7 +67,7 @@ Deno.test("an experiment is run from the form, stopped, resumed, compared, and f
       assert.equal(await page.inputValue('[name="set.nodes"]'), "9");
       await page.fill('[name="set.failed"]', "1");
       await page.fill('[name="set.operations"]', "200");
-      await page.click(".run-bar button");
+      await page.click(".bench-bar button");
       await page.waitForURL("**/runs/2");
       await reaches(page, "done");
       await page.click("summary:text-is('Checks')");
@@ -136,7 +136,8 @@ Deno.test("axe finds no violation on any page of the experiments, in each of the
     for (const { name, ...look } of LOOKS) {
       const form = await open("/experiments/response-times", { ...look, bypassCSP: true });
       await hydrated(form);
-      await form.click("text=more parameters");
+      await form.press("summary:has-text('help on Nodes')", "Enter");
+      assert.ok(await form.isVisible("[id='set.nodes-why']"));
       await form.fill('[name="set.nodes"]', "0");
       await form.waitForSelector(".field-error");
       await checkPage(form, `form with an error, ${name}`);
@@ -207,10 +208,10 @@ Deno.test("an experiment is run, read and deleted without scripts", async () => 
   await inBrowser(["--no-cluster"], async ({ open, dashboard }) => {
     const page = await open("/experiments/sibling-explosion", { javaScriptEnabled: false });
     await page.fill('[name="set.writes"]', "0");
-    await page.click(".run-bar button");
+    await page.click(".bench-bar button");
     assert.match(await page.innerText(".field-error"), /from 1 to 2000: it is '0'/);
     await page.fill('[name="set.writes"]', "20");
-    await page.click(".run-bar button");
+    await page.click(".bench-bar button");
     await page.waitForURL("**/runs/1");
     await (await fetch(`${dashboard.url}/api/runs/1/events`)).text();
     await page.reload();

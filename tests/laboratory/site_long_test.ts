@@ -138,9 +138,11 @@ Deno.test("the static site works below any path: a lesson, the time machine, a r
     await page.waitForSelector("text=2,000,000 trials");
     assert.equal(await page.isVisible("text=Start this cluster"), false);
     await checkLinks(page, base);
+    await page.goto(`${base}pbs/?read=1&write=`);
+    await page.waitForSelector(".bench-answer:has-text('R = 1, W = 3 meets')");
 
     await page.goto(`${base}choose/?survive=none`);
-    await page.waitForSelector(".choose-answer:has-text('Use 1 node')");
+    await page.waitForSelector(".bench-answer:has-text('Use 1 node')");
     await page.waitForSelector("text=4 checks passed", { timeout: 120_000 });
     await checkLinks(page, base);
 
@@ -150,7 +152,7 @@ Deno.test("the static site works below any path: a lesson, the time machine, a r
     await checkLinks(page, base);
     await page.click("text=How long do gets and puts take");
     await hydrated(page);
-    assert.equal(await page.isVisible("text=Live"), false);
+    assert.equal(await page.isVisible("[name=engine][value=live]"), false);
     await page.fill("[name='set.operations']", "5");
     await page.waitForSelector("text=must be a whole number from 10");
     await page.fill("[name='set.operations']", "100");
@@ -173,7 +175,7 @@ Deno.test("the static site works below any path: a lesson, the time machine, a r
     } as const;
     assert.equal(await Deno.readTextFile(await download.path()), await csvOf(plan));
 
-    await page.click(".crumb a");
+    await page.click("nav >> text=Experiments");
     await page.click("text=Open the workbench");
     await hydrated(page);
     await page.waitForSelector(".bench-answer:has-text('Simulated. Mean latency')");

@@ -44,11 +44,10 @@ interface PageRunProps {
 export function PageRunView({ runs, title: ownTitle }: PageRunProps) {
   const title = useRef<HTMLHeadingElement>(null);
   const isRunning = runs?.run.value?.state === "running";
-  const hasReport = Boolean(runs?.report.value);
-  // The form above may fill the window. Only with a report is the page long enough to scroll past it.
+  // On a narrow screen, the run may be started from a field far below it.
   useEffect(() => {
-    if (ownTitle === undefined) title.current?.scrollIntoView();
-  }, [isRunning || hasReport, hasReport]);
+    if (ownTitle === undefined && isRunning) title.current?.scrollIntoView({ block: "nearest" });
+  }, [isRunning]);
   if (runs === null) {
     return (
       <p class="no-js-only">

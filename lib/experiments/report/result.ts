@@ -224,7 +224,7 @@ export function compare(reference: Reference, rows: readonly Row[]): Comparison[
 }
 
 /** A parameter that an older result lacks has its default. */
-function valuesOf({ parameters }: Experiment, result: Result) {
+export function valuesOf({ parameters }: Experiment, result: Result) {
   const defaults = Object.entries(parameters).map(([name, each]) => [name, each.default]);
   return { ...Object.fromEntries(defaults), ...result.parameters };
 }

@@ -1,0 +1,42 @@
+/** The simulation that tests the advice. It starts by itself unless it is large. */
+import { batch, signal } from "@preact/signals";
+import type { Problem } from "../../contract/api.ts";
+import type { FieldValues } from "../../contract/forms/fields.ts";
+import { type RunOutlook, UNASKED_MS_MAX } from "../../contract/run_api.ts";
+import type { PageRuns } from "../experiments/page_runs/session.ts";
+import type { RunRequest } from "../experiments/runs_api.ts";
+
+export class ChoiceSimulation {
+  readonly outlook = signal<RunOutlook | null>(null);
+  readonly problem = signal<Problem | null>(null);
+  /** The page's runs, but null while their run and report belong to an earlier question. */
+  readonly started = signal<PageRuns | null>(null);
+  #request: RunRequest | null = null;
+
+  constructor(private readonly runs: PageRuns | null) {}
+
+  forget(): void {
+    this.#request = null;
+    this.runs?.stop();
+    batch(() => this.outlook.value = this.problem.value = this.started.value = null);
+  }
+
+  async ask(set: FieldValues): Promise<void> {
+    const request = this.#request = { experiment: "choose", set };
+    const answer = await this.runs?.outlook(request);
+    if (answer === undefined || request !== this.#request) return;
+    if (answer.ok && answer.value.estimateMs <= UNASKED_MS_MAX.simulated) await this.start();
+    if (request !== this.#request) return;
+    if (answer.ok) this.outlook.value = answer.value;
+    else this.problem.value = answer.problem;
+  }
+
+  async start(): Promise<void> {
+    const [request, runs] = [this.#request, this.runs];
+    if (request === null || runs === null) return;
+    const answer = await runs.start(request);
+    if (request !== this.#request) return;
+    this.problem.value = answer.ok ? null : answer.problem;
+    this.started.value = answer.ok ? runs : null;
+  }
+}
