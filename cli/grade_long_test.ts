@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
-import { answersCsv } from "../islands/lesson/progress.ts";
+import { answersCsv } from "../islands/lesson/answers_csv.ts";
 import type { Lesson } from "../islands/lesson/lesson.ts";
 import { LESSONS } from "../server/pages/lessons.ts";
 import { grade, handIn, runCli, SOLUTIONS, solvedWork } from "../tests/course/hand_ins.ts";

@@ -5,9 +5,9 @@ import { SecondaryButton } from "../components/buttons.tsx";
 import { saveText } from "../components/save_file.ts";
 import { commandLine } from "../lib/text/command.ts";
 import { plural } from "../lib/text/format.ts";
+import { answersCsv } from "./lesson/answers_csv.ts";
 import {
   type Answered,
-  answersCsv,
   answersIn,
   BROWSER,
   firstAnswer,

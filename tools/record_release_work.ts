@@ -61,7 +61,10 @@ const LINKS_PROGRAM = `
  */
 const ANSWERS_PROGRAM = `
   import { readLesson } from "./islands/lesson/lesson.ts";
-  import { answersCsv, answersIn, keepAnswer } from "./islands/lesson/progress.ts";
+  import * as progress from "./islands/lesson/progress.ts";
+  const { answersIn, keepAnswer } = progress;
+  // Releases differ in which file has it.
+  const { answersCsv } = progress.answersCsv ? progress : await import("./islands/lesson/answers_csv.ts");
   const lessons = ["static/lessons", "static/bugs"]
     .flatMap((dir) => [...Deno.readDirSync(dir)].map(({ name }) => dir + "/" + name)).sort()
     .map((path) => readLesson(JSON.parse(Deno.readTextFileSync(path))));

@@ -2,7 +2,6 @@
  * What a student answered and did in the lessons. It stays in this browser, and can be saved as a file
  * for a teacher.
  */
-import { toCsv } from "../../lib/tables/csv.ts";
 import type { LinkedRun } from "../time_machine/link.ts";
 
 /** Work for a teacher's own lesson is marked, so that `grade` never judges it by a built-in one. */
@@ -114,17 +113,4 @@ export function workFile(name: string, storage: Storage): string {
   const tasks = attemptsIn(storage).map(({ isMet: _isMet, ...attempt }) => attempt);
   const work = { format: WORK_FORMAT, version: 1, name, answers, tasks };
   return `${JSON.stringify(work, null, 2)}\n`;
-}
-
-export function answersCsv(answers: readonly Answered[]): string {
-  return toCsv(
-    ["lesson", "answer", "right", "at", "hints"],
-    answers.map(({ lesson, answer, isRight, at, hintsSeen }) => [
-      lesson,
-      answer,
-      isRight,
-      at,
-      hintsSeen,
-    ]),
-  );
 }

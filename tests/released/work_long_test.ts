@@ -2,7 +2,8 @@
 import assert from "node:assert/strict";
 import { lessonChecks } from "../../cli/grade/lessons.ts";
 import { readLesson } from "../../islands/lesson/lesson.ts";
-import { answersCsv, answersIn, isSolved, workFile } from "../../islands/lesson/progress.ts";
+import { answersCsv } from "../../islands/lesson/answers_csv.ts";
+import { answersIn, isSolved, workFile } from "../../islands/lesson/progress.ts";
 import { pbsAddress, pbsState } from "../../islands/pbs/pbs_model.ts";
 import { staged, timeMachine } from "../../islands/stage/testing/time_machine.ts";
 import { readLink, readLinkedLesson } from "../../islands/time_machine/link.ts";

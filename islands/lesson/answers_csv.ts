@@ -1,0 +1,16 @@
+/** A student's answers as CSV. It is a file of its own, so that a lesson loads no CSV library. */
+import { toCsv } from "../../lib/tables/csv.ts";
+import type { Answered } from "./progress.ts";
+
+export function answersCsv(answers: readonly Answered[]): string {
+  return toCsv(
+    ["lesson", "answer", "right", "at", "hints"],
+    answers.map(({ lesson, answer, isRight, at, hintsSeen }) => [
+      lesson,
+      answer,
+      isRight,
+      at,
+      hintsSeen,
+    ]),
+  );
+}
