@@ -233,7 +233,9 @@ export class TimeMachine {
     const running = edited
       ? this.worker.edit(edited, fork, onProgress)
       : this.worker.open({ scenario: origin.source, faults, operations, mutant }, onProgress);
-    const outcome = await running;
+    const outcome = await running.catch(({ message }) =>
+      `The simulator's script has failed: ${message}`
+    );
     if (outcome === null || run !== this.runs) return;
     if (typeof outcome === "string") return this.onRefused(outcome);
     const isByHand = this.goal === null || isFile(origin);

@@ -302,3 +302,11 @@ Deno.test("time machine: a get in a lost range fails, and finds nothing once the
   const faults = run.marks.filter(({ kind }) => kind === "fault");
   assert.deepEqual(faults.map(({ node }) => node), ["n1", "n2", "n3", null, "n2"]);
 });
+
+Deno.test("a worker that fails ends the wait for its run, and the page says why", async () => {
+  const { machine } = timeMachine({ open: () => Promise.reject(new Error("broken")) });
+  machine.open({});
+  await new Promise((resolve) => machine.refusal.subscribe((text) => text && resolve(text)));
+  assert.equal(machine.refusal.value, "The simulator's script has failed: broken");
+  assert.equal(machine.progress.value, null);
+});
