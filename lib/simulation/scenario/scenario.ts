@@ -26,6 +26,7 @@ import { parseJsonText } from "./json_text.ts";
 import { RELEASE } from "./release.ts";
 import { readZones, zoneNames, zonesInUse } from "../../config/zones.ts";
 import type { ZoneSpecs } from "../../random/zone_latency.ts";
+import { withGroups } from "../../faults/cut_off.ts";
 import { readScenarioFault, refuseRecurring } from "../../faults/recurrence.ts";
 
 const SCENARIO_FORMAT = "dynamo-scenario";
@@ -153,7 +154,11 @@ export function parseScenario(input: unknown, ownFields: readonly string[] = [])
     durationMs: fields.number("durationMs", 0, DURATION_MS_MAX, usualDurationMs(workload)),
     endWhenIdle: fields.boolean("endWhenIdle", true),
     convergeWithinMs: fields.number("convergeWithinMs", 1, DURATION_MS_MAX, 600_000),
-    faults: fields.objects("faults", FAULTS_MAX, (fault) => readScenarioFault(fault, ids)),
+    faults: fields.objects(
+      "faults",
+      FAULTS_MAX,
+      (fault) => readScenarioFault(withGroups(fault, nodes, spares), ids),
+    ),
     ...(fields.has("order")
       ? { order: fields.objects("order", DEVIATIONS_MAX, (each) => readDeviation(each, ids)) }
       : {}),
@@ -250,10 +255,15 @@ function readNode(node: Fields): RingMember {
   return { id, weight, ...zone };
 }
 
+/** Beside a number of nodes, the first spare without a zone is in that of n1, and so on. */
 function readSpares(fields: Fields, nodes: readonly RingMember[]): RingMember[] {
   const spares = fields.objects("spares", NODES_MAX, readNode);
   requireUniqueIds("spares", spares, nodes);
-  return spares;
+  if (typeof fields.raw("nodes") === "object") return spares;
+  return spares.map((spare, i) => {
+    const zone = spare.zone ?? nodes[i % nodes.length]?.zone;
+    return zone === undefined ? spare : { ...spare, zone };
+  });
 }
 
 function requireUniqueIds(
