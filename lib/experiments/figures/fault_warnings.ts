@@ -11,6 +11,10 @@ import { NOT_TIMED } from "./timing.ts";
 /** With fewer occurrences of a fault, all runs may miss its effect, and their interval is too narrow. */
 const OCCURRENCES_MIN = 10;
 
+/** The workbench knows two warnings by these words. */
+export const CUT_SHORT = "was cut short when the load ended";
+export const DURING_PRELOAD = "began during the preload";
+
 export function faultWarnings(
   run: MeasuredRun,
   runs: number,
@@ -18,6 +22,7 @@ export function faultWarnings(
 ): string[] {
   return [
     ...scheduleWarnings(run, runs, concerns.includes("requests")),
+    ...preloadWarnings(run.outcome),
     ...cacheWarnings(run.outcome),
     ...changeWarnings(run.outcome),
     ...concerns.includes("recoverMs") ? earlierFaultWarnings(run.outcome) : [],
@@ -58,9 +63,8 @@ function earlyWarnings(
   { history, recovery }: ScenarioOutcome,
 ): string[] {
   const warning = `${name} was over before the measured load began`;
-  const movesData = isMembershipFault(fault) || FAULTS[fault.kind].destroys;
   const { startUs = Infinity, endUs = Infinity } = recovery;
-  if (!movesData || endUs < history.measuredFrom) return [warning];
+  if (!movesData(fault) || endUs < history.measuredFrom) return [warning];
   const wasRecovering = startUs < history.measuredFrom;
   // Only the recovery from the last fault is timed, so the end of another one is not known.
   return wasRecovering ? [] : [`${warning}, unless the cluster still lacked copies then`];
@@ -70,7 +74,21 @@ function cutShort({ kind }: Fault): string {
   const remedy = kind === "bandwidth"
     ? "network.bytesPerSecond lasts through the repair"
     : "to let it last, lengthen the load, or set endWhenIdle to false and durationMs to its end";
-  return `(${kind}) was cut short when the load ended, so the repair ran without it: ${remedy}`;
+  return `(${kind}) ${CUT_SHORT}, so the repair ran without it: ${remedy}`;
+}
+
+/** A repair of a part of the keys is quicker than that of all. */
+function preloadWarnings({ scenario: { faults }, history }: ScenarioOutcome): string[] {
+  const lastPutUs = history.operations[history.preloaded - 1]?.startedAt ?? 0;
+  return faults.flatMap((fault, i) =>
+    movesData(fault) && !recurs(fault) && usOf(fault.atMs) < lastPutUs
+      ? `faults[${i}] ${DURING_PRELOAD}, when only some keys were written: raise its atMs, and workload.startMs with it`
+      : []
+  );
+}
+
+function movesData(fault: Fault): boolean {
+  return isMembershipFault(fault) || FAULTS[fault.kind].destroys;
 }
 
 /** The figures judge a copy by what its node reads, and a node with a cache still reads a damaged one. */

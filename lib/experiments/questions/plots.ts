@@ -65,7 +65,8 @@ function readPlot(plot: Fields, name: string, varied: readonly Varied[]): OwnPlo
   const named = ["color", "facet"].map((field) =>
     read(field, columns.filter((each) => each !== x))
   );
-  const isForAll = isFigure(y) && FIGURES[y].isOfCluster && ![x, ...named].includes(OPERATION);
+  const isByKind = [plot.has("x") && x, ...named].includes(OPERATION);
+  const isForAll = isFigure(y) && FIGURES[y].isOfCluster && !isByKind;
   const only = plot.has(OPERATION) || isForAll
     ? plot.oneOf(OPERATION, ALL_KINDS, "all")
     : undefined;

@@ -92,7 +92,10 @@ export function answerSentence({ plots, varied }: Definition, measured: Measured
   };
   const rows = plottedRows(plots.filter((plot) => plottedFigures([plot])[0] === figure), measured)
     .filter((row) => typeof row[figure] === "number");
-  const kinds = Map.groupBy(rows, (row) => row.operation);
+  // The throughput of one kind mostly tells its share of the mix, so the total comes first.
+  const isSplit = figure === "throughput" && new Set(rows.map((row) => row.operation)).size > 1;
+  const totals = isSplit ? measured.series.all?.filter((row) => row[figure] !== null) ?? [] : [];
+  const kinds = Map.groupBy(new Set([...totals, ...rows]), (row) => row.operation);
   const total = kinds.size > 1 ? "in all " : "";
   const ranges = [...kinds]
     .map(([kind, own]) => `${kind === "all" ? total : `for ${kind}s `}${rangeOf(own)}`);

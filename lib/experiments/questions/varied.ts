@@ -76,6 +76,10 @@ const LABELS = new Map([
   ["rate", "requests a second"],
   ["everyMs", "ms between faults"],
   ["downMs", "ms down"],
+  ["forMs", "ms of the fault"],
+  ["stepMs", "ms a step"],
+  ["cutOff", "cut off"],
+  ["valueBytes", "bytes a value"],
   ["bytesPerSecond", "bytes a second"],
   ["stepsPerSecond", "steps a second"],
 ]);
