@@ -1,5 +1,5 @@
 /** Entry of the worker that checks and draws for the workbench. */
-import { expose } from "comlink";
 import { SERVICES } from "../islands/workbench/worker/services.ts";
+import { serve } from "../lib/worker_calls.ts";
 
-expose(SERVICES);
+serve(SERVICES);

@@ -1,21 +1,24 @@
 /** The workbench: a view of an experiment's file, with its result. Without scripts it is a form for the JSON. */
-import { wrap } from "comlink";
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { ProblemNote } from "../components/problem_note.tsx";
+import { Frame } from "../components/runs/frame.tsx";
 import { RunTable } from "../components/runs/run_table.tsx";
 import type { Problem } from "../contract/api.ts";
 import type { RunView } from "../contract/run_api.ts";
 import { commandLine } from "../lib/text/command.ts";
 import { plural } from "../lib/text/format.ts";
+import { connect } from "../lib/worker_calls.ts";
 import { RunsApi } from "./experiments/runs_api.ts";
 import { Address } from "./workbench/address.ts";
 import { Bench } from "./workbench/bench.ts";
 import { Editor, type StartingPoint } from "./workbench/editor.ts";
-import { Downloads, PointDialog, Results, Switches } from "./workbench/views/results.tsx";
+import { PointDialog, Results, Switches } from "./workbench/views/results.tsx";
 import { Hints } from "./workbench/views/hints.tsx";
+import { InForce } from "./workbench/views/in_force.tsx";
 import { PlotChoice, RunBar } from "./workbench/views/run_bar.tsx";
 import { Settings } from "./workbench/views/settings.tsx";
+import type { SERVICES } from "./workbench/worker/services.ts";
 
 export interface WorkbenchProps {
   /** The question, unless the address has one. */
@@ -36,29 +39,26 @@ export default function WorkbenchPage(props: WorkbenchProps): JSX.Element {
   useEffect(() => setAddress(start(props)), []);
   if (address === null) return <JsonForm {...props} />;
   const { editor, editor: { bench }, note } = address;
+  const { question, reading } = editor.question.value;
   return (
-    <div class="bench">
-      <div class="bench-main">
-        <h1>{`${editor.question.value.question || "Workbench"}`}</h1>
-        <a class="bench-jump" href="#settings">Change the settings</a>
-        <RunBar editor={editor} />
-        <div class="row bench-bar">
-          <PlotChoice editor={editor} />
-          <Switches bench={bench} />
-          <Downloads editor={editor} />
-        </div>
-        {note.value !== null && <p class="notice-line">{note.value}</p>}
-        <Hints editor={editor} />
-        <Results bench={bench} />
-        <p class="small">
-          Click a point or a curve to replay its runs. A saved question runs in a terminal with{" "}
-          <code>{commandLine("experiment")} run FILE</code>.
-        </p>
-        <KeptRuns {...props} />
+    <Frame title={`${question || "Workbench"}`} settings={<Settings editor={editor} />}>
+      <RunBar editor={editor} />
+      <div class="row bench-bar">
+        <PlotChoice editor={editor} />
+        <Switches bench={bench} />
       </div>
-      <Settings editor={editor} />
+      <InForce editor={editor} />
+      {typeof reading === "string" && <p class="small">{reading}</p>}
+      {note.value !== null && <p class="notice-line">{note.value}</p>}
+      <Hints editor={editor} />
+      <Results editor={editor} />
+      <p class="small">
+        Click a point or a curve to replay its runs. A saved question runs in a terminal with{" "}
+        <code>{commandLine("experiment")} run FILE</code>.
+      </p>
+      <KeptRuns {...props} />
       <PointDialog bench={bench} />
-    </div>
+    </Frame>
   );
 }
 
@@ -66,12 +66,10 @@ function start({ text, run, starts, runs, scripts }: WorkbenchProps): Address | 
   if (scripts === null) return null;
   const worker = new Worker(scripts.services, { type: "module" });
   const bench = new Bench({
-    services: wrap(worker),
+    services: connect<typeof SERVICES>(worker).calls,
     newWorker: () => new Worker(scripts.points, { type: "module" }),
     api: runs && new RunsApi(),
   });
-  worker.onerror = () =>
-    bench.refuse({ path: "", message: "a script could not be loaded. Reload the page" });
   const editor = new Editor(bench, starts);
   addEventListener("dragover", (event) => {
     if (event.dataTransfer?.types.includes("Files")) event.preventDefault();

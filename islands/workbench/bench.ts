@@ -1,22 +1,21 @@
 /** Runs the question, and keeps what is shown of it. `editor.ts` keeps the question itself. */
 import { batch, computed, effect, signal } from "@preact/signals";
-import type { Remote } from "comlink";
-import type { RunView } from "../../contract/run_api.ts";
+import { type RunView, UNASKED_MS_MAX } from "../../contract/run_api.ts";
 import { isLarge, type Memory, whyTooLarge } from "../../lib/experiments/memory.ts";
+import { type Calls, WorkerFailure } from "../../lib/worker_calls.ts";
 import type { RunsApi } from "../experiments/runs_api.ts";
 import { LiveRun, type Measurement, Simulation } from "./measurement.ts";
 import type { Question } from "./question.ts";
 import type { Checked, Engine, Mistake } from "./worker/check.ts";
-import type { Drawing, PointRuns } from "./worker/draw.ts";
+import type { Drawing, Kept } from "./worker/draw.ts";
+import type { PointRuns } from "./worker/point_runs.ts";
 import type { SERVICES } from "./worker/services.ts";
 
-/** A simulation that is shorter starts by itself, and so do real processes when they are chosen. */
-const UNASKED_MS_MAX = { simulated: 30_000, live: 60_000 };
 /** So many runs are kept for Back. */
-const KEPT_MAX = 20;
+const RECENT_MAX = 20;
 
 interface Machinery {
-  readonly services: Remote<typeof SERVICES>;
+  readonly services: Calls<typeof SERVICES>;
   readonly newWorker: () => Worker;
   /** Null on a static site. */
   readonly api: RunsApi | null;
@@ -32,7 +31,9 @@ export class Bench {
   readonly drawing = signal<Drawing & { readonly of: Checked } | null>(null);
   /** The runs of the point that was clicked, or why it has none to show. */
   readonly opened = signal<PointRuns | string | null>(null);
-  private readonly kept = signal<readonly Measurement[]>([]);
+  /** The result that later ones are drawn beside. */
+  readonly kept = signal<Kept | null>(null);
+  private readonly recent = signal<readonly Measurement[]>([]);
   /** The question has changed, or has a mistake, so `checked` does not tell of it. */
   readonly isUnchecked = signal(true);
   readonly simulated = computed(() => this.latest("simulated") as Simulation | undefined);
@@ -58,9 +59,11 @@ export class Bench {
   async ask(question: Question, live: "chosen" | RunView | null = null): Promise<void> {
     const asked = this.expect();
     const { services, api } = this.machinery;
-    const checked = await services.check(question).catch(({ message }): Mistake => ({
+    const checked = await services.check(question).catch((error): Mistake => ({
       path: "",
-      message,
+      message: error instanceof WorkerFailure
+        ? "a script has failed. Reload the page"
+        : error.message,
     }));
     if (asked !== this.asked) return;
     if ("message" in checked) return this.refuse(checked);
@@ -110,6 +113,16 @@ export class Bench {
     );
   }
 
+  /** Whether a whole result of the present question is shown. */
+  get canKeep(): boolean {
+    return !this.isOutdated.value && this.main.value?.status.value.state === "done";
+  }
+
+  keep(): void {
+    const [checked, measured] = [this.checked.value, this.main.value?.data.value];
+    if (checked && measured) this.kept.value = { plan: checked.plan, measured };
+  }
+
   async open(index: number): Promise<void> {
     const point = this.simulated.value?.data.value?.find((each) => each.index === index);
     this.opened.value = point && this.checked.value
@@ -119,7 +132,7 @@ export class Bench {
 
   private latest(engine: Engine): Measurement | undefined {
     const checked = this.checked.value;
-    return this.kept.value.findLast((each) =>
+    return this.recent.value.findLast((each) =>
       each.engine === engine && checked && each.answers(checked)
     );
   }
@@ -129,7 +142,7 @@ export class Bench {
     const running = this.running.value;
     if (running?.engine !== "simulated") return;
     running.stop();
-    this.kept.value = this.kept.value.filter((each) => each !== running);
+    this.recent.value = this.recent.value.filter((each) => each !== running);
     this.running.value = null;
   }
 
@@ -146,7 +159,7 @@ export class Bench {
 
   private async measure(measurement: Measurement): Promise<void> {
     this.abandon();
-    this.kept.value = [...this.kept.value, measurement].slice(-KEPT_MAX);
+    this.recent.value = [...this.recent.value, measurement].slice(-RECENT_MAX);
     this.running.value = measurement;
     await measurement.run();
     if (this.running.value !== measurement) return;
@@ -161,12 +174,14 @@ export class Bench {
       .map((each) => each?.data.value ?? null).filter((data) => data !== null)
       .slice(0, this.showsBoth.value ? 2 : 1);
     const showsPublished = this.showsPublished.value;
+    const kept = this.kept.value;
+    const beside = kept !== null && !measured.includes(kept.measured) ? kept : null;
     const wanted = ++this.wanted;
     if (of === null || measured.length === 0) return;
     this.drawn = this.drawn.then(async () => {
       if (wanted !== this.wanted) return;
       this.drawing.value = {
-        ...await this.machinery.services.draw(of.plan, measured, showsPublished),
+        ...await this.machinery.services.draw(of.plan, measured, showsPublished, beside),
         of,
       };
     }).catch((error) =>

@@ -5,33 +5,10 @@ import { Run } from "../../lib/simulation/run.ts";
 import { parseScenario } from "../../lib/simulation/scenario/scenario.ts";
 import { editable } from "../../lib/simulation/time_machine/timeline.ts";
 import { ask } from "../../tests/support/own_results.ts";
-import { until } from "../../tests/support/until.ts";
-import { pointsWorker } from "../../tests/support/worker_on_thread.ts";
 import { readLink } from "../time_machine/link.ts";
-import { Bench } from "./bench.ts";
-import { Editor } from "./editor.ts";
 import { withoutNamedFile } from "./named_files.ts";
 import { withFigures } from "./plot_choice.ts";
-import { SERVICES } from "./worker/services.ts";
-
-const SMALL = { ...original, workload: { ...original.workload, operations: 60, warmUpMs: 100 } };
-
-const services = Object.fromEntries(
-  Object.entries(SERVICES).map(([name, serve]) => [name, (...args) => Promise.try(serve, ...args)]),
-);
-
-async function opened(question = SMALL, api = null) {
-  const bench = new Bench({ services, newWorker: pointsWorker, api });
-  const editor = new Editor(bench, [{ label: "", question: original }]);
-  await editor.show(question);
-  const set = (label, ...values) =>
-    editor.set(editor.allControls.find((each) => each.label === label), values);
-  const drawn = async (isReady = () => true) => {
-    await until("it is drawn", () => !bench.isOutdated.value && isReady(bench.drawing.value));
-    return bench.drawing.value;
-  };
-  return { bench, editor, set, drawn };
-}
+import { opened, SMALL } from "./testing/opened.ts";
 
 Deno.test("the published figures stand beside the original's setup, and beside no other", async () => {
   assert.equal(original.network.latency, ONE_LEG);
@@ -65,11 +42,11 @@ Deno.test("a mistake is named at its control, and the old result does not pass f
     "Keys": "many",
     "or as N/R/W": "3/2",
     "Down for, ms": -1,
-    "Delay, ms": "exp(",
+    "Between nodes, ms": "exp(",
     "Runs of each point": 0,
   };
   for (const [label, value] of Object.entries(wrong)) {
-    await editor.show(SMALL);
+    await editor.show({ ...SMALL, faults: [{ kind: "crash", everyMs: 900, downMs: 9 }] });
     await set(label, value);
     assert.equal(editor.blamed.value?.label, label, bench.mistake.value?.message);
     assert.ok(bench.isOutdated.value);
@@ -96,8 +73,7 @@ Deno.test("a point's link replays the very run, at its slowest request", async (
 });
 
 Deno.test("a dropped file wins over the controls, and an unclear one is asked about", async () => {
-  const { bench, editor } = await opened();
-  const drop = (name, text, options) => editor.drop([new File([text], name)], options);
+  const { bench, editor, drop } = await opened();
   await drop("w", "recordcount=7\noperationcount=30\n");
   const { keys, operations } = bench.checked.value.usual.workload;
   assert.deepEqual([keys, operations], [7, 30]);
@@ -114,7 +90,7 @@ Deno.test("a dropped file wins over the controls, and an unclear one is asked ab
   await drop("wide.csv", wide);
   assert.equal(editor.unread.value.zones.length, 10);
   await drop("wide.csv", wide, { only: ["a", "c"] });
-  assert.deepEqual(bench.checked.value.zones, ["a", "c"]);
+  assert.deepEqual(Object.keys(bench.checked.value.usual.network.zones), ["a", "c"]);
   await drop("notes.txt", "hello");
   assert.match(editor.unread.value.error, /notes.txt.*no YCSB workload/);
 });

@@ -1,28 +1,18 @@
 /** The workbench's controls. Each shows one field of the question's file. */
 import { CONFIG_SETTINGS } from "../../lib/config/cluster_settings.ts";
-import type { Value } from "../../lib/experiments/questions/varied.ts";
 import { KEY_PATTERNS } from "../../lib/random/keys.ts";
+import type { Scenario } from "../../lib/simulation/scenario/scenario.ts";
 import { ROUTINGS } from "../../lib/simulation/workload/workload_plan.ts";
-import { listOf, type Question, variedOf } from "./question.ts";
+import type { Control, Groups } from "./control.ts";
+import { DELAY, DELAY_PATH } from "./delay.ts";
+import { type FaultGroup, faultGroups } from "./fault_controls.ts";
+import { type Question, valuesAt, variedOf } from "./question.ts";
 
-export interface Control {
-  readonly path: string;
-  readonly label: string;
-  readonly about?: string;
-  /** Without it, a number. A `spec` is a latency, and a `sentence` has commas of its own. */
-  readonly kind?: "spec" | "text" | "sentence";
-  readonly options?: readonly Value[];
-  /** What it means to leave it empty, if that is no value. */
-  readonly none?: string;
-  /** What the button "vary" fills in. Without it, values around the present one. */
-  readonly tries?: readonly Value[];
-  /** It belongs to the experiment and not to its scenario, so it cannot be varied. */
-  readonly isFixed?: true;
-  /** The object that the field is in, for a question that lacks it. With `none`, emptying removes it. */
-  readonly within?: Question;
+export interface Controls {
+  readonly plain: Groups;
+  readonly faults: readonly FaultGroup[];
+  readonly drawer: Groups;
 }
-
-export type Groups = Readonly<Record<string, readonly Control[]>>;
 
 const FLAG = [false, true];
 const CAPACITY = { stepsPerSecond: 2_000, queueMax: 100 };
@@ -38,18 +28,40 @@ export const QUORUMS: Control = {
 const SPEED: Control = {
   path: "capacity.stepsPerSecond",
   label: "Steps a second",
-  about: "the capacity of a simulated node. With N=3, a get takes 8 steps in the cluster",
+  about: "the capacity of a simulated node. Each message and disk access is a step",
   none: "unlimited",
   tries: [500, 1_000, 2_000],
   within: CAPACITY,
 };
 
-export const LATENCY: Control = {
-  path: "network.latency",
-  label: "Delay, ms",
-  about: "of a message between nodes, such as all=10 or all=uniform(0,20)",
-  kind: "spec",
-  tries: ["all=10", "all=20", "all=30"],
+const QUEUE: Control = { path: "capacity.queueMax", label: "Longest queue", empty: null };
+
+const BANDWIDTH: Control = {
+  path: "network.bytesPerSecond",
+  label: "Bandwidth, bytes/s",
+  about: "of each link between two nodes",
+  none: "unlimited",
+  tries: [100_000, 1_000_000, 10_000_000],
+};
+
+const VALUE_BYTES: Control = {
+  path: "workload.valueBytes",
+  label: "Bytes of a value",
+  tries: [100, 3_000, 10_000],
+};
+
+const ROUTING: Control = {
+  path: "workload.routing",
+  label: "Clients ask",
+  options: ROUTINGS,
+  words: {
+    any: "any node",
+    sticky: "one node each",
+    primaries: "a key's owner",
+    balancer: "any running node",
+    nearest: "the nearest nodes",
+  },
+  tries: ["any", "primaries"],
 };
 
 const CLUSTER: readonly Control[] = [
@@ -89,7 +101,7 @@ const RUNS: readonly Control[] = [
   },
 ];
 
-const ACTS = {
+export const ACTS: Readonly<Record<string, string>> = {
   "get": "Gets",
   "put-with-context": "Puts",
   "put": "Blind puts",
@@ -102,6 +114,9 @@ const DRAWER: Groups = {
   "Experiment": [
     { path: "question", label: "Question", kind: "sentence", isFixed: true },
     { path: "seed", label: "Seed", kind: "sentence", none: "1", isFixed: true },
+    { path: "durationMs", label: "Load ends by, ms" },
+    { path: "endWhenIdle", label: "Faults end with the load", options: FLAG },
+    { path: "convergeWithinMs", label: "Longest repair, ms" },
   ],
   "Mix of requests, in parts": Object.entries(ACTS).map(([act, label]) => ({
     path: `workload.acts.${act}`,
@@ -110,23 +125,26 @@ const DRAWER: Groups = {
   "Clients and keys": [
     { path: "workload.pattern", label: "Key pattern", options: KEY_PATTERNS },
     { path: "workload.skew", label: "Skew, Zipf", tries: [0, 1, 1.5, 2] },
-    { path: "workload.valueBytes", label: "Bytes of a value" },
+    VALUE_BYTES,
     { path: "workload.preload", label: "Write all keys first", options: FLAG },
+    { path: "workload.startMs", label: "Load begins at, ms" },
     { path: "workload.warmUpMs", label: "Warm-up, ms" },
     { path: "workload.think", label: "Think time, ms", kind: "spec" },
-    {
-      path: "workload.routing",
-      label: "Node to ask",
-      options: ROUTINGS,
-      tries: ["any", "primaries"],
-    },
+    ROUTING,
+    { path: "workload.sharedContexts", label: "Clients share what they read", options: FLAG },
     { path: "workload.failover", label: "Try another node", options: FLAG },
-    { path: "network.clients", label: "Delay to clients, ms", kind: "spec" },
   ],
-  "Disks and queues": [
+  "Latency specs": [
+    {
+      path: DELAY_PATH,
+      label: "Between nodes, ms",
+      about: "such as all=uniform(0,20) or all=LNKD-DISK",
+      kind: "spec",
+      tries: ["all=LNKD-SSD", "all=LNKD-DISK"],
+    },
+    { path: "network.clients", label: "Delay to clients, ms", kind: "spec" },
     { path: "disk.load", label: "Disk read, ms", kind: "spec" },
     { path: "disk.store", label: "Disk write, ms", kind: "spec" },
-    { path: "capacity.queueMax", label: "Longest queue", within: CAPACITY },
   ],
   ...Object.groupBy(
     CONFIG_SETTINGS.map(({ name, label, unit, about, input, group }) => ({
@@ -143,65 +161,46 @@ const DRAWER: Groups = {
   ) as Groups,
 };
 
-/** `zones` are those of the question's matrix. What it varies is always among the plain controls. */
-export function controlsOf(
-  question: Question,
-  zones: readonly string[],
-): { plain: Groups; drawer: Groups } {
+/** The controls that are the same for every question. */
+export const FIXED_CONTROLS: readonly Control[] = [
+  ...CLUSTER,
+  QUEUE,
+  BANDWIDTH,
+  ...LOAD,
+  ...RUNS,
+  ...Object.values(DRAWER).flat(),
+];
+
+/** `usual` is the question's scenario. What the question varies is never in the drawer alone. */
+export function controlsOf(question: Question, usual?: Scenario): Controls {
+  const zones = Object.keys(usual?.network.zones ?? {});
   const zone: Control = {
     path: "workload.zone",
     label: "Clients are in",
     options: zones,
     none: "every region",
   };
+  const faults = faultGroups(question, usual);
+  // In these questions, even a default can decide the answer.
+  const deciding = [
+    ...valuesAt(question, BANDWIDTH.path).length > 0 ? [VALUE_BYTES] : [],
+    ...zones.length + faults.length > 0 ? [ROUTING] : [],
+  ];
   const plain: Groups = {
-    Cluster: CLUSTER,
-    Network: zones.length > 0 ? [LATENCY, zone] : [LATENCY],
-    Load: [...LOAD, ...RUNS],
-    Faults: faultControls(question),
+    Cluster: [...CLUSTER, ...question.capacity === undefined ? [] : [QUEUE]],
+    Network: [...DELAY, BANDWIDTH, ...zones.length > 0 ? [zone] : []],
+    Load: [...LOAD, ...deciding, ...RUNS],
   };
-  const find = (groups: Groups, path: string): Control | undefined =>
-    Object.values(groups).flat().find((each) => each.path === path);
-  const others = variedOf(question).filter(([path]) => !find(plain, path)).map((
+  const shown = sideControlsOf({ plain, faults }).map(({ path }) => path);
+  const others = variedOf(question).filter(([path]) => !shown.includes(path)).map((
     [path, values],
   ): Control =>
-    find(DRAWER, path) ??
+    FIXED_CONTROLS.find((each) => each.path === path) ??
       { path, label: path, ...typeof [values].flat()[0] === "string" && { kind: "text" } }
   );
-  return { plain: { ...plain, "Also varied": others }, drawer: DRAWER };
+  return { plain: { ...plain, "Also varied": others }, faults, drawer: DRAWER };
 }
 
-/** Recurring crashes and lost messages, and the numbers of any other fault that the file has. */
-function faultControls(question: Question): Control[] {
-  const faults = listOf(question.faults);
-  const crashes = { kind: "crash", everyMs: 1_000, downMs: 1_000 };
-  const losses = { kind: "loss", atMs: 0, forMs: 3_600_000 };
-  const known = [
-    faults.findIndex(({ kind, everyMs }) => kind === "crash" && everyMs !== undefined),
-    faults.findIndex(({ kind, forMs }) => kind === "loss" && forMs === losses.forMs),
-  ];
-  const [crash, loss] = known.map((i) => `faults[${i < 0 ? faults.length : i}]`);
-  const others = faults.flatMap((fault, i) =>
-    Object.keys(known.includes(i) ? {} : fault).filter((name) => typeof fault[name] === "number")
-      .map((name) => ({ path: `faults[${i}].${name}`, label: `${i + 1}. ${fault.kind}, ${name}` }))
-  );
-  return [
-    {
-      path: `${crash}.everyMs`,
-      label: "A crash every, ms",
-      about: "on average, of a random node",
-      none: "never",
-      tries: [250, 500, 1_000, 2_000],
-      within: crashes,
-    },
-    { path: `${crash}.downMs`, label: "Down for, ms", tries: [500, 1_000, 2_000], within: crashes },
-    {
-      path: `${loss}.probability`,
-      label: "Messages lost, 0–1",
-      none: "none",
-      tries: [0, 0.02, 0.05, 0.1],
-      within: losses,
-    },
-    ...others,
-  ];
+export function sideControlsOf({ plain, faults }: Omit<Controls, "drawer">): Control[] {
+  return [...Object.values(plain).flat(), ...faults.flatMap(({ controls }) => controls)];
 }

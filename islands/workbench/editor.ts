@@ -4,14 +4,20 @@ import type { RunView } from "../../contract/run_api.ts";
 import { Fields, ScenarioError } from "../../lib/config/fields.ts";
 import type { Value } from "../../lib/experiments/questions/varied.ts";
 import { parseJsonText } from "../../lib/simulation/scenario/json_text.ts";
+import { listed } from "../../lib/text/format.ts";
 import type { Bench } from "./bench.ts";
-import { type Control, controlsOf } from "./controls.ts";
+import type { Control } from "./control.ts";
+import { controlsOf, sideControlsOf } from "./controls.ts";
 import { valuesIn, withValues } from "./edits.ts";
-import { type NamedFile, withNamedFiles } from "./named_files.ts";
-import { headingOf } from "./plot_choice.ts";
+import { type FaultName, withFault } from "./fault_menu.ts";
+import { missingFiles, type NamedFile, withNamedFiles } from "./named_files.ts";
+import { hasOriginalSetup, ORIGINAL_ENDED, plotsLatency, withoutOriginal } from "./opening.ts";
+import { axisOf, headingOf, RUNS } from "./plot_choice.ts";
 import { flattened, type Question, without } from "./question.ts";
+import { changesOf, wordsOfSide } from "./settings.ts";
 import type { Engine } from "./worker/check.ts";
 import type { ReadOptions, Unread } from "./worker/dropped.ts";
+import type { Remedy } from "./worker/hints.ts";
 
 const TYPING_MS = 400;
 /** A text area with a long trace would freeze the page. */
@@ -30,20 +36,25 @@ interface Draft {
   readonly base: Question;
 }
 
+/** A question after an edit. The note tells what else the edit has changed. */
+interface Edited {
+  readonly question: Question;
+  readonly note: string | null;
+}
+
 export class Editor {
   readonly question = signal<Question>({});
   readonly flat = computed(() => flattened(this.question.value));
   /** Some controls are there only for a value of the file. None may vanish while that is typed anew. */
   readonly controls = computed(() => {
-    const zones = this.bench.checked.value?.zones ?? [];
+    const usual = this.bench.checked.value?.usual;
     const draft = this.draft.value;
-    const present = controlsOf(this.flat.value, zones);
-    const isThere = Object.values(present.plain).flat().some(({ label }) =>
-      label === draft?.control?.label
-    );
-    return draft?.control && !isThere ? controlsOf(draft.base, zones) : present;
+    const present = controlsOf(this.flat.value, usual);
+    const isThere = sideControlsOf(present).some(({ label }) => label === draft?.control?.label);
+    return draft?.control && !isThere ? controlsOf(draft.base, usual) : present;
   });
   readonly draft = signal<Draft | null>(null);
+  readonly note = signal<Edited["note"]>(null);
   /** While the JSON cannot be read, the controls rest, as they would overwrite it. */
   readonly isUnreadable = signal(false);
   readonly unread = signal<Unread & { readonly retry: (options: ReadOptions) => void } | null>(
@@ -63,7 +74,9 @@ export class Editor {
   readonly blamed = computed(() => {
     const path = this.bench.mistake.value?.path;
     const named = this.allControls.filter((each) => `${each.path}.`.startsWith(`${path}.`));
-    return named[0] ?? (path === undefined ? null : this.draft.value?.control ?? null);
+    const typedIn = this.draft.value?.control ?? null;
+    return named.find(({ label }) => label === typedIn?.label) ?? named.find(({ part }) => !part) ??
+      (path === undefined ? null : typedIn);
   });
   /** Is told of each edit. One that `continues` the last takes its place in the browser's history. */
   onEdit: (continues: boolean) => void = () => {};
@@ -72,8 +85,12 @@ export class Editor {
 
   constructor(readonly bench: Bench, readonly starts: readonly StartingPoint[]) {}
 
+  get sideControls(): Control[] {
+    return sideControlsOf(this.controls.value);
+  }
+
   get allControls(): Control[] {
-    return Object.values(this.controls.value).flatMap(Object.values).flat();
+    return [...this.sideControls, ...Object.values(this.controls.value.drawer).flat()];
   }
 
   /** Shows a question that is no edit, such as that of an address. */
@@ -92,12 +109,26 @@ export class Editor {
 
   async edit(change: (question: Question) => Question): Promise<void> {
     const next = this.changed(this.flat.value, change);
-    if (next !== null) await this.replace(next);
+    if (next !== null) await this.accept(next);
   }
 
   set(control: Control, values: readonly Value[]): Promise<void> {
     return this.edit((question) =>
       withValues(question, control, values, this.bench.checked.value?.usual)
+    );
+  }
+
+  addFault(name: FaultName): Promise<void> {
+    return this.edit((question) => withFault(question, name, this.bench.checked.value?.usual));
+  }
+
+  apply({ set = {}, fault }: Remedy): Promise<void> {
+    if (fault !== undefined) return this.addFault(fault);
+    const controlAt = (path: string): Control =>
+      this.allControls.find((each) => each.path === path) ?? { path, label: path };
+    return this.edit((question) =>
+      Object.entries(set)
+        .reduce((next, [path, values]) => withValues(next, controlAt(path), values), question)
     );
   }
 
@@ -115,7 +146,9 @@ export class Editor {
       base,
       (question) => withValues(question, control, valuesIn(text, control), usual),
     );
-    if (next !== null) this.putTyped(next, { control, text, base });
+    if (next === null) return;
+    this.putTyped(next.question, { control, text, base });
+    this.note.value = next.note;
   }
 
   typeJson(text: string): void {
@@ -153,21 +186,77 @@ export class Editor {
       else named.push(read);
       if (typeof opened === "string") return void (this.unread.value = { error: opened, retry });
     }
-    if (opened !== null) this.put(opened as Question, null);
-    await (named.length > 0
-      ? this.edit((question) => withNamedFiles(question, named))
-      : this.replace(this.question.value));
+    const names = listed(files.map(({ name }) => `'${name}'`));
+    const next = this.withDropped(opened as Question | null, named);
+    if (next === null) return;
+    const why = await this.whyUnusable(next.question, opened === null);
+    if (why === null) await this.accept(next);
+    else this.unread.value = { error: `Cannot use ${names}: ${why}`, retry };
   }
 
-  /** The heading follows the change, unless a person has written it. */
-  private changed(base: Question, change: (question: Question) => Question): Question | null {
+  private withDropped(opened: Question | null, files: readonly NamedFile[]): Edited | null {
+    const base = opened === null ? this.flat.value : flattened(opened);
+    const next = opened !== null && files.length === 0
+      ? { question: opened, note: null }
+      : this.changed(base, (question) => withNamedFiles(question, files));
+    if (next === null) return null;
+    const flat = flattened(next.question);
+    // The other note tells of the original's settings.
+    const changes = changesOf(next.note === null ? base : withoutOriginal(base), flat);
+    const replaced = wordsOfSide(changes, "from");
+    const missing = missingFiles(flat);
+    const notes = [
+      opened !== null && "The file has replaced the whole question. Back returns to the last one.",
+      files.length > 0 &&
+      `${listed(files.map(({ name }) => name))} replaced ${
+        replaced || (files.some(({ kind }) =>
+            kind === "zones"
+          )
+          ? "the delay between regions"
+          : "no setting")
+      }.`,
+      missing.length > 0 && `Drop ${listed(missing)} too, which the question names.`,
+      next.note,
+    ];
+    return { question: next.question, note: notes.filter(Boolean).join(" ") };
+  }
+
+  /** A file that is yet to be dropped is no reason, nor is a mistake of the `present` question. */
+  private async whyUnusable(question: Question, isPresent: boolean): Promise<string | null> {
+    const { machinery: { services }, mistake } = this.bench;
+    if (missingFiles(flattened(question)).length > 0) return null;
+    const checked = await services.check({ ...question, engine: "simulated" });
+    if (!("message" in checked) || isPresent && checked.path === mistake.value?.path) return null;
+    return checked.message;
+  }
+
+  private accept({ question, note }: Edited): Promise<void> {
+    const shown = this.replace(question);
+    this.note.value = note;
+    return shown;
+  }
+
+  /**
+   * An edit by a control or a file, with all that follows from it: the original's settings end, there
+   * are enough runs for an interval, and the heading fits, unless a person has written it.
+   */
+  private changed(base: Question, change: (question: Question) => Question): Edited | null {
     try {
-      const next = change(base);
+      let next = change(base);
+      // Beside a kept result, an edit must change nothing else, or the two could not be compared.
+      const wasOriginal = hasOriginalSetup(base) && this.bench.kept.value === null;
+      const endsOriginal = wasOriginal && !(hasOriginalSetup(next) && plotsLatency(next));
+      if (endsOriginal) next = change(withoutOriginal(base));
+      const isAnother = changesOf(base, next).length > 0 || wasOriginal && axisOf(next) !== null;
+      if (isAnother && base.runs === undefined) next = { ...next, runs: next.runs ?? RUNS };
       const isOurs = next.question === base.question &&
         [headingOf(base), ...this.starts.map((each) => each.question.question)].includes(
           base.question,
         );
-      return isOurs ? { ...next, question: headingOf(next) } : next;
+      return {
+        question: isOurs ? { ...next, question: headingOf(next) } : next,
+        note: endsOriginal ? ORIGINAL_ENDED : null,
+      };
     } catch (error) {
       if (!(error instanceof ScenarioError)) throw error;
       // The JSON has no place for the field, which is the mistake that is shown already.
@@ -181,6 +270,7 @@ export class Editor {
       this.draft.value = draft;
       this.isUnreadable.value = false;
       this.unread.value = null;
+      this.note.value = null;
     });
   }
 

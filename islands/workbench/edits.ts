@@ -1,7 +1,9 @@
 /** What a control does to the question. */
+import original from "../../lib/experiments/data/original.json" with { type: "json" };
 import type { Value } from "../../lib/experiments/questions/varied.ts";
 import { durationMs } from "../../lib/random/duration.ts";
-import { type Control, QUORUMS } from "./controls.ts";
+import type { Control } from "./control.ts";
+import { QUORUMS } from "./controls.ts";
 import { axisOf, withFittingPlots } from "./plot_choice.ts";
 import {
   objectOf,
@@ -22,14 +24,15 @@ const WITHIN_THOUSANDS = /(?<=[1-9]|\d0)[, ](?=0\d\d\b)|(?<=(^|\s)[1-9]),(?=\d{3
 const COUNTS = ["config.n", "config.r", "config.w"];
 
 /** The values in a control's text. What is no number stays text, so that the file's reader can name it. */
-export function valuesIn(text: string, { kind, path }: Control): Value[] {
+export function valuesIn(text: string, { kind, path, label }: Control): Value[] {
   if (kind === "sentence") return text === "" ? [] : [text];
   const parts = (kind === undefined ? numbersIn(text, path) : text.split(BETWEEN_SPECS))
     .map((part) => part.trim()).filter((part) => part !== "");
   const values = parts.map((part): Value => {
     if (kind !== undefined) return part;
     if (part === "true" || part === "false") return part === "true";
-    const number = path.endsWith("Ms") ? durationMs(part) : Number(part.replace(/\s*%$/, "e-2"));
+    const isTime = path.endsWith("Ms") || /, ms$/.test(label);
+    const number = isTime ? durationMs(part) : Number(part.replace(/\s*%$/, "e-2"));
     return Number.isFinite(number) ? number : part;
   });
   return [...new Set(values)];
@@ -52,10 +55,11 @@ export function triesOf({ tries, options, kind }: Control, present: unknown): re
 export function withValues(
   question: Question,
   control: Control,
-  values: readonly Value[],
+  given: readonly Value[],
   usual?: unknown,
 ): Question {
-  const { path, within, none, isFixed } = control;
+  const { path, within, none, empty, isFixed, part } = control;
+  const values = part?.write(given, valuesAt(question, path)) ?? given;
   const parent = parentOf(path);
   const quorums = valuesAt(question, QUORUMS.path);
   // Another N keeps the pairs of R and W that are compared.
@@ -67,14 +71,15 @@ export function withValues(
     ? withoutOtherQuorums(question, path, values)
     : question;
   if (path === "config.sloppy") next = withHandoff(next, values.includes(true));
-  if (values.length === 0) {
+  if (path === "workload.zone") next = withFittingRouting(next, values.length > 0);
+  if (values.length === 0 && empty === undefined) {
     return withFittingPlots(withoutField(next, within && none ? parent : path), question);
   }
   if (isFixed) return withField(next, path, values.length > 1 ? values : values[0]);
   // One weight alone would turn the others off.
   const around = parent === "workload.acts" ? valueAt(usual, parent) : within;
   if (around && valueAt(next, parent) === undefined) next = withField(next, parent, around);
-  if (path !== QUORUMS.path) next = withField(next, path, values[0]);
+  if (path !== QUORUMS.path) next = withField(next, path, values[0] ?? empty);
   const isVaried = values.length > 1 || (path === QUORUMS.path && countsIn(values[0]) === null);
   const varied = variedOf(next).filter(([each]) => each !== path);
   if (isVaried) varied.splice(placeFor(next, path), 0, [path, values]);
@@ -88,7 +93,9 @@ export function withValues(
 function placeFor(question: Question, path: string): number {
   const paths = variedOf(question).map(([each]) => each);
   if (paths.includes(path)) return paths.indexOf(path);
-  const yields = paths.at(-1) === QUORUMS.path && axisOf(question) !== QUORUMS.path;
+  const isChosen = axisOf(question) === QUORUMS.path &&
+    valuesAt(question, QUORUMS.path).join() !== original.vary.quorums.join();
+  const yields = paths.at(-1) === QUORUMS.path && !isChosen;
   return paths.length - (yields ? 1 : 0);
 }
 
@@ -108,6 +115,14 @@ function withHandoff(question: Question, isSloppy: boolean): Question {
   const path = "config.hintedHandoff";
   if (!isSloppy) return withoutField(question, path);
   return valuesAt(question, path).length > 0 ? question : withField(question, path, true);
+}
+
+/** Clients that move into a region ask its nodes, and no node is nearest to clients without one. */
+export function withFittingRouting(question: Question, hasRegion: boolean): Question {
+  const routings = valuesAt(question, "workload.routing");
+  const movesIn = valuesAt(question, "workload.zone").length === 0 && routings.length === 1;
+  const isUnfit = hasRegion ? movesIn : routings.includes("nearest");
+  return isUnfit ? withoutField(question, "workload.routing") : question;
 }
 
 function countsIn(quorums: Value | undefined): Question | null {

@@ -1,15 +1,25 @@
 import assert from "node:assert/strict";
 import { readDefinition } from "../../lib/experiments/questions/definition.ts";
 import original from "../../lib/experiments/data/original.json" with { type: "json" };
+import { parseLegs } from "../../lib/random/latency.ts";
+import { SeededRandom } from "../../lib/random/seeded.ts";
 import { STARTING_POINTS } from "../../server/runs/starting_points.ts";
-import { controlsOf, LATENCY } from "./controls.ts";
+import { shownValues } from "./control.ts";
+import { controlsOf, sideControlsOf } from "./controls.ts";
+import { DELAY } from "./delay.ts";
 import { triesOf, valuesIn, withValues } from "./edits.ts";
-import { withAxis } from "./plot_choice.ts";
+import { FAULT_MENU, withFault, withoutFault } from "./fault_menu.ts";
+import { withAxis, withFigures, withLogAxes, withOperation } from "./plot_choice.ts";
 import { flattened, valueAt } from "./question.ts";
 import { check } from "./worker/check.ts";
 
-const controlsIn = (question) =>
-  Object.values(controlsOf(question, [])).flatMap(Object.values).flat();
+function controlsIn(question) {
+  const controls = controlsOf(question, check(question).usual);
+  return [...new Set([...sideControlsOf(controls), ...Object.values(controls.drawer).flat()])];
+}
+
+const withFaults = (question, ...names) =>
+  names.reduce((next, name) => withFault(next, name, check(next).usual), question);
 
 function typed(question, texts) {
   return Object.entries(texts).reduce((edited, [label, text]) => {
@@ -28,7 +38,11 @@ Deno.test("a control's text: lists, units, thousands, and the commas of a latenc
     ["0,001", { path: "faults[0].probability" }, [0.001]],
     ["0, 7%", { path: "faults[0].probability" }, [0, 0.07]],
     ["many", { path: "nodes" }, ["many"]],
-    ["W=1;A,R,S=uniform(0,2), all=YMMR, 3", LATENCY, ["W=1;A,R,S=uniform(0,2)", "all=YMMR", "3"]],
+    ["W=1;A,R,S=uniform(0,2), all=YMMR, 3", { kind: "spec" }, [
+      "W=1;A,R,S=uniform(0,2)",
+      "all=YMMR",
+      "3",
+    ]],
   ];
   for (const [text, control, values] of cases) assert.deepEqual(valuesIn(text, control), values);
 });
@@ -43,7 +57,7 @@ Deno.test("the first varied control is the x axis, and the second the colour", (
   assert.deepEqual(placed(swapped), [["r", "p99", "rate"]]);
   assert.deepEqual(placed(typed(swapped, { "R, for a get": "2" })), [["rate", "p99", "operation"]]);
 
-  const byCrashes = typed(original, {
+  const byCrashes = typed(withFaults(original, "Random crashes"), {
     "A crash every, ms": "1s, 2s",
     "Sloppy quorum": "false, true",
   });
@@ -54,14 +68,20 @@ Deno.test("the first varied control is the x axis, and the second the colour", (
 Deno.test("an edit leaves the other fields as they were", () => {
   assert.deepEqual(typed(original, { "N, copies": "5" }).vary, { quorums: ["5/1/3", "5/3/1"] });
   assert.equal(typed({ question: "?" }, { Gets: "9" }).workload.acts.update, 30);
-  const both = typed(original, { "A crash every, ms": "1, 2", "Messages lost, 0–1": "0, 0.1" });
-  const { faults, vary } = typed(both, { "A crash every, ms": "" });
+  const both = typed(withFaults(original, "Random crashes", "Lost messages"), {
+    "A crash every, ms": "1, 2",
+    "Messages lost, 0–1": "0, 0.1",
+  });
+  const { faults, vary } = withoutFault(both, 0);
   assert.deepEqual(faults.map(({ kind }) => kind), ["loss"]);
   assert.deepEqual(Object.keys(vary), ["faults[0].probability", "quorums"]);
 });
 
 Deno.test("what any control suggests to vary can run, and it has a label of its own", () => {
-  const base = typed(original, { "Requests a second": "", "or as N/R/W": "3/2/2" });
+  const base = typed(withFaults(original, ...Object.keys(FAULT_MENU)), {
+    "Requests a second": "",
+    "or as N/R/W": "3/2/2",
+  });
   const { usual } = check(base);
   const controls = controlsIn(base);
   assert.equal(new Set(controls.map(({ label }) => label)).size, controls.length);
@@ -83,4 +103,33 @@ Deno.test("each starting point can run, also when what it varies is fixed", () =
       assert.ok(fixed.pointCount < check(flat).pointCount, `${label}: ${fixed.message}`);
     }
   }
+});
+
+Deno.test("each shape of the delay has the mean that its control shows", () => {
+  const [shape, mean] = DELAY;
+  for (const name of shape.options) {
+    const question = typed(withValues(original, shape, [name]), { [mean.label]: "0, 7 ms" });
+    assert.deepEqual(DELAY.map((each) => shownValues(question, each)), [[name], [0, 7]]);
+    const [{ W, A }, random] = [parseLegs(question.vary[mean.path][1]), SeededRandom.from(name)];
+    const trips = Array.from({ length: 20_000 }, () => W.sample(random) + A.sample(random));
+    assert.ok(Math.abs(trips.reduce((a, b) => a + b) / trips.length - 14) < 0.3, name);
+  }
+});
+
+Deno.test("a partition and a spare fit any number of nodes, and regions", () => {
+  const faulty = withFaults(original, "A partition", "A node is lost and replaced");
+  const groupsOf = (question) => check(question).usual.faults[0].groups.join(" | ");
+  assert.equal(groupsOf(typed(faulty, { Nodes: "4", "Nodes cut off": "2" })), "n1,n2 | n3,n4,s1");
+  const regions = { ...faulty, nodes: 4, network: { zones: { eu: { us: "40" } } } };
+  assert.equal(groupsOf(typed(regions, { "Nodes cut off": "eu" })), "n1,n3,s1 | n2,n4");
+  assert.match(check(typed(regions, { "Nodes cut off": "4" })).message, /cutOff .* from 1 to 3/);
+  assert.deepEqual(withoutFault(faulty, 1).spares, []);
+});
+
+Deno.test("plots of all operations, and logarithmic axes where there are numbers", () => {
+  const plotted = (question) =>
+    readDefinition(question).plots.map(({ only, xScale, yScale }) => `${only} ${xScale} ${yScale}`);
+  const logarithmic = (question) => withLogAxes(question, "xy", check(question).logAxes);
+  assert.deepEqual(plotted(logarithmic(withOperation(original, "all"))), ["all log log"]);
+  assert.deepEqual(plotted(logarithmic(withFigures(original, ["throughput"]))), ["all point log"]);
 });

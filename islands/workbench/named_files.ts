@@ -1,7 +1,7 @@
 /** Puts the files that somebody has dropped into the question, and takes them out again. */
 import type { FileFields } from "../../lib/readers/file_fields.ts";
 import { FILE_FIELDS, type FileField } from "../../lib/readers/named_files.ts";
-import { withValues } from "./edits.ts";
+import { withFittingRouting, withValues } from "./edits.ts";
 import { withFittingPlots } from "./plot_choice.ts";
 import { objectOf, type Question, valuesAt, without, withoutField } from "./question.ts";
 
@@ -16,7 +16,7 @@ const OF_KEYS = ["ycsb", "trace", "pattern", "skew", "hotKeys", "hotShare", "ins
 const REPLACED: Readonly<Record<FileField, readonly string[]>> = {
   ycsb: [...OF_KEYS, "rate", "warmUpMs"],
   trace: [...OF_KEYS, "rate", "warmUpMs", "think", "acts", "keys", "operations"],
-  zones: ["zone"],
+  zones: [],
 };
 
 const pathOf = (kind: FileField): string => `${FILE_FIELDS[kind]}.${kind}`;
@@ -34,7 +34,8 @@ export function withNamedFiles(question: Question, files: readonly NamedFile[]):
     if (own.every(pathFor)) continue;
     // The question's own fields would win over the file's.
     const replaced = [...REPLACED[kind], ...own.flatMap(({ fields }) => Object.keys(fields))];
-    const freed = replaced.map((name) => `workload.${name}`).reduce(withoutField, next);
+    const freed = replaced.map((name) => `workload.${name}`)
+      .reduce(withoutField, kind === "zones" ? withoutRegions(next) : next);
     next = withValues(withFittingPlots(freed, next), { path, label: path }, paths);
   }
   return withoutUnnamed({ ...next, files: carried });
@@ -44,16 +45,29 @@ export function withoutNamedFile(question: Question, name: string): Question {
   const path = KINDS.map(pathOf).find((each) => valuesAt(question, each).includes(name));
   if (path === undefined) return withoutUnnamed(question);
   const left = valuesAt(question, path).filter((each) => each !== name);
-  const ended = path === pathOf("zones") && left.length === 0
-    ? ["workload.zone", "network.zonesAre"]
-    : [];
-  const freed = withFittingPlots(ended.reduce(withoutField, question), question);
+  const endsRegions = path === pathOf("zones") && left.length === 0;
+  const freed = withFittingPlots(endsRegions ? withoutRegions(question) : question, question);
   return withoutUnnamed(withValues(freed, { path, label: path }, left));
+}
+
+/** Removes the fields that belong to the question's matrix. */
+export function withoutRegions(question: Question): Question {
+  return ["workload.zone", "network.zonesAre"]
+    .reduce(withoutField, withFittingRouting(question, false));
+}
+
+/** The files that the question names and does not carry. */
+export function missingFiles(question: Question): string[] {
+  return namesIn(question).filter((name) => !Object.hasOwn(objectOf(question.files), name));
+}
+
+function namesIn(question: Question): string[] {
+  return KINDS.flatMap((kind) => valuesAt(question, pathOf(kind))).map(String);
 }
 
 /** A trace's keys must not travel on in a link or a file that does not use them. */
 function withoutUnnamed(question: Question): Question {
-  const named = KINDS.flatMap((kind) => valuesAt(question, pathOf(kind)));
+  const named = namesIn(question);
   const used = Object.entries(objectOf(question.files)).filter(([name]) => named.includes(name));
   return used.length > 0
     ? { ...question, files: Object.fromEntries(used) }

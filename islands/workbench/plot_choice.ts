@@ -2,13 +2,14 @@
 import { labelOf, stepsOf } from "../../lib/experiments/questions/varied.ts";
 import original from "../../lib/experiments/data/original.json" with { type: "json" };
 import { FIGURES, isFigure } from "../../lib/experiments/figures/figures.ts";
+import { ONLY_OF } from "../../lib/experiments/questions/plots.ts";
 import { listed, shorten } from "../../lib/text/format.ts";
 import { listOf, plainPath, type Question, variedOf, without } from "./question.ts";
 
 /** It is chosen like a figure, but has an x axis of its own. */
 export const DISTRIBUTION = "distribution";
 /** Few enough to be quick, and enough for error bars. */
-const RUNS = 5;
+export const RUNS = 5;
 
 function plotsOf(question: Question): Question[] {
   const plots = listOf(question.plots);
@@ -41,8 +42,58 @@ export function withFigures(question: Question, figures: readonly string[]): Que
   const plots = [...new Set(figures)].flatMap((y): Question[] => {
     const kept = earlier.filter((plot) => figureOf(plot) === y);
     if (kept.length > 0) return kept;
-    return y === DISTRIBUTION ? original.plots : [x === undefined ? { y } : { x, y }];
+    if (y === DISTRIBUTION) return original.plots;
+    return [x === undefined ? { y } : { x, y }];
   });
+  const isNew = (figure: string): boolean =>
+    figures.includes(figure) && !figuresOf(question).includes(figure);
+  // The throughput of one kind of operation mostly tells its share of the mix.
+  const operation = operationOf(question) || (isNew("throughput") ? "all" : "");
+  return operation === ""
+    ? { ...question, plots }
+    : withOperation({ ...question, plots }, operation);
+}
+
+/** Whether the plot's figure differs by the kind of operation. */
+function hasKinds({ y }: Question): boolean {
+  const name = `${y}`;
+  return !isFigure(name) || !(FIGURES[name].isOfCluster || name in ONLY_OF);
+}
+
+export function plotsKinds(question: Question): boolean {
+  return plotsOf(question).some(hasKinds);
+}
+
+/** The one kind of operation that is plotted, or "all". Empty if the kinds are drawn apart. */
+export function operationOf(question: Question): string {
+  const kinds = new Set(plotsOf(question).filter(hasKinds).map(({ operation }) => operation));
+  return kinds.size === 1 ? `${[...kinds][0] ?? ""}` : "";
+}
+
+export function withOperation(question: Question, operation: string): Question {
+  const plots = plotsOf(question).map((plot) => {
+    if (!hasKinds(plot) || plot.operation === operation) return plot;
+    // A title may name the kind that the plot has had.
+    const outdated = ["color", "facet"].filter((name) => plot[name] === "operation");
+    const rest = without(plot, "operation", ...outdated, ...plot.operation ? ["title"] : []);
+    return operation === "" ? rest : { ...rest, operation };
+  });
+  const distinct = new Map(plots.map((plot) => [JSON.stringify(plot), plot]));
+  return { ...question, plots: [...distinct.values()] };
+}
+
+/** For each plot, whether its axes are logarithmic. An x axis of names cannot be, and has null. */
+export type LogAxes = readonly { readonly x: boolean | null; readonly y: boolean }[];
+
+/** `wanted` has the letters of the logarithmic axes. */
+export function withLogAxes(question: Question, wanted: string, present: LogAxes): Question {
+  const plots = plotsOf(question).map((plot, i) =>
+    (["x", "y"] as const).reduce((changed, axis) => {
+      const isLog = wanted.includes(axis);
+      const differs = present[i]?.[axis] === !isLog;
+      return differs ? { ...changed, [`${axis}Scale`]: isLog ? "log" : "linear" } : changed;
+    }, plot)
+  );
   return { ...question, plots };
 }
 
@@ -50,7 +101,8 @@ export function withAxis(question: Question, x: string): Question {
   const plots = plotsOf(question).map((plot) =>
     plot.x === DISTRIBUTION ? plot : { ...without(plot, "color", "facet", "xScale", "mark"), x }
   );
-  return { ...question, plots };
+  const next = { ...question, plots };
+  return x === "throughput" && operationOf(next) === "" ? withOperation(next, "all") : next;
 }
 
 /** Plots forget a field that is not varied any more, and a newly varied one gets an x axis to be on. */
@@ -58,7 +110,7 @@ export function withFittingPlots(question: Question, earlier: Question): Questio
   const added = variedOf(question).find(([path]) => !pathNamed(earlier, path));
   if (added !== undefined && axisOf(question) === null) {
     const y = added[0].startsWith("faults") ? "served" : "p99";
-    return { ...withFigures(question, [y]), runs: question.runs ?? RUNS };
+    return withFigures(question, [y]);
   }
   const isGone = (name: unknown): boolean =>
     !!pathNamed(earlier, name) && !pathNamed(question, name);
@@ -67,7 +119,10 @@ export function withFittingPlots(question: Question, earlier: Question): Questio
       ? without(plot, "color", "facet", ...isGone(plot.x) ? ["x", "xScale"] : [])
       : plot
   );
-  return { ...question, plots };
+  // A scale belongs to its field: the next one on the x axis may have names.
+  const next = { ...question, plots };
+  if (axisOf(next) === axisOf(earlier)) return next;
+  return { ...next, plots: plots.map((plot) => plot.x ? plot : without(plot, "xScale")) };
 }
 
 export function titleOf(figure: string): string {

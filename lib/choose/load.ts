@@ -66,6 +66,17 @@ function stepsOf(copies: number, puts: number): number {
   return copies * (3 + puts) - 1;
 }
 
+/** The requests a second that saturate nodes of this capacity, if they share the load evenly. */
+export function requestsPerSecondOf(
+  stepsPerSecond: number,
+  { nodes, n }: Size,
+  { puts, routing }: Pick<Question, "puts" | "routing">,
+): number {
+  const copies = Math.min(n, nodes);
+  const forwarded = routing === "any" ? 1 - copies / nodes : 0;
+  return nodes * stepsPerSecond / (stepsOf(copies, puts) + 2 * forwarded + TIMER_STEPS.saturated);
+}
+
 function idleStepsOf(nodes: number): number {
   return IDLE_STEPS_PER_SECOND.timers + (nodes > 1 ? IDLE_STEPS_PER_SECOND.gossip : 0);
 }

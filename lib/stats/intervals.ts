@@ -21,6 +21,29 @@ export function shareOf(count: number, total: number, z: number = USUAL): Estima
 /** The two-sided 95% quantiles of Student's t, from 1 degree of freedom. */
 const STUDENT: readonly number[] = [12.71, 4.3, 3.18, 2.78, 2.57, 2.45, 2.36, 2.31, 2.26];
 
+/** The first term of the Cornish-Fisher expansion is within 2% of Student's t at the end of the table. */
+function studentFactor(freedom: number): number {
+  return STUDENT[freedom - 1] ?? USUAL + (USUAL ** 3 + USUAL) / (4 * freedom);
+}
+
+/**
+ * The two-sided p-value of the difference between two figures of so many runs each. An interval may
+ * reach further on one side, so each standard error is taken from the side that faces the other figure.
+ */
+export function chanceOfDifference(lower: Estimate, higher: Estimate, runs: number): number {
+  const error = Math.hypot(lower.high - lower.measured, higher.measured - higher.low) /
+    studentFactor(runs - 1);
+  const freedom = 2 * (runs - 1);
+  // For even degrees of freedom, Student's distribution is a finite series in this angle.
+  const angle = Math.atan2(higher.measured - lower.measured, error * Math.sqrt(freedom));
+  let [sum, term] = [0, Math.sin(angle)];
+  for (let i = 2; i <= freedom; i += 2) {
+    sum += term;
+    term *= Math.cos(angle) ** 2 * (i - 1) / i;
+  }
+  return 1 - sum;
+}
+
 /**
  * A figure of all runs together, with an interval from how far the single runs lie from it (the method
  * of sectioning). The operations of one run share a ring, queues and faults, so only runs are
@@ -31,9 +54,7 @@ export function overRuns(measured: number, runs: readonly number[]): Estimate {
   const freedom = runs.length - 1;
   if (freedom < 1) return { measured, low: NaN, high: NaN };
   const variance = runs.reduce((sum, each) => sum + (each - measured) ** 2, 0) / freedom;
-  // The first term of the Cornish-Fisher expansion is within 2% of Student's t at the end of the table.
-  const factor = STUDENT[freedom - 1] ?? USUAL + (USUAL ** 3 + USUAL) / (4 * freedom);
-  const half = factor * Math.sqrt(variance / runs.length);
+  const half = studentFactor(freedom) * Math.sqrt(variance / runs.length);
   return { measured, low: measured - half, high: measured + half };
 }
 

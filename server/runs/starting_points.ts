@@ -26,11 +26,15 @@ export const STARTING_POINTS = Object.entries({
   "The cost of repair": repair,
   "Replacing a lost node": replace,
   "One slow disk": slowNode,
-  "Three regions": { ...regions, files: { "regions.csv": readZoneMatrix(matrix, undefined, {}) } },
+  "Three regions": {
+    ...regions,
+    runs: 5,
+    files: { "regions.csv": readZoneMatrix(matrix, undefined, {}) },
+  },
   "YCSB's A against B": {
     ...ycsb,
     files: { "ycsb-a.properties": readYcsb(ycsbA), "ycsb-b.properties": readYcsb(ycsbB) },
   },
   // Its checks name values that a control may take away.
-  "A partition": { ...partition, checks: [] },
+  "A partition": { ...partition, runs: 3, checks: [] },
 }).map(([label, question]) => ({ label, question }));

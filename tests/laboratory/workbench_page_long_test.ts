@@ -25,11 +25,16 @@ testInBrowser("the workbench", ["--no-cluster"], {
     const page = await open("/experiments/own", LAPTOP);
     await answered(page, /Simulated. Mean latency: for gets from [45]\.\d+ ms.* to 1[45]/);
     const parts = await page.locator(".bench-result :is(table, .plot-wide)").all();
-    assert.equal(parts.length, 4);
-    for (const part of parts) {
+    assert.equal(parts.length, 5);
+    // The table of all requests comes below those of the original.
+    for (const part of parts.slice(0, 4)) {
       const { y, height } = await part.boundingBox();
       assert.ok(y + height <= 768, `ends at ${y + height}`);
     }
+    assert.ok(
+      await page.locator("main :is(input, select, textarea, button, summary, a):visible").count() <=
+        56,
+    );
     await checkLightAndDark(page, "the first screen");
 
     await field(page, "vary Nodes").click();
@@ -53,18 +58,18 @@ testInBrowser("the workbench", ["--no-cluster"], {
     await answered(page, /Simulated. Latency.*R=4/);
     assert.equal(await field(page, "R, for a get").inputValue(), "1, 4");
 
+    const text = async (name) => new TextDecoder().decode(await saved(page, name));
     const dir = await Deno.makeTempDir();
     try {
       await Deno.writeFile(join(dir, "own.json"), await saved(page, "Save the question"));
       await runOwn("cli/experiment.ts", ["run", join(dir, "own.json"), "--out", join(dir, "out")]);
-      assert.deepEqual(
-        await saved(page, "Save the rows"),
-        await Deno.readFile(join(dir, "out/rows.csv")),
+      const [rows, all] = ["rows", "all"].map((name) =>
+        Deno.readTextFileSync(join(dir, `out/${name}.csv`))
       );
+      assert.equal(await text("Save the rows"), rows + all.slice(all.indexOf("\n") + 1));
     } finally {
       await Deno.remove(dir, { recursive: true });
     }
-    const text = async (name) => new TextDecoder().decode(await saved(page, name));
     assert.match(await text("Download SVG"), /^<svg.*95% intervals/s);
     assert.match(await text("Download PNG"), /^.PNG/);
 
@@ -73,6 +78,9 @@ testInBrowser("the workbench", ["--no-cluster"], {
     await answered(page, /R=2/);
     const phone = await open(pathname + hash, { viewport: { width: 390, height: 844 } });
     await answered(phone, /Simulated. Latency.*R=4/);
+    await field(phone, "Add a fault").selectOption("A partition");
+    await phone.waitForSelector("text=n1 cannot reach the others");
+    await answered(phone, /Simulated. Latency/);
     await checkPage(phone, "a link on a phone");
 
     await page.locator(".plot-wide [data-point='1']").last().click();

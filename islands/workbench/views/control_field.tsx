@@ -3,7 +3,7 @@ import type { JSX } from "preact";
 import { useId, useRef } from "preact/hooks";
 import { QuietButton } from "../../../components/buttons.tsx";
 import type { Value } from "../../../lib/experiments/questions/varied.ts";
-import type { Control } from "../controls.ts";
+import { type Control, shownValues, wordOf } from "../control.ts";
 import type { Editor } from "../editor.ts";
 import { pairedValues, triesOf } from "../edits.ts";
 import { valueAt, valuesAt } from "../question.ts";
@@ -14,8 +14,7 @@ interface ControlProps {
   readonly control: Control;
 }
 
-const wordFor = (value: Value): string =>
-  value === true ? "yes" : value === false ? "no" : `${value}`;
+const OWN_SPEC = "by a spec";
 
 /** The message with the control's label in place of the field's path. */
 export function mistakeText({ path, message }: Mistake, control: Control | null): string {
@@ -23,12 +22,17 @@ export function mistakeText({ path, message }: Mistake, control: Control | null)
   return isNamed ? message.replace(/^\S+/, () => `“${control.label}”`) : message;
 }
 
-function defaultOf({ bench }: Editor, path: string): Value | undefined {
+function defaultOf({ bench, flat }: Editor, { path, part, empty }: Control): Value | undefined {
+  if (part !== undefined) return valuesAt(flat.value, path).length > 0 ? OWN_SPEC : undefined;
+  if (empty !== undefined) return undefined;
   const usual = bench.checked.value?.usual;
   if (valueAt(usual, "workload.trace") && /^workload\.(rate|keys|acts)/.test(path)) {
     return "as in the trace";
   }
   const given = valueAt(usual, path);
+  if (path === "workload.rate" && valueAt(usual, "workload.openLoop")) {
+    return given as Value ?? "by the think time";
+  }
   return Array.isArray(given) ? given.length : given as Value | undefined;
 }
 
@@ -37,13 +41,13 @@ export function ControlField({ editor, control }: ControlProps): JSX.Element {
   const id = useId();
   const paired = pairedValues(editor.flat.value, path);
   const values = paired.length === 0
-    ? valuesAt(editor.flat.value, path)
+    ? shownValues(editor.flat.value, control)
     : paired.length > 1
     ? []
     : paired;
   const usual = paired.length > 1
     ? `${paired.join(", ")}, as paired below`
-    : defaultOf(editor, path);
+    : defaultOf(editor, control);
   const isVaried = values.length > 1;
   const draft = editor.draft.value;
   const mistake = editor.blamed.value?.label === label ? editor.bench.mistake.value : null;
@@ -73,6 +77,9 @@ export function ControlField({ editor, control }: ControlProps): JSX.Element {
     onInput: ({ currentTarget }: { currentTarget: { value: string } }) =>
       editor.type(control, currentTarget.value),
   };
+  // Of two controls for one field, the number has the note.
+  const isCurrent = !editor.bench.mistake.value && !(control.part && options);
+  const note = isCurrent && editor.bench.checked.value?.notes[path];
   const chosen = options?.indexOf(values[0] ?? usual ?? false);
   return (
     <div class={`control ${isVaried ? "control-varied" : ""}`}>
@@ -85,10 +92,10 @@ export function ControlField({ editor, control }: ControlProps): JSX.Element {
           value={chosen}
           onChange={({ currentTarget }) => set([options[Number(currentTarget.value)] ?? []].flat())}
         >
-          {(chosen === -1 || typeof options[0] === "string") && (
-            <option value={-1}>{none ?? "default"}</option>
+          {(chosen === -1 || typeof options[0] === "string" && control.empty === undefined) && (
+            <option value={-1}>{usual === OWN_SPEC ? usual : none ?? "default"}</option>
           )}
-          {options.map((option, i) => <option key={i} value={i}>{wordFor(option)}</option>)}
+          {options.map((option, i) => <option key={i} value={i}>{wordOf(option, control)}</option>)}
         </select>
       )}
       {options !== undefined && isVaried && (
@@ -101,7 +108,7 @@ export function ControlField({ editor, control }: ControlProps): JSX.Element {
                 onChange={() =>
                   set(options.filter((each) => values.includes(each) !== (each === option)))}
               />
-              {wordFor(option)}
+              {wordOf(option, control)}
             </label>
           ))}
         </div>
@@ -115,6 +122,7 @@ export function ControlField({ editor, control }: ControlProps): JSX.Element {
           {isVaried ? "fix" : "vary"}
         </QuietButton>
       )}
+      {note && <p class="control-note">{note}</p>}
       {mistake !== null && (
         <p class="field-error" id={`${id}-error`}>{mistakeText(mistake, control)}</p>
       )}

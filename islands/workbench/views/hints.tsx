@@ -3,11 +3,16 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { QuietButton, SecondaryButton } from "../../../components/buttons.tsx";
 import type { Editor } from "../editor.ts";
+import { inPlainWords } from "../settings.ts";
+import type { Hint } from "../worker/hints.ts";
 
 export function Hints({ editor, editor: { bench } }: { readonly editor: Editor }): JSX.Element {
   const unread = editor.unread.value;
   const failure = bench.main.value?.status.value.failure;
   const hints = bench.mistake.value === null ? bench.checked.value?.hints ?? [] : [];
+  // The result may give a hint as the cause of a flat figure.
+  const told = bench.isOutdated.value ? [] : bench.drawing.value?.hints ?? [];
+  const untold = hints.filter(({ text }) => !told.some((each) => each.text.endsWith(text)));
   return (
     <>
       {unread !== null && (
@@ -32,20 +37,21 @@ export function Hints({ editor, editor: { bench } }: { readonly editor: Editor }
         </div>
       )}
       {failure && <p class="problem" role="alert">{failure}</p>}
-      {hints.map(({ text, remedy }) => {
-        const control = editor.allControls.find(({ path }) => path === remedy?.path);
-        return (
-          <p key={text} class="notice-line">
-            {text}
-            {remedy && control && (
-              <QuietButton onClick={() => void editor.set(control, remedy.values)}>
-                {remedy.label}
-              </QuietButton>
-            )}
-          </p>
-        );
-      })}
+      {editor.note.value && <p class="small" role="status">{editor.note.value}</p>}
+      {untold.map((hint) => <HintLine key={hint.text} editor={editor} hint={hint} />)}
     </>
+  );
+}
+
+export function HintLine(
+  { editor, hint: { text, remedy } }: { readonly editor: Editor; readonly hint: Hint },
+): JSX.Element {
+  return (
+    <p class="notice-line">
+      {inPlainWords(text, editor.flat.value)}
+      {remedy && <QuietButton onClick={() => void editor.apply(remedy)}>{remedy.label}
+      </QuietButton>}
+    </p>
   );
 }
 

@@ -9,6 +9,7 @@ import { CHECK_HEADS, checkRows, verdictOf } from "../../../lib/experiments/repo
 import type { Bench } from "../bench.ts";
 import type { Editor } from "../editor.ts";
 import type { Drawing } from "../worker/draw.ts";
+import { HintLine } from "./hints.tsx";
 
 interface Props {
   readonly bench: Bench;
@@ -35,16 +36,29 @@ export function Switches({ bench }: Props): JSX.Element {
   );
 }
 
-export function Results({ bench }: Props): JSX.Element | null {
+export function Results(
+  { editor, editor: { bench } }: { readonly editor: Editor },
+): JSX.Element | null {
   const drawing = bench.drawing.value;
   if (drawing === null) return null;
-  const { engine, answer, warnings, isTableFirst } = drawing;
+  const { engine, answer, ofKept, hints, legend, isTableFirst } = drawing;
   const [checks, verdict] = [checkRows(drawing), verdictOf(drawing)];
   const openPoint = ({ target }: MouseEvent): void => {
     const point = (target as Element).getAttribute("data-point");
     if (point !== null) void bench.open(Number(point));
   };
-  const tables = <Tables key="tables" bench={bench} drawing={drawing} />;
+  // A replay has every kind of operation, so one table's links are enough.
+  const all = drawing.tables.map((table, i) => (
+    <ResultTable key={table.title} table={table} bench={i === 0 ? bench : null} />
+  ));
+  // Two tables fit above the plots.
+  const later = isTableFirst ? all.splice(2) : [];
+  const tables = (
+    <div key="tables">
+      {all}
+      <p class="small">{legend}</p>
+    </div>
+  );
   const plots = (
     <div key="plots" onClick={openPoint}>
       {drawing.plots.map((plot) => <PlotFigure key={plot.name} plot={plot} />)}
@@ -55,7 +69,12 @@ export function Results({ bench }: Props): JSX.Element | null {
       <p class="bench-answer">
         <strong>{engine === "live" ? "On real processes." : "Simulated."}</strong> {answer}
       </p>
-      {warnings.map((text) => <p key={text} class="notice-line">{text}</p>)}
+      {ofKept && (
+        <p class="bench-kept">
+          <strong>Kept.</strong> {ofKept}
+        </p>
+      )}
+      {hints.map((hint) => <HintLine key={hint.text} editor={editor} hint={hint} />)}
       {checks.length > 0 && (
         <details open={drawing.checks.some(({ passed }) => !passed)}>
           <summary>
@@ -65,35 +84,29 @@ export function Results({ bench }: Props): JSX.Element | null {
         </details>
       )}
       <div class={isTableFirst ? "bench-rows" : "bench-columns"}>
-        {isTableFirst ? [tables, plots] : [plots, tables]}
+        {isTableFirst ? [tables, plots, <div key="later">{later}</div>] : [plots, tables]}
       </div>
     </div>
   );
 }
 
-function Tables(
-  { bench, drawing: { tables, legend } }: Props & { readonly drawing: Drawing },
-): JSX.Element {
+interface TableProps {
+  readonly table: Drawing["tables"][number];
+  /** With it, rows have a link to their runs. */
+  readonly bench: Bench | null;
+}
+
+function ResultTable({ table: { title, heads, rows }, bench }: TableProps): JSX.Element {
+  const link = (point: number | null): JSX.Element | string =>
+    point === null ? "" : <QuietButton onClick={() => void bench?.open(point)}>replay</QuietButton>;
   return (
     <div>
-      {tables.map(({ title, heads, rows }) => (
-        <div key={title}>
-          <h2>{title}</h2>
-          <DataTable
-            label={title}
-            columns={[...heads, "runs"]}
-            rows={rows.map(({ cells, point }) => [
-              ...cells,
-              point === null ? "" : (
-                <QuietButton key="open" onClick={() => void bench.open(point)}>
-                  replay
-                </QuietButton>
-              ),
-            ])}
-          />
-        </div>
-      ))}
-      <p class="small">{legend}</p>
+      <h2>{title}</h2>
+      <DataTable
+        label={title}
+        columns={bench ? [...heads, "runs"] : heads}
+        rows={rows.map(({ cells, point }) => bench ? [...cells, link(point)] : cells)}
+      />
     </div>
   );
 }
@@ -109,6 +122,16 @@ export function Downloads({ editor, editor: { bench } }: { readonly editor: Edit
     );
   return (
     <span class="bench-save">
+      {bench.kept.value && (
+        <QuietButton onClick={() => bench.kept.value = null}>Forget the kept result</QuietButton>
+      )}
+      <QuietButton
+        title="The next result is drawn beside it"
+        disabled={!bench.canKeep}
+        onClick={() => bench.keep()}
+      >
+        Keep this result
+      </QuietButton>
       <QuietButton
         disabled={drawing === null}
         onClick={() =>

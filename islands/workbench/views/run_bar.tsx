@@ -9,12 +9,17 @@ import {
   axisOf,
   DISTRIBUTION,
   figuresOf,
+  operationOf,
+  plotsKinds,
   titleOf,
   withAxis,
   withFigures,
+  withLogAxes,
+  withOperation,
 } from "../plot_choice.ts";
 import { variedOf } from "../question.ts";
 import { mistakeText } from "./control_field.tsx";
+import { Downloads } from "./results.tsx";
 
 interface Props {
   readonly editor: Editor;
@@ -22,6 +27,19 @@ interface Props {
 
 const ENGINES = [["simulated", "Simulated"], ["live", "Real processes"]] as const;
 const PERCENTILES: Readonly<Record<string, string>> = { p99: "p99 latency", p999: "p99.9 latency" };
+const OPERATIONS = {
+  "": "gets and puts apart",
+  all: "all requests together",
+  get: "only gets",
+  put: "only puts",
+  delete: "only deletes",
+};
+const LOG_AXES = {
+  "": "linear axes",
+  y: "logarithmic y",
+  x: "logarithmic x",
+  xy: "both logarithmic",
+};
 
 export function RunBar({ editor, editor: { bench } }: Props): JSX.Element {
   const engine = editor.question.value.engine ?? "simulated";
@@ -55,6 +73,7 @@ export function RunBar({ editor, editor: { bench } }: Props): JSX.Element {
         <Status editor={editor} />
       </p>
       {running && <RunProgress run={running.status.value} label="Progress of the run" />}
+      <Downloads editor={editor} />
     </div>
   );
 }
@@ -108,6 +127,8 @@ export function PlotChoice({ editor }: Props): JSX.Element {
   const question = editor.flat.value;
   const figures = figuresOf(question);
   const axis = axisOf(question);
+  const isPublishedTable = axis === null &&
+    question.question === editor.starts[0]?.question.question;
   const choose = (i: number, figure: string): void =>
     void editor.edit((each) => withFigures(each, figures.toSpliced(i, 1, figure).filter(Boolean)));
   const axes = new Set([
@@ -149,6 +170,35 @@ export function PlotChoice({ editor }: Props): JSX.Element {
           </select>
         </label>
       )}
+      {!isPublishedTable && plotsKinds(question) && (
+        <select
+          aria-label="Operations"
+          value={operationOf(question)}
+          onChange={({ currentTarget: { value } }) =>
+            void editor.edit((each) => withOperation(each, value))}
+        >
+          {Object.entries(OPERATIONS).map(([each, words]) => (
+            <option key={each} value={each}>{words}</option>
+          ))}
+        </select>
+      )}
+      <ScaleChoice editor={editor} />
     </fieldset>
+  );
+}
+
+function ScaleChoice({ editor }: Props): JSX.Element {
+  const axes = editor.bench.checked.value?.logAxes ?? [];
+  const hasNumbers = axes.some(({ x }) => x !== null);
+  return (
+    <select
+      aria-label="Axes"
+      value={(["x", "y"] as const).filter((axis) => axes.some((each) => each[axis])).join("")}
+      onChange={({ currentTarget: { value } }) =>
+        void editor.edit((each) => withLogAxes(each, value, axes))}
+    >
+      {Object.entries(LOG_AXES).filter(([each]) => hasNumbers || !each.includes("x"))
+        .map(([each, words]) => <option key={each} value={each}>{words}</option>)}
+    </select>
   );
 }

@@ -2,12 +2,10 @@
 import type { JSX } from "preact";
 import { useEffect, useRef } from "preact/hooks";
 import { QuietButton } from "../../../components/buttons.tsx";
-import { type Groups, LATENCY } from "../controls.ts";
+import type { Groups } from "../control.ts";
 import type { Editor } from "../editor.ts";
-import { withoutNamedFile } from "../named_files.ts";
-import { objectOf } from "../question.ts";
+import { FAULT_MENU, type FaultName, withoutFault } from "../fault_menu.ts";
 import { ControlField } from "./control_field.tsx";
-import { LatencyShapes } from "./latency_shapes.tsx";
 
 interface Props {
   readonly editor: Editor;
@@ -17,7 +15,7 @@ export function Settings({ editor }: Props): JSX.Element {
   const { starts, question, controls } = editor;
   const start = starts.findIndex((each) => each.question.question === question.value.question);
   return (
-    <section class="bench-settings" id="settings" aria-label="Settings">
+    <>
       <div class="control">
         <label for="start">Start from</label>
         <select
@@ -31,9 +29,10 @@ export function Settings({ editor }: Props): JSX.Element {
         </select>
       </div>
       <ControlGroups editor={editor} groups={controls.value.plain} />
+      <Faults editor={editor} />
       <Files editor={editor} />
       <Drawer editor={editor} />
-    </section>
+    </>
   );
 }
 
@@ -43,7 +42,6 @@ function ControlGroups({ editor, groups }: Props & { readonly groups: Groups }):
       {Object.entries(groups).filter(([, { length }]) => length > 0).map(([title, controls]) => (
         <fieldset key={title} disabled={editor.isUnreadable.value}>
           <legend>{title}</legend>
-          {controls.includes(LATENCY) && <LatencyShapes editor={editor} />}
           {controls.map((control) => (
             <ControlField key={control.label} editor={editor} control={control} />
           ))}
@@ -53,23 +51,43 @@ function ControlGroups({ editor, groups }: Props & { readonly groups: Groups }):
   );
 }
 
+function Faults({ editor }: Props): JSX.Element {
+  return (
+    <fieldset class="bench-faults" aria-label="Faults" disabled={editor.isUnreadable.value}>
+      {editor.controls.value.faults.map(({ title, rest, controls }, i) => (
+        <fieldset key={title}>
+          <legend>
+            {title}
+            <QuietButton
+              aria-label={`remove ${title}`}
+              onClick={() => void editor.edit((question) => withoutFault(question, i))}
+            >
+              remove
+            </QuietButton>
+          </legend>
+          {rest && <p class="control-note">{rest}</p>}
+          {controls.map((control) => (
+            <ControlField key={control.label} editor={editor} control={control} />
+          ))}
+        </fieldset>
+      ))}
+      <select
+        aria-label="Add a fault"
+        onChange={({ currentTarget: menu }) => {
+          void editor.addFault(menu.value as FaultName);
+          menu.value = "";
+        }}
+      >
+        <option value="" hidden>Add a fault…</option>
+        {Object.keys(FAULT_MENU).map((name) => <option key={name}>{name}</option>)}
+      </select>
+    </fieldset>
+  );
+}
+
 function Files({ editor }: Props): JSX.Element {
   return (
     <fieldset disabled={editor.isUnreadable.value}>
-      {Object.entries(objectOf(editor.question.value.files)).map(([name, file]) => (
-        <p key={name} class="small">
-          <strong>{name}</strong>: {`${objectOf(file).about}`}
-          <QuietButton
-            aria-label={`remove ${name}`}
-            onClick={() =>
-              void editor.edit((question) =>
-                withoutNamedFile(question, name)
-              )}
-          >
-            remove
-          </QuietButton>
-        </p>
-      ))}
       <label class="bench-drop">
         Drop or open a YCSB file, trace, matrix or question
         <input
@@ -88,11 +106,11 @@ function Files({ editor }: Props): JSX.Element {
 
 /** It opens for a mistake that can be mended only in it, and stays open then. */
 function Drawer({ editor }: Props): JSX.Element {
-  const { plain, drawer } = editor.controls.value;
+  const { drawer } = editor.controls.value;
   const [mistake, blamed] = [editor.bench.mistake.value, editor.blamed.value];
   const details = useRef<HTMLDetailsElement>(null);
   const hasMistake = mistake !== null &&
-    !Object.values(plain).flat().some(({ label }) => label === blamed?.label);
+    !editor.sideControls.some(({ label }) => label === blamed?.label);
   useEffect(() => {
     if (hasMistake && details.current) details.current.open = true;
   }, [hasMistake]);

@@ -9,8 +9,7 @@ import {
   definitionWarnings,
   readDefinition,
 } from "../../../lib/experiments/questions/definition.ts";
-import { splitSeed } from "../../../lib/experiments/questions/plan_file.ts";
-import { plottedFigures } from "../../../lib/experiments/questions/summary.ts";
+import { SEED_DEFAULT, splitSeed } from "../../../lib/experiments/questions/plan_file.ts";
 import { estimateMs } from "../../../lib/experiments/estimate.ts";
 import {
   type Memory,
@@ -22,25 +21,16 @@ import { ParameterError } from "../../../lib/config/parameters.ts";
 import type { RunPlan } from "../../../lib/experiments/run_plan.ts";
 import { ScenarioError } from "../../../lib/config/fields.ts";
 import type { Scenario } from "../../../lib/simulation/scenario/scenario.ts";
-import { zoneNames } from "../../../lib/config/zones.ts";
+import type { LogAxes } from "../plot_choice.ts";
 import { plainPath, type Question, without } from "../question.ts";
-import { plural } from "../../../lib/text/format.ts";
+import { Asked, type Hint, hintsOf } from "./hints.ts";
+import { controlNotes, repeatedDefaults } from "./in_force.ts";
 
 export type Engine = Definition["engine"];
 
 export interface Mistake {
   readonly path: string;
   readonly message: string;
-}
-
-/** Why the question may not show what it seems to ask, with the values of a field that mend that. */
-interface Hint {
-  readonly text: string;
-  readonly remedy?: {
-    readonly label: string;
-    readonly path: string;
-    readonly values: readonly (number | string)[];
-  };
 }
 
 export interface Checked {
@@ -59,7 +49,11 @@ export interface Checked {
   readonly bytes: number;
   /** The scenario of the first point, for the defaults of the controls. */
   readonly usual: Scenario;
-  readonly zones: readonly string[];
+  /** The paths of the settings that only repeat their defaults. */
+  readonly defaults: readonly string[];
+  /** What stands below some controls, by their paths. */
+  readonly notes: Readonly<Record<string, string | undefined>>;
+  readonly logAxes: LogAxes;
   readonly hints: readonly Hint[];
 }
 
@@ -67,14 +61,14 @@ export interface Checked {
 const KEPT_BYTES_MAX = 60_000;
 /** In Chromium, the workers of a page share this much. */
 const PAGE_BYTES = 4 * 2 ** 30;
-const OF_LOAD = ["mean", "sd", "p50", "p99", "p999", "throughput"];
 
 export function check(question: Question): Checked | Mistake {
   try {
     const { seed, experiment } = splitSeed(question);
     const definition = readDefinition(experiment);
     const { name, engine, points, plots } = definition;
-    const usual = definition.scenario(points[0] ?? {}, 1);
+    const asked = new Asked(definition);
+    const usual = asked.first;
     const plan = {
       experiment: name,
       definition: JSON.stringify(experiment),
@@ -104,11 +98,15 @@ export function check(question: Question): Checked | Mistake {
       memory,
       bytes: workers * peakBytes(memory),
       usual,
-      zones: zoneNames(usual.network.zones ?? {}),
+      defaults: [...repeatedDefaults(experiment), ...seed === SEED_DEFAULT ? ["seed"] : []],
+      notes: controlNotes(asked.scenarios),
+      logAxes: plots.map(({ xScale, yScale, mark }) => ({
+        x: xScale === "point" || mark === "bar" ? null : xScale === "log",
+        y: yScale === "log",
+      })),
       hints: [
         ...engine === "simulated" ? memoryHints(memory) : [],
-        ...quorumHints(definition),
-        ...loadHints(definition, usual),
+        ...hintsOf(asked),
         ...definitionWarnings(experiment).map((text) => ({ text: `${text}.` })),
       ],
     };
@@ -142,49 +140,4 @@ function whyNotLive({ capacity }: Scenario, definition: string): Mistake | null 
 function memoryHints(memory: Memory): Hint[] {
   const risk = whyAtRisk(memory, { heapBytes: PAGE_BYTES, totalBytes: PAGE_BYTES });
   return risk === null ? [] : [{ text: `In a page, ${risk}.` }];
-}
-
-function quorumHints({ points, plots, varied, scenario }: Definition): Hint[] {
-  const scenarios = points.map((point) => scenario(point, 1));
-  const small = scenarios.find(({ nodes, config }) => nodes.length < config.n);
-  if (small !== undefined) {
-    const nodes = plural(small.nodes.length, "node");
-    return [{
-      text:
-        `${nodes} cannot hold N=${small.config.n} copies, and a request that waits for more fails.`,
-    }];
-  }
-  const comparesStrict = plottedFigures(plots).includes("stale") &&
-    varied.some(({ column }) => column === "sloppy");
-  if (!comparesStrict || scenarios.some(({ config: { n, r, w } }) => r + w > n)) return [];
-  return [{
-    text: "With R + W ≤ N, strict quorums read stale values too.",
-    remedy: { label: "Use 3/2/2", path: "quorums", values: ["3/2/2"] },
-  }];
-}
-
-function loadHints(
-  { varied, plots, engine }: Definition,
-  { capacity, workload }: Scenario,
-): Hint[] {
-  const varies = (name: string): boolean =>
-    varied.some(({ steps }) => steps.join(".") === `workload.${name}`);
-  if (!plottedFigures(plots).some((figure) => OF_LOAD.includes(figure))) return [];
-  if (varies("clients") && "rate" in workload && !varies("rate")) {
-    return [{
-      text: "The clients share a fixed rate, so more of them make no more load.",
-      remedy: { label: "Let each client ask without a pause", path: "workload.rate", values: [] },
-    }];
-  }
-  if (engine === "live" || capacity !== undefined || !["rate", "clients", "skew"].some(varies)) {
-    return [];
-  }
-  return [{
-    text: "These simulated nodes are infinitely fast, so no load can slow them.",
-    remedy: {
-      label: "Limit them to 2,000 steps a second",
-      path: "capacity.stepsPerSecond",
-      values: [2_000],
-    },
-  }];
 }

@@ -11,11 +11,12 @@ import { FIGURES } from "../../../lib/experiments/figures/figures.ts";
 import { customExperiment } from "../../../lib/experiments/questions/custom_experiment.ts";
 import { type Definition, readDefinition } from "../../../lib/experiments/questions/definition.ts";
 import {
+  answerSentence,
   plottedFigures,
   plottedRows,
   tabledFigures,
 } from "../../../lib/experiments/questions/summary.ts";
-import { labelOf, placeOf } from "../../../lib/experiments/questions/varied.ts";
+import { labelOf } from "../../../lib/experiments/questions/varied.ts";
 import { legendOf, readable } from "../../../lib/experiments/report/estimates.ts";
 import {
   answerOf,
@@ -25,12 +26,32 @@ import {
 } from "../../../lib/experiments/report/result.ts";
 import { RELEASE } from "../../../lib/simulation/scenario/release.ts";
 import { rowsToCsv } from "../../../lib/tables/csv.ts";
-import { formatMs } from "../../../lib/text/format.ts";
-import { linkTo } from "../../time_machine/link.ts";
+import { DELAY_PATH, delayWords } from "../delay.ts";
+import { flattened, plainPath, type Question } from "../question.ts";
+import { changesOf, wordsOfSide } from "../settings.ts";
 import type { Checked } from "./check.ts";
+import { flatHints } from "./flat.ts";
+import { Asked, type Hint } from "./hints.ts";
+import { withoutExpectedWarnings, withRemedy } from "./warnings.ts";
 
 /** The points of a run in the page, or the result of one on the dashboard. */
 export type Measured = readonly PointResult[] | Result;
+
+export interface Kept {
+  readonly plan: Checked["plan"];
+  readonly measured: Measured;
+}
+
+/** A result with its question. Its rows and the definition's points give delays in words. */
+interface Shown {
+  readonly question: Question;
+  readonly asked: Asked;
+  readonly definition: Definition;
+  readonly result: Result;
+  readonly answer: string;
+  /** With the rows of all operations together, after those of the kinds. */
+  readonly csv: string;
+}
 
 interface Table {
   readonly title: string;
@@ -42,8 +63,12 @@ interface Table {
 export interface Drawing extends Pick<Result, "engine" | "checks"> {
   readonly notChecked: NonNullable<Result["notChecked"]>;
   readonly answer: string;
+  /** The answer of the kept result, and how its question differs. */
+  readonly ofKept: string | null;
   readonly warnings: readonly string[];
-  /** One for each kind of operation, as in the original. */
+  /** The settings that move nothing, and the warnings with their remedies. */
+  readonly hints: readonly Hint[];
+  /** One for each kind of operation, as in the original, and one for all together. */
   readonly tables: readonly Table[];
   readonly legend: string;
   readonly plots: readonly PlotView[];
@@ -62,48 +87,114 @@ const PUBLISHED_NOTE =
     Math.round(FITTED_PROCESSING_MS)
   } ms by our fit, so compare the differences between the rows.`;
 
-/** The first of `measured` is the main result, and a second one is drawn with dashes. */
+/** The first of `measured` is the main result. The kept one, or else the second, has dashes. */
 export function draw(
   plan: Checked["plan"],
   measured: readonly Measured[],
   withPublished: boolean,
+  beside: Kept | null,
 ): Drawing {
-  const file = JSON.parse(plan.definition);
-  const [definition, experiment] = [readDefinition(file), customExperiment(file)];
-  const results = measured.map((each) => resultFrom(each, experiment, plan.seed));
-  const [main, other] = results as [Result, Result?];
-  const hasPublished = isOriginal(definition);
+  const all = measured.map((each) => shownOf(plan, each));
+  const [main, other] = all as [Shown, Shown?];
+  const kept = beside && shownOf(beside.plan, beside.measured);
+  const { asked, definition, definition: { plots }, result } = main;
+  const hasPublished = isOriginal(asked.definition);
   const published = hasPublished && withPublished ? publishedRows(definition) : [];
-  const rows = results.flatMap((result) =>
-    plottedRows(definition.plots, result).map((row): Row => ({
-      ...row,
-      source: ENGINES[result.engine],
-    }))
-  );
-  const plots = definition.plots.map((spec) => ({
-    ...spec,
-    pointOf: (row: Row) => pointOf(definition, row),
-  }));
-  const overlay = other &&
-    { result: other, note: `solid: ${ENGINES[main.engine]}, dashed: ${ENGINES[other.engine]}` };
-  const hasZeros = results.some(({ series }) =>
+  const rows = [
+    ...all.flatMap((each) => tabledRows(definition, each.result, ENGINES[each.result.engine])),
+    ...kept ? tabledRows(definition, kept.result, "kept") : [],
+  ];
+  const hasZeros = all.some(({ result: { series } }) =>
     plots.some(({ from }) => series[from]?.some(({ ms }) => ms === 0))
   );
   const legend = legendOf(rows.map((row) => readable(row, plottedFigures(plots))));
+  const warnings = [...new Set(all.flatMap(({ result }) => result.warnings ?? []))];
+  const { done, total } = result.environment.points;
+  // The original's table has one run, as it was published.
+  const isJudged = done === total && !(hasPublished && definition.runs === 1);
   return {
-    engine: main.engine,
-    answer: answerOf(experiment, main),
-    warnings: [...new Set(results.flatMap(({ warnings = [] }) => warnings))],
-    checks: main.checks,
-    notChecked: definition.checks.length > 0 ? main.notChecked ?? [] : [],
-    tables: tablesOf(definition, [...rows, ...published]),
+    engine: result.engine,
+    answer: main.answer,
+    ofKept: kept && keptSentence(kept, main),
+    warnings,
+    hints: [
+      ...isJudged ? flatHints(asked, plottedRows(plots, result)) : [],
+      ...warnings.map((text) => withRemedy(text, asked)),
+    ],
+    checks: result.checks,
+    notChecked: definition.checks.length > 0 ? result.notChecked ?? [] : [],
+    tables: tablesOf(definition, kept?.definition, [...rows, ...published]),
     legend: [published.length > 0 && PUBLISHED_NOTE, legend, hasZeros && ZERO_NOTE].filter(Boolean)
       .join(" "),
-    plots: plotViews({ plots }, main, overlay, PLOT_WIDTH),
+    plots: plotsOf(main, other, kept),
     isTableFirst: plots[0]?.table === "distribution" && definition.points.length <= 3,
     hasPublished,
-    csv: rowsToCsv(main.rows),
+    csv: main.csv,
   };
+}
+
+function shownOf({ definition: text, seed }: Checked["plan"], measured: Measured): Shown {
+  const file = JSON.parse(text);
+  const [asked, experiment] = [new Asked(readDefinition(file)), customExperiment(file)];
+  const raw = withoutExpectedWarnings(resultFrom(measured, experiment, seed), asked);
+  const { varied, points } = asked.definition;
+  const column = varied.find(({ path }) => plainPath(path) === DELAY_PATH)?.column ?? "";
+  const worded = <R extends Row>(rows: readonly R[]): R[] =>
+    rows.map((row) => column in row ? { ...row, [column]: delayWords(`${row[column]}`) } : row);
+  const series = Object.entries(raw.series).map(([name, rows]) => [name, worded(rows)]);
+  const result = { ...raw, rows: worded(raw.rows), series: Object.fromEntries(series) };
+  return {
+    question: flattened({ ...file, seed }),
+    asked,
+    definition: { ...asked.definition, points: worded(points) },
+    result,
+    answer: answerOf(experiment, result),
+    csv: rowsToCsv([...raw.rows, ...raw.series.all ?? []]),
+  };
+}
+
+/** A kept result shares the plots if it has the same points, and otherwise brings its own. */
+function plotsOf(main: Shown, other: Shown | undefined, kept: Shown | null): PlotView[] {
+  const { definition, result } = main;
+  const plots = definition.plots.map((spec) => ({
+    ...spec,
+    points: definition.points,
+    pointOf: (row: Row) => pointOf(definition, row),
+  }));
+  const fits = kept !== null && other === undefined &&
+    JSON.stringify(kept.definition.points) === JSON.stringify(definition.points) &&
+    plots.every(({ from }) => from === "rows" || from in kept.result.series);
+  const dashed = fits ? kept : other;
+  const names = other
+    ? [ENGINES[result.engine], ENGINES[other.result.engine]] as const
+    : ["new", "kept"] as const;
+  const overlay = dashed &&
+    { result: dashed.result, names, note: `solid: ${names[0]}, dashed: ${names[1]}` };
+  const views = plotViews({ plots }, result, overlay, PLOT_WIDTH);
+  if (kept === null || fits) return views;
+  const own = kept.definition.plots
+    .map((spec) => ({ ...spec, name: `kept-${spec.name}`, title: `Kept: ${spec.title}` }));
+  return [...views, ...plotViews({ plots: own }, kept.result, undefined, PLOT_WIDTH)];
+}
+
+function keptSentence(kept: Shown, main: Shown): string {
+  const changes = changesOf(kept.question, main.question);
+  const [from, to] = [wordsOfSide(changes, "from"), wordsOfSide(changes, "to")];
+  return [
+    answerSentence({ ...kept.definition, plots: main.definition.plots }, kept.result),
+    kept.result.engine !== main.result.engine && `Its nodes were ${ENGINES[kept.result.engine]}.`,
+    from && `Only the kept one has “${from}”.`,
+    to && `Only the new one has “${to}”.`,
+    kept.definition.runs === 1 && "The kept one has a single run, so a difference may be chance.",
+  ].filter(Boolean).join(" ");
+}
+
+/** The plotted rows, and their totals if those say more. */
+function tabledRows({ plots }: Definition, result: Result, source: string): Row[] {
+  const rows = plottedRows(plots, result);
+  const isSplit = new Set(rows.map(({ operation }) => operation)).size > 1;
+  return [...new Set([...rows, ...isSplit ? result.series.all ?? [] : []])]
+    .map((row) => ({ ...row, source }));
 }
 
 function resultFrom(measured: Measured, experiment: Experiment, seed: string): Result {
@@ -121,8 +212,13 @@ function pointOf({ points, varied }: Definition, row: Row): number {
   return points.findIndex((point) => varied.every(({ column }) => point[column] === row[column]));
 }
 
-function tablesOf(definition: Definition, rows: readonly Row[]): Table[] {
-  const places = definition.varied.map(({ column }) => column);
+function tablesOf(
+  definition: Definition,
+  kept: Definition | undefined,
+  rows: readonly Row[],
+): Table[] {
+  const varied = [...definition.varied, ...kept?.varied ?? []];
+  const places = [...new Set(varied.map(({ column }) => column))];
   if (new Set(rows.map(({ source }) => source)).size > 1) places.push("source");
   return [...Map.groupBy(rows, ({ operation }) => `${TITLES[`${operation}`]}`)].flatMap(
     ([title, own]) => {
@@ -157,55 +253,4 @@ function isOriginal(definition: Definition): boolean {
     faults.length === 0 &&
     definition.varied.length === 1 && publishedRows(definition).length > 0 &&
     plottedFigures(definition.plots).some((name) => ORIGINAL.compared.includes(name));
-}
-
-export interface PointRuns {
-  readonly place: string;
-  readonly heads: readonly string[];
-  /** `fragment` opens the run in the time machine; null if the scenario is too large for that. */
-  readonly runs: readonly { readonly cells: readonly Cell[]; readonly fragment: string | null }[];
-}
-
-/** This link is only clicked, never pasted, so it may be as long as a browser allows. */
-const LINK_CHARACTERS_MAX = 1_000_000;
-
-/** The single runs of a simulated point, each with its first plotted figure and its slowest request. */
-export async function runsOf(
-  plan: Checked["plan"],
-  { index, rows, series = {} }: PointResult,
-): Promise<PointRuns> {
-  const { points, plots, varied, scenario } = readDefinition(JSON.parse(plan.definition));
-  const point = points[index] ?? {};
-  const [figure = "mean"] = plottedFigures(plots);
-  const slowest = rows.flatMap(({ operation }) =>
-    series.slowest?.filter((row) => row.operation === operation) ?? []
-  );
-  const runs = await Array.fromAsync(slowest, async ({ run = 1, operation = null, ...request }) => {
-    const own = (series.runs ?? rows).find((row) =>
-      (row.run ?? 1) === run && row.operation === operation
-    );
-    const link = {
-      scenario: scenario(point, Number(request.seed)),
-      faults: [],
-      operations: [],
-      mutant: null,
-      at: Number(request.endedUs),
-      traceHash: "",
-      key: `${request.key}`,
-    };
-    return {
-      cells: [
-        operation,
-        run,
-        own?.[figure] ?? null,
-        `${request.key}, ${formatMs(Number(request.tookMs))}`,
-      ],
-      fragment: await linkTo(link, LINK_CHARACTERS_MAX),
-    };
-  });
-  return {
-    place: placeOf(point, varied),
-    heads: ["kind", "run", FIGURES[figure].label, "slowest"],
-    runs,
-  };
 }

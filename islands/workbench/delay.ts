@@ -1,0 +1,118 @@
+/** The delay between nodes as a shape and a mean. The question holds it as a latency spec. */
+import type { Value } from "../../lib/experiments/questions/varied.ts";
+import type { Control } from "./control.ts";
+
+export const DELAY_PATH = "network.latency";
+/** The default spec. It has no shape here, as it delays only some messages. */
+const USUAL = "1";
+
+interface Shape {
+  /** The spec with which a message takes so long on average. */
+  readonly spec: (ms: number) => string;
+  /** The way back, from the first number of the spec that is not 0. */
+  readonly mean: (first: number) => number;
+  readonly about: (ms: number) => string;
+}
+
+const short = (number: number, digits = 8): number => Number(number.toPrecision(digits));
+
+const SHAPES: Readonly<Record<string, Shape>> = {
+  "constant": {
+    spec: (ms) => `all=${ms}`,
+    mean: (ms) => ms,
+    about: (ms) => `A round trip takes ${2 * ms} ms.`,
+  },
+  "uniform": {
+    spec: (ms) => `all=uniform(0,${2 * ms})`,
+    mean: (max) => max / 2,
+    about: (ms) => `A message takes 0 to ${2 * ms} ms.`,
+  },
+  "normal": {
+    spec: (ms) => `all=normal(${ms},${short(0.3 * ms)})`,
+    mean: (ms) => ms,
+    about: (ms) => `The standard deviation is ${short(0.3 * ms)} ms.`,
+  },
+  "exponential": {
+    spec: (ms) => `all=exp(${short(1 / ms)})`,
+    mean: (rate) => 1 / rate,
+    about: (ms) => `1% of the messages take over ${short(Math.log(100) * ms, 2)} ms.`,
+  },
+  "long tail": {
+    spec: (ms) => `all=pareto(${ms / 2},2)`,
+    mean: (min) => 2 * min,
+    about: (ms) => `Pareto: at least ${ms / 2} ms, and 1% take over ${short(5 * ms)} ms.`,
+  },
+  "original's": {
+    spec: (ms) =>
+      `W=uniform(0,${4 * ms});A=0;R=uniform(0,${4 * ms});S=0;other=uniform(0,${2 * ms})`,
+    mean: (max) => max / 4,
+    about: (ms) => `A call takes 0 to ${4 * ms} ms, and its reply no time.`,
+  },
+};
+
+interface Delay {
+  readonly shape: string;
+  readonly ms: number;
+}
+
+/** What is no positive number goes into the spec as it is, so that the file's reader judges it. */
+export function specOf(shape: Value, ms: Value): string {
+  const isPositive = typeof ms === "number" && ms > 0;
+  return isPositive && SHAPES[`${shape}`]?.spec(short(ms, 6)) || `all=${ms}`;
+}
+
+/** Null for any other spec, such as a profile or a mixture. */
+export function delayOf(spec: Value): Delay | null {
+  const first = `${spec}`.match(/[\d.]+/g)?.map(Number).find((each) => each > 0) ?? 0;
+  return Object.entries(SHAPES).map(([shape, { mean }]) => ({ shape, ms: short(mean(first), 6) }))
+    .find(({ shape, ms }) => specOf(shape, ms) === spec) ?? null;
+}
+
+/** Such as "uniform 5 ms". */
+export function delayWords(spec: Value): string {
+  const delay = delayOf(spec);
+  return delay === null ? `${spec}` : `${delay.shape} ${delay.ms} ms`;
+}
+
+export function delayNote(spec: string): string | undefined {
+  if (spec === USUAL) return "1 ms to a replica. Forwards and repair take no time.";
+  const delay = delayOf(spec);
+  return delay === null ? undefined : SHAPES[delay.shape]?.about(delay.ms);
+}
+
+function partsOf(specs: readonly Value[], name: keyof Delay): Value[] {
+  const delays = specs.map(delayOf).filter((delay) => delay !== null);
+  if (delays.length < specs.length) return [];
+  // A delay of 0 has every shape.
+  const telling = delays.filter(({ ms }) => name === "ms" || ms > 0 || delays.length === 1);
+  return [...new Set(telling.map((delay) => delay[name]))];
+}
+
+function specsOf(shapes: readonly Value[], means: readonly Value[]): string[] {
+  return [...new Set(shapes.flatMap((shape) => means.map((ms) => specOf(shape, ms))))];
+}
+
+const orElse = (values: Value[], usual: Value): Value[] => values.length > 0 ? values : [usual];
+
+export const DELAY: readonly Control[] = [
+  {
+    path: DELAY_PATH,
+    label: "Shape of delay",
+    options: Object.keys(SHAPES),
+    tries: ["constant", "exponential", "long tail"],
+    part: {
+      read: (specs) => partsOf(specs, "shape"),
+      write: (shapes, specs) => specsOf(shapes, orElse(partsOf(specs, "ms"), 1)),
+    },
+  },
+  {
+    path: DELAY_PATH,
+    label: "Mean delay, ms",
+    about: "of a message between nodes, one way",
+    tries: [5, 10, 20],
+    part: {
+      read: (specs) => partsOf(specs, "ms"),
+      write: (means, specs) => specsOf(orElse(partsOf(specs, "shape"), "constant"), means),
+    },
+  },
+];

@@ -1,0 +1,84 @@
+/** Each fault of the question as a group of controls, whether the menu has added it or a file. */
+import { ANY_NODE, DURATION_MS_MAX, type FaultKind, FAULTS } from "../../lib/faults/faults.ts";
+import type { Scenario } from "../../lib/simulation/scenario/scenario.ts";
+import type { Control } from "./control.ts";
+import { listOf, type Question } from "./question.ts";
+
+export interface FaultGroup {
+  readonly title: string;
+  /** The fields that have no control, in words. */
+  readonly rest: string;
+  readonly controls: readonly Control[];
+}
+
+const TITLES = new Map<unknown, string>([
+  ["crash", "A node is down"],
+  ["replace", "A node is lost and replaced"],
+  ["wipe", "A node loses its disk"],
+  ["delay", "Late messages"],
+  ["slow-node", "A slow node"],
+  ["partition", "A partition"],
+  ["loss", "Lost messages"],
+]);
+
+const TO_THE_END = { none: "to the load's end", empty: DURATION_MS_MAX };
+
+/** By a field's name, or by kind and name. */
+const FIELDS = new Map<string, Omit<Control, "path">>([
+  ["atMs", { label: "Begins at, ms", about: "from the start of the run, warm-up included" }],
+  ["forMs", { label: "Lasts, ms", ...TO_THE_END, tries: [1_000, 2_000, 4_000] }],
+  ["everyMs", { label: "Recurs every, ms", about: "on average" }],
+  ["crash everyMs", {
+    label: "A crash every, ms",
+    about: "on average",
+    tries: [250, 500, 1_000, 2_000],
+  }],
+  ["downMs", { label: "Down for, ms", ...TO_THE_END, tries: [500, 1_000, 2_000] }],
+  ["stepMs", { label: "A step takes, ms", tries: [0, 2, 4] }],
+  ["latency", { label: "Late by, ms", kind: "spec", tries: ["0", "50", "100"] }],
+  ["cutOff", { label: "Nodes cut off", about: "a number, or a region's name", tries: [1, 2] }],
+  ["factor", { label: "Times as slow" }],
+  ["probability", { label: "Probability, 0–1", tries: [0, 0.02, 0.05, 0.1] }],
+  ["loss probability", { label: "Messages lost, 0–1", tries: [0, 0.02, 0.05, 0.1] }],
+]);
+
+export function faultGroups(question: Question, usual?: Scenario): FaultGroup[] {
+  const members = [...usual?.nodes ?? [], ...usual?.spares ?? []];
+  const node: Omit<Control, "path"> = {
+    label: "Node",
+    options: members.map(({ id }) => id),
+    words: Object.fromEntries(members.map(({ id, zone }) => [id, zone ? `${id} in ${zone}` : id])),
+    tries: members.slice(0, 3).map(({ id }) => id),
+  };
+  const counts = new Map<string, number>();
+  const unique = (label: string): string => {
+    const count = counts.set(label, (counts.get(label) ?? 0) + 1).get(label);
+    return count === 1 ? label : `${label} (${count})`;
+  };
+  return listOf(question.faults).map(({ kind, ...fields }, i) => {
+    const controls: Control[] = [];
+    const rest: string[] = [];
+    for (const [name, value] of Object.entries(fields)) {
+      const isList = Array.isArray(value);
+      const isNode = ["node", "from"].includes(name) && node.options?.includes(`${value}`);
+      const known = isNode ? node : FIELDS.get(`${kind} ${name}`) ?? FIELDS.get(name);
+      if (known === undefined && typeof value !== "number" && value !== null) {
+        const words = [value].flat().join(name === "groups" ? " | " : ",");
+        rest.push(value === ANY_NODE ? "of a random node" : `${name} ${words}`);
+        continue;
+      }
+      const path = `faults[${i}].${name}${isNode && isList ? "[0]" : ""}`;
+      const label = isNode && isList ? "Sent by" : known?.label ?? name;
+      // An emptied field stays as null, so that its control stays too.
+      controls.push({ empty: null, ...known, path, label: unique(label) });
+    }
+    const title = unique(titleOf(kind, fields));
+    return { title, rest: rest.join("; ").replaceAll(",", ", "), controls };
+  });
+}
+
+function titleOf(kind: unknown, fields: Question): string {
+  if (kind === "crash" && "everyMs" in fields) return "Random crashes";
+  const about = FAULTS[kind as FaultKind]?.about ?? `${kind}`;
+  return TITLES.get(kind) ?? about.charAt(0).toUpperCase() + about.slice(1);
+}

@@ -1,0 +1,44 @@
+/** What is in force besides the controls at the side, so that nothing acts from within the drawer. */
+import { shownValues } from "./control.ts";
+import type { Editor } from "./editor.ts";
+import { withoutNamedFile, withoutRegions } from "./named_files.ts";
+import { hasOriginalSetup, ORIGINAL_PATHS, ORIGINAL_WORDS, withoutOriginal } from "./opening.ts";
+import { withFittingPlots } from "./plot_choice.ts";
+import { objectOf, type Question, valuesAt, withoutField } from "./question.ts";
+import { settingsOf, wordsOfSetting } from "./settings.ts";
+
+interface Item {
+  readonly name: string;
+  readonly about?: string;
+  readonly remove: (question: Question) => Question;
+}
+
+export function alsoInForce({ flat: { value: question }, sideControls, bench }: Editor): Item[] {
+  const files = Object.entries(objectOf(question.files)).map(([name, file]): Item => ({
+    name,
+    about: `${objectOf(file).about}`,
+    remove: (each) => withoutNamedFile(each, name),
+  }));
+  const isOriginal = hasOriginalSetup(question);
+  const told = [
+    ...sideControls.filter((each) => shownValues(question, each).length > 0).map(({ path }) =>
+      path
+    ),
+    ...bench.checked.value?.defaults ?? [],
+    ...isOriginal ? ORIGINAL_PATHS : [],
+  ];
+  const others = settingsOf(question)
+    .filter(({ path }) => !told.includes(path) && !path.startsWith("faults["))
+    .filter(({ path }) => !files.some(({ name }) => valuesAt(question, path).includes(name)))
+    .map((setting): Item => ({
+      name: wordsOfSetting(setting),
+      remove: (each) => withoutSetting(each, setting.path),
+    }));
+  const original = isOriginal ? [{ name: ORIGINAL_WORDS, remove: withoutOriginal }] : [];
+  return [...original, ...others, ...files];
+}
+
+function withoutSetting(question: Question, path: string): Question {
+  const rest = withoutField(path === "network.zones" ? withoutRegions(question) : question, path);
+  return withFittingPlots(rest, question);
+}

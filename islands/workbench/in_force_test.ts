@@ -1,0 +1,58 @@
+import assert from "node:assert/strict";
+import original from "../../lib/experiments/data/original.json" with { type: "json" };
+import { parseScenario } from "../../lib/simulation/scenario/scenario.ts";
+import { alsoInForce } from "./in_force.ts";
+import { opened } from "./testing/opened.ts";
+
+const OPENING = { ...original, runs: 1, workload: { ...original.workload, operations: 40 } };
+const MATRIX = "round trip ms,eu,us,asia\neu,2,70,200\nus,70,2,150\nasia,200,150,2\n";
+const namesIn = (editor) => alsoInForce(editor).map(({ name }) => name);
+
+Deno.test("clients in a region ask its node, and the original's settings stay behind", async () => {
+  const { bench, editor, set, drop, drawn } = await opened(OPENING);
+  await set("or as N/R/W", "3/2/2");
+  assert.match(namesIn(editor)[0], /original's instant disks/);
+  await drop("regions.csv", MATRIX);
+  assert.match(editor.note.value, /replaced the delay between regions. Removed .* original's/);
+  const { disk, workload } = bench.checked.value.usual;
+  assert.deepEqual([disk, workload.routing], [parseScenario({}).disk, "any"]);
+  await set("Nodes", 3);
+  await set("Clients ask", "balancer");
+  await set("Clients are in", "eu");
+  assert.match((await drawn()).answer, /for gets 72(\.\d)? ms/);
+  await set("Clients ask", "any");
+  assert.match(bench.checked.value.hints[0].text, /ask nodes of all regions/);
+  assert.ok(!bench.checked.value.defaults.includes("workload.routing"));
+});
+
+Deno.test("what differs from its default is listed, until only defaults are left", async () => {
+  const usual = parseScenario({ workload: { operations: 20 } });
+  const { bench, editor } = await opened({
+    question: "q",
+    cluster: { config: { ...usual.config, readRepair: false }, network: { latency: "all=YMMR" } },
+    workload: { ...usual.workload, readBack: 0.5, acts: { get: 3, put: 1 } },
+  });
+  assert.deepEqual(namesIn(editor), [
+    "Mix: 75% gets, 25% blind puts",
+    "Share of puts that are read back at once: 0.5",
+    "Read repair: no",
+    "Delay: all=YMMR",
+  ]);
+  for (const { remove } of alsoInForce(editor)) await editor.edit(remove);
+  assert.deepEqual([namesIn(editor), bench.checked.value.usual], [[], usual]);
+  assert.equal(bench.checked.value.runCount, 5);
+});
+
+Deno.test("a file says what it replaced, and one that is refused changes nothing", async () => {
+  const { editor, drop } = await opened(OPENING);
+  await drop("w", "recordcount=7\noperationcount=30\n");
+  assert.match(editor.note.value, /^w replaced Requests: 40; Requests a second: 100; Keys: 100/);
+  const question = editor.question.value;
+  for (const text of ['{ "question": "q", "nodes": -1 }', '{ "dependencies": {} }']) {
+    await drop("q.json", text);
+    assert.match(editor.unread.value.error, /q\.json/);
+    assert.equal(editor.question.value, question);
+  }
+  await drop("q.json", '{ "question": "q", "network": { "zones": "m.csv" } }');
+  assert.match(editor.note.value, /Drop m.csv too/);
+});

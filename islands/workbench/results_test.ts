@@ -1,0 +1,82 @@
+import assert from "node:assert/strict";
+import { chanceOfDifference, overRuns } from "../../lib/stats/intervals.ts";
+import { inPlainWords } from "./settings.ts";
+import { opened } from "./testing/opened.ts";
+
+const BASE = {
+  question: "q",
+  runs: 5,
+  network: { latency: "all=exp(1)" },
+  workload: { operations: 100, rate: 50, acts: { get: 3, "put-with-context": 1 } },
+  plots: [{ y: "mean" }],
+};
+
+Deno.test("a flat setting is told, and moves the figure once the offer is taken", async () => {
+  const cases = [
+    [{ "workload.valueBytes": [10, 5_000] }, "mean", /“Bytes of a value” moves no.*bandwidth/],
+    [{ "workload.rate": [50, 2_000] }, "mean", /“Requests a second” moves no.*infinitely fast/],
+    [{ "config.r": [1, 3] }, "served", /“R” moves no.*no fault/],
+  ];
+  for (const [vary, y, expected] of cases) {
+    const workload = { ...BASE.workload, rate: 5 };
+    const { editor, drawn } = await opened({ ...BASE, workload, vary, plots: [{ y }] });
+    const [{ text, remedy }] = (await drawn()).hints;
+    assert.match(inPlainWords(text, editor.flat.value), expected);
+    await editor.apply(remedy);
+    assert.doesNotMatch(JSON.stringify((await drawn()).hints), /moves no/);
+  }
+  const { drawn } = await opened({ ...BASE, runs: 1, vary: cases[0][0] });
+  assert.match((await drawn()).hints[0].text, /one run and no interval/);
+});
+
+Deno.test("the chance of a difference is that of Student's table", () => {
+  // The standard error of the difference is 1, with 8 degrees of freedom.
+  const around = (mean) => overRuns(mean, [-2, -1, 0, 1, 2].map((each) => mean + each));
+  const chances = [2.306, 3.355].map((t) => chanceOfDifference(around(0), around(t), 5));
+  assert.deepEqual(chances.map((each) => each.toFixed(3)), ["0.050", "0.010"]);
+});
+
+Deno.test("the total is in sentence, tables and CSV, and is what the steps come to", async () => {
+  const { bench, drawn } = await opened({
+    ...BASE,
+    runs: 1,
+    capacity: { stepsPerSecond: 2_000, queueMax: 1_000 },
+    workload: { ...BASE.workload, rate: undefined, clients: 60, keys: 5_000, operations: 3_000 },
+    plots: [{ y: "throughput" }],
+  });
+  const { answer, tables, csv } = await drawn();
+  const [gets, puts, all] = tables.map(({ rows }) => parseFloat(rows[0].cells[0]));
+  assert.ok(Math.abs(gets + puts - all) < 1);
+  assert.match(answer, /^Throughput: in all/);
+  assert.match(csv, new RegExp(`^all,.*,${all},`, "m"));
+  assert.match(bench.checked.value.notes["capacity.stepsPerSecond"], /210 .* a node, 1,000 in all/);
+  assert.ok(all > 900 && all < 1_100, `${all}`);
+});
+
+Deno.test("a kept result is drawn beside the next, which says what differs", async () => {
+  const { bench, editor, set, drawn } = await opened({ ...BASE, runs: 2 });
+  const { answer } = await drawn();
+  bench.keep();
+  await editor.addFault("A slow node");
+  const slow = await drawn();
+  assert.ok(slow.ofKept.startsWith(`${answer} Only the new one has “A slow node: node n1`));
+  assert.match(slow.plots[0].svg, /dashed: kept/);
+  assert.deepEqual(slow.hints, []);
+  await set("Nodes", 4, 6);
+  const titles = (await drawn()).plots.map(({ title }) => title);
+  assert.deepEqual(titles, ["Mean latency", "Kept: Mean latency"]);
+});
+
+Deno.test("a recovery that is not timed, or not of all keys, has an offer that works", async () => {
+  const workload = { ...BASE.workload, keys: 300, clients: 1, rate: 200 };
+  const cases = { "A node is down": /nothing went on/, "A node is lost and replaced": /only some/ };
+  for (const [fault, words] of Object.entries(cases)) {
+    const plots = [{ y: "recoverMs" }];
+    const { editor, drawn } = await opened({ ...BASE, runs: 1, workload, plots });
+    await editor.addFault(fault);
+    await editor.apply((await drawn()).hints.find(({ text }) => words.test(text)).remedy);
+    const { answer, hints } = await drawn();
+    assert.match(answer, /^Time to recover: [\d,]+ ms/);
+    assert.deepEqual(hints, []);
+  }
+});

@@ -1,0 +1,145 @@
+/** Every setting that a question gives, in words, and how two questions differ. */
+import { FIGURES, isFigure } from "../../lib/experiments/figures/figures.ts";
+import type { Value } from "../../lib/experiments/questions/varied.ts";
+import { formatCount, shorten } from "../../lib/text/format.ts";
+import { type Control, wordOf } from "./control.ts";
+import { ACTS, FIXED_CONTROLS } from "./controls.ts";
+import { DELAY_PATH, delayWords } from "./delay.ts";
+import { faultGroups } from "./fault_controls.ts";
+import { listOf, objectOf, type Question, valueAt, valuesAt, variedOf } from "./question.ts";
+
+export interface Setting {
+  readonly path: string;
+  readonly label: string;
+  readonly value: string;
+}
+
+const WORDS_LENGTH_MAX = 120;
+/** Fields that change no row, or that are told in their own way. */
+const NO_SETTINGS =
+  "checks engine faults files format name plots question reading release title vary version"
+    .split(" ");
+const SECTIONS = ["config", "network", "disk", "capacity", "knobs", "workload"];
+
+/** For fields without a control, or whose control's label needs its neighbours. */
+const LABELS = new Map(Object.entries({
+  "quorums": "N/R/W",
+  "config.n": "N",
+  "config.r": "R",
+  "config.w": "W",
+  "spares": "Spare nodes",
+  "order": "Order of events",
+  "network.latency": "Delay",
+  "network.zones": "Regions",
+  "workload.acts": "Mix",
+  "workload.ycsb": "YCSB file",
+  "workload.trace": "Trace",
+  "workload.zone": "Clients are in",
+  "workload.openLoop": "Clients do not wait for answers",
+  "workload.readBack": "Share of puts that are read back at once",
+  "workload.inserts": "Share of puts with a new key",
+  "workload.hotKeys": "Hot keys",
+  "workload.hotShare": "Share of requests for hot keys",
+  "workload.graceMs": "Clients wait beyond the timeout, ms",
+  "workload.curve": "Load curve",
+  "workload.curveMs": "Length of the load curve, ms",
+  "workload.options": "Options of requests",
+  "workload.coreWorkload": "Keys are drawn as in YCSB",
+  "workload.insertRoom": "Keys kept free for each insert",
+  "workload.kind": "Kind of load",
+}));
+
+/** The question must be `flattened`. */
+export function settingsOf(question: Question): Setting[] {
+  const given = Object.keys(question).filter((name) => !NO_SETTINGS.includes(name))
+    .flatMap((name) =>
+      SECTIONS.includes(name)
+        ? Object.keys(objectOf(question[name])).map((inner) => `${name}.${inner}`)
+        : name
+    );
+  const varied = variedOf(question).map(([path]) => path);
+  const fields = [...new Set([...given, ...varied])].filter((path) => !path.startsWith("faults"))
+    .map((path) => settingAt(question, path, FIXED_CONTROLS.find((each) => each.path === path)));
+  const faults = faultGroups(question).map(({ title, rest, controls }, i): Setting => {
+    const parts = controls.map((control) => settingAt(question, control.path, control))
+      .map(({ label, value }) => `${label.toLowerCase()} ${value}`);
+    return {
+      path: `faults[${i}]`,
+      label: title,
+      value: [rest, ...parts].filter(Boolean).join(", "),
+    };
+  });
+  return [...fields, ...faults].filter(({ value }) => value !== "");
+}
+
+/** A path in backquotes, or a word that can only be a path. */
+const PATH =
+  /`([^`]+)`|(?:cluster\.)?(faults\[\d+\](?:\.\w+)?|\b[a-z]+(?:\.[a-z]|[A-Z])\w*)(?: \([a-z-]+\))?/g;
+
+/** A hint or a warning with the labels of the page in place of the paths of the file. */
+export function inPlainWords(text: string, question: Question): string {
+  const ofFaults = faultGroups(question)
+    .flatMap(({ title, controls }, i) => [{ path: `faults[${i}]`, label: title }, ...controls]);
+  const named = [...ofFaults, ...FIXED_CONTROLS];
+  return text.replaceAll(PATH, (whole, quoted?: string, bare?: string) => {
+    const path = `${quoted ?? bare}`;
+    const label = isFigure(path) ? FIGURES[path].title : LABELS.get(path) ??
+      named.find((each) => `.${each.path}`.endsWith(`.${path}`))?.label ?? quoted;
+    return label === undefined ? whole : `“${label.replace(", ms", "")}”`;
+  });
+}
+
+function settingAt(question: Question, path: string, control: Control | undefined): Setting {
+  const [label = path, unit = ""] = (LABELS.get(path) ?? control?.label ?? path)
+    .split(/,( ms| bytes)\b.*/);
+  const wordsOf = (value: Value): string => {
+    if (path === DELAY_PATH) return delayWords(value);
+    if (value === control?.empty) return `${control.none}`;
+    return (Number.isInteger(value) ? formatCount(Number(value)) : wordOf(value, control)) + unit;
+  };
+  const values = valuesAt(question, path).map(wordsOf);
+  return { path, label, value: values.join(", ") || wordsOfObject(question, path) };
+}
+
+function wordsOfObject(question: Question, path: string): string {
+  const value = valueAt(question, path);
+  if (path === "workload.acts") {
+    const weights = Object.entries(objectOf(value)).filter(([, weight]) => Number(weight) > 0);
+    const total = weights.reduce((sum, [, weight]) => sum + Number(weight), 0);
+    const isVaried = variedOf(question).some(([each]) => each.startsWith(path));
+    return weights.map(([act, weight]) => {
+      const share = `${Number((100 * Number(weight) / total).toPrecision(3))}%`;
+      const parts = `${valuesAt(question, `${path}.${act}`).join(" or ")} parts`;
+      return `${isVaried ? parts : share} ${`${ACTS[act] ?? act}`.toLowerCase()}`;
+    }).join(", ");
+  }
+  if (path === "nodes" || path === "spares") {
+    return listOf(value).map(({ id, zone, weight = 1 }) =>
+      `${id}${zone ? ` in ${zone}` : ""}${weight === 1 ? "" : ` of weight ${weight}`}`
+    ).join(", ");
+  }
+  return JSON.stringify(value ?? "").replaceAll('"', "").replaceAll(/[,:]/g, "$& ");
+}
+
+export function wordsOfSetting({ label, value }: Setting): string {
+  return value === "yes" ? label : `${label}: ${shorten(value, WORDS_LENGTH_MAX)}`;
+}
+
+interface Change {
+  readonly path: string;
+  readonly from: Setting | undefined;
+  readonly to: Setting | undefined;
+}
+
+export function changesOf(earlier: Question, later: Question): Change[] {
+  const [olds, news] = [earlier, later]
+    .map((question) => new Map(settingsOf(question).map((each) => [each.path, each])));
+  return [...new Set([...olds?.keys() ?? [], ...news?.keys() ?? []])]
+    .map((path) => ({ path, from: olds?.get(path), to: news?.get(path) }))
+    .filter(({ from, to }) => from?.value !== to?.value || from?.label !== to?.label);
+}
+
+/** One side of the changes, as a list for a sentence. */
+export function wordsOfSide(changes: readonly Change[], side: "from" | "to"): string {
+  return changes.flatMap((change) => change[side] ?? []).map(wordsOfSetting).join("; ");
+}

@@ -1,0 +1,160 @@
+/** Why a question may not show what it seems to ask, as far as that is known before its run. */
+import type { Figure } from "../../../lib/experiments/figures/figures.ts";
+import type { Definition } from "../../../lib/experiments/questions/definition.ts";
+import { plottedFigures } from "../../../lib/experiments/questions/summary.ts";
+import type { Value } from "../../../lib/experiments/questions/varied.ts";
+import { isStopped } from "../../../lib/faults/faults.ts";
+import type { Scenario } from "../../../lib/simulation/scenario/scenario.ts";
+import { formatCount, plural } from "../../../lib/text/format.ts";
+import type { FaultName } from "../fault_menu.ts";
+
+export interface Remedy {
+  readonly label: string;
+  /** The new values of fields, by their paths. */
+  readonly set?: Readonly<Record<string, readonly Value[]>>;
+  readonly fault?: FaultName;
+}
+
+export interface Hint {
+  readonly text: string;
+  readonly remedy?: Remedy | undefined;
+}
+
+/** A question with the scenarios of all its points. */
+export class Asked {
+  readonly scenarios: readonly Scenario[];
+
+  constructor(readonly definition: Definition) {
+    this.scenarios = definition.points.map((point) => definition.scenario(point, 1));
+  }
+
+  get first(): Scenario {
+    return this.scenarios[0] as Scenario;
+  }
+
+  varies(...paths: readonly string[]): boolean {
+    return this.definition.varied.some(({ steps }) => paths.includes(steps.join(".")));
+  }
+
+  plots(...figures: readonly Figure[]): boolean {
+    return plottedFigures(this.definition.plots).some((figure) => figures.includes(figure));
+  }
+}
+
+export const OF_LOAD: readonly Figure[] = ["mean", "sd", "p50", "p99", "p999", "throughput"];
+export const OF_REPAIR: readonly Figure[] = ["recoverMs", "convergeMs"];
+/** On a link for so many values a second, their size shows, and the usual loads still fit. */
+export const VALUES_PER_SECOND = 100;
+/** A narrower link would be filled by the messages' envelopes. */
+const BYTES_PER_SECOND_MIN = 100_000;
+
+export function hintsOf(asked: Asked): Hint[] {
+  const movesData = asked.varies("workload.valueBytes") && asked.plots(...OF_LOAD, ...OF_REPAIR) ||
+    asked.plots("recoverMs") && asked.first.faults.some(({ kind }) => kind === "replace");
+  return [
+    quorumHint(asked),
+    regionHint(asked),
+    deadNodeHint(asked),
+    contextHint(asked),
+    loadHint(asked),
+    movesData && asked.first.network.bytesPerSecond === undefined ? bandwidthHint(asked) : null,
+  ].filter((hint) => hint !== null);
+}
+
+function quorumHint(asked: Asked): Hint | null {
+  const { scenarios } = asked;
+  const small = scenarios.find(({ nodes, config }) => nodes.length < config.n);
+  if (small !== undefined) {
+    const nodes = plural(small.nodes.length, "node");
+    return {
+      text:
+        `${nodes} cannot hold N=${small.config.n} copies, and a request that waits for more fails.`,
+    };
+  }
+  const comparesStrict = asked.plots("stale") && asked.varies("config.sloppy");
+  if (!comparesStrict || scenarios.some(({ config: { n, r, w } }) => r + w > n)) return null;
+  return {
+    text: "With R + W ≤ N, strict quorums read stale values too.",
+    remedy: { label: "Use 3/2/2", set: { quorums: ["3/2/2"] } },
+  };
+}
+
+function regionHint(asked: Asked): Hint | null {
+  const { workload } = asked.first;
+  if (workload.kind !== "mix" || workload.zone === undefined) return null;
+  if (workload.routing === "nearest" || asked.varies("workload.routing")) return null;
+  return {
+    text: "The clients are in one region, but ask nodes of all regions.",
+    remedy: { label: "Let them ask the nearest", set: { "workload.routing": [] } },
+  };
+}
+
+function deadNodeHint(asked: Asked): Hint | null {
+  const { workload, faults } = asked.first;
+  if (workload.kind !== "mix" || workload.routing === "balancer" || workload.failover) return null;
+  const stops = faults.some((each) => "node" in each && isStopped([each], each.node, each.atMs));
+  if (!stops || !asked.plots("served", "throughput")) return null;
+  if (asked.varies("workload.routing", "workload.failover")) return null;
+  return {
+    text: "Clients also ask nodes that are down, and those requests fail with any N, R and W.",
+    remedy: { label: "Let them try another node", set: { "workload.failover": [true] } },
+  };
+}
+
+function contextHint(asked: Asked): Hint | null {
+  const path = "workload.sharedContexts";
+  if (!asked.plots("siblings") || !asked.first.workload.sharedContexts || asked.varies(path)) {
+    return null;
+  }
+  return {
+    text: "The clients share what they have read, so they seldom write siblings.",
+    remedy: { label: "Let each know only its own reads", set: { [path]: [false] } },
+  };
+}
+
+function loadHint(asked: Asked): Hint | null {
+  if (!asked.plots(...OF_LOAD)) return null;
+  const hasFixedRate = "rate" in asked.first.workload && !asked.varies("workload.rate");
+  const unpaced = { label: "Let each client ask without a pause", set: { "workload.rate": [] } };
+  if (hasFixedRate && asked.varies("workload.clients")) {
+    const text = "The clients share a fixed rate, so more of them make no more load.";
+    return { text, remedy: unpaced };
+  }
+  if (hasFixedRate && asked.plots("throughput") && asked.first.faults.length === 0) {
+    const text = "The clients send at a fixed rate, so the throughput cannot rise above that.";
+    return { text, remedy: unpaced };
+  }
+  const variesLoad = asked.varies("workload.rate", "workload.clients", "workload.skew") ||
+    asked.varies("nodes") && asked.plots("throughput");
+  return variesLoad ? capacityHint(asked) : null;
+}
+
+/** Null if the nodes' speed has a limit. */
+export function capacityHint({ definition, first: { capacity, faults } }: Asked): Hint | null {
+  const isLimited = capacity !== undefined || faults.some(({ kind }) => kind === "slow-node");
+  if (definition.engine === "live" || isLimited) return null;
+  return {
+    text: "These simulated nodes are infinitely fast, so no load can slow them.",
+    remedy: {
+      label: "Limit them to 2,000 steps a second",
+      set: { "capacity.stepsPerSecond": [2_000] },
+    },
+  };
+}
+
+/** Null if a link is narrow for the largest value. */
+export function bandwidthHint({ scenarios }: Asked): Hint | null {
+  const largest = Math.max(...scenarios.map(({ workload }) => workload.valueBytes));
+  const narrow = Math.max(BYTES_PER_SECOND_MIN, VALUES_PER_SECOND * largest);
+  const present = Math.min(...scenarios.map(({ network }) => network.bytesPerSecond ?? Infinity));
+  if (present <= narrow) return null;
+  return {
+    text: present === Infinity
+      ? "The links have no limit of bandwidth, so a large message is as quick as a small one."
+      : "The links are wide for values of this size.",
+    remedy: {
+      label: `Limit them to ${formatCount(narrow)} bytes a second`,
+      set: { "network.bytesPerSecond": [narrow] },
+    },
+  };
+}

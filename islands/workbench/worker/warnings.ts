@@ -1,0 +1,52 @@
+/** A run's warnings as the workbench shows them: with a button where a control is the remedy. */
+import { CUT_SHORT, DURING_PRELOAD } from "../../../lib/experiments/figures/fault_warnings.ts";
+import { FIGURE_NAMES, FIGURES } from "../../../lib/experiments/figures/figures.ts";
+import { NOT_TIMED } from "../../../lib/experiments/figures/timing.ts";
+import type { Result } from "../../../lib/experiments/report/result.ts";
+import { endOf, type Fault } from "../../../lib/faults/faults.ts";
+import { valueAt } from "../question.ts";
+import type { Asked, Hint, Remedy } from "./hints.ts";
+
+const HOUR_MS = 3_600_000;
+const LATER_MS = 60_000;
+
+/**
+ * A fault for the whole load is meant to end with it. That matters only for the figures of the cluster,
+ * which go on into the repair.
+ */
+export function withoutExpectedWarnings(result: Result, asked: Asked): Result {
+  if (asked.plots(...FIGURE_NAMES.filter((name) => FIGURES[name].isOfCluster))) return result;
+  const expected = asked.first.faults.flatMap(({ kind }, i) => {
+    const isWhole = asked.scenarios
+      .every(({ faults, durationMs }) =>
+        endOf(faults[i] as Fault) >= Math.max(durationMs, HOUR_MS)
+      );
+    return isWhole ? `faults[${i}] (${kind}) ${CUT_SHORT}` : [];
+  });
+  const isExpected = (text: string): boolean => expected.some((words) => text.includes(words));
+  return { ...result, warnings: result.warnings?.filter((text) => !isExpected(text)) ?? [] };
+}
+
+export function withRemedy(text: string, asked: Asked): Hint {
+  const remedies: readonly [words: string | undefined, remedy: Remedy][] = [
+    [NOT_TIMED.noFault.why, { label: "Replace a node", fault: "A node is lost and replaced" }],
+    [NOT_TIMED.unrepaired.why, {
+      label: "Turn anti-entropy on",
+      set: { "config.antiEntropyIntervalMs": [1_000] },
+    }],
+    [NOT_TIMED.undelivered.why, { label: "Turn it on", set: { "config.hintedHandoff": [true] } }],
+    [DURING_PRELOAD, later(asked)],
+  ];
+  return { text, remedy: remedies.find(([words]) => words && text.includes(words))?.[1] };
+}
+
+function later({ scenarios, first }: Asked): Remedy {
+  const paths = ["workload.startMs", ...first.faults.map((_, i) => `faults[${i}].atMs`)];
+  const moved = (path: string): number[] => [
+    ...new Set(scenarios.map((each) => Number(valueAt(each, path) ?? 0) + LATER_MS)),
+  ];
+  return {
+    label: "Begin load and faults a minute later",
+    set: Object.fromEntries(paths.map((path) => [path, moved(path)])),
+  };
+}
