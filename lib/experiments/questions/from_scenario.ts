@@ -23,7 +23,7 @@ export function questionOfScenario(file: object, note = ""): Input {
     "Each run has its own seed, so none replays the scenario.",
     faults.length > 0 && "Tables count the whole run, before and after a fault together.",
     workload && "readBack" in workload && workload.readBack &&
-    "Stale gets are a share of all gets, while choose counts only those right after a put.",
+    "Unlike in choose, requests in progress on a lost node count as failed, and stale gets are a share of all gets, not only of those right after a put.",
   ];
   return {
     question: `${name || "This scenario"}: how many requests are served, and how fast?`,
