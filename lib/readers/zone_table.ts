@@ -54,13 +54,15 @@ export function refuseUnknown(): never {
 /** True if rows pair regions with each other, even if one of the rows is malformed. */
 export function hasZoneTable(text: string): boolean {
   const first = firstPart(text);
-  let lines: string[] | undefined;
+  let lines: string[] = [];
   try {
     lines = plainText(first ?? text).normalize().split("\n");
     return zoneTable(lines, undefined, first !== null).pairs.length > 0;
   } catch (error) {
     if (!(error instanceof NoMatrixError || error instanceof LineError)) throw error;
-    return error instanceof LineError && lines !== undefined;
+    // Prose has malformed rows too, but few of its lines end in a number.
+    const rows = lines.filter((line) => /\d ?(ms)?[\s"|,;-]{0,20}$/.test(line));
+    return error instanceof LineError && 3 * rows.length > lines.filter(Boolean).length;
   }
 }
 
