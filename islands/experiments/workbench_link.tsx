@@ -1,7 +1,7 @@
 /** The way from another page's answer to the workbench, or the reason why there is none. */
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import type { StatedQuestion } from "../../lib/experiments/experiment.ts";
+import { STATED_TITLE, type StatedQuestion } from "../../lib/experiments/experiment.ts";
 import { linkQuestion } from "../time_machine/link.ts";
 
 export function WorkbenchLink(
@@ -13,7 +13,8 @@ export function WorkbenchLink(
   useEffect(() => {
     if (!stated || "whyNot" in stated) return;
     let isCurrent = true;
-    linkQuestion(stated.question).then((fragment) => isCurrent && setPacked({ text, fragment }));
+    linkQuestion({ ...stated.question, title: STATED_TITLE })
+      .then((fragment) => isCurrent && setPacked({ text, fragment }));
     return () => void (isCurrent = false);
   }, [text]);
   if (!stated) return null;

@@ -8,7 +8,7 @@ import { ask } from "../../tests/support/own_results.ts";
 import { readLink } from "../time_machine/link.ts";
 import { withoutNamedFile } from "./named_files.ts";
 import { withFigures } from "./plot_choice.ts";
-import { opened, SMALL } from "./testing/opened.ts";
+import { opened, SMALL } from "../../tests/support/workbench.ts";
 
 Deno.test("the published figures stand beside the original's setup, and beside no other", async () => {
   assert.equal(original.network.latency, ONE_LEG);

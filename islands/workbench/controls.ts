@@ -8,7 +8,7 @@ import { DELAY, DELAY_PATH } from "./delay.ts";
 import { type FaultGroup, faultGroups } from "./fault_controls.ts";
 import { type Question, valuesAt, variedOf } from "./question.ts";
 
-export interface Controls {
+interface Controls {
   readonly plain: Groups;
   readonly faults: readonly FaultGroup[];
   readonly drawer: Groups;

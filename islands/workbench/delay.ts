@@ -62,7 +62,7 @@ export function specOf(shape: Value, ms: Value): string {
 }
 
 /** Null for any other spec, such as a profile or a mixture. */
-export function delayOf(spec: Value): Delay | null {
+function delayOf(spec: Value): Delay | null {
   const first = `${spec}`.match(/[\d.]+/g)?.map(Number).find((each) => each > 0) ?? 0;
   return Object.entries(SHAPES).map(([shape, { mean }]) => ({ shape, ms: short(mean(first), 6) }))
     .find(({ shape, ms }) => specOf(shape, ms) === spec) ?? null;

@@ -2,6 +2,7 @@
 import { batch, computed, signal } from "@preact/signals";
 import type { RunView } from "../../contract/run_api.ts";
 import { Fields, ScenarioError } from "../../lib/config/fields.ts";
+import { STATED_TITLE } from "../../lib/experiments/experiment.ts";
 import type { Value } from "../../lib/experiments/questions/varied.ts";
 import { parseJsonText } from "../../lib/simulation/scenario/json_text.ts";
 import { listed } from "../../lib/text/format.ts";
@@ -238,7 +239,7 @@ export class Editor {
 
   /**
    * An edit by a control or a file, with all that follows from it: the original's settings end, there
-   * are enough runs for an interval, and the heading fits, unless a person has written it.
+   * are enough runs for an interval, and the heading fits.
    */
   private changed(base: Question, change: (question: Question) => Question): Edited | null {
     try {
@@ -249,19 +250,22 @@ export class Editor {
       if (endsOriginal) next = change(withoutOriginal(base));
       const isAnother = changesOf(base, next).length > 0 || wasOriginal && axisOf(next) !== null;
       if (isAnother && base.runs === undefined) next = { ...next, runs: next.runs ?? RUNS };
-      const isOurs = next.question === base.question &&
-        [headingOf(base), ...this.starts.map((each) => each.question.question)].includes(
-          base.question,
-        );
-      return {
-        question: isOurs ? { ...next, question: headingOf(next) } : next,
-        note: endsOriginal ? ORIGINAL_ENDED : null,
-      };
+      return { question: this.reworded(next, base), note: endsOriginal ? ORIGINAL_ENDED : null };
     } catch (error) {
       if (!(error instanceof ScenarioError)) throw error;
       // The JSON has no place for the field, which is the mistake that is shown already.
       return null;
     }
+  }
+
+  /** The heading follows an edit, unless a person has written it. */
+  private reworded(next: Question, base: Question): Question {
+    const isStated = base.title === STATED_TITLE;
+    const isOutdated = isStated && changesOf(base, next).some(({ path }) => path !== "runs");
+    if (next.question !== base.question) return isStated ? without(next, "title", "reading") : next;
+    if (isOutdated) return { ...without(next, "title", "reading"), question: headingOf(next) };
+    const ours = [headingOf(base), ...this.starts.map((each) => each.question.question)];
+    return ours.includes(base.question) ? { ...next, question: headingOf(next) } : next;
   }
 
   private put(question: Question, draft: Draft | null): void {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import original from "../../lib/experiments/data/original.json" with { type: "json" };
 import { parseScenario } from "../../lib/simulation/scenario/scenario.ts";
 import { alsoInForce } from "./in_force.ts";
-import { opened } from "./testing/opened.ts";
+import { opened } from "../../tests/support/workbench.ts";
 
 const OPENING = { ...original, runs: 1, workload: { ...original.workload, operations: 40 } };
 const MATRIX = "round trip ms,eu,us,asia\neu,2,70,200\nus,70,2,150\nasia,200,150,2\n";
@@ -55,4 +55,12 @@ Deno.test("a file says what it replaced, and one that is refused changes nothing
   }
   await drop("q.json", '{ "question": "q", "network": { "zones": "m.csv" } }');
   assert.match(editor.note.value, /Drop m.csv too/);
+});
+
+Deno.test("the words of a dropped scenario end with the settings that they tell of", async () => {
+  const { editor, drop, set } = await opened(OPENING);
+  await drop("s.json", '{ "name": "3 nodes", "nodes": 3, "workload": { "operations": 20 } }');
+  assert.match(editor.json.value, /"3 nodes: .*"reading"/s);
+  await set("Nodes", 4);
+  assert.doesNotMatch(editor.json.value, /3 nodes|reading/);
 });

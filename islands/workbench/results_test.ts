@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { chanceOfDifference, overRuns } from "../../lib/stats/intervals.ts";
 import { inPlainWords } from "./settings.ts";
-import { opened } from "./testing/opened.ts";
+import { opened } from "../../tests/support/workbench.ts";
 
 const BASE = {
   question: "q",
@@ -68,7 +68,7 @@ Deno.test("a kept result is drawn beside the next, which says what differs", asy
 });
 
 Deno.test("a recovery that is not timed, or not of all keys, has an offer that works", async () => {
-  const workload = { ...BASE.workload, keys: 300, clients: 1, rate: 200 };
+  const workload = { ...BASE.workload, keys: 2_000, rate: 200 };
   const cases = { "A node is down": /nothing went on/, "A node is lost and replaced": /only some/ };
   for (const [fault, words] of Object.entries(cases)) {
     const plots = [{ y: "recoverMs" }];

@@ -8,7 +8,7 @@ import { DELAY_PATH, delayWords } from "./delay.ts";
 import { faultGroups } from "./fault_controls.ts";
 import { listOf, objectOf, type Question, valueAt, valuesAt, variedOf } from "./question.ts";
 
-export interface Setting {
+interface Setting {
   readonly path: string;
   readonly label: string;
   readonly value: string;

@@ -128,6 +128,9 @@ export type StatedQuestion =
   | { readonly question: Record<string, unknown> }
   | { readonly whyNot: string };
 
+/** Marks a question whose heading and reading no person has written. An edit outdates them. */
+export const STATED_TITLE = "A question of the laboratory";
+
 interface Definition<P extends Parameters, Point> {
   readonly name: string;
   readonly title: string;

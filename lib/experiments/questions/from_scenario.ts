@@ -9,6 +9,7 @@ import {
 } from "../../simulation/scenario/scenario.ts";
 import { operationsPerAct } from "../../simulation/workload/demand.ts";
 import type { WorkloadPlan } from "../../simulation/workload/workload_plan.ts";
+import { STATED_TITLE } from "../experiment.ts";
 
 type Input = Record<string, unknown>;
 
@@ -27,6 +28,7 @@ export function questionOfScenario(file: object, note = ""): Input {
   ];
   return {
     question: `${name || "This scenario"}: how many requests are served, and how fast?`,
+    title: STATED_TITLE,
     reading: reading.filter(Boolean).join(" "),
     runs: STATED_RUNS,
     plots: [{ x: "time", y: "p99" }, { x: "time", y: "served" }],

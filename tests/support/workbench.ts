@@ -1,10 +1,10 @@
 /** A workbench without a browser, for tests. */
-import original from "../../../lib/experiments/data/original.json" with { type: "json" };
-import { until } from "../../../tests/support/until.ts";
-import { pointsWorker } from "../../../tests/support/worker_on_thread.ts";
-import { Bench } from "../bench.ts";
-import { Editor } from "../editor.ts";
-import { SERVICES } from "../worker/services.ts";
+import original from "../../lib/experiments/data/original.json" with { type: "json" };
+import { until } from "./until.ts";
+import { pointsWorker } from "./worker_on_thread.ts";
+import { Bench } from "../../islands/workbench/bench.ts";
+import { Editor } from "../../islands/workbench/editor.ts";
+import { SERVICES } from "../../islands/workbench/worker/services.ts";
 
 export const SMALL = {
   ...original,
