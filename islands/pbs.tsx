@@ -9,7 +9,7 @@ import { HiddenFields } from "../components/act_form.tsx";
 import { FieldRows } from "../components/declared_field.tsx";
 import { Frame } from "../components/runs/frame.tsx";
 import { PlotFigure } from "../components/runs/plot_figure.tsx";
-import { Fold, Lead } from "../components/runs/result_parts.tsx";
+import { Fold } from "../components/runs/result_parts.tsx";
 import { caveats, OWN_COORDINATOR, PATHS } from "../lib/wars/advice.ts";
 import { forAllMessages } from "../lib/random/latency.ts";
 import { formatCount, formatMs } from "../lib/text/format.ts";
@@ -156,20 +156,26 @@ function Answer({ session, answer, question, plots }: AnswerProps): JSX.Element 
   const when = target.afterMs === 0 ? "at once" : `after ${formatMs(target.afterMs)}`;
   return (
     <>
-      <Lead plot={staleness} title={`Consistent reads ${when}`}>
-        <QuorumGrid
-          answer={answer}
-          target={target}
-          addressOf={(chosen) => pbsAddress({ values: session.values.value, chosen })}
-          onChoose={(quorum) => {
-            void session.choose(quorum);
-            keepAddress(session);
-          }}
-        />
-        <p class="small">Times: p99.9 of reads (R) and writes (W), messages only.</p>
-      </Lead>
+      <div class="bench-columns">
+        {staleness}
+        <section>
+          <h2>Consistent reads {when}</h2>
+          <QuorumGrid
+            answer={answer}
+            target={target}
+            addressOf={(chosen) => pbsAddress({ values: session.values.value, chosen })}
+            onChoose={(quorum) => {
+              void session.choose(quorum);
+              keepAddress(session);
+            }}
+          />
+          <p class="small">Times: p99.9 of reads (R) and writes (W), messages only.</p>
+        </section>
+      </div>
       <p class="small">{notes.join(" ")}</p>
-      <Fold title="Latency by percentile">{latency}</Fold>
+      <Fold title="Latency by percentile">
+        <div class="bench-columns">{latency}</div>
+      </Fold>
       <Fold title="How to read it">
         <p class="prose">
           A read of R owners can miss a write that only W of them have stored so far. Larger quorums

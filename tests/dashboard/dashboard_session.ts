@@ -47,8 +47,8 @@ export async function checkFirstScreen(page: Page): Promise<void> {
   await page.setViewportSize({ width: 1366, height: 768 });
   const parts = [
     ".bench-answer",
-    ".report-lead svg[role=img]:visible",
-    ".report-lead > section .table-scroll",
+    ":is(.report-lead, .bench-columns) svg[role=img]:visible",
+    ":is(.report-lead, .bench-columns) > section .table-scroll",
   ];
   for (const part of parts) {
     const box = await page.locator(part).first().evaluate((element) => {
