@@ -4,9 +4,12 @@ import { forAllMessages } from "../../lib/random/latency.ts";
 import { hasTies } from "../../lib/wars/advice.ts";
 import { nodesFor, type PbsAnswer, type PbsQuestion } from "./pbs_model.ts";
 
+/** With a longer p99.9, the usual timeout could cut off a tail that the model has. */
+const SLOW_MS = 250;
+
 export function workbenchQuestion(
   { n, latency, legs, coordinator, target }: PbsQuestion,
-  { curves }: PbsAnswer,
+  { curves, quorums: figures }: PbsAnswer,
 ): Record<string, unknown> {
   const quorums = curves.map(({ r, w }) => `${n}/${r}/${w}`);
   const stale = curves.map(({ staleness: [first] }, i) =>
@@ -14,6 +17,7 @@ export function workbenchQuestion(
   );
   // If every node owns every key, a client that keeps its node keeps its coordinator.
   const isSticky = coordinator === "same-replica";
+  const isSlow = figures.some(({ readMs, writeMs }) => Math.max(readMs, writeMs) > SLOW_MS);
   const reading = [
     `Each put is read back at once${target.afterMs > 0 ? `, not ${target.afterMs} ms later` : ""}.`,
     `For such reads, the staleness page predicted these stale shares: ${stale.join(", ")}.`,
@@ -27,8 +31,7 @@ export function workbenchQuestion(
     question: "How stale and how fast are these R and W?",
     reading: reading.filter(Boolean).join(" "),
     nodes: isSticky ? n : nodesFor(n),
-    // The model waits for the slowest message, and has no disks.
-    config: { timeoutMs: TIMEOUT_MS_MAX },
+    ...isSlow && { config: { timeoutMs: TIMEOUT_MS_MAX } },
     disk: { load: "0", store: "0" },
     network: { latency: forAllMessages(latency) },
     workload: {
