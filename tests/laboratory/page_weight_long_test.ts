@@ -21,7 +21,8 @@ async function scriptSizes(url: string, sizes: Map<string, number>): Promise<voi
   if (sizes.has(url)) return;
   const response = await fetch(url, { headers: { "accept-encoding": "gzip" } });
   const text = await response.text();
-  assert.equal(response.headers.get("content-encoding"), "gzip", url);
+  // Deno does not compress a few bytes, which gzip would only make longer.
+  if (text.length >= 64) assert.equal(response.headers.get("content-encoding"), "gzip", url);
   assert.ok(!text.includes("__zod_globalRegistry"), `${url} contains zod`);
   sizes.set(url, gzipSync(text).length);
   for (const [, path = ""] of text.matchAll(/(?:import|from)\s*"(\.\.?\/[^"]+)"/g)) {
