@@ -30,16 +30,18 @@ function helpOf({ field, field: { why, input, options }, value }: DeclaredFieldP
 
 function DeclaredField(props: DeclaredFieldProps & { readonly isRow?: boolean }) {
   const { field: { name, label, unit, input }, value, error, isRow } = props;
-  const help = <small id={`${name}-why`}>{helpOf(props)}</small>;
+  const help = helpOf(props);
   const notes = (
     <>
       {error !== undefined && <p class="field-error" id={`${name}-error`}>{error}</p>}
-      {!isRow ? help : (
+      {/* A screen reader finds a description that is hidden, but not one in a closed fold. */}
+      <small id={`${name}-why`} hidden={isRow}>{help}</small>
+      {isRow && (
         <details class="control-help">
-          <summary title={helpOf(props)}>
+          <summary title={help}>
             help<span class="unseen">{` on ${label}`}</span>
           </summary>
-          {help}
+          <small>{help}</small>
         </details>
       )}
     </>

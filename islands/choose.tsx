@@ -81,7 +81,7 @@ export default function ChoosePage(first: ChoosePageProps) {
     <Frame title="How many nodes, and which N, R and W?" settings={settings}>
       <RunBar simulation={simulation} />
       <ProblemNote problem={simulation.problem.value} />
-      <div class="bench-result choice">
+      <div class="bench-result">
         <p class="bench-answer" role="status">
           {isOutdated ? "Working it out…" : "errors" in view ? "Correct the marked fields." : (
             <>

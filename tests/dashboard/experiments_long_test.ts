@@ -137,7 +137,7 @@ Deno.test("axe finds no violation on any page of the experiments, in each of the
       const form = await open("/experiments/response-times", { ...look, bypassCSP: true });
       await hydrated(form);
       await form.press("summary:has-text('help on Nodes')", "Enter");
-      assert.ok(await form.isVisible("[id='set.nodes-why']"));
+      assert.ok(await form.isVisible(".control-help[open] small"));
       await form.fill('[name="set.nodes"]', "0");
       await form.waitForSelector(".field-error");
       await checkPage(form, `form with an error, ${name}`);
