@@ -1,8 +1,7 @@
 /** The question's `plots` as two choices: which figures, against what. */
 import { labelOf, stepsOf } from "../../lib/experiments/questions/varied.ts";
 import original from "../../lib/experiments/data/original.json" with { type: "json" };
-import { FIGURES, isFigure } from "../../lib/experiments/figures/figures.ts";
-import { ONLY_OF } from "../../lib/experiments/questions/plots.ts";
+import { FIGURES, isFigure, ONLY_OF } from "../../lib/experiments/figures/figures.ts";
 import { listed, shorten } from "../../lib/text/format.ts";
 import { listOf, plainPath, type Question, variedOf, without } from "./question.ts";
 

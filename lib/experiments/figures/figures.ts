@@ -231,3 +231,10 @@ export function valueOf(figure: Figure, sample: Sample): number {
 export function isFigure(name: string): name is Figure {
   return Object.hasOwn(FIGURES, name);
 }
+
+/** Figures that only one kind of operation has. */
+export const ONLY_OF: Partial<Record<Figure, string>> = {
+  stale: "get",
+  siblings: "get",
+  lost: "put",
+};

@@ -1,7 +1,7 @@
 /** Reads the `plots` of an experiment's file, and chooses what they leave open. */
 import { Fields } from "../../config/fields.ts";
 import type { PlotSpec, Row } from "../experiment.ts";
-import { type Figure, FIGURE_NAMES, FIGURES, isFigure } from "../figures/figures.ts";
+import { type Figure, FIGURE_NAMES, FIGURES, isFigure, ONLY_OF } from "../figures/figures.ts";
 import { ALL_KINDS, type Kind } from "../figures/measured_run.ts";
 import { columnNamed, combinations, labelOf, OPERATION, placeOf, type Varied } from "./varied.ts";
 
@@ -9,12 +9,6 @@ const PLOTS_MAX = 10;
 /** Values that span this factor get a logarithmic axis. */
 const LOG_SPAN = 30;
 
-/** Figures that only one kind of operation has. */
-export const ONLY_OF: Partial<Record<Figure, string>> = {
-  stale: "get",
-  siblings: "get",
-  lost: "put",
-};
 /** Figures of successful operations alone: when slow requests fail, the mean falls. */
 export const OF_SUCCESSES: readonly Figure[] = [
   "mean",

@@ -1,11 +1,11 @@
 /** What an own experiment has found, in one sentence and one table. Both follow its plots. */
 import { formatCount } from "../../text/format.ts";
 import { rounded, type Row, type Series, type SummaryPart } from "../experiment.ts";
-import { type Figure, FIGURES, isFigure } from "../figures/figures.ts";
+import { type Figure, FIGURES, isFigure, ONLY_OF } from "../figures/figures.ts";
 import { columnHead } from "../report/column_heads.ts";
 import { hasTooFew, legendOf, readable } from "../report/estimates.ts";
 import type { Definition } from "./definition.ts";
-import { OF_SUCCESSES, ONLY_OF, type OwnPlot } from "./plots.ts";
+import { OF_SUCCESSES, type OwnPlot } from "./plots.ts";
 import { labelOf, OPERATION, placeOf } from "./varied.ts";
 import { KINDS } from "../figures/measured_run.ts";
 
