@@ -61,10 +61,11 @@ const LINKS_PROGRAM = `
  */
 const ANSWERS_PROGRAM = `
   import { readLesson } from "./islands/lesson/lesson.ts";
-  import * as progress from "./islands/lesson/progress.ts";
-  const { answersIn, keepAnswer } = progress;
-  // Releases differ in which file has it.
-  const { answersCsv } = progress.answersCsv ? progress : await import("./islands/lesson/answers_csv.ts");
+  import { answersIn, keepAnswer } from "./islands/lesson/progress.ts";
+  import { existsSync } from "node:fs";
+  // Releases differ in which file writes the CSV.
+  const files = ["./islands/lesson/answers_csv.ts", "./islands/lesson/progress.ts"];
+  const { answersCsv } = await import(files.find(existsSync));
   const lessons = ["static/lessons", "static/bugs"]
     .flatMap((dir) => [...Deno.readDirSync(dir)].map(({ name }) => dir + "/" + name)).sort()
     .map((path) => readLesson(JSON.parse(Deno.readTextFileSync(path))));
