@@ -75,7 +75,7 @@ export function delayWords(spec: Value): string {
 }
 
 export function delayNote(spec: string): string | undefined {
-  if (spec === USUAL) return "1 ms to a replica. Forwards and repair take no time.";
+  if (spec === USUAL) return "1 ms between owners. Forwards and repair take no time.";
   const delay = delayOf(spec);
   return delay === null ? undefined : SHAPES[delay.shape]?.about(delay.ms);
 }

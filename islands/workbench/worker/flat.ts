@@ -17,8 +17,8 @@ import {
   VALUES_PER_SECOND,
 } from "./hints.ts";
 
-/** So often, a setting without an effect may pass for one that has some. The pairs share it. */
-const CHANCE = 0.05;
+/** A difference that is as likely by chance as `none` counts as none, and below `sure` as real. */
+const CHANCE = { none: 0.05, sure: 0.005 };
 /** Many pairs are made of few points, so they are not as many chances. */
 const PAIRS_MAX = 50;
 /** With an interval that is wider than this share of its figure, a large effect could hide. */
@@ -40,14 +40,17 @@ export function flatHints(asked: Asked, rows: readonly Row[]): Hint[] {
   const when = plots.some(({ table }) => table === "time") ? " over the whole run" : "";
   const hints = varied.flatMap((field): Hint[] => {
     const pairs = figures.flatMap((figure) => pairsOf(rows, figure, field, varied));
-    const limit = CHANCE / Math.min(PAIRS_MAX, pairs.length);
     const unequal = pairs.filter(([lower, higher]) => lower.measured !== higher.measured);
     if (runs === 1 && unequal.length > 0) return [ONE_RUN];
     // The chance is NaN if only one of the two has a value, and that is a difference too.
-    const isFlat = unequal.every((pair) => chanceOfDifference(...pair, runs) >= limit);
-    if (pairs.length === 0 || !isFlat) return [];
+    const chance = Math.min(PAIRS_MAX, pairs.length) *
+      unequal.reduce((least, pair) => Math.min(least, chanceOfDifference(...pair, runs)), 1);
+    if (pairs.length === 0 || !(chance >= CHANCE.sure)) return [];
     const path = plainPath(field.path);
-    const text = `Varying \`${path}\` moves no figure here beyond chance${when} (${names}).`;
+    const effect = chance >= CHANCE.none
+      ? "moves no figure here beyond chance"
+      : "makes a difference that may still be chance";
+    const text = `Varying \`${path}\` ${effect}${when} (${names}).`;
     const cause = causeOf(asked, path) ?? noiseHint(unequal, runs);
     return [{ ...cause, text: cause === null ? text : `${text} ${cause.text}` }];
   });
@@ -113,7 +116,7 @@ function noiseHint(pairs: readonly Pair[], runs: number): Hint | null {
   return {
     text: pairs.flat().some(isWide)
       ? "The intervals are wide, and may hide a large effect."
-      : "More runs could show a small effect.",
+      : "More runs can tell a small effect from none.",
     remedy: more > runs ? { label: `Make ${more} runs`, set: { runs: [more] } } : undefined,
   };
 }

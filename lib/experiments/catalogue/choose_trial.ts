@@ -69,7 +69,9 @@ export function trialOf(advice: Advice, whole: Shape, engine: Engine, seed: numb
   const zoneOf = zonesOf(shape.nodes, zones);
   const nodes = zoneOf.map((zone, i) => ({ id: `n${i + 1}`, ...zones > 1 && { zone } }));
   const scenario = parseScenario({
-    name: `${nameOf(shape)}, at ${Math.round(offered)} requests a second`,
+    name: `${nameOf(shape)}, at ${
+      offered < 10 ? Number(offered.toPrecision(2)) : Math.round(offered)
+    } requests a second`,
     seed,
     nodes,
     // All background work runs, as on real nodes.
