@@ -80,7 +80,8 @@ export function delayNote(spec: string): string | undefined {
   return delay === null ? undefined : SHAPES[delay.shape]?.about(delay.ms);
 }
 
-function partsOf(specs: readonly Value[], name: keyof Delay): Value[] {
+/** Each once. None if a spec has no shape. */
+export function partsOf(specs: readonly Value[], name: keyof Delay): Value[] {
   const delays = specs.map(delayOf).filter((delay) => delay !== null);
   if (delays.length < specs.length) return [];
   // A delay of 0 has every shape.

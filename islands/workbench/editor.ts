@@ -10,9 +10,9 @@ import type { Bench } from "./bench.ts";
 import type { Control } from "./control.ts";
 import { controlsOf, sideControlsOf } from "./controls.ts";
 import { valuesIn, withValues } from "./edits.ts";
-import { type FaultName, withFault } from "./fault_menu.ts";
+import { type FaultName, withFault, withoutFault } from "./fault_menu.ts";
 import { missingFiles, type NamedFile, withNamedFiles } from "./named_files.ts";
-import { hasOriginalSetup, ORIGINAL_ENDED, plotsLatency, withoutOriginal } from "./opening.ts";
+import { hasOriginalSetup, leavesOriginal, ORIGINAL_ENDED, withoutOriginal } from "./opening.ts";
 import { axisOf, headingOf, RUNS } from "./plot_choice.ts";
 import { flattened, type Question, without } from "./question.ts";
 import { changesOf, wordsOfSide } from "./settings.ts";
@@ -121,6 +121,18 @@ export class Editor {
 
   addFault(name: FaultName): Promise<void> {
     return this.edit((question) => withFault(question, name, this.bench.checked.value?.usual));
+  }
+
+  /** A setting that goes with the fault may have been the person's own, so the page names it. */
+  removeFault(index: number): Promise<void> {
+    const earlier = this.flat.value;
+    const shown = this.edit((question) => withoutFault(question, index));
+    const others = changesOf(earlier, this.flat.value).filter(({ path }) =>
+      !path.startsWith("faults")
+    );
+    const removed = wordsOfSide(others, "from");
+    if (removed !== "") this.note.value = `Removed with the fault: ${removed}.`;
+    return shown;
   }
 
   apply({ set = {}, fault }: Remedy): Promise<void> {
@@ -245,10 +257,10 @@ export class Editor {
     try {
       let next = change(base);
       // Beside a kept result, an edit must change nothing else, or the two could not be compared.
-      const wasOriginal = hasOriginalSetup(base) && this.bench.kept.value === null;
-      const endsOriginal = wasOriginal && !(hasOriginalSetup(next) && plotsLatency(next));
+      const endsOriginal = this.bench.kept.value === null && leavesOriginal(base, next);
       if (endsOriginal) next = change(withoutOriginal(base));
-      const isAnother = changesOf(base, next).length > 0 || wasOriginal && axisOf(next) !== null;
+      const isAnother = changesOf(base, next).length > 0 ||
+        hasOriginalSetup(base) && axisOf(next) !== null;
       if (isAnother && base.runs === undefined) next = { ...next, runs: next.runs ?? RUNS };
       return { question: this.reworded(next, base), note: endsOriginal ? ORIGINAL_ENDED : null };
     } catch (error) {

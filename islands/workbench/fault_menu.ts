@@ -9,6 +9,8 @@ import { listOf, type Question, valueAt, valuesAt, withField, withoutField } fro
 interface Place {
   readonly node: string;
   readonly spare: string;
+  /** A region, or a minority of the nodes. */
+  readonly cutOff: string | number;
   readonly atMs: number;
   readonly forMs: number;
 }
@@ -24,8 +26,10 @@ interface Entry {
 const WHOLE_LOAD = { atMs: 0, forMs: DURATION_MS_MAX };
 /** A client that asks a dead node fails with any N, R and W. */
 const RUNNING_NODES = { "workload.routing": "balancer" };
-/** Members change by gossip, and only keys that were written have to be copied. */
-const FOR_REPLACING = { "config.gossipIntervalMs": 200, "workload.preload": true };
+/** By gossip, members change, and nodes learn whom they cannot reach. */
+const GOSSIP = { "config.gossipIntervalMs": 200 };
+/** Only keys that were written have to be copied. */
+const FOR_REPLACING = { ...RUNNING_NODES, ...GOSSIP, "workload.preload": true };
 
 export const FAULT_MENU = {
   "Random crashes": {
@@ -41,7 +45,7 @@ export const FAULT_MENU = {
   "A node is lost and replaced": {
     fault: ({ node, atMs, spare }) => ({ kind: "replace", node, atMs, by: spare }),
     figure: "recoverMs",
-    needs: { ...RUNNING_NODES, ...FOR_REPLACING },
+    needs: FOR_REPLACING,
   },
   "A slow node": {
     fault: ({ node }) => ({ kind: "slow-node", node, stepMs: 2, ...WHOLE_LOAD }),
@@ -52,8 +56,9 @@ export const FAULT_MENU = {
     figure: "p99",
   },
   "A partition": {
-    fault: ({ atMs, forMs }) => ({ kind: "partition", cutOff: 1, atMs, forMs }),
+    fault: ({ cutOff, atMs, forMs }) => ({ kind: "partition", cutOff, atMs, forMs }),
     figure: "served",
+    needs: GOSSIP,
   },
   "Lost messages": {
     fault: () => ({ kind: "loss", probability: 0.05, ...WHOLE_LOAD }),
@@ -78,10 +83,18 @@ export function withFault(question: Question, name: FaultName, usual?: Scenario)
   return axisOf(next) === null ? withFigures(next, [figure]) : next;
 }
 
-/** The spare goes with its fault. Other settings stay in sight, as they may be the person's own. */
+/** The spare goes with its fault. What else the menu sets goes with the last fault. */
 export function withoutFault(question: Question, index: number): Question {
   const spare = listOf(question.faults)[index]?.by;
-  const rest = withFittingPlots(withoutField(question, `faults[${index}]`), question);
+  const isLast = listOf(question.faults).length === 1;
+  const ofMenu = Object.entries(isLast ? FOR_REPLACING : {})
+    .filter(([path, value]) => valuesAt(question, path).join() === `${value}`).map(([path]) =>
+      path
+    );
+  const rest = withFittingPlots(
+    [`faults[${index}]`, ...ofMenu].reduce(withoutField, question),
+    question,
+  );
   if (spare === undefined) return rest;
   return { ...rest, spares: listOf(rest.spares).filter(({ id }) => id !== spare) };
 }
@@ -103,6 +116,7 @@ function placeIn(question: Question, usual: Scenario | undefined): Place {
   return {
     node: ids.find((id) => !named.includes(id)) ?? ids[0] ?? "n1",
     spare: `s${spare}`,
+    cutOff: usual?.nodes[0]?.zone ?? (ids.length > 4 ? 2 : 1),
     atMs: fromMs + Number((0.3 * loadMs).toPrecision(2)),
     forMs: Number((0.4 * loadMs).toPrecision(2)),
   };

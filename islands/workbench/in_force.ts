@@ -4,7 +4,7 @@ import type { Editor } from "./editor.ts";
 import { withoutNamedFile, withoutRegions } from "./named_files.ts";
 import { hasOriginalSetup, ORIGINAL_PATHS, ORIGINAL_WORDS, withoutOriginal } from "./opening.ts";
 import { withFittingPlots } from "./plot_choice.ts";
-import { objectOf, type Question, valuesAt, withoutField } from "./question.ts";
+import { listOf, objectOf, type Question, valuesAt, withoutField } from "./question.ts";
 import { settingsOf, wordsOfSetting } from "./settings.ts";
 
 interface Item {
@@ -20,11 +20,16 @@ export function alsoInForce({ flat: { value: question }, sideControls, bench }: 
     remove: (each) => withoutNamedFile(each, name),
   }));
   const isOriginal = hasOriginalSetup(question);
+  // A fault shows its spare, and takes it along when it is removed.
+  const replacing = listOf(question.faults).map(({ by }) => by);
+  const hasIdleSpare = listOf(question.spares)
+    .some(({ id, ...more }) => !replacing.includes(id) || Object.keys(more).length > 0);
   const told = [
     ...sideControls.filter((each) => shownValues(question, each).length > 0).map(({ path }) =>
       path
     ),
     ...bench.checked.value?.defaults ?? [],
+    ...hasIdleSpare ? [] : ["spares"],
     ...isOriginal ? ORIGINAL_PATHS : [],
   ];
   const others = settingsOf(question)

@@ -16,6 +16,7 @@ Deno.test("clients in a region ask its node, and the original's settings stay be
   assert.match(editor.note.value, /replaced the delay between regions. Removed .* original's/);
   const { disk, workload } = bench.checked.value.usual;
   assert.deepEqual([disk, workload.routing], [parseScenario({}).disk, "any"]);
+  assert.match(bench.checked.value.hints[0].text, /forwards the request, often to another region/);
   await set("Nodes", 3);
   await set("Clients ask", "balancer");
   await set("Clients are in", "eu");
@@ -63,4 +64,20 @@ Deno.test("the words of a dropped scenario end with the settings that they tell 
   assert.match(editor.json.value, /"3 nodes: .*"reading"/s);
   await set("Nodes", 4);
   assert.doesNotMatch(editor.json.value, /3 nodes|reading/);
+});
+
+Deno.test("a fault takes its settings along, and a forgotten result those of the original", async () => {
+  const { bench, editor, set } = await opened(OPENING);
+  bench.keep();
+  await set("Nodes", 5);
+  assert.ok(namesIn(editor).includes("Disk read: 0 ms"));
+  bench.kept.value = null;
+  await set("Nodes", 6);
+  const { usual } = bench.checked.value;
+  assert.deepEqual(usual.disk, parseScenario({}).disk);
+  await editor.addFault("A partition");
+  assert.ok(namesIn(editor).includes("Gossip interval: 200 ms"));
+  await editor.removeFault(0);
+  assert.deepEqual(bench.checked.value.usual, usual);
+  assert.match(editor.note.value, /Removed with the fault: Gossip/);
 });

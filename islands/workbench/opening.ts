@@ -2,7 +2,7 @@
 import original from "../../lib/experiments/data/original.json" with { type: "json" };
 import { DELAY_PATH, specOf } from "./delay.ts";
 import { DISTRIBUTION, figuresOf } from "./plot_choice.ts";
-import { type Question, withField, withoutField } from "./question.ts";
+import { listOf, type Question, valuesAt, withField, withoutField } from "./question.ts";
 import { changesOf } from "./settings.ts";
 
 export const ORIGINAL_PATHS = [
@@ -23,12 +23,24 @@ export function hasOriginalSetup(question: Question): boolean {
 }
 
 /** Instant replies and disks would change other figures, such as the share of stale reads. */
-export function plotsLatency(question: Question): boolean {
+function plotsLatency(question: Question): boolean {
   const latencies = [DISTRIBUTION, "mean", "sd", "p50", "p99", "p999"];
   return figuresOf(question).every((figure) => latencies.includes(figure));
 }
 
-/** The mean round trip stays at 10 ms. */
+const isAsOriginal = (question: Question, path: string): boolean =>
+  valuesAt(question, path).join() === valuesAt(original, path).join();
+
+/** Whether an edit would carry the original's settings into another question. */
+export function leavesOriginal(base: Question, next: Question): boolean {
+  if (hasOriginalSetup(base)) return !(hasOriginalSetup(next) && plotsLatency(next));
+  return [DELAY_PATH, "disk.load", "disk.store"].every((path) => isAsOriginal(base, path)) &&
+    changesOf(base, next).some(({ path }) => path !== "runs" && path !== "seed");
+}
+
+/** The mean round trip stays at 10 ms, and faults keep the balancer, which they need too. */
 export function withoutOriginal(question: Question): Question {
-  return withField(ORIGINAL_PATHS.reduce(withoutField, question), DELAY_PATH, specOf("uniform", 5));
+  const needed = listOf(question.faults).length > 0 ? "workload.routing" : null;
+  const ended = ORIGINAL_PATHS.filter((path) => path !== needed && isAsOriginal(question, path));
+  return withField(ended.reduce(withoutField, question), DELAY_PATH, specOf("uniform", 5));
 }

@@ -133,7 +133,7 @@ export function titleOf(figure: string): string {
 }
 
 export function axisLabel(path: string): string {
-  return labelOf(endOf(path));
+  return endOf(path) === "latency" ? "delay" : labelOf(endOf(path));
 }
 
 /** A heading that says what the question plots. */

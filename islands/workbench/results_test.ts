@@ -80,3 +80,13 @@ Deno.test("a recovery that is not timed, or not of all keys, has an offer that w
     assert.deepEqual(hints, []);
   }
 });
+
+Deno.test("mean delays are numbers on their axis, and shapes are names on any", async () => {
+  const plots = [{ x: "network.latency", y: "mean", xScale: "log" }];
+  const vary = { "network.latency": ["all=exp(1)", "all=exp(0.1)"] };
+  const { bench, set, drawn } = await opened({ ...BASE, runs: 1, vary, plots });
+  assert.deepEqual((await drawn()).tables[0].rows.map(({ cells }) => cells[0]), [1, 10]);
+  assert.equal(bench.checked.value.logAxes[0].x, true);
+  await set("Shape of delay", "constant", "normal");
+  assert.match((await drawn()).plots[0].svg, />normal 10 ms</);
+});

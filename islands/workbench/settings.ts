@@ -58,7 +58,9 @@ export function settingsOf(question: Question): Setting[] {
         : name
     );
   const varied = variedOf(question).map(([path]) => path);
-  const fields = [...new Set([...given, ...varied])].filter((path) => !path.startsWith("faults"))
+  // While N/R/W is varied as a whole, the single counts do nothing.
+  const leftOut = varied.includes("quorums") ? /^faults|^config\.[nrw]$/ : /^faults/;
+  const fields = [...new Set([...given, ...varied])].filter((path) => !leftOut.test(path))
     .map((path) => settingAt(question, path, FIXED_CONTROLS.find((each) => each.path === path)));
   const faults = faultGroups(question).map(({ title, rest, controls }, i): Setting => {
     const parts = controls.map((control) => settingAt(question, control.path, control))

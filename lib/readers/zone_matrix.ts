@@ -176,7 +176,7 @@ function kindOf(
   if (kind === undefined) throw new UnclearTripsError();
   if (said === kind) return { kind, reason: "as the file says" };
   const conflict = said === undefined ? "" : `, although the file says ${said.replace("-", " ")}`;
-  return { kind, reason: `as "zonesAre" says${conflict}` };
+  return { kind, reason: `as you have said${conflict}` };
 }
 
 /** Undefined if the texts name neither kind, or both. */

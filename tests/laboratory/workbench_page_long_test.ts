@@ -79,7 +79,7 @@ testInBrowser("the workbench", ["--no-cluster"], {
     const phone = await open(pathname + hash, { viewport: { width: 390, height: 844 } });
     await answered(phone, /Simulated. Latency.*R=4/);
     await field(phone, "Add a fault").selectOption("A partition");
-    await phone.waitForSelector("text=n1 cannot reach the others");
+    await phone.waitForSelector("text=n1 and n2 cannot reach the others");
     await answered(phone, /Simulated. Latency/);
     await checkPage(phone, "a link on a phone");
 

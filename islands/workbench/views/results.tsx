@@ -100,7 +100,7 @@ function ResultTable({ table: { title, heads, rows }, bench }: TableProps): JSX.
   const link = (point: number | null): JSX.Element | string =>
     point === null ? "" : <QuietButton onClick={() => void bench?.open(point)}>replay</QuietButton>;
   return (
-    <div>
+    <div class="bench-figures">
       <h2>{title}</h2>
       <DataTable
         label={title}

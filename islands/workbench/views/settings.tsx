@@ -4,7 +4,7 @@ import { useEffect, useRef } from "preact/hooks";
 import { QuietButton } from "../../../components/buttons.tsx";
 import type { Groups } from "../control.ts";
 import type { Editor } from "../editor.ts";
-import { FAULT_MENU, type FaultName, withoutFault } from "../fault_menu.ts";
+import { FAULT_MENU, type FaultName } from "../fault_menu.ts";
 import { ControlField } from "./control_field.tsx";
 
 interface Props {
@@ -60,7 +60,7 @@ function Faults({ editor }: Props): JSX.Element {
             {title}
             <QuietButton
               aria-label={`remove ${title}`}
-              onClick={() => void editor.edit((question) => withoutFault(question, i))}
+              onClick={() => void editor.removeFault(i)}
             >
               remove
             </QuietButton>

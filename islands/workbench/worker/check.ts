@@ -25,6 +25,8 @@ import type { LogAxes } from "../plot_choice.ts";
 import { plainPath, type Question, without } from "../question.ts";
 import { Asked, type Hint, hintsOf } from "./hints.ts";
 import { controlNotes, repeatedDefaults } from "./in_force.ts";
+import { withRemedy } from "./warnings.ts";
+import { worded } from "./worded.ts";
 
 export type Engine = Definition["engine"];
 
@@ -100,14 +102,14 @@ export function check(question: Question): Checked | Mistake {
       usual,
       defaults: [...repeatedDefaults(experiment), ...seed === SEED_DEFAULT ? ["seed"] : []],
       notes: controlNotes(asked.scenarios),
-      logAxes: plots.map(({ xScale, yScale, mark }) => ({
+      logAxes: worded(definition, experiment).definition.plots.map(({ xScale, yScale, mark }) => ({
         x: xScale === "point" || mark === "bar" ? null : xScale === "log",
         y: yScale === "log",
       })),
       hints: [
         ...engine === "simulated" ? memoryHints(memory) : [],
         ...hintsOf(asked),
-        ...definitionWarnings(experiment).map((text) => ({ text: `${text}.` })),
+        ...definitionWarnings(experiment).map((text) => withRemedy(`${text}.`, asked)),
       ],
     };
   } catch (error) {

@@ -26,13 +26,13 @@ import {
 } from "../../../lib/experiments/report/result.ts";
 import { RELEASE } from "../../../lib/simulation/scenario/release.ts";
 import { rowsToCsv } from "../../../lib/tables/csv.ts";
-import { DELAY_PATH, delayWords } from "../delay.ts";
-import { flattened, plainPath, type Question } from "../question.ts";
+import { flattened, type Question } from "../question.ts";
 import { changesOf, wordsOfSide } from "../settings.ts";
 import type { Checked } from "./check.ts";
 import { flatHints } from "./flat.ts";
 import { Asked, type Hint } from "./hints.ts";
 import { withoutExpectedWarnings, withRemedy } from "./warnings.ts";
+import { worded } from "./worded.ts";
 
 /** The points of a run in the page, or the result of one on the dashboard. */
 export type Measured = readonly PointResult[] | Result;
@@ -42,7 +42,7 @@ export interface Kept {
   readonly measured: Measured;
 }
 
-/** A result with its question. Its rows and the definition's points give delays in words. */
+/** A result with its question. Definition and result are {@link worded}. */
 interface Shown {
   readonly question: Question;
   readonly asked: Asked;
@@ -118,7 +118,7 @@ export function draw(
     ofKept: kept && keptSentence(kept, main),
     warnings,
     hints: [
-      ...isJudged ? flatHints(asked, plottedRows(plots, result)) : [],
+      ...isJudged ? flatHints(asked, definition, plottedRows(plots, result)) : [],
       ...warnings.map((text) => withRemedy(text, asked)),
     ],
     checks: result.checks,
@@ -137,18 +137,15 @@ function shownOf({ definition: text, seed }: Checked["plan"], measured: Measured
   const file = JSON.parse(text);
   const [asked, experiment] = [new Asked(readDefinition(file)), customExperiment(file)];
   const raw = withoutExpectedWarnings(resultFrom(measured, experiment, seed), asked);
-  const { varied, points } = asked.definition;
-  const column = varied.find(({ path }) => plainPath(path) === DELAY_PATH)?.column ?? "";
-  const worded = <R extends Row>(rows: readonly R[]): R[] =>
-    rows.map((row) => column in row ? { ...row, [column]: delayWords(`${row[column]}`) } : row);
-  const series = Object.entries(raw.series).map(([name, rows]) => [name, worded(rows)]);
-  const result = { ...raw, rows: worded(raw.rows), series: Object.fromEntries(series) };
+  const { definition, rowsOf } = worded(asked.definition, file);
+  const series = Object.entries(raw.series).map(([name, rows]) => [name, rowsOf(rows)]);
+  const result = { ...raw, rows: rowsOf(raw.rows), series: Object.fromEntries(series) };
   return {
     question: flattened({ ...file, seed }),
     asked,
-    definition: { ...asked.definition, points: worded(points) },
+    definition,
     result,
-    answer: answerOf(experiment, result),
+    answer: answerOf({ ...experiment, answer: () => answerSentence(definition, result) }, result),
     csv: rowsToCsv([...raw.rows, ...raw.series.all ?? []]),
   };
 }
@@ -158,7 +155,6 @@ function plotsOf(main: Shown, other: Shown | undefined, kept: Shown | null): Plo
   const { definition, result } = main;
   const plots = definition.plots.map((spec) => ({
     ...spec,
-    points: definition.points,
     pointOf: (row: Row) => pointOf(definition, row),
   }));
   const fits = kept !== null && other === undefined &&

@@ -1,6 +1,7 @@
 /** Tells of each varied setting that moves no shown figure beyond chance, and of the likely cause. */
 import type { Row } from "../../../lib/experiments/experiment.ts";
 import { type Figure, FIGURES } from "../../../lib/experiments/figures/figures.ts";
+import type { Definition } from "../../../lib/experiments/questions/definition.ts";
 import { tabledFigures } from "../../../lib/experiments/questions/summary.ts";
 import type { Varied } from "../../../lib/experiments/questions/varied.ts";
 import { chanceOfDifference, type Estimate } from "../../../lib/stats/intervals.ts";
@@ -33,8 +34,11 @@ const OF_FAULTS: readonly Figure[] = ["served", "stale", "lost", "hints", ...OF_
 type Pair = readonly [lower: Estimate, higher: Estimate];
 
 /** `rows` are the plotted ones of a whole run. A hint names a field by its path. */
-export function flatHints(asked: Asked, rows: readonly Row[]): Hint[] {
-  const { varied, plots, runs } = asked.definition;
+export function flatHints(
+  asked: Asked,
+  { varied, plots, runs }: Definition,
+  rows: readonly Row[],
+): Hint[] {
   const figures = tabledFigures(plots, rows);
   const names = figures.map((name) => FIGURES[name].title.toLowerCase()).join(" or ");
   const when = plots.some(({ table }) => table === "time") ? " over the whole run" : "";

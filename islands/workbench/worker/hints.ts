@@ -54,7 +54,9 @@ export function hintsOf(asked: Asked): Hint[] {
   return [
     quorumHint(asked),
     regionHint(asked),
+    forwardHint(asked),
     deadNodeHint(asked),
+    gossipHint(asked),
     contextHint(asked),
     loadHint(asked),
     movesData && asked.first.network.bytesPerSecond === undefined ? bandwidthHint(asked) : null,
@@ -86,6 +88,33 @@ function regionHint(asked: Asked): Hint | null {
   return {
     text: "The clients are in one region, but ask nodes of all regions.",
     remedy: { label: "Let them ask the nearest", set: { "workload.routing": [] } },
+  };
+}
+
+function forwardHint(asked: Asked): Hint | null {
+  const forwardsFar = ({ network, nodes, config, workload }: Scenario): boolean =>
+    network.zones !== undefined && nodes.length > config.n && config.coordinator !== "fastest" &&
+    workload.kind === "mix" && workload.routing !== "primaries";
+  if (!asked.plots(...OF_LOAD) || asked.varies("config.coordinator")) return null;
+  if (!asked.scenarios.some(forwardsFar)) return null;
+  return {
+    text:
+      "A node that does not own a key forwards the request, often to another region, which adds that round trip.",
+    remedy: { label: "Forward to the fastest owner", set: { "config.coordinator": ["fastest"] } },
+  };
+}
+
+/** A crashed node refuses a call at once. These faults leave it unanswered. */
+const SILENT_FAULTS = ["partition", "partition-oneway", "pause", "clog"];
+
+function gossipHint(asked: Asked): Hint | null {
+  const { faults } = asked.first;
+  if (asked.scenarios.some(({ config }) => config.gossipIntervalMs > 0)) return null;
+  if (!faults.some(({ kind }) => SILENT_FAULTS.includes(kind))) return null;
+  return {
+    text:
+      "Gossip is off, so nodes keep waiting for those that they cannot reach, and even sloppy quorums time out.",
+    remedy: { label: "Turn it on", set: { "config.gossipIntervalMs": [200] } },
   };
 }
 

@@ -47,7 +47,7 @@ function scenarioText(question: Question): string | null {
 
 /** What stands below some controls, by their paths. `scenarios` are those of all points. */
 export function controlNotes(scenarios: readonly Scenario[]): Record<string, string | undefined> {
-  const [{ capacity, network, workload, faults }] = scenarios as [Scenario];
+  const [{ capacity, config, network, workload, faults }] = scenarios as [Scenario];
   const range = (of: (scenario: Scenario) => number): string => {
     const values = scenarios.map((scenario) => Number(of(scenario).toPrecision(2)));
     return [...new Set([Math.min(...values), Math.max(...values)])]
@@ -84,7 +84,11 @@ export function controlNotes(scenarios: readonly Scenario[]): Record<string, str
     if (fault.kind === "partition") {
       const side = common((each) => listed(valueAt(each, `faults[${i}].groups[0]`) as string[]));
       const who = shorten(side ?? "The first nodes", 60);
-      notes[`faults[${i}].cutOff`] = `${who} cannot reach the others. Clients reach both sides.`;
+      const forms = network.zones ? "A region, or a number. " : "";
+      const isFew = side && Number(fault.groups[0]?.length) < Math.max(config.r, config.w);
+      const few = isFew ? " That side is too small for R or W, also with sloppy quorums." : "";
+      notes[`faults[${i}].cutOff`] =
+        `${forms}${who} cannot reach the others.${few} Clients reach both sides.`;
     }
   });
   return notes;

@@ -1,9 +1,16 @@
-/** A run's warnings as the workbench shows them: with a button where a control is the remedy. */
-import { CUT_SHORT, DURING_PRELOAD } from "../../../lib/experiments/figures/fault_warnings.ts";
+/** A question's warnings as the workbench shows them: with a button where a control is the remedy. */
+import {
+  CUT_SHORT,
+  DURING_PRELOAD,
+  NEVER_BEGAN,
+} from "../../../lib/experiments/figures/fault_warnings.ts";
 import { FIGURE_NAMES, FIGURES } from "../../../lib/experiments/figures/figures.ts";
 import { NOT_TIMED } from "../../../lib/experiments/figures/timing.ts";
+import type { Value } from "../../../lib/experiments/questions/varied.ts";
 import type { Result } from "../../../lib/experiments/report/result.ts";
 import { endOf, type Fault } from "../../../lib/faults/faults.ts";
+import { forAllMessages, FORWARDS_FORGOTTEN } from "../../../lib/random/latency.ts";
+import { DELAY_PATH } from "../delay.ts";
 import { valueAt } from "../question.ts";
 import type { Asked, Hint, Remedy } from "./hints.ts";
 
@@ -28,6 +35,8 @@ export function withoutExpectedWarnings(result: Result, asked: Asked): Result {
 }
 
 export function withRemedy(text: string, asked: Asked): Hint {
+  const starts = ["workload.startMs", ...asked.first.faults.map((_, i) => `faults[${i}].atMs`)];
+  const later = (ms: unknown): number => Number(ms ?? 0) + LATER_MS;
   const remedies: readonly [words: string | undefined, remedy: Remedy][] = [
     [NOT_TIMED.noFault.why, { label: "Replace a node", fault: "A node is lost and replaced" }],
     [NOT_TIMED.unrepaired.why, {
@@ -35,18 +44,27 @@ export function withRemedy(text: string, asked: Asked): Hint {
       set: { "config.antiEntropyIntervalMs": [1_000] },
     }],
     [NOT_TIMED.undelivered.why, { label: "Turn it on", set: { "config.hintedHandoff": [true] } }],
-    [DURING_PRELOAD, later(asked)],
+    [DURING_PRELOAD, changed(asked, "Begin load and faults a minute later", starts, later)],
+    [
+      NEVER_BEGAN,
+      changed(asked, "Make the load longer", ["workload.operations"], (count) => 4 * Number(count)),
+    ],
+    [
+      FORWARDS_FORGOTTEN,
+      changed(asked, "Delay every message", [DELAY_PATH], (spec) => forAllMessages(`${spec}`)),
+    ],
   ];
   return { text, remedy: remedies.find(([words]) => words && text.includes(words))?.[1] };
 }
 
-function later({ scenarios, first }: Asked): Remedy {
-  const paths = ["workload.startMs", ...first.faults.map((_, i) => `faults[${i}].atMs`)];
-  const moved = (path: string): number[] => [
-    ...new Set(scenarios.map((each) => Number(valueAt(each, path) ?? 0) + LATER_MS)),
-  ];
-  return {
-    label: "Begin load and faults a minute later",
-    set: Object.fromEntries(paths.map((path) => [path, moved(path)])),
-  };
+/** A remedy that changes each value of some fields, also if they are varied. */
+function changed(
+  { scenarios }: Asked,
+  label: string,
+  paths: readonly string[],
+  change: (value: unknown) => Value,
+): Remedy {
+  const valuesOf = (path: string): Value[] =>
+    [...new Set(scenarios.map((each) => valueAt(each, path)))].map(change);
+  return { label, set: Object.fromEntries(paths.map((path) => [path, valuesOf(path)])) };
 }

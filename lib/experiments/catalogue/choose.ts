@@ -145,7 +145,8 @@ export const CHOOSE = defineExperiment({
     const isScaled = shape.nodes < best.nodes || Math.round(rate) !== asked.rate;
     const whole = `${plural(best.nodes, "node")} at ${plural(asked.rate, "request")} a second`;
     const slower = nodeRate < asked.nodeRate ? ", with slower nodes to match its lower rate" : "";
-    const note = isScaled ? `As in choose's simulation, this stands for ${whole}${slower}.` : "";
+    const scale = isScaled ? `As in choose's simulation, this stands for ${whole}${slower}. ` : "";
+    const note = `${scale}The keys are not yours, but so many that puts seldom meet.`;
     return {
       question: { ...questionOfScenario(scenario, note), ...seed !== SEED_DEFAULT && { seed } },
     };

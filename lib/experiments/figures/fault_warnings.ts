@@ -11,7 +11,8 @@ import { NOT_TIMED } from "./timing.ts";
 /** With fewer occurrences of a fault, all runs may miss its effect, and their interval is too narrow. */
 const OCCURRENCES_MIN = 10;
 
-/** The workbench knows two warnings by these words. */
+/** The workbench knows some warnings by these words. */
+export const NEVER_BEGAN = "never began, as the load was over by then";
 export const CUT_SHORT = "was cut short when the load ended";
 export const DURING_PRELOAD = "began during the preload";
 
@@ -41,7 +42,7 @@ function scheduleWarnings(
   const toMs = Math.min(healedAtUs, needsRequests ? idleFromUs : Infinity) / US_PER_MS;
   return faults.flatMap((fault, i) => {
     if (usOf(fault.atMs) > healedAtUs) {
-      return `faults[${i}] never began, as the load was over by then`;
+      return `faults[${i}] ${NEVER_BEGAN}`;
     }
     if (!recurs(fault)) {
       const endUs = usOf(endMsOf(fault));

@@ -77,11 +77,10 @@ function readPlot(plot: Fields, name: string, varied: readonly Varied[]): OwnPlo
   const along = isFigure(x) ? longestOf(numeric) : x;
   const rest = free.filter((each) => each !== along);
   const [color = rest.shift(), facet = rest.shift()] = named;
-  const xScale = plot.oneOf(
-    "xScale",
-    ["linear", "log", "point"],
-    columns.includes(x) ? scaleOf(numbersOf(x)) : "linear",
-  );
+  const fitting = columns.includes(x) ? scaleOf(numbersOf(x)) : "linear";
+  const wanted = plot.oneOf("xScale", ["linear", "log", "point"], fitting);
+  // Names have no place on an axis of numbers, so nothing would be drawn.
+  const xScale = fitting === "point" ? fitting : wanted;
   const mark = plot.oneOf(
     "mark",
     columns.includes(x) ? ["line", "dot", "bar"] : ["line", "dot"],

@@ -77,6 +77,7 @@ const LABELS = new Map([
   ["everyMs", "ms between faults"],
   ["downMs", "ms down"],
   ["forMs", "ms of the fault"],
+  ["meanDelayMs", "ms of mean delay"],
   ["stepMs", "ms a step"],
   ["cutOff", "cut off"],
   ["valueBytes", "bytes a value"],

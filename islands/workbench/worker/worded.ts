@@ -1,0 +1,34 @@
+/** Varied delays as their controls give them: a number if all have one shape, and otherwise in words. */
+import { Fields } from "../../../lib/config/fields.ts";
+import type { Row } from "../../../lib/experiments/experiment.ts";
+import type { Definition } from "../../../lib/experiments/questions/definition.ts";
+import { readPlots } from "../../../lib/experiments/questions/plots.ts";
+import { combinations, type Value } from "../../../lib/experiments/questions/varied.ts";
+import { DELAY_PATH, delayWords, partsOf } from "../delay.ts";
+import { plainPath, type Question } from "../question.ts";
+
+interface Worded {
+  /** For plots, tables and sentences. Its points make no scenarios. */
+  readonly definition: Definition;
+  readonly rowsOf: (measured: readonly Row[]) => Row[];
+}
+
+export function worded(definition: Definition, file: Question): Worded {
+  const delay = definition.varied.find(({ path }) => plainPath(path) === DELAY_PATH);
+  if (delay === undefined) return { definition, rowsOf: (rows) => [...rows] };
+  const isNumber = partsOf(delay.values, "shape").length === 1;
+  const column = isNumber ? "meanDelayMs" : "delay";
+  const values = isNumber ? partsOf(delay.values, "ms") : delay.values.map(delayWords);
+  const varied = definition.varied.map((each) =>
+    each === delay ? { ...each, column, values } : each
+  );
+  const plots = readPlots(new Fields("", file), varied);
+  const rowOf = ({ [delay.column]: spec, ...row }: Row): Row =>
+    spec === undefined
+      ? row
+      : { [column]: values[delay.values.indexOf(spec as Value)] ?? spec, ...row };
+  return {
+    definition: { ...definition, varied, plots, points: combinations(varied) },
+    rowsOf: (rows) => rows.map(rowOf),
+  };
+}
