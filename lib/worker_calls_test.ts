@@ -9,7 +9,7 @@ const SCRIPT = `
     },
     refuse() { throw new RangeError("too far"); },
     wait: (onBegin) => new Promise(() => onBegin()),
-    crash: () => new Promise(() => setTimeout(() => { throw new Error("broken"); })),
+    crash: () => new Promise(() => setTimeout(() => { throw new Error("broken on purpose"); })),
   });`;
 
 function started(signal?: AbortSignal) {

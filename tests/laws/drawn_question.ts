@@ -121,8 +121,15 @@ function any(dice: Dice): Question {
     ...common,
     network: { ...question.network, ...dice.someOf(0.15, { bytesPerSecond: [30_000, 1_000_000] }) },
     ...dice.someOf(0.15, { capacity: [drawCapacity(dice)] }),
-    faults: faults.map((fault) => prolonged(dice, fault, lastsMs)),
+    faults: faults.map((fault) => prolonged(dice, fault, lastsMs))
+      .map((fault) => maybeCutOff(dice, fault, ids.length)),
   };
+}
+
+function maybeCutOff(dice: Dice, fault: Json, nodes: number): Json {
+  if (fault.kind !== "partition" || nodes < 2 || dice.chance(0.7)) return fault;
+  const { groups: _, ...rest } = fault;
+  return { ...rest, cutOff: dice.integer(1, nodes - 1) };
 }
 
 function drawCapacity(dice: Dice): Json {
