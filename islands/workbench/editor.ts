@@ -202,7 +202,10 @@ export class Editor {
     const names = listed(files.map(({ name }) => `'${name}'`));
     const next = this.withDropped(opened as Question | null, named);
     if (next === null) return;
+    const earlier = this.question.value;
     const why = await this.whyUnusable(next.question, opened === null);
+    // An edit during the check would be lost.
+    if (this.question.value !== earlier) return this.drop(files, options);
     if (why === null) await this.accept(next);
     else this.unread.value = { error: `Cannot use ${names}: ${why}`, retry };
   }

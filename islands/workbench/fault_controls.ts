@@ -21,7 +21,7 @@ const TITLES = new Map<unknown, string>([
   ["loss", "Lost messages"],
 ]);
 
-const TO_THE_END = { none: "to the load's end", empty: DURATION_MS_MAX };
+const TO_THE_END = { none: "the rest of the load", empty: DURATION_MS_MAX };
 
 /** By a field's name, or by kind and name. */
 const FIELDS = new Map<string, Omit<Control, "path">>([

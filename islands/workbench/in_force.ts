@@ -10,14 +10,15 @@ import { settingsOf, wordsOfSetting } from "./settings.ts";
 interface Item {
   readonly name: string;
   readonly about?: string;
-  readonly remove: (question: Question) => Question;
+  readonly remove: () => Promise<void>;
 }
 
-export function alsoInForce({ flat: { value: question }, sideControls, bench }: Editor): Item[] {
+export function alsoInForce(editor: Editor): Item[] {
+  const { flat: { value: question }, sideControls, bench } = editor;
   const files = Object.entries(objectOf(question.files)).map(([name, file]): Item => ({
     name,
     about: `${objectOf(file).about}`,
-    remove: (each) => withoutNamedFile(each, name),
+    remove: () => editor.edit((each) => withoutNamedFile(each, name)),
   }));
   const isOriginal = hasOriginalSetup(question);
   // A fault shows its spare, and takes it along when it is removed.
@@ -37,10 +38,18 @@ export function alsoInForce({ flat: { value: question }, sideControls, bench }: 
     .filter(({ path }) => !files.some(({ name }) => valuesAt(question, path).includes(name)))
     .map((setting): Item => ({
       name: wordsOfSetting(setting),
-      remove: (each) => withoutSetting(each, setting.path),
+      remove: () => editor.edit((each) => withoutSetting(each, setting.path)),
     }));
-  const original = isOriginal ? [{ name: ORIGINAL_WORDS, remove: withoutOriginal }] : [];
-  return [...original, ...others, ...files];
+  const original = isOriginal
+    ? [{ name: ORIGINAL_WORDS, remove: () => editor.edit(withoutOriginal) }]
+    : [];
+  // The controls of a fault may lie below the edge of the screen.
+  const faults = settingsOf(question).filter(({ path }) => path.startsWith("faults["))
+    .map((fault, i): Item => ({
+      name: wordsOfSetting(fault),
+      remove: () => editor.removeFault(i),
+    }));
+  return [...original, ...others, ...faults, ...files];
 }
 
 function withoutSetting(question: Question, path: string): Question {

@@ -39,7 +39,7 @@ Deno.test("what differs from its default is listed, until only defaults are left
     "Read repair: no",
     "Delay: all=YMMR",
   ]);
-  for (const { remove } of alsoInForce(editor)) await editor.edit(remove);
+  for (const { remove } of alsoInForce(editor)) await remove();
   assert.deepEqual([namesIn(editor), bench.checked.value.usual], [[], usual]);
   assert.equal(bench.checked.value.runCount, 5);
 });
@@ -80,4 +80,21 @@ Deno.test("a fault takes its settings along, and a forgotten result those of the
   await editor.removeFault(0);
   assert.deepEqual(bench.checked.value.usual, usual);
   assert.match(editor.note.value, /Removed with the fault: Gossip/);
+});
+
+Deno.test("an edit outlasts the check of a dropped file, and a partition its matrix", async () => {
+  const { bench, editor, set, drop } = await opened(OPENING);
+  const { services } = bench.machinery;
+  const check = async (question) => {
+    bench.machinery.services = services;
+    await set("Keys", 7);
+    return services.check(question);
+  };
+  bench.machinery.services = { ...services, check };
+  await drop("m.csv", MATRIX);
+  assert.equal(bench.checked.value.usual.workload.keys, 7);
+  await editor.addFault("A partition");
+  assert.match(namesIn(editor).join(), /A partition: nodes cut off eu/);
+  await alsoInForce(editor).find(({ name }) => name === "m.csv").remove();
+  assert.equal(bench.mistake.value, null);
 });

@@ -3,7 +3,7 @@ import type { FileFields } from "../../lib/readers/file_fields.ts";
 import { FILE_FIELDS, type FileField } from "../../lib/readers/named_files.ts";
 import { withFittingRouting, withValues } from "./edits.ts";
 import { withFittingPlots } from "./plot_choice.ts";
-import { objectOf, type Question, valuesAt, without, withoutField } from "./question.ts";
+import { listOf, objectOf, type Question, valuesAt, without, withoutField } from "./question.ts";
 
 export interface NamedFile extends FileFields {
   readonly name: string;
@@ -50,10 +50,13 @@ export function withoutNamedFile(question: Question, name: string): Question {
   return withoutUnnamed(withValues(freed, { path, label: path }, left));
 }
 
-/** Removes the fields that belong to the question's matrix. */
+/** Removes the fields that belong to the question's matrix. In place of a region, one node is cut off. */
 export function withoutRegions(question: Question): Question {
+  const counted = listOf(question.faults).map((_, i) => `faults[${i}].cutOff`)
+    .filter((path) => valuesAt(question, path).some((value) => typeof value === "string"))
+    .reduce((next, path) => withValues(next, { path, label: path }, [1]), question);
   return ["workload.zone", "network.zonesAre"]
-    .reduce(withoutField, withFittingRouting(question, false));
+    .reduce(withoutField, withFittingRouting(counted, false));
 }
 
 /** The files that the question names and does not carry. */

@@ -90,3 +90,11 @@ Deno.test("mean delays are numbers on their axis, and shapes are names on any", 
   await set("Shape of delay", "constant", "normal");
   assert.match((await drawn()).plots[0].svg, />normal 10 ms</);
 });
+
+Deno.test("a throughput tells of failed requests, and a count of the runs that it sums", async () => {
+  const capacity = { stepsPerSecond: 50, queueMax: 2 };
+  const plots = [{ y: "throughput" }, { y: "operations" }];
+  const { bench, drawn } = await opened({ ...BASE, runs: 2, capacity, plots });
+  assert.match((await drawn()).answer, /leaves out failed requests/);
+  assert.match(JSON.stringify(bench.checked.value.hints), /all 2 runs/);
+});

@@ -71,7 +71,7 @@ export function settingsOf(question: Question): Setting[] {
       value: [rest, ...parts].filter(Boolean).join(", "),
     };
   });
-  return [...fields, ...faults].filter(({ value }) => value !== "");
+  return [...fields.filter(({ value }) => value !== ""), ...faults];
 }
 
 /** A path in backquotes, or a word that can only be a path. */

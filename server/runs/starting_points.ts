@@ -36,5 +36,5 @@ export const STARTING_POINTS = Object.entries({
     files: { "ycsb-a.properties": readYcsb(ycsbA), "ycsb-b.properties": readYcsb(ycsbB) },
   },
   // Its checks name values that a control may take away.
-  "A partition": { ...partition, runs: 3, checks: [] },
+  "A partition": { ...partition, runs: 5, checks: [] },
 }).map(([label, question]) => ({ label, question }));

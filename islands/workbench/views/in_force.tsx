@@ -1,4 +1,4 @@
-/** Above the result: the files and settings that are in force, and that no control at the side shows. */
+/** Above the result: the faults, the files, and the settings that no control at the side shows. */
 import type { JSX } from "preact";
 import { QuietButton } from "../../../components/buttons.tsx";
 import type { Editor } from "../editor.ts";
@@ -16,7 +16,7 @@ export function InForce({ editor }: { readonly editor: Editor }): JSX.Element | 
             aria-label={`remove ${name}`}
             title="Remove"
             disabled={editor.isUnreadable.value}
-            onClick={() => void editor.edit(remove)}
+            onClick={() => void remove()}
           >
             ×
           </QuietButton>

@@ -59,6 +59,7 @@ export function hintsOf(asked: Asked): Hint[] {
     gossipHint(asked),
     contextHint(asked),
     loadHint(asked),
+    countHint(asked),
     movesData && asked.first.network.bytesPerSecond === undefined ? bandwidthHint(asked) : null,
   ].filter((hint) => hint !== null);
 }
@@ -139,6 +140,12 @@ function contextHint(asked: Asked): Hint | null {
     text: "The clients share what they have read, so they seldom write siblings.",
     remedy: { label: "Let each know only its own reads", set: { [path]: [false] } },
   };
+}
+
+function countHint(asked: Asked): Hint | null {
+  const { runs } = asked.definition;
+  if (runs === 1 || !asked.plots("operations")) return null;
+  return { text: `The table counts the operations of all ${runs} runs together.` };
 }
 
 function loadHint(asked: Asked): Hint | null {

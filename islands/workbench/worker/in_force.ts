@@ -81,6 +81,10 @@ export function controlNotes(scenarios: readonly Scenario[]): Record<string, str
         ? undefined
         : `Each message and disk access is a step, and steps queue up. At ${slowestMs} ms, the node is overloaded from about ${rate} requests a second in all.`;
     }
+    if (fault.kind === "replace") {
+      notes[`faults[${i}].atMs`] =
+        "Even without data, the members need several rounds of gossip to agree on the change.";
+    }
     if (fault.kind === "partition") {
       const side = common((each) => listed(valueAt(each, `faults[${i}].groups[0]`) as string[]));
       const who = shorten(side ?? "The first nodes", 60);
@@ -108,8 +112,9 @@ function requestsOf({ nodes, config: { n }, workload }: Scenario, stepsPerSecond
     ? workload.acts
     : { get: 0, update: 1 };
   const written = Object.values(writes).reduce((sum, weight) => sum + weight, update);
+  const readBacks = written * (isMix && workload.readBack || 0);
   return requestsPerSecondOf(stepsPerSecond, { nodes: nodes.length, n }, {
-    puts: written / (written + get + update),
+    puts: written / (written + get + update + readBacks),
     routing: isMix && workload.routing === "primaries" ? "owners" : "any",
   });
 }

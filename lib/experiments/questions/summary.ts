@@ -34,10 +34,13 @@ export function plottedRows(plots: readonly OwnPlot[], { rows, series }: Measure
     );
 }
 
+const hidesFailures = (name: Figure): boolean =>
+  OF_SUCCESSES.includes(name) || name === "throughput";
+
 /** The row with the most failures, if the plots leave failures out. */
 function leastServed(plots: readonly OwnPlot[], rows: readonly Row[]): Row | undefined {
   const figures = plottedFigures(plots);
-  if (figures[0] === "served" || !figures.some((name) => OF_SUCCESSES.includes(name))) {
+  if (figures[0] === "served" || !figures.some(hidesFailures)) {
     return undefined;
   }
   return rows.filter(({ served }) => Number(served ?? 100) < 100).sort((a, b) =>
@@ -99,7 +102,7 @@ export function answerSentence({ plots, varied }: Definition, measured: Measured
   const total = kinds.size > 1 ? "in all " : "";
   const ranges = [...kinds]
     .map(([kind, own]) => `${kind === "all" ? total : `for ${kind}s `}${rangeOf(own)}`);
-  const worst = OF_SUCCESSES.includes(figure) && leastServed(plots, plottedRows(plots, measured));
+  const worst = hidesFailures(figure) && leastServed(plots, plottedRows(plots, measured));
   const failures = worst
     ? ` That leaves out failed requests: as few as ${worst.served}% of the ${
       worst.operation === "all" ? "request" : worst.operation
