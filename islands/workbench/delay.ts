@@ -1,4 +1,5 @@
 /** The delay between nodes as a shape and a mean. The question holds it as a latency spec. */
+import { rounded } from "../../lib/experiments/experiment.ts";
 import type { Value } from "../../lib/experiments/questions/varied.ts";
 import type { Control } from "./control.ts";
 
@@ -14,8 +15,6 @@ interface Shape {
   readonly about: (ms: number) => string;
 }
 
-const short = (number: number, digits = 8): number => Number(number.toPrecision(digits));
-
 const SHAPES: Readonly<Record<string, Shape>> = {
   "constant": {
     spec: (ms) => `all=${ms}`,
@@ -28,19 +27,19 @@ const SHAPES: Readonly<Record<string, Shape>> = {
     about: (ms) => `A message takes 0 to ${2 * ms} ms.`,
   },
   "normal": {
-    spec: (ms) => `all=normal(${ms},${short(0.3 * ms)})`,
+    spec: (ms) => `all=normal(${ms},${rounded(0.3 * ms, 8)})`,
     mean: (ms) => ms,
-    about: (ms) => `The standard deviation is ${short(0.3 * ms)} ms.`,
+    about: (ms) => `The standard deviation is ${rounded(0.3 * ms, 8)} ms.`,
   },
   "exponential": {
-    spec: (ms) => `all=exp(${short(1 / ms)})`,
+    spec: (ms) => `all=exp(${rounded(1 / ms, 8)})`,
     mean: (rate) => 1 / rate,
-    about: (ms) => `1% of the messages take over ${short(Math.log(100) * ms, 2)} ms.`,
+    about: (ms) => `1% of the messages take over ${rounded(Math.log(100) * ms, 2)} ms.`,
   },
   "long tail": {
     spec: (ms) => `all=pareto(${ms / 2},2)`,
     mean: (min) => 2 * min,
-    about: (ms) => `Pareto: at least ${ms / 2} ms, and 1% take over ${short(5 * ms)} ms.`,
+    about: (ms) => `Pareto: at least ${ms / 2} ms, and 1% take over ${rounded(5 * ms, 8)} ms.`,
   },
   "original's": {
     spec: (ms) =>
@@ -58,13 +57,13 @@ interface Delay {
 /** What is no positive number goes into the spec as it is, so that the file's reader judges it. */
 export function specOf(shape: Value, ms: Value): string {
   const isPositive = typeof ms === "number" && ms > 0;
-  return isPositive && SHAPES[`${shape}`]?.spec(short(ms, 6)) || `all=${ms}`;
+  return isPositive && SHAPES[`${shape}`]?.spec(rounded(ms, 6)) || `all=${ms}`;
 }
 
 /** Null for any other spec, such as a profile or a mixture. */
 function delayOf(spec: Value): Delay | null {
   const first = `${spec}`.match(/[\d.]+/g)?.map(Number).find((each) => each > 0) ?? 0;
-  return Object.entries(SHAPES).map(([shape, { mean }]) => ({ shape, ms: short(mean(first), 6) }))
+  return Object.entries(SHAPES).map(([shape, { mean }]) => ({ shape, ms: rounded(mean(first), 6) }))
     .find(({ shape, ms }) => specOf(shape, ms) === spec) ?? null;
 }
 

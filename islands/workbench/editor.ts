@@ -11,7 +11,7 @@ import type { Control } from "./control.ts";
 import { controlsOf, sideControlsOf } from "./controls.ts";
 import { valuesIn, withValues } from "./edits.ts";
 import { type FaultName, withFault, withoutFault } from "./fault_menu.ts";
-import { missingFiles, type NamedFile, withNamedFiles } from "./named_files.ts";
+import { changedFiles, missingFiles, type NamedFile, withNamedFiles } from "./named_files.ts";
 import { hasOriginalSetup, leavesOriginal, ORIGINAL_ENDED, withoutOriginal } from "./opening.ts";
 import { axisOf, headingOf, RUNS } from "./plot_choice.ts";
 import { flattened, type Question, without } from "./question.ts";
@@ -137,8 +137,9 @@ export class Editor {
 
   apply({ set = {}, fault }: Remedy): Promise<void> {
     if (fault !== undefined) return this.addFault(fault);
+    // A remedy gives whole values, so a control for a part of the field would misread them.
     const controlAt = (path: string): Control =>
-      this.allControls.find((each) => each.path === path) ?? { path, label: path };
+      this.allControls.find((each) => each.path === path && !each.part) ?? { path, label: path };
     return this.edit((question) =>
       Object.entries(set)
         .reduce((next, [path, values]) => withValues(next, controlAt(path), values), question)
@@ -217,27 +218,26 @@ export class Editor {
       : this.changed(base, (question) => withNamedFiles(question, files));
     if (next === null) return null;
     const flat = flattened(next.question);
-    // The other note tells of the original's settings.
+    // If the drop ends the original's settings, `next.note` says so, and they are not listed here.
     const changes = changesOf(next.note === null ? base : withoutOriginal(base), flat);
-    const replaced = wordsOfSide(changes, "from");
+    const versions = changedFiles(base, flat).map((name) => `the earlier ${name}`);
+    const hasMatrix = files.some(({ kind }) => kind === "zones");
+    const replaced = [wordsOfSide(changes, "from"), ...versions].filter(Boolean).join("; ") ||
+      (hasMatrix ? "the delay between regions" : "no setting");
     const missing = missingFiles(flat);
     const notes = [
       opened !== null && "The file has replaced the whole question. Back returns to the last one.",
-      files.length > 0 &&
-      `${listed(files.map(({ name }) => name))} replaced ${
-        replaced || (files.some(({ kind }) =>
-            kind === "zones"
-          )
-          ? "the delay between regions"
-          : "no setting")
-      }.`,
+      files.length > 0 && `${listed(files.map(({ name }) => name))} replaced ${replaced}.`,
       missing.length > 0 && `Drop ${listed(missing)} too, which the question names.`,
       next.note,
     ];
     return { question: next.question, note: notes.filter(Boolean).join(" ") };
   }
 
-  /** A file that is yet to be dropped is no reason, nor is a mistake of the `present` question. */
+  /**
+   * Why a drop is refused. A question may name a file that is dropped later. And if the files go into
+   * the present question (`isPresent`), a mistake that it has already does not count against them.
+   */
   private async whyUnusable(question: Question, isPresent: boolean): Promise<string | null> {
     const { machinery: { services }, mistake } = this.bench;
     if (missingFiles(flattened(question)).length > 0) return null;

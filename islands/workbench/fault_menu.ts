@@ -1,4 +1,5 @@
 /** The faults that the workbench's menu adds, each with the settings without which it would mislead. */
+import { rounded } from "../../lib/experiments/experiment.ts";
 import type { Figure } from "../../lib/experiments/figures/figures.ts";
 import { DURATION_MS_MAX } from "../../lib/faults/faults.ts";
 import type { Scenario } from "../../lib/simulation/scenario/scenario.ts";
@@ -117,7 +118,7 @@ function placeIn(question: Question, usual: Scenario | undefined): Place {
     node: ids.find((id) => !named.includes(id)) ?? ids[0] ?? "n1",
     spare: `s${spare}`,
     cutOff: usual?.nodes[0]?.zone ?? (ids.length > 4 ? 2 : 1),
-    atMs: fromMs + Number((0.3 * loadMs).toPrecision(2)),
-    forMs: Number((0.4 * loadMs).toPrecision(2)),
+    atMs: fromMs + rounded(0.3 * loadMs, 2),
+    forMs: rounded(0.4 * loadMs, 2),
   };
 }

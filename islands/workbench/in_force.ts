@@ -33,7 +33,8 @@ export function alsoInForce(editor: Editor): Item[] {
     ...hasIdleSpare ? [] : ["spares"],
     ...isOriginal ? ORIGINAL_PATHS : [],
   ];
-  const others = settingsOf(question)
+  const settings = settingsOf(question);
+  const others = settings
     .filter(({ path }) => !told.includes(path) && !path.startsWith("faults["))
     .filter(({ path }) => !files.some(({ name }) => valuesAt(question, path).includes(name)))
     .map((setting): Item => ({
@@ -44,7 +45,7 @@ export function alsoInForce(editor: Editor): Item[] {
     ? [{ name: ORIGINAL_WORDS, remove: () => editor.edit(withoutOriginal) }]
     : [];
   // The controls of a fault may lie below the edge of the screen.
-  const faults = settingsOf(question).filter(({ path }) => path.startsWith("faults["))
+  const faults = settings.filter(({ path }) => path.startsWith("faults["))
     .map((fault, i): Item => ({
       name: wordsOfSetting(fault),
       remove: () => editor.removeFault(i),

@@ -98,3 +98,25 @@ Deno.test("an edit outlasts the check of a dropped file, and a partition its mat
   await alsoInForce(editor).find(({ name }) => name === "m.csv").remove();
   assert.equal(bench.mistake.value, null);
 });
+
+Deno.test("the offer to delay every message keeps the delay", async () => {
+  const { bench, editor } = await opened({ ...OPENING, network: { latency: "exp(0.1)" } });
+  await editor.apply(bench.checked.value.hints[0].remedy);
+  assert.equal(bench.checked.value.usual.network.latency, "all=exp(0.1)");
+});
+
+Deno.test("a new version of a file is told, also beside a kept result", async () => {
+  const { bench, editor, drop, drawn } = await opened(OPENING);
+  await drop("w", "recordcount=7\noperationcount=30\n");
+  bench.keep();
+  await drop("w", "recordcount=9\noperationcount=30\n");
+  assert.equal(editor.note.value, "w replaced the earlier w.");
+  assert.match((await drawn()).ofKept, /another version of w\./);
+});
+
+Deno.test("only the original's own table has one run without a word", async () => {
+  const { editor, drawn } = await opened(OPENING);
+  assert.deepEqual((await drawn()).hints, []);
+  await editor.show({ ...OPENING, workload: { ...OPENING.workload, keys: 3 } });
+  assert.match(JSON.stringify((await drawn()).hints), /one run and no interval/);
+});

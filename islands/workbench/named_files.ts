@@ -64,6 +64,13 @@ export function missingFiles(question: Question): string[] {
   return namesIn(question).filter((name) => !Object.hasOwn(objectOf(question.files), name));
 }
 
+/** The names that stand for other content in the later question. */
+export function changedFiles(earlier: Question, later: Question): string[] {
+  const [olds, news] = [objectOf(earlier.files), objectOf(later.files)];
+  return Object.keys(olds).filter((name) => Object.hasOwn(news, name))
+    .filter((name) => JSON.stringify(olds[name]) !== JSON.stringify(news[name]));
+}
+
 function namesIn(question: Question): string[] {
   return KINDS.flatMap((kind) => valuesAt(question, pathOf(kind))).map(String);
 }

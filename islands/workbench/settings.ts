@@ -1,4 +1,5 @@
 /** Every setting that a question gives, in words, and how two questions differ. */
+import { rounded } from "../../lib/experiments/experiment.ts";
 import { FIGURES, isFigure } from "../../lib/experiments/figures/figures.ts";
 import type { Value } from "../../lib/experiments/questions/varied.ts";
 import { formatCount, shorten } from "../../lib/text/format.ts";
@@ -110,7 +111,7 @@ function wordsOfObject(question: Question, path: string): string {
     const total = weights.reduce((sum, [, weight]) => sum + Number(weight), 0);
     const isVaried = variedOf(question).some(([each]) => each.startsWith(path));
     return weights.map(([act, weight]) => {
-      const share = `${Number((100 * Number(weight) / total).toPrecision(3))}%`;
+      const share = `${rounded(100 * Number(weight) / total, 3)}%`;
       const parts = `${valuesAt(question, `${path}.${act}`).join(" or ")} parts`;
       return `${isVaried ? parts : share} ${`${ACTS[act] ?? act}`.toLowerCase()}`;
     }).join(", ");

@@ -26,6 +26,8 @@ import {
 } from "../../../lib/experiments/report/result.ts";
 import { RELEASE } from "../../../lib/simulation/scenario/release.ts";
 import { rowsToCsv } from "../../../lib/tables/csv.ts";
+import { changedFiles } from "../named_files.ts";
+import { hasOriginalSetup } from "../opening.ts";
 import { flattened, type Question } from "../question.ts";
 import { changesOf, wordsOfSide } from "../settings.ts";
 import type { Checked } from "./check.ts";
@@ -110,8 +112,8 @@ export function draw(
   const legend = legendOf(rows.map((row) => readable(row, plottedFigures(plots))));
   const warnings = [...new Set(all.flatMap(({ result }) => result.warnings ?? []))];
   const { done, total } = result.environment.points;
-  // The original's table has one run, as it was published.
-  const isJudged = done === total && !(hasPublished && definition.runs === 1);
+  // The opening question repeats a published table of one run, so it needs no hint of that.
+  const isJudged = done === total && !(hasOriginalSetup(main.question) && definition.runs === 1);
   return {
     engine: result.engine,
     answer: main.answer,
@@ -181,6 +183,9 @@ function keptSentence(kept: Shown, main: Shown): string {
     kept.result.engine !== main.result.engine && `Its nodes were ${ENGINES[kept.result.engine]}.`,
     from && `Only the kept one has “${from}”.`,
     to && `Only the new one has “${to}”.`,
+    ...changedFiles(kept.question, main.question).map((name) =>
+      `The kept one has another version of ${name}.`
+    ),
     kept.definition.runs === 1 && "The kept one has a single run, so a difference may be chance.",
   ].filter(Boolean).join(" ");
 }

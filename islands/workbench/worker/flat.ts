@@ -1,7 +1,7 @@
 /** Tells of each varied setting that moves no shown figure beyond chance, and of the likely cause. */
 import type { Row } from "../../../lib/experiments/experiment.ts";
 import { type Figure, FIGURES } from "../../../lib/experiments/figures/figures.ts";
-import type { Definition } from "../../../lib/experiments/questions/definition.ts";
+import { type Definition, RUNS_MAX } from "../../../lib/experiments/questions/definition.ts";
 import { tabledFigures } from "../../../lib/experiments/questions/summary.ts";
 import type { Varied } from "../../../lib/experiments/questions/varied.ts";
 import { chanceOfDifference, type Estimate } from "../../../lib/stats/intervals.ts";
@@ -20,11 +20,10 @@ import {
 
 /** A difference that is as likely by chance as `none` counts as none, and below `sure` as real. */
 const CHANCE = { none: 0.05, sure: 0.005 };
-/** Many pairs are made of few points, so they are not as many chances. */
+/** The most pairs that the level is divided by: 100 values give 4,950, but they are not independent. */
 const PAIRS_MAX = 50;
 /** With an interval that is wider than this share of its figure, a large effect could hide. */
 const WIDTH_MAX = 0.25;
-const RUNS_MAX = 100;
 
 const FOR_CAPACITY = /^(nodes|workload\.(rate|clients|think|keys|pattern|skew|hot|acts|ycsb))/;
 const FOR_FAULTS =

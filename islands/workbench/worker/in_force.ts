@@ -1,6 +1,7 @@
 /** What a question's settings come to: which of them are defaults, and what their numbers mean. */
 import { requestsPerSecondOf } from "../../../lib/choose/load.ts";
 import { ParameterError } from "../../../lib/config/parameters.ts";
+import { rounded } from "../../../lib/experiments/experiment.ts";
 import { readDefinition } from "../../../lib/experiments/questions/definition.ts";
 import { parseScenario, type Scenario } from "../../../lib/simulation/scenario/scenario.ts";
 import { formatCount, listed, shorten } from "../../../lib/text/format.ts";
@@ -49,7 +50,7 @@ function scenarioText(question: Question): string | null {
 export function controlNotes(scenarios: readonly Scenario[]): Record<string, string | undefined> {
   const [{ capacity, config, network, workload, faults }] = scenarios as [Scenario];
   const range = (of: (scenario: Scenario) => number): string => {
-    const values = scenarios.map((scenario) => Number(of(scenario).toPrecision(2)));
+    const values = scenarios.map((scenario) => rounded(of(scenario), 2));
     return [...new Set([Math.min(...values), Math.max(...values)])]
       .map((value) => value < 10 ? value : formatCount(value)).join(" to ");
   };

@@ -35,7 +35,7 @@ import {
 
 const FORMAT = "dynamo-experiment";
 const VERSION = 1;
-const RUNS_MAX = 100;
+export const RUNS_MAX = 100;
 const CHECKS_MAX = 100;
 /** These are not passed on to the scenario. */
 const OWN_FIELDS = "checks engine files format name plots question reading runs title vary version"
