@@ -98,3 +98,9 @@ Deno.test("a throughput tells of failed requests, and a count of the runs that i
   assert.match((await drawn()).answer, /leaves out failed requests/);
   assert.match(JSON.stringify(bench.checked.value.hints), /all 2 runs/);
 });
+
+Deno.test("a plot's notes name faults and figures as the page does", async () => {
+  const faults = [{ kind: "crash", node: "n1", atMs: 90_000, downMs: 10 }];
+  const { drawn } = await opened({ ...BASE, runs: 1, faults });
+  assert.match((await drawn()).plots[0].svg, /“A node is down” never began/);
+});

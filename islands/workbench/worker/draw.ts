@@ -18,6 +18,7 @@ import {
 } from "../../../lib/experiments/questions/summary.ts";
 import { labelOf } from "../../../lib/experiments/questions/varied.ts";
 import { legendOf, readable } from "../../../lib/experiments/report/estimates.ts";
+import type { Drawn } from "../../../lib/experiments/report/plot_data.ts";
 import {
   answerOf,
   type PointResult,
@@ -29,7 +30,7 @@ import { rowsToCsv } from "../../../lib/tables/csv.ts";
 import { changedFiles } from "../named_files.ts";
 import { hasOriginalSetup } from "../opening.ts";
 import { flattened, type Question } from "../question.ts";
-import { changesOf, wordsOfSide } from "../settings.ts";
+import { changesOf, inPlainWords, wordsOfSide } from "../settings.ts";
 import type { Checked } from "./check.ts";
 import { flatHints } from "./flat.ts";
 import { Asked, type Hint } from "./hints.ts";
@@ -49,7 +50,7 @@ interface Shown {
   readonly question: Question;
   readonly asked: Asked;
   readonly definition: Definition;
-  readonly result: Result;
+  readonly result: Result & Drawn;
   readonly answer: string;
   /** With the rows of all operations together, after those of the kinds. */
   readonly csv: string;
@@ -89,7 +90,7 @@ const PUBLISHED_NOTE =
     Math.round(FITTED_PROCESSING_MS)
   } ms by our fit, so compare the differences between the rows.`;
 
-/** The first of `measured` is the main result. The kept one, or else the second, has dashes. */
+/** The first of `measured` is the main result. The second, or else the kept one, has dashes. */
 export function draw(
   plan: Checked["plan"],
   measured: readonly Measured[],
@@ -141,9 +142,15 @@ function shownOf({ definition: text, seed }: Checked["plan"], measured: Measured
   const raw = withoutExpectedWarnings(resultFrom(measured, experiment, seed), asked);
   const { definition, rowsOf } = worded(asked.definition, file);
   const series = Object.entries(raw.series).map(([name, rows]) => [name, rowsOf(rows)]);
-  const result = { ...raw, rows: rowsOf(raw.rows), series: Object.fromEntries(series) };
+  const question = flattened({ ...file, seed });
+  const result = {
+    ...raw,
+    rows: rowsOf(raw.rows),
+    series: Object.fromEntries(series),
+    reworded: (warning: string) => inPlainWords(warning, question),
+  };
   return {
-    question: flattened({ ...file, seed }),
+    question,
     asked,
     definition,
     result,

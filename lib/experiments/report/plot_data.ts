@@ -9,6 +9,8 @@ export interface Drawn {
   readonly reference: { readonly rows: Row[]; readonly comparisons: { row: Row }[] } | null;
   readonly parameters?: Readonly<Record<string, unknown>>;
   readonly warnings?: readonly string[] | undefined;
+  /** For a page that has other names than the file: gives a warning in its words. */
+  readonly reworded?: (warning: string) => string;
   readonly environment?: { readonly points: { readonly done: number; readonly total: number } };
 }
 

@@ -66,7 +66,7 @@ function servedRange(rows: readonly Row[]): string {
 }
 
 /** A warning reads "what happened: remedy". The remedy is of no use to the reader of a plot. */
-function warningNotes(spec: PlotSpec, { warnings = [], series }: Drawn): string[] {
+function warningNotes(spec: PlotSpec, { warnings = [], series, reworded }: Drawn): string[] {
   const { lag = [], warned = [] } = series;
   const { points = [] } = spec;
   const ofLag = lagWarnings(lag);
@@ -77,7 +77,8 @@ function warningNotes(spec: PlotSpec, { warnings = [], series }: Drawn): string[
       : warned.filter((row) => row.warning === text);
     const own = points.filter((_, index) => rows.some(({ point }) => point === index));
     const where = own.length < points.length ? inBrackets(spec, own) : "";
-    return `${text.replace(/: .*|\.$/s, "")}${where}.`;
+    const happened = text.replace(/: .*|\.$/s, "");
+    return `${reworded?.(happened) ?? happened}${where}.`;
   });
 }
 
