@@ -14,6 +14,7 @@ const OCCURRENCES_MIN = 10;
 /** The workbench knows some warnings by these words. */
 export const NEVER_BEGAN = "never began, as the load was over by then";
 export const CUT_SHORT = "was cut short when the load ended";
+export const OVER_TOO_SOON = "was over before the measured load began";
 export const DURING_PRELOAD = "began during the preload";
 
 export function faultWarnings(
@@ -27,6 +28,7 @@ export function faultWarnings(
     ...cacheWarnings(run.outcome),
     ...changeWarnings(run.outcome),
     ...concerns.includes("recoverMs") ? earlierFaultWarnings(run.outcome) : [],
+    ...roundWarnings(run.outcome, concerns),
   ];
 }
 
@@ -63,7 +65,7 @@ function earlyWarnings(
   fault: Fault,
   { history, recovery }: ScenarioOutcome,
 ): string[] {
-  const warning = `${name} was over before the measured load began`;
+  const warning = `${name} ${OVER_TOO_SOON}`;
   const { startUs = Infinity, endUs = Infinity } = recovery;
   if (!movesData(fault) || endUs < history.measuredFrom) return [warning];
   const wasRecovering = startUs < history.measuredFrom;
@@ -112,6 +114,39 @@ function changeWarnings({ scenario, healedAtUs, work, recovery }: ScenarioOutcom
   return [
     `${name} went on after the load, and only recoverMs includes all of it: to count its traffic, set endWhenIdle to false and durationMs beyond the recovery`,
   ];
+}
+
+/**
+ * All nodes start together, so their rounds of repair come at the same times with every seed. A fault
+ * that ends later then waits less for the same round, and more runs do not average that out.
+ */
+function roundWarnings(
+  { scenario: { config, nodes, faults }, recovery, convergence }: ScenarioOutcome,
+  concerns: readonly Concern[],
+): string[] {
+  const handoffMs = config.hintedHandoff ? config.handoffIntervalMs : 0;
+  const roundMs = Math.max(handoffMs, config.antiEntropyIntervalMs);
+  // Anti-entropy may need a round for each peer. Beside a longer repair, that wait matters little.
+  const mostMs = roundMs * (nodes.length + 1);
+  const endMsOf = faultEnds(faults);
+  const last = faults.toSorted((a, b) => endMsOf(a) - endMsOf(b)).at(-1);
+  if (last === undefined || movesData(last)) return [];
+  const why = "as repairs wait for rounds that come at the same times in every run";
+  const warnings: string[] = [];
+  const endsAlike = !faults.some(recurs);
+  if (concerns.includes("recoverMs") && endsAlike && recovery.ms > 0 && recovery.ms < mostMs) {
+    const name = `faults[${faults.indexOf(last)}]`;
+    warnings.push(
+      `recoverMs depends on when the last fault ends, ${why}: vary ${name}.atMs to see how much`,
+    );
+  }
+  // A shorter time is only that of the last requests.
+  if (concerns.includes("convergeMs") && convergence.ms > roundMs / 10 && convergence.ms < mostMs) {
+    warnings.push(
+      `convergeMs depends on when the load ends, ${why}: vary its length to see how much`,
+    );
+  }
+  return warnings;
 }
 
 /** Say a node is replaced while a disk is slow for an hour. By the end of that hour, nothing is left to do. */

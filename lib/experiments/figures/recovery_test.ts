@@ -290,3 +290,14 @@ Deno.test("warnings: the traffic of the load alone calls for no longer timeout",
   assert.match(warnings, /raise convergeWithinMs/);
   assert.doesNotMatch(warnings, /timeoutMs/);
 });
+
+Deno.test("warnings: a repair that waits for a round depends on when its fault ends", async () => {
+  const config = { antiEntropyIntervalMs: 1_000 };
+  const file = { ...FAST, ...LONG, config, workload: script([150, "put"]) };
+  const [short, long] = await Array.fromAsync(
+    [100, 600],
+    (forMs) => answer({ ...file, faults: [{ ...DEAF, forMs }] }),
+  );
+  assertNear(short.recoverMs - long.recoverMs, 500, 0.05);
+  assert.match(short.warnings, /recoverMs depends on when the last fault ends/);
+});

@@ -5,6 +5,7 @@ import type { ScenarioOutcome } from "../engines/live_scenario.ts";
 import { type History, type Operation, precedes } from "../../simulation/workload/history.ts";
 import { staleReads } from "../../simulation/checkers/quorum_reads.ts";
 import type { Concern } from "./concerns.ts";
+import { GIVE_A_RATE, omissionWarnings } from "./exposure.ts";
 import { faultWarnings } from "./fault_warnings.ts";
 import type { MeasuredRun } from "./measured_run.ts";
 import { NOT_TIMED, whyEmpty } from "./timing.ts";
@@ -23,6 +24,7 @@ export function runWarnings(
   return [
     ...loadWarnings(run.outcome),
     ...servedWarnings(run),
+    ...concerns.includes("requests") ? omissionWarnings(run) : [],
     ...staleWarnings(run),
     ...modeWarnings(run),
     ...faultWarnings(run, runs, concerns),
@@ -150,7 +152,7 @@ function servedWarnings({ operations, outcome }: MeasuredRun): string[] {
   const isExcessive = excessOfFailures(operations, workload.clients) > EXCESS_MAX;
   if (!isExcessive && !hasBurstOfFailures(operations)) return [];
   return [
-    "failures count too often, as clients asked again at once after an error: give the workload a rate",
+    `failures count too often, as clients asked again at once after an error: ${GIVE_A_RATE}`,
   ];
 }
 

@@ -10,6 +10,7 @@ import {
   type Prepared,
 } from "../experiment.ts";
 import { type Concern, concernsOfFigure } from "../figures/concerns.ts";
+import { exposureOf } from "../figures/exposure.ts";
 import { FIGURE_NAMES, FIGURES } from "../figures/figures.ts";
 import { MeasuredRun } from "../figures/measured_run.ts";
 import { runWarnings } from "../figures/run_warnings.ts";
@@ -111,7 +112,11 @@ async function measure(
 ): Promise<RunTables> {
   const scenario = definition.scenario(point, context.seed + run);
   const measured = new MeasuredRun(await outcomeOf(scenario, context, "all"));
-  const tables = tablesOf(measured, runWarnings(measured, definition.runs, concernsOf(definition)));
+  const concerns = concernsOf(definition);
+  const tables = {
+    ...tablesOf(measured, runWarnings(measured, definition.runs, concerns)),
+    ...concerns.includes("requests") && { exposure: exposureOf(measured) },
+  };
   if (!definition.plots.some(({ table }) => table === "time")) return tables;
   return { ...tables, ...await overTime(measured, run === 0 ? null : first) };
 }

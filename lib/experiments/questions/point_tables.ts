@@ -1,5 +1,6 @@
 /** Collects the runs of one point, and makes its rows and the series that the plots need. */
 import { type Findings, rounded, type Row } from "../experiment.ts";
+import { type Exposure, exposureRow } from "../figures/exposure.ts";
 import { type Kind, KINDS, type Span } from "../figures/measured_run.ts";
 import { figuresOf, newPools, type Pools } from "../figures/pool.ts";
 import { BEYOND_MIN, hasTooFew, TOO_FEW } from "../report/estimates.ts";
@@ -22,6 +23,7 @@ export class PointTables {
   private readonly pools = newPools();
   private readonly ofRuns: Row[] = [];
   private readonly slowest: Row[] = [];
+  private readonly exposures: Exposure[] = [];
   private runs = 0;
   /** By their starts. */
   private readonly spans = new Map<number, Span & { readonly pools: Pools }>();
@@ -31,7 +33,7 @@ export class PointTables {
   constructor(private readonly point: Point, private readonly plots: readonly OwnPlot[]) {}
 
   /** Call it in the order of the runs. It may change their samples. */
-  add({ samples, slowest, spans, faults, warnings }: RunTables): void {
+  add({ samples, slowest, spans, faults, warnings, exposure }: RunTables): void {
     const place = { ...this.point, run: ++this.runs };
     for (const [operation, packed] of samples) {
       const sample = { ...packed, tally: Tally.from(packed.tally) };
@@ -50,17 +52,20 @@ export class PointTables {
     for (const row of slowest) this.slowest.push({ ...place, ...row });
     for (const row of faults) this.faults.push({ ...this.point, ...row });
     for (const warning of warnings) this.warnings.add(warning);
+    if (exposure !== undefined) this.exposures.push(exposure);
   }
 
   findings(): Findings {
     const plotted = this.plots.filter(({ from }) => from !== "rows")
       .map(({ from, table, only }) => [from, this.table(table, only)]);
+    const exposure = exposureRow(this.exposures);
     const series = {
       ...Object.fromEntries(plotted),
       all: this.table("rows", "all"),
       slowest: this.slowest,
       ...this.runs > 1 && { runs: this.ofRuns },
       ...this.faults.length > 0 && { faults: this.faults },
+      ...exposure && { exposure: [{ ...this.point, ...exposure }] },
     };
     return { rows: this.table("rows", undefined), series, warnings: [...this.warnings] };
   }

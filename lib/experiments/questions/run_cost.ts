@@ -174,11 +174,14 @@ interface Load {
   readonly operations: number;
   readonly puts: number;
   readonly keys: number;
-  /** In the cluster's own time. */
+  /** When the measured requests begin, and when they end. These three are in the cluster's own time. */
+  readonly fromMs: number;
+  readonly toMs: number;
   readonly lastsMs: number;
 }
 
-function loadOf(scenario: Scenario): Load {
+/** A rough estimate. */
+export function loadOf(scenario: Scenario): Load {
   const { workload, network, durationMs, endWhenIdle } = scenario;
   const lasting = (busyMs: number): number =>
     endWhenIdle ? Math.min(busyMs, durationMs) : durationMs;
@@ -186,7 +189,8 @@ function loadOf(scenario: Scenario): Load {
     const lastUs = workload.operations.reduce((last, { atUs }) => Math.max(last, atUs), 0);
     const { length } = workload.operations;
     const puts = length * putShareOf(workload.operations.map(({ act }) => act));
-    return { operations: length, puts, keys: length, lastsMs: lasting(lastUs / 1_000) };
+    const toMs = lastUs / 1_000;
+    return { operations: length, puts, keys: length, fromMs: 0, toMs, lastsMs: lasting(toMs) };
   }
   const { rate, trace, clients, think, preload, inserts = 0, startMs = 0, warmUpMs = 0 } = workload;
   // The limit of the bandwidth begins after the preload.
@@ -198,6 +202,7 @@ function loadOf(scenario: Scenario): Load {
   const busyMs = Math.min(durationMs, warmUpMs + workload.operations * apartMs);
   const preloaded = preload ? keysOf(workload) : 0;
   const preloadMs = preloaded / PRELOADS_AT_ONCE * requestMs(scenario);
+  const beginMs = Math.max(startMs, preloadMs);
   const drawn = busyMs / apartMs;
   const puts = drawn *
     (trace ? putShareOf(columnsOf(trace).acts) : putShareOf(ACTS, workload.acts));
@@ -205,7 +210,9 @@ function loadOf(scenario: Scenario): Load {
     operations: preloaded + drawn,
     puts: preloaded + puts,
     keys: Math.min(keysOf(workload), preloaded + distinctIn(drawn, workload)) + inserts * puts,
-    lastsMs: lasting(Math.max(startMs, preloadMs) + busyMs),
+    fromMs: beginMs + warmUpMs,
+    toMs: beginMs + busyMs,
+    lastsMs: lasting(beginMs + busyMs),
   };
 }
 

@@ -3,6 +3,7 @@ import { endOf } from "../../faults/faults.ts";
 import { recurs, withOccurrences } from "../../faults/recurrence.ts";
 import { roundStep } from "../../stats/histogram.ts";
 import type { Row } from "../experiment.ts";
+import type { Exposure } from "../figures/exposure.ts";
 import {
   ALL_KINDS,
   type Kind,
@@ -22,6 +23,8 @@ export interface RunTables {
   readonly samples: Samples;
   readonly slowest: readonly Row[];
   readonly warnings: readonly string[];
+  /** Only if the question asks for a figure that clients measure. */
+  readonly exposure?: Exposure;
   /** These two are empty without a plot over time. */
   readonly spans: readonly (Span & { readonly samples: Samples })[];
   readonly faults: readonly Row[];

@@ -1,6 +1,8 @@
 /** What an own experiment has found, in one sentence and one table. Both follow its plots. */
 import { formatCount } from "../../text/format.ts";
 import { rounded, type Row, type Series, type SummaryPart } from "../experiment.ts";
+import { concernsOfFigure } from "../figures/concerns.ts";
+import { exposureSentence } from "../figures/exposure.ts";
 import { type Figure, FIGURES, isFigure, ONLY_OF } from "../figures/figures.ts";
 import { columnHead } from "../report/column_heads.ts";
 import { hasTooFew, legendOf, readable } from "../report/estimates.ts";
@@ -108,5 +110,8 @@ export function answerSentence({ plots, varied }: Definition, measured: Measured
       worst.operation === "all" ? "request" : worst.operation
     }s were served.`
     : "";
-  return `${title}: ${ranges.join("; ") || "no point has a value"}.${failures}`;
+  const exposure = concernsOfFigure(figure, true).includes("requests") &&
+    exposureSentence(measured.series.all?.length ?? 0, measured.series.exposure);
+  const found = `${title}: ${ranges.join("; ") || "no point has a value"}.${failures}`;
+  return exposure ? `${found} ${exposure}` : found;
 }

@@ -75,6 +75,7 @@ const LABELS = new Map([
   ["w", "W"],
   ["rate", "requests a second"],
   ["everyMs", "ms between faults"],
+  ["atMs", "ms until the fault"],
   ["downMs", "ms down"],
   ["forMs", "ms of the fault"],
   ["meanDelayMs", "ms of mean delay"],

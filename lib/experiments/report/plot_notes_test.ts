@@ -57,12 +57,15 @@ Deno.test("plots: distributions and timelines tell of failures, and warnings nam
   const result = await ask(file, "1", [{ ...LAG, requestMs: 900 }, LAG]);
   for (const spec of result.plots) {
     const words = wordsOf(plotSvg(spec, result));
-    assert.match(words, /Served( while requests failed)?: 0% \(atMs=0/);
-    assert.match(words, /measured the machine, and not only the cluster \(atMs=600\)\./);
-    assert.match(words, /never began[^.]* \(atMs=5000\)\./);
+    assert.match(words, /Served( while requests failed)?: 0% \(0 ms until the fault/);
+    assert.match(
+      words,
+      /measured the machine, and not only the cluster \(600 ms until the fault\)\./,
+    );
+    assert.match(words, /never began[^.]* \(5000 ms until the fault\)\./);
   }
   const tail = wordsOf(plotSvg(result.plots[0], result));
-  assert.match(tail, /[45][\d.]+% \(atMs=600/);
+  assert.match(tail, /[45][\d.]+% \(600 ms until the fault/);
   assert.ok(tail.includes(TOO_FEW_NOTE));
 });
 

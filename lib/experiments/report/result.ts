@@ -18,6 +18,7 @@ import {
 import type { RunPlan } from "../run_plan.ts";
 import { forgetsForwards, FORWARDS_FORGOTTEN } from "../../random/latency.ts";
 import { plural } from "../../text/format.ts";
+import { exposureWarnings } from "../figures/exposure.ts";
 import { lagWarnings } from "../figures/lag.ts";
 import { plottedTable, rangeSentence } from "./plot_words.ts";
 
@@ -144,7 +145,12 @@ export function resultOf(
     ? prepared.notChecked(rows, series)
     : [{ name: "all checks", reason }];
   const ofPoints = warningsOf(inOrder);
-  const warnings = [...lagWarnings(series.lag), ...scaleNote(prepared), ...ofPoints.keys()];
+  const warnings = [
+    ...lagWarnings(series.lag),
+    ...scaleNote(prepared),
+    ...exposureWarnings(series.exposure),
+    ...ofPoints.keys(),
+  ];
   // Plots name the points of a warning that does not hold for all.
   const warned = [...ofPoints].filter(([, { length }]) => length < inOrder.length)
     .flatMap(([warning, indices]) => indices.map((point) => ({ point, warning })));

@@ -1,0 +1,43 @@
+import assert from "node:assert/strict";
+import { ask } from "../../../tests/support/own_results.ts";
+import { readDefinition } from "../questions/definition.ts";
+import { answerSentence } from "../questions/summary.ts";
+
+/** No get is served while a node is away. */
+const FILE = {
+  question: "q",
+  nodes: 3,
+  config: { r: 3, timeoutMs: 500 },
+  network: { latency: "all=10" },
+  workload: { operations: 1_000, clients: 4, acts: { get: 1 } },
+  faults: [{ kind: "partition", cutOff: 1, atMs: 1_000, forMs: 2_000 }],
+};
+const paced = { ...FILE, workload: { ...FILE.workload, rate: 200 } };
+
+Deno.test("exposure: a slower load meets less of a fault, and the answer says so", async () => {
+  const file = { ...FILE, vary: { "workload.rate": [50, 200] } };
+  const result = await ask(file);
+  const shares = result.series.exposure.map(({ during }) => Math.round(during / 10));
+  assert.deepEqual(shares, [1, 4]);
+  assert.match(`${result.warnings}`, /loads differ in length/);
+  assert.match(
+    answerSentence(readDefinition(file), result),
+    /whole load: [\d.]+ to [\d.]+% of its requests began during a fault, and 0% of those were served/,
+  );
+});
+
+Deno.test("exposure: a fault of varied length is no mistake, and a lasting one has no share", async () => {
+  const varied = await ask({ ...paced, vary: { "faults[0].forMs": [500, 2_000] } });
+  assert.equal(varied.warnings, undefined);
+  const faults = [{ ...FILE.faults[0], atMs: 0 }];
+  const lasting = await ask({ ...paced, faults, durationMs: 2_000 });
+  assert.equal(lasting.series.exposure, undefined);
+});
+
+Deno.test("exposure: clients that wait out a fault hide it, unless they have a rate", async () => {
+  const recurring = [{ kind: "pause", everyMs: 1_000, forMs: 400 }];
+  for (const faults of [FILE.faults, recurring]) {
+    assert.match(`${(await ask({ ...FILE, faults })).warnings}`, /too few requests met/);
+    assert.doesNotMatch(`${(await ask({ ...paced, faults })).warnings}`, /too few requests met/);
+  }
+});
