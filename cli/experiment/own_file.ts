@@ -1,4 +1,5 @@
 /** The file of an own experiment: the one that a user gives, and the one that repeats a run. */
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { definitionWarnings, readDefinition } from "../../lib/experiments/questions/definition.ts";
 import { ParameterError } from "../../lib/config/parameters.ts";
@@ -6,6 +7,7 @@ import { ownFileName } from "../../lib/experiments/report/result.ts";
 import type { RunPlan } from "../../lib/experiments/run_plan.ts";
 import type { CurveOptions } from "../../lib/readers/curve_csv.ts";
 import { fileOfPlan, SEED_DEFAULT, splitSeed } from "../../lib/experiments/questions/plan_file.ts";
+import { CATALOGUE } from "../../lib/experiments/catalogue/catalogue.ts";
 import { questionOfScenario } from "../../lib/experiments/questions/from_scenario.ts";
 import { kindOfFile, wrongKind } from "../../lib/readers/file_kind.ts";
 import { parseJsonText } from "../../lib/simulation/scenario/json_text.ts";
@@ -19,7 +21,7 @@ export async function sourceOf(
   name: string,
   curve: CurveOptions,
 ): Promise<Pick<RunPlan, "experiment" | "definition" | "seed">> {
-  if (!/\.json$/i.test(name)) return { experiment: name, seed: SEED_DEFAULT };
+  if (!isPath(name)) return { experiment: name, seed: SEED_DEFAULT };
   const text = await Promise.try(readUserFile, name, "JSON file" as const).catch((error) => {
     throw new ParameterError(`Cannot read ${name}: ${error.message}`);
   });
@@ -33,6 +35,12 @@ export async function sourceOf(
     definition: JSON.stringify(input),
     seed,
   };
+}
+
+/** An experiment of the catalogue wins over a file of its name. */
+function isPath(name: string): boolean {
+  if (CATALOGUE.some((each) => each.name === name)) return false;
+  return /\.json$/i.test(name) || existsSync(name) && !Deno.statSync(name).isDirectory;
 }
 
 function questionIn(text: string, name: string): unknown {

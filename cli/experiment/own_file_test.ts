@@ -20,3 +20,13 @@ Deno.test("a question carries the warnings of its files, and its report has each
     }
   });
 });
+
+Deno.test("a file is told by its content, whatever its name ends with", async () => {
+  const path = await Deno.makeTempFile({ suffix: ".txt" });
+  using file = new DisposableStack();
+  file.defer(() => Deno.removeSync(path));
+  await Deno.writeTextFile(path, '{ "nodes": 7 }');
+  assert.equal(JSON.parse((await sourceOf(path, {})).definition).nodes, 7);
+  await Deno.writeTextFile(path, "recordcount=7");
+  await assert.rejects(sourceOf(path, {}), /it is a YCSB workload/);
+});

@@ -30,6 +30,8 @@ export function kindOfFile(text: string): Kind {
   if (text.includes("\0")) return "binary";
   const json = jsonIn(text);
   if (json !== undefined) return kindOfJson(json);
+  const isJsonLines = text.split("\n", 2).every((line) => jsonIn(line) !== undefined);
+  if (isJsonLines) return "other-json";
   if (/^\s*\{/.test(text)) return "invalid-json";
   if (hasCoreProperty(text)) return "ycsb";
   const layout = findLayout(unixText(text));
@@ -48,8 +50,14 @@ function kindOfJson(json: Readonly<Record<string, unknown>>): Kind {
   if ("experiment" in json && "rows" in json) return "result";
   if ("vary" in json || "plots" in json || json.cluster instanceof Object) return "question";
   const names = Object.keys(json);
+  // A matrix may list its regions as `nodes`, but a scenario's are no names.
+  const hasNames = Array.isArray(json.nodes) && typeof json.nodes[0] === "string";
+  if (hasNames && matricesIn(json).some(([name]) => !SCENARIO_FIELDS.includes(name))) {
+    return "zones";
+  }
   const known = names.filter((name) => SCENARIO_FIELDS.includes(name)).length;
   if (known > 0 && 2 * known >= names.length) return "scenario";
+  if (known > 0 && ("runs" in json || "checks" in json)) return "question";
   return matricesIn(json).length > 0 ? "zones" : "other-json";
 }
 

@@ -39,7 +39,12 @@ function isMatrix(json: JsonObject): boolean {
 /** Each with the name of its field, which is empty for the whole file. */
 export function matricesIn(json: JsonObject): [string, JsonObject][] {
   if (Array.isArray(json)) return [];
-  return isMatrix(json) ? [["", json]] : objectsIn(json).filter(([, inner]) => isMatrix(inner));
+  // A file with one row lacks pairs, and the reader of the scenario names them.
+  const cells = Object.keys(json).length === 1 ? pairsIn(json, "") : [];
+  const isOneRow = cells.length > 0 && cells.every(({ text }) => isQuantity(text));
+  return isOneRow || isMatrix(json)
+    ? [["", json]]
+    : objectsIn(json).filter(([, inner]) => isMatrix(inner));
 }
 
 /** `prose` has the other fields, which may name the unit and the kind. Throws {@link RangeError}. */

@@ -32,3 +32,12 @@ Deno.test("JSON may be a matrix or a scenario", async () => {
   const { question, nodes } = JSON.parse((await drop({ name: "Shop", nodes: 7 })).json);
   assert.deepEqual([question.split(":")[0], nodes], ["Shop", 7]);
 });
+
+Deno.test("JSON keeps its kind with a list of regions, a missing pair or a typo", async () => {
+  const matrices = [{ nodes: ["eu", "us"], rtt_ms: { eu: { us: 8 } } }, { eu: { us: 8, asia: 9 } }];
+  for (const each of matrices) {
+    assert.equal((await drop(each, { zonesAre: "one-way" })).kind, "zones");
+  }
+  assert.match((await drop({ questoin: "q", nodes: 3, runs: 2 })).json, /^\{"questoin"/);
+  assert.match((await drop('{"key":"a"}\n{"key":"b"}\n')).error, /JSON of another kind/);
+});
