@@ -81,9 +81,10 @@ export const CHOOSE = defineExperiment({
     xScale: "point",
     xLabel: "cluster",
     yLabel: "99th percentile, ms",
-    placeOf: ({ cluster, when }) => `${cluster}, ${when}`,
-    served: (rows) =>
-      rows.filter(({ figure }) => figure === "refused")
+    placeOf: ({ cluster, when, request = "request" }) => `${cluster}, ${request}s ${when}`,
+    // The result of an earlier release has only the share of all requests.
+    served: (rows, { p99 = [] }) =>
+      p99.every((row) => "served" in row) ? p99 : rows.filter(({ figure }) => figure === "refused")
         .map((row) => ({ ...row, served: 100 * (1 - Number(row.measured)) })),
   }],
   validate: (question) => void latencyOf(question),
@@ -103,35 +104,39 @@ export const CHOOSE = defineExperiment({
     const { nodes } = trial.shape;
     const cluster = nameOf(trial.shape) + (nodes < whole.nodes ? ` (for ${whole.nodes})` : "");
     const figures = figuresOf(trial, await outcomeOf(trial.scenario, context, "losses"), engine);
-    const rows = figures.flatMap((estimates, phase) => {
-      const failure = phase === 0 ? "none" : question.survive;
-      const isCovered = phase === 0 || whole.survives === failure;
-      const predicted = isCovered ? predictionFor(advice, trial, failure) : {};
-      // Without puts, or without gets, some figures have no samples.
-      return Object.entries(estimates).filter(([figure]) => isAsked(figure, question))
-        .map(([figure, { measured, low, high }]) => ({
-          cluster,
-          isBest: whole === advice.best,
-          engine,
-          when: phaseOf(failure),
-          figure,
-          predicted: rounded(predicted[figure]?.measured ?? null, 6),
-          predictedLow: rounded(predicted[figure]?.low ?? null, 6),
-          predictedHigh: rounded(predicted[figure]?.high ?? null, 6),
-          measured: rounded(measured, 6),
-          low: rounded(low, 6),
-          high: rounded(high, 6),
-          rate: Math.round(trial.question.rate),
-          seed,
-        }));
-    });
-    const p99 = rows.filter(({ figure }) => figure.endsWith("P99Ms"))
-      .map(({ when, figure, measured }) => ({
+    const rows = figures.flatMap(
+      ({ getRefused: _gets, putRefused: _puts, ...estimates }, phase) => {
+        const failure = phase === 0 ? "none" : question.survive;
+        const isCovered = phase === 0 || whole.survives === failure;
+        const predicted = isCovered ? predictionFor(advice, trial, failure) : {};
+        // Without puts, or without gets, some figures have no samples.
+        return Object.entries(estimates).filter(([figure]) => isAsked(figure, question))
+          .map(([figure, { measured, low, high }]) => ({
+            cluster,
+            isBest: whole === advice.best,
+            engine,
+            when: phaseOf(failure),
+            figure,
+            predicted: rounded(predicted[figure]?.measured ?? null, 6),
+            predictedLow: rounded(predicted[figure]?.low ?? null, 6),
+            predictedHigh: rounded(predicted[figure]?.high ?? null, 6),
+            measured: rounded(measured, 6),
+            low: rounded(low, 6),
+            high: rounded(high, 6),
+            rate: Math.round(trial.question.rate),
+            seed,
+          }));
+      },
+    );
+    const p99 = figures.flatMap((estimates, phase) =>
+      ["get", "put"].filter((request) => isAsked(request, question)).map((request) => ({
         cluster,
-        when,
-        request: figure.slice(0, 3),
-        ms: measured,
-      }));
+        when: phaseOf(phase === 0 ? "none" : question.survive),
+        request,
+        ms: rounded(estimates[`${request}P99Ms`]?.measured ?? null, 6),
+        served: rounded(100 * (1 - (estimates[`${request}Refused`]?.measured || 0)), 6),
+      }))
+    );
     return { rows, series: { p99 } };
   },
   checks: ({ rows, values, engine }) => checksOf(rows, values, engine),

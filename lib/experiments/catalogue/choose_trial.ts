@@ -131,6 +131,8 @@ export function figuresOf(
     const fresh = readBacks.filter(({ key, returned }) =>
       returned.includes(putsOf.get(key)?.id ?? 0)
     );
+    const refusedOf = (requests: readonly Operation[]): Estimate =>
+      shareOf(requests.filter(hasError).length, requests.length, SURE);
     const { found = 0, excused = 0 } = checks.find(({ name }) => name === "no-lost-write") ?? {};
     return {
       getMeanMs,
@@ -138,7 +140,9 @@ export function figuresOf(
       putMeanMs,
       putP99Ms,
       fresh: shareOf(fresh.length, readBacks.length, SURE),
-      refused: shareOf(offered.filter(hasError).length, offered.length, SURE),
+      refused: refusedOf(offered),
+      getRefused: refusedOf(offered.filter(({ kind }) => kind === "get")),
+      putRefused: refusedOf(offered.filter(({ kind }) => kind === "put")),
       ...phase > 0 &&
         { kept: shareOf(acknowledged.length - found - excused, acknowledged.length, SURE) },
     };

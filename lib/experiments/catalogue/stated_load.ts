@@ -1,14 +1,19 @@
 /** States the load of a ready experiment as a question. */
 import { ParameterError } from "../../config/parameters.ts";
+import { endOf } from "../../faults/faults.ts";
+import { parseScenario } from "../../simulation/scenario/scenario.ts";
 import { formatCount } from "../../text/format.ts";
 import { type Load, PUTS, RUN_OPERATIONS_MAX, scenarioOf } from "../engines/scenario_load.ts";
 import type { Experiment, StatedQuestion } from "../experiment.ts";
 import { readDefinition } from "../questions/definition.ts";
 import { leanFields, STATED_RUNS } from "../questions/from_scenario.ts";
 import { SEED_DEFAULT } from "../questions/plan_file.ts";
+import { loadOf } from "../questions/run_cost.ts";
 
 /** A shorter run would mostly measure its start. */
 const CLIENT_OPERATIONS_MIN = 100;
+/** Outages pile up for as long as one lasts, so a run should be so many times as long. */
+const OUTAGE_LENGTHS_MIN = 20;
 
 interface Statement {
   readonly load: Load;
@@ -24,9 +29,9 @@ export function statedLoad(
   seed: string,
   { load, vary, plots, note = "" }: Statement,
 ): StatedQuestion {
-  const { operations: total, clients } = load.workload;
+  const { operations: total } = load.workload;
   const runs = Math.max(STATED_RUNS, Math.ceil(total / RUN_OPERATIONS_MAX));
-  const least = Math.min(total, CLIENT_OPERATIONS_MIN * Number(clients));
+  const least = Math.min(total, leastOperations(load));
   const operations = Math.max(least, Math.ceil(total / runs));
   const size = `${runs} runs of ${formatCount(operations)} requests`;
   // Without gets, read repair changes no request, and lets the cluster heal after the load.
@@ -46,4 +51,13 @@ export function statedLoad(
     return { whyNot: `A question cannot state these parameters: its ${error.message}.` };
   }
   return { question: seed === SEED_DEFAULT ? file : { ...file, seed } };
+}
+
+function leastOperations(load: Load): number {
+  const operations = CLIENT_OPERATIONS_MIN * Number(load.workload.clients);
+  if (load.faults === undefined) return operations;
+  const scenario = parseScenario(scenarioOf(load, operations));
+  const outageMs = Math.max(0, ...scenario.faults.map((fault) => endOf(fault) - fault.atMs));
+  const factor = Math.max(1, OUTAGE_LENGTHS_MIN * outageMs / loadOf(scenario).lastsMs);
+  return Math.min(RUN_OPERATIONS_MAX, Math.ceil(factor * operations));
 }

@@ -40,3 +40,23 @@ Deno.test("the question of choose is its trial, with a count, a rate and no defa
   assert.deepEqual(readDefinition(question).scenario({}, 1), expected);
   assert.deepEqual([question.nodes, question.config.n], [3, undefined]);
 });
+
+Deno.test("a load is not divided into runs that are short beside its outages", () => {
+  const sizeAt = (downMs) => stated("failure-rate", { downMs }).question.workload.operations;
+  assert.deepEqual(["40", "10000"].map(sizeAt), [1_200, 6_000]);
+});
+
+Deno.test("the plot of choose marks only the kind of request that fails", async () => {
+  const { prepared } = stated("choose", {
+    zones: "3",
+    zoneLatency: "2",
+    rate: "5000",
+    survive: "zone",
+    fresh: "1",
+  });
+  const { best, alternatives } = adviceFor(prepared.parameters);
+  const place = [best, ...alternatives].findIndex(({ r, w }) => r === 3 && w === 1);
+  const { rows, series } = await runPoint(prepared, place, "1", new AbortController().signal);
+  const failed = CHOOSE.plots[0].served(rows, series).filter(({ served }) => served < 100);
+  assert.deepEqual(failed.map(({ request, served }) => [request, served]), [["get", 0]]);
+});
