@@ -16,6 +16,7 @@ Deno.test("the staleness page opens on a trade-off, and an empty query keeps its
   const html = await (await ask("/pbs")).text();
   assert.match(html, /R = 2, W = 2 meets the target.*R=1 W=1.*too stale.*too slow/s);
   assert.match(html, /<a href="\?read=2&amp;r=1&amp;w=1"/);
+  assert.match(await (await ask("/pbs?utm_source=x")).text(), /R = 2, W = 2 meets the target/);
   assert.match(await (await ask("/pbs?")).text(), /R = 3, W = 1 meets the target/);
 });
 

@@ -123,9 +123,10 @@ export interface PbsState {
   readonly chosen: Quorum | null;
 }
 
-/** Without a query, the page opens on its fields' defaults. An empty query is a shared link. */
+/** Without a query of its own, the page opens on its fields' defaults. An empty query is a shared link. */
 export function stateAt({ href, searchParams }: URL): PbsState {
-  const hasQuery = /^[^#]*\?/.test(href);
+  const names = ["r", "w", ...PBS_FIELDS.map(({ name }) => name)];
+  const hasQuery = /^[^#?]*\?(#|$)/.test(href) || names.some((name) => searchParams.has(name));
   return hasQuery ? pbsState(searchParams) : { values: defaultsOf(PBS_FIELDS), chosen: null };
 }
 
@@ -246,7 +247,7 @@ export interface PbsAnswer {
   readonly quorums: readonly QuorumFigures[];
   readonly suggested: Quorum;
   readonly detail: QuorumDetail;
-  /** The fastest quorums that can be stale, and the one in detail. */
+  /** The fastest quorums that can be stale, the suggested one, and the one in detail. */
   readonly curves: readonly QuorumCurve[];
 }
 
@@ -260,7 +261,9 @@ export function answerOf(tally: WarsTally, target: Target, chosen: Quorum | null
   const shown = chosen ?? { r, w };
   const times = timesOf(tally, shown, target);
   const drawn = allQuorums(2).filter(({ r, w }) => r + w <= tally.n);
-  if (!drawn.some(({ r, w }) => r === shown.r && w === shown.w)) drawn.push(shown);
+  for (const quorum of [{ r, w }, shown]) {
+    if (!drawn.some(({ r, w }) => r === quorum.r && w === quorum.w)) drawn.push(quorum);
+  }
   return {
     trials: tally.trials,
     quorums: ranking.toSorted((a, b) => a.r - b.r || a.w - b.w),

@@ -128,3 +128,8 @@ Deno.test("pbs page: its question for the workbench is as stale as the model", a
     assert.ok(Math.abs(Number(get?.stale) - Number(predicted)) < 7, `${file.reading}`);
   }
 });
+
+Deno.test("pbs page: the advice is drawn beside another chosen quorum", () => {
+  const { question, answer } = answerFor("read=2&r=1&w=1");
+  assert.ok(workbenchQuestion(question, answer).vary.quorums.includes("3/2/2"));
+});

@@ -38,7 +38,10 @@ function stalenessPlot(
     yLabel: "consistent, %",
     yTop: 100,
     estimates: true,
-    moments: [{ at: afterMs, label: `target: ${Number((100 * consistent).toPrecision(12))}%` }],
+    moments: [{
+      at: afterMs,
+      label: `target: ${Number((100 * consistent).toPrecision(12))}% by here`,
+    }],
   };
   const drawn = (lines: readonly QuorumCurve[]): Drawn => {
     const rows = lines.flatMap(({ staleness, ...quorum }) =>
