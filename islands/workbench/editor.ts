@@ -11,6 +11,7 @@ import type { Control } from "./control.ts";
 import { controlsOf, sideControlsOf } from "./controls.ts";
 import { valuesIn, withValues } from "./edits.ts";
 import { type FaultName, withFault, withoutFault } from "./fault_menu.ts";
+import { listNote } from "./listed_nodes.ts";
 import { changedFiles, missingFiles, type NamedFile, withNamedFiles } from "./named_files.ts";
 import { hasOriginalSetup, leavesOriginal, ORIGINAL_ENDED, withoutOriginal } from "./opening.ts";
 import { axisOf, headingOf, RUNS } from "./plot_choice.ts";
@@ -120,7 +121,7 @@ export class Editor {
   }
 
   addFault(name: FaultName): Promise<void> {
-    return this.edit((question) => withFault(question, name, this.bench.checked.value?.usual));
+    return this.edit((question) => withFault(question, name, this.bench.checked.value));
   }
 
   /** A setting that goes with the fault may have been the person's own, so the page names it. */
@@ -265,7 +266,8 @@ export class Editor {
       const isAnother = changesOf(base, next).length > 0 ||
         hasOriginalSetup(base) && axisOf(next) !== null;
       if (isAnother && base.runs === undefined) next = { ...next, runs: next.runs ?? RUNS };
-      return { question: this.reworded(next, base), note: endsOriginal ? ORIGINAL_ENDED : null };
+      const note = endsOriginal ? ORIGINAL_ENDED : listNote(base, next);
+      return { question: this.reworded(next, base), note };
     } catch (error) {
       if (!(error instanceof ScenarioError)) throw error;
       // The JSON has no place for the field, which is the mistake that is shown already.

@@ -4,6 +4,7 @@ import type { Value } from "../../lib/experiments/questions/varied.ts";
 import { durationMs } from "../../lib/random/duration.ts";
 import type { Control } from "./control.ts";
 import { QUORUMS } from "./controls.ts";
+import { resizedList } from "./listed_nodes.ts";
 import { axisOf, withFittingPlots } from "./plot_choice.ts";
 import {
   objectOf,
@@ -67,6 +68,8 @@ export function withValues(
     const changed = quorums.map((each) => `${each}`.replace(/^\d+/, values.join()));
     return withValues(question, QUORUMS, [...new Set(changed)]);
   }
+  const nodes = path === "nodes" && values.length === 1 ? resizedList(question, values[0]) : null;
+  if (nodes !== null) return { ...withFittingPlots(withoutField(question, path), question), nodes };
   let next = path === QUORUMS.path || COUNTS.includes(path)
     ? withoutOtherQuorums(question, path, values)
     : question;

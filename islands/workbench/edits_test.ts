@@ -19,7 +19,7 @@ function controlsIn(question) {
 }
 
 const withFaults = (question, ...names) =>
-  names.reduce((next, name) => withFault(next, name, check(next).usual), question);
+  names.reduce((next, name) => withFault(next, name, check(next)), question);
 
 function typed(question, texts) {
   return Object.entries(texts).reduce((edited, [label, text]) => {

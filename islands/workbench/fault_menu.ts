@@ -4,7 +4,16 @@ import type { Figure } from "../../lib/experiments/figures/figures.ts";
 import { DURATION_MS_MAX } from "../../lib/faults/faults.ts";
 import type { Scenario } from "../../lib/simulation/scenario/scenario.ts";
 import { axisOf, withFigures, withFittingPlots } from "./plot_choice.ts";
-import { listOf, type Question, valueAt, valuesAt, withField, withoutField } from "./question.ts";
+import { listOf, objectOf, type Question, valuesAt, withField, withoutField } from "./question.ts";
+
+/** Estimates for all points together: the latest start of the measuring, its warm-up, and the shortest load. */
+export type LoadTimes = Readonly<Record<"fromMs" | "warmUpMs" | "forMs", number>>;
+
+/** `usual` is the question's scenario with its defaults. */
+interface Checked {
+  readonly usual: Scenario;
+  readonly load: LoadTimes;
+}
 
 /** Where and when a new fault fits into the question. */
 interface Place {
@@ -24,6 +33,7 @@ interface Entry {
   readonly needs?: Question;
 }
 
+const UNKNOWN_LOAD = { fromMs: 0, warmUpMs: 0, forMs: 10_000 };
 const WHOLE_LOAD = { atMs: 0, forMs: DURATION_MS_MAX };
 /** A client that asks a dead node fails with any N, R and W. */
 const RUNNING_NODES = { "workload.routing": "balancer" };
@@ -69,11 +79,16 @@ export const FAULT_MENU = {
 
 export type FaultName = keyof typeof FAULT_MENU;
 
-/** `usual` is the question's scenario with its defaults. */
-export function withFault(question: Question, name: FaultName, usual?: Scenario): Question {
+export function withFault(question: Question, name: FaultName, checked: Checked | null): Question {
   const { fault, figure, needs = {} }: Entry = FAULT_MENU[name];
-  const added = fault(placeIn(question, usual));
+  const { usual, load = UNKNOWN_LOAD } = checked ?? {};
+  const startMs = startAfterPreload(question, checked);
+  const fromMs = startMs === null ? load.fromMs : startMs + load.warmUpMs;
+  const added = fault(placeIn(question, usual, { ...load, fromMs }));
   let next: Question = { ...question, faults: [...listOf(question.faults), added] };
+  if (startMs !== null && Number(added.atMs) > 0) {
+    next = withField(next, "workload.startMs", startMs);
+  }
   if ("by" in added) next = { ...next, spares: [...listOf(question.spares), { id: added.by }] };
   for (const [path, value] of Object.entries(needs)) {
     // A balancer would send the clients of one region to all others.
@@ -82,6 +97,17 @@ export function withFault(question: Question, name: FaultName, usual?: Scenario)
     if (!isGiven) next = withField(next, path, value);
   }
   return axisOf(next) === null ? withFigures(next, [figure]) : next;
+}
+
+/**
+ * A load begins when its preload ends, and that time is known too roughly to aim a fault at. So the load
+ * gets a time of its own, well after the estimate. Null if it needs none, or would miss another fault then.
+ */
+function startAfterPreload(question: Question, checked: Checked | null): number | null {
+  const { preload, startMs } = objectOf(checked?.usual.workload);
+  const hasTimedFault = listOf(question.faults).some(({ atMs }) => Number(atMs) > 0);
+  if (checked === null || !preload || startMs || hasTimedFault) return null;
+  return Math.ceil(rounded(4 * (checked.load.fromMs - checked.load.warmUpMs), 1));
 }
 
 /** The spare goes with its fault. What else the menu sets goes with the last fault. */
@@ -101,16 +127,13 @@ export function withoutFault(question: Question, index: number): Question {
 }
 
 /** A fault takes the first node that has none, and 40% of the shortest load, in its middle. */
-function placeIn(question: Question, usual: Scenario | undefined): Place {
+function placeIn(
+  question: Question,
+  usual: Scenario | undefined,
+  load: LoadTimes,
+): Place {
   const named = listOf(question.faults).flatMap(({ node, from }) => node ?? from);
   const ids = usual?.nodes.map(({ id }) => id) ?? [];
-  const numbers = (name: string): number[] =>
-    [valueAt(usual, `workload.${name}`) ?? 0, ...valuesAt(question, `workload.${name}`)]
-      .map(Number);
-  const [rate, clients] = [Math.max(...numbers("rate")), Math.max(...numbers("clients"))];
-  // Without a rate, this guesses 100 requests a second for each client. A run warns if it was wrong.
-  const loadMs = 1_000 * Math.min(...numbers("operations")) / (rate || 100 * clients) || 10_000;
-  const fromMs = Math.max(...numbers("startMs")) + Math.max(...numbers("warmUpMs"));
   const taken = [...ids, ...listOf(question.spares).map(({ id }) => id)];
   let spare = 1;
   while (taken.includes(`s${spare}`)) spare++;
@@ -118,7 +141,7 @@ function placeIn(question: Question, usual: Scenario | undefined): Place {
     node: ids.find((id) => !named.includes(id)) ?? ids[0] ?? "n1",
     spare: `s${spare}`,
     cutOff: usual?.nodes[0]?.zone ?? (ids.length > 4 ? 2 : 1),
-    atMs: fromMs + rounded(0.3 * loadMs, 2),
-    forMs: rounded(0.4 * loadMs, 2),
+    atMs: Math.round(load.fromMs + rounded(0.3 * load.forMs, 2)),
+    forMs: rounded(0.4 * load.forMs, 2),
   };
 }

@@ -1,7 +1,7 @@
 /** What is in force besides the controls at the side, so that nothing acts from within the drawer. */
 import { shownValues } from "./control.ts";
 import type { Editor } from "./editor.ts";
-import { withoutNamedFile, withoutRegions } from "./named_files.ts";
+import { fieldsOfFile, withoutNamedFile, withoutRegions } from "./named_files.ts";
 import { hasOriginalSetup, ORIGINAL_PATHS, ORIGINAL_WORDS, withoutOriginal } from "./opening.ts";
 import { withFittingPlots } from "./plot_choice.ts";
 import { listOf, objectOf, type Question, valuesAt, withoutField } from "./question.ts";
@@ -17,7 +17,7 @@ export function alsoInForce(editor: Editor): Item[] {
   const { flat: { value: question }, sideControls, bench } = editor;
   const files = Object.entries(objectOf(question.files)).map(([name, file]): Item => ({
     name,
-    about: `${objectOf(file).about}`,
+    about: `${objectOf(file).about}${overruling(question, name)}`,
     remove: () => editor.edit((each) => withoutNamedFile(each, name)),
   }));
   const isOriginal = hasOriginalSetup(question);
@@ -51,6 +51,12 @@ export function alsoInForce(editor: Editor): Item[] {
       remove: () => editor.removeFault(i),
     }));
   return [...original, ...others, ...faults, ...files];
+}
+
+function overruling(question: Question, name: string): string {
+  const ofFile = fieldsOfFile(question, name);
+  const own = settingsOf(question).filter(({ path }) => ofFile.has(path)).map(wordsOfSetting);
+  return own.length === 0 ? "" : ` These settings overrule the file's: ${own.join("; ")}.`;
 }
 
 function withoutSetting(question: Question, path: string): Question {

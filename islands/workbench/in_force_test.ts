@@ -120,3 +120,28 @@ Deno.test("only the original's own table has one run without a word", async () =
   await editor.show({ ...OPENING, workload: { ...OPENING.workload, keys: 3 } });
   assert.match(JSON.stringify((await drawn()).hints), /one run and no interval/);
 });
+
+Deno.test("a file tells which of its settings are overruled, and its new values win", async () => {
+  const { bench, editor, drop, set } = await opened(OPENING);
+  await drop("w", "recordcount=7\noperationcount=30\n");
+  await set("Keys", 3);
+  await set("Requests", 20);
+  assert.match(alsoInForce(editor).at(-1).about, /overrule the file's: Keys: 3; Requests: 20\.$/);
+  await drop("w", "recordcount=9\noperationcount=30\n");
+  const { keys, operations } = bench.checked.value.usual.workload;
+  assert.deepEqual([keys, operations], [9, 20]);
+  assert.equal(editor.note.value, "w replaced Keys: 3; the earlier w.");
+});
+
+Deno.test("listed nodes keep their zones at another number, or the page says that they do not", async () => {
+  const nodes = [..."abab"].map((zone, i) => ({ id: `n${i + 2}`, zone }));
+  const faults = [{ kind: "restart", node: "n2", atMs: 1 }];
+  const workload = { operations: 20 };
+  const { bench, editor, set } = await opened({ question: "q", runs: 1, nodes, faults, workload });
+  await set("Nodes", 6);
+  const placed = bench.checked.value.usual.nodes.map(({ id, zone }) => id + zone);
+  assert.equal(placed.join(" "), "n2a n3b n4a n5b n6a n7b");
+  assert.match(editor.note.value, /No fault names a new node/);
+  await set("Nodes", 4, 6);
+  assert.match(editor.note.value, /zones and weights are gone/);
+});

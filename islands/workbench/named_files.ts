@@ -31,14 +31,34 @@ export function withNamedFiles(question: Question, files: readonly NamedFile[]):
       valuesAt(question, path).map(String).find((each) => each.split(/[/\\]/).at(-1) === name);
     const paths = own.map((file) => pathFor(file) ?? file.name);
     own.forEach(({ about, fields }, i) => carried[paths[i] as string] = { about, fields });
-    if (own.every(pathFor)) continue;
     // The question's own fields would win over the file's.
+    if (own.every(pathFor)) {
+      const renewed = own.flatMap((file) => renewedPaths(question, `${pathFor(file)}`, file));
+      if (renewed.length > 0) next = withFittingPlots(renewed.reduce(withoutField, next), next);
+      continue;
+    }
     const replaced = [...REPLACED[kind], ...own.flatMap(({ fields }) => Object.keys(fields))];
     const freed = replaced.map((name) => `workload.${name}`)
       .reduce(withoutField, kind === "zones" ? withoutRegions(next) : next);
     next = withValues(withFittingPlots(freed, next), { path, label: path }, paths);
   }
   return withoutUnnamed({ ...next, files: carried });
+}
+
+/** The paths of the workload's fields that a carried file gives, with their values. */
+export function fieldsOfFile(question: Question, name: string): Map<string, unknown> {
+  const { fields } = objectOf(objectOf(question.files)[name]);
+  const given = Object.entries(without(objectOf(fields), ...KINDS));
+  return new Map(given.map(([field, value]) => [`workload.${field}`, value]));
+}
+
+/** The fields in which a file differs from the version that the question carries, if it has one. */
+function renewedPaths(question: Question, name: string, file: NamedFile): string[] {
+  const earlier = fieldsOfFile(question, name);
+  if (earlier.size === 0) return [];
+  return [...fieldsOfFile({ files: { [name]: file } }, name)]
+    .filter(([path, value]) => JSON.stringify(value) !== JSON.stringify(earlier.get(path)))
+    .map(([path]) => path);
 }
 
 export function withoutNamedFile(question: Question, name: string): Question {

@@ -142,6 +142,7 @@ export function headingOf(question: Question): string {
     i > 0 ? title.toLowerCase() : title
   );
   const axes = new Set([axisOf(question) ?? [], variedOf(question).map(([path]) => path)].flat());
+  if (!plotsKinds(question) || operationOf(question) !== "") axes.delete("operation");
   return shorten(
     listed(titles) + (axes.size > 0 ? `, by ${listed([...axes].map(axisLabel))}` : ""),
     290,

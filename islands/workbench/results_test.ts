@@ -77,7 +77,8 @@ Deno.test("a recovery that is not timed, or not of all keys, has an offer that w
     await editor.apply((await drawn()).hints.find(({ text }) => words.test(text)).remedy);
     const { answer, hints } = await drawn();
     assert.match(answer, /^Time to recover: [\d,]+ ms/);
-    assert.deepEqual(hints, []);
+    const ofRounds = hints.map(({ text }) => text.includes("wait for rounds"));
+    assert.deepEqual(ofRounds, fault === "A node is down" ? [true] : []);
   }
 });
 
@@ -103,4 +104,24 @@ Deno.test("a plot's notes name faults and figures as the page does", async () =>
   const faults = [{ kind: "crash", node: "n1", atMs: 90_000, downMs: 10 }];
   const { drawn } = await opened({ ...BASE, runs: 1, faults });
   assert.match((await drawn()).plots[0].svg, /“A node is down” never began/);
+});
+
+Deno.test("a new fault meets a load that follows a preload, and a rate is offered", async () => {
+  const { editor, drop, drawn } = await opened({ ...BASE, runs: 1, config: { r: 3, w: 3 } });
+  await drop("w", "recordcount=2000\noperationcount=1000\n");
+  await editor.addFault("A partition");
+  assert.match((await drawn()).answer, /began during a fault/);
+  await editor.apply((await drawn()).hints.find(({ text }) => /too few/.test(text)).remedy);
+  assert.deepEqual((await drawn()).hints, []);
+});
+
+Deno.test("a kept result follows the chosen figure, and is saved with the rows", async () => {
+  const { bench, editor, set, drawn } = await opened({ ...BASE, runs: 1 });
+  bench.keep();
+  await set("Sloppy quorum", false, true);
+  await editor.edit((question) => ({ ...question, plots: [{ x: "sloppy", y: "p50" }] }));
+  const { plots, tables, csv } = await drawn();
+  assert.equal(plots[1].title, "Kept: Median latency");
+  assert.deepEqual(tables[0].rows.slice(0, 2).map(({ cells }) => cells[0]), ["no", "yes"]);
+  assert.match(csv, /,result\r\n(.*,new\r\n){6}(.*,kept\r\n){3}$/);
 });

@@ -94,7 +94,7 @@ export function inPlainWords(text: string, question: Question): string {
 
 function settingAt(question: Question, path: string, control: Control | undefined): Setting {
   const [label = path, unit = ""] = (LABELS.get(path) ?? control?.label ?? path)
-    .split(/,( ms| bytes)\b.*/);
+    .replace(", 0–1", "").split(/,( ms| bytes)\b.*/);
   const wordsOf = (value: Value): string => {
     if (path === DELAY_PATH) return delayWords(value);
     if (value === control?.empty) return `${control.none}`;

@@ -10,6 +10,7 @@ import {
   readDefinition,
 } from "../../../lib/experiments/questions/definition.ts";
 import { SEED_DEFAULT, splitSeed } from "../../../lib/experiments/questions/plan_file.ts";
+import { loadOf } from "../../../lib/experiments/questions/run_cost.ts";
 import { estimateMs } from "../../../lib/experiments/estimate.ts";
 import {
   type Memory,
@@ -21,8 +22,9 @@ import { ParameterError } from "../../../lib/config/parameters.ts";
 import type { RunPlan } from "../../../lib/experiments/run_plan.ts";
 import { ScenarioError } from "../../../lib/config/fields.ts";
 import type { Scenario } from "../../../lib/simulation/scenario/scenario.ts";
+import type { LoadTimes } from "../fault_menu.ts";
 import type { LogAxes } from "../plot_choice.ts";
-import { plainPath, type Question, without } from "../question.ts";
+import { plainPath, type Question, valueAt, without } from "../question.ts";
 import { Asked, type Hint, hintsOf } from "./hints.ts";
 import { controlNotes, repeatedDefaults } from "./in_force.ts";
 import { withRemedy } from "./warnings.ts";
@@ -51,6 +53,7 @@ export interface Checked {
   readonly bytes: number;
   /** The scenario of the first point, for the defaults of the controls. */
   readonly usual: Scenario;
+  readonly load: LoadTimes;
   /** The paths of the settings that only repeat their defaults. */
   readonly defaults: readonly string[];
   /** What stands below some controls, by their paths. */
@@ -100,6 +103,7 @@ export function check(question: Question): Checked | Mistake {
       memory,
       bytes: workers * peakBytes(memory),
       usual,
+      load: commonLoad(asked),
       defaults: [...repeatedDefaults(experiment), ...seed === SEED_DEFAULT ? ["seed"] : []],
       notes: controlNotes(asked.scenarios),
       logAxes: worded(definition, experiment).definition.plots.map(({ xScale, yScale, mark }) => ({
@@ -121,6 +125,15 @@ export function check(question: Question): Checked | Mistake {
       message: error.message,
     };
   }
+}
+
+function commonLoad({ scenarios }: Asked): LoadTimes {
+  const loads = scenarios.map(loadOf);
+  return {
+    fromMs: Math.max(...loads.map(({ fromMs }) => fromMs)),
+    warmUpMs: Math.max(...scenarios.map((each) => Number(valueAt(each, "workload.warmUpMs") ?? 0))),
+    forMs: Math.max(1, Math.min(...loads.map(({ fromMs, toMs }) => toMs - fromMs))),
+  };
 }
 
 /** What the controls can get wrong. A run names any other obstacle as soon as it starts. */

@@ -27,9 +27,11 @@ import {
 } from "../../../lib/experiments/report/result.ts";
 import { RELEASE } from "../../../lib/simulation/scenario/release.ts";
 import { rowsToCsv } from "../../../lib/tables/csv.ts";
+import { wordOf } from "../control.ts";
 import { changedFiles } from "../named_files.ts";
 import { hasOriginalSetup } from "../opening.ts";
-import { flattened, type Question } from "../question.ts";
+import { DISTRIBUTION, figuresOf } from "../plot_choice.ts";
+import { flattened, listOf, type Question } from "../question.ts";
 import { changesOf, inPlainWords, wordsOfSide } from "../settings.ts";
 import type { Checked } from "./check.ts";
 import { flatHints } from "./flat.ts";
@@ -53,7 +55,7 @@ interface Shown {
   readonly result: Result & Drawn;
   readonly answer: string;
   /** With the rows of all operations together, after those of the kinds. */
-  readonly csv: string;
+  readonly savedRows: readonly Row[];
 }
 
 interface Table {
@@ -99,7 +101,7 @@ export function draw(
 ): Drawing {
   const all = measured.map((each) => shownOf(plan, each));
   const [main, other] = all as [Shown, Shown?];
-  const kept = beside && shownOf(beside.plan, beside.measured);
+  const kept = beside && shownOf(withFiguresOf(main.question, beside.plan), beside.measured);
   const { asked, definition, definition: { plots }, result } = main;
   const hasPublished = isOriginal(asked.definition);
   const published = hasPublished && withPublished ? publishedRows(definition) : [];
@@ -132,8 +134,27 @@ export function draw(
     plots: plotsOf(main, other, kept),
     isTableFirst: plots[0]?.table === "distribution" && definition.points.length <= 3,
     hasPublished,
-    csv: main.csv,
+    csv: csvOf(main, kept),
   };
+}
+
+/** A kept plan that plots the question's figures. It keeps its own axes, as it may vary other fields. */
+function withFiguresOf(question: Question, plan: Checked["plan"]): Checked["plan"] {
+  const file = JSON.parse(plan.definition);
+  const hasAll = figuresOf(question).every((figure) => figuresOf(file).includes(figure));
+  // A distribution cannot be made from the rows afterwards.
+  const plots = listOf(question.plots).filter(({ x }) => x !== DISTRIBUTION)
+    .map(({ y, operation, yScale }) => ({ y, operation, yScale }));
+  if (hasAll || plots.length === 0) return plan;
+  return { ...plan, definition: JSON.stringify({ ...file, plots }) };
+}
+
+function csvOf(main: Shown, kept: Shown | null): string {
+  if (kept === null) return rowsToCsv(main.savedRows);
+  return rowsToCsv([
+    ...main.savedRows.map((row) => ({ ...row, result: "new" })),
+    ...kept.savedRows.map((row) => ({ ...row, result: "kept" })),
+  ]);
 }
 
 function shownOf({ definition: text, seed }: Checked["plan"], measured: Measured): Shown {
@@ -155,7 +176,7 @@ function shownOf({ definition: text, seed }: Checked["plan"], measured: Measured
     definition,
     result,
     answer: answerOf({ ...experiment, answer: () => answerSentence(definition, result) }, result),
-    csv: rowsToCsv([...raw.rows, ...raw.series.all ?? []]),
+    savedRows: [...raw.rows, ...raw.series.all ?? []],
   };
 }
 
@@ -237,7 +258,8 @@ function tablesOf(
         title,
         heads: [...places.map(labelOf), ...figures.map((name) => FIGURES[name].label)],
         rows: own.map((row) => ({
-          cells: Object.values(readable(row, [...places, ...figures])),
+          cells: Object.values(readable(row, [...places, ...figures]))
+            .map((cell) => typeof cell === "boolean" ? wordOf(cell) : cell),
           point: row.source === ENGINES.simulated ? pointOf(definition, row) : null,
         })),
       };

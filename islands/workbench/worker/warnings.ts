@@ -1,8 +1,10 @@
 /** A question's warnings as the workbench shows them: with a button where a control is the remedy. */
+import { GIVE_A_RATE } from "../../../lib/experiments/figures/exposure.ts";
 import {
   CUT_SHORT,
   DURING_PRELOAD,
   NEVER_BEGAN,
+  OVER_TOO_SOON,
 } from "../../../lib/experiments/figures/fault_warnings.ts";
 import { FIGURE_NAMES, FIGURES } from "../../../lib/experiments/figures/figures.ts";
 import { NOT_TIMED } from "../../../lib/experiments/figures/timing.ts";
@@ -37,14 +39,22 @@ export function withoutExpectedWarnings(result: Result, asked: Asked): Result {
 export function withRemedy(text: string, asked: Asked): Hint {
   const starts = ["workload.startMs", ...asked.first.faults.map((_, i) => `faults[${i}].atMs`)];
   const later = (ms: unknown): number => Number(ms ?? 0) + LATER_MS;
-  const remedies: readonly [words: string | undefined, remedy: Remedy][] = [
+  const afterPreload = changed(asked, "Begin load and faults a minute later", starts, later);
+  const { workload } = asked.first;
+  const beginsWithPreload = workload.kind === "mix" && workload.preload && !workload.startMs;
+  const remedies: readonly [words: string | undefined, remedy: Remedy | undefined][] = [
     [NOT_TIMED.noFault.why, { label: "Replace a node", fault: "A node is lost and replaced" }],
     [NOT_TIMED.unrepaired.why, {
       label: "Turn anti-entropy on",
       set: { "config.antiEntropyIntervalMs": [1_000] },
     }],
     [NOT_TIMED.undelivered.why, { label: "Turn it on", set: { "config.hintedHandoff": [true] } }],
-    [DURING_PRELOAD, changed(asked, "Begin load and faults a minute later", starts, later)],
+    [DURING_PRELOAD, afterPreload],
+    [OVER_TOO_SOON, beginsWithPreload ? afterPreload : undefined],
+    [GIVE_A_RATE, {
+      label: "Send 100 requests a second",
+      set: { "workload.think": [], "workload.rate": [100] },
+    }],
     [
       NEVER_BEGAN,
       changed(asked, "Make the load longer", ["workload.operations"], (count) => 4 * Number(count)),

@@ -21,7 +21,7 @@ import { readWorkload, type WorkloadPlan } from "../workload/workload_plan.ts";
 import type { Capacity } from "../world/capacity.ts";
 import type { Deviation } from "../world/event_order.ts";
 import { DEVIATIONS_MAX, readDeviation } from "./deviations.ts";
-import { Fields, ID, ID_RULE, ScenarioError, ZONE_RULE } from "../../config/fields.ts";
+import { Fields, ID, ID_RULE, NODES_MAX, ScenarioError, ZONE_RULE } from "../../config/fields.ts";
 import { parseJsonText } from "./json_text.ts";
 import { RELEASE } from "./release.ts";
 import { readZones, zoneNames, zonesInUse } from "../../config/zones.ts";
@@ -31,7 +31,6 @@ import { readScenarioFault, refuseRecurring } from "../../faults/recurrence.ts";
 
 const SCENARIO_FORMAT = "dynamo-scenario";
 const SCENARIO_VERSION = 1;
-const NODES_MAX = 10_000;
 export const DISK_DEFAULT = { load: "0.05", store: "0.2" };
 
 export interface Scenario {
