@@ -110,7 +110,7 @@ Deno.test("a new fault meets a load that follows a preload, and a rate is offere
   const { editor, drop, drawn } = await opened({ ...BASE, runs: 1, config: { r: 3, w: 3 } });
   await drop("w", "recordcount=2000\noperationcount=1000\n");
   await editor.addFault("A partition");
-  assert.match((await drawn()).answer, /began during a fault/);
+  assert.match((await drawn()).answer, /met a fault/);
   await editor.apply((await drawn()).hints.find(({ text }) => /too few/.test(text)).remedy);
   assert.deepEqual((await drawn()).hints, []);
 });

@@ -5,18 +5,23 @@
 import { type Fault, isMembershipFault } from "../../faults/faults.ts";
 import { US_PER_MS, usOf } from "../../faults/link_rules.ts";
 import { recurs, withOccurrences } from "../../faults/recurrence.ts";
+import { listed } from "../../text/format.ts";
 import { rounded, type Row } from "../experiment.ts";
 import type { MeasuredRun, Span } from "./measured_run.ts";
 import { faultEnds } from "./recovery_timer.ts";
 
-/** Of one run. A fault that lasts through the whole load does not count. */
+/** Of one run. */
 export interface Exposure {
   readonly requests: number;
-  /** The requests that began during a fault, and how many of these were served. */
+  /** The requests that were in progress during a fault, and how many of these were served. */
   readonly during: number;
   readonly served: number;
+  /** The sum of their latencies. */
+  readonly waitedUs: number;
   readonly loadUs: number;
   readonly faultyUs: number;
+  /** The kinds of the faults that do not count: they recur, last through the load, or have no known end. */
+  readonly leftOut: readonly string[];
 }
 
 /** The workbench knows a warning by these words. */
@@ -29,46 +34,68 @@ const ALIKE = 1.25;
 
 /** Recurring faults are left out: they meet the same share of a load of any length. */
 export function exposureOf(run: MeasuredRun): Exposure {
-  return exposureTo(run.outcome.scenario.faults.filter((fault) => !recurs(fault)), run);
+  return exposureTo(run.outcome.scenario.faults, run);
 }
 
 function exposureTo(faults: readonly Fault[], run: MeasuredRun): Exposure {
-  const spans = faultySpans(faults, run);
+  // A request that was never answered has no end.
+  const untilUs = Number.isFinite(run.idleFromUs) ? run.idleFromUs : run.outcome.healedAtUs;
+  const ofFaults = spansOf(faults, run, untilUs);
+  const spans = united(ofFaults.filter((span) => span !== null));
   const requests = spans.length === 0 ? [] : run.operations;
   let next = 0;
-  const during = requests.toSorted((a, b) => a.startedAt - b.startedAt).filter(({ startedAt }) => {
-    while ((spans[next]?.toUs ?? Infinity) <= startedAt) next++;
-    return (spans[next]?.fromUs ?? Infinity) <= startedAt;
-  });
+  const during = requests.toSorted((a, b) => a.startedAt - b.startedAt).filter(
+    ({ startedAt, endedAt }) => {
+      while ((spans[next]?.toUs ?? Infinity) <= startedAt) next++;
+      return (spans[next]?.fromUs ?? Infinity) <= endedAt;
+    },
+  );
   return {
     requests: run.operations.length,
     during: during.length,
     served: during.filter(({ outcome }) => outcome === "ok").length,
-    loadUs: Math.max(0, run.idleFromUs - run.outcome.history.measuredFrom),
+    waitedUs: during.reduce(
+      (sum, { startedAt, endedAt }) => sum + Math.min(endedAt, untilUs) - startedAt,
+      0,
+    ),
+    loadUs: Math.max(0, untilUs - run.outcome.history.measuredFrom),
     faultyUs: spans.reduce((sum, { fromUs, toUs }) => sum + toUs - fromUs, 0),
+    leftOut: faults.filter((_, i) => ofFaults[i] === null).map((fault) =>
+      recurs(fault) ? `recurring ${fault.kind}` : fault.kind
+    ),
   };
 }
 
-/** In order, without overlaps, and within the load. A change of the members lasts until the recovery. */
-function faultySpans(
+/** For each fault its part of the load, or null. A change of the members lasts until the recovery. */
+function spansOf(
   faults: readonly Fault[],
-  { outcome, operations, idleFromUs }: MeasuredRun,
-): Span[] {
+  { outcome, operations }: MeasuredRun,
+  untilUs: number,
+): (Span | null)[] {
   const { history: { measuredFrom }, recovery } = outcome;
   const endMsOf = faultEnds(faults);
   const lastEndMs = outcome.scenario.faults
     .reduce((last, fault) => Math.max(last, recurs(fault) ? Infinity : endMsOf(fault)), 0);
   const lastStartUs = operations.reduce((last, { startedAt }) => Math.max(last, startedAt), 0);
-  const spans: Span[] = [];
-  for (const fault of faults.toSorted((a, b) => a.atMs - b.atMs)) {
+  return faults.map((fault) => {
+    const startUs = usOf(fault.atMs);
     // Only the recovery from the last fault is timed.
-    const isTimed = isMembershipFault(fault) && fault.atMs === lastEndMs;
-    const toUs = Math.min(idleFromUs, isTimed && recovery.endUs || usOf(endMsOf(fault)));
-    const fromUs = Math.max(usOf(fault.atMs), spans.at(-1)?.toUs ?? measuredFrom);
-    const isWhole = usOf(fault.atMs) <= measuredFrom && toUs >= lastStartUs;
-    if (fromUs < toUs && !isWhole) spans.push({ fromUs, toUs });
+    const recoveredUs = fault.atMs === lastEndMs ? recovery.endUs : undefined;
+    const endUs = isMembershipFault(fault) ? recoveredUs : usOf(endMsOf(fault));
+    if (recurs(fault) || endUs === undefined || endUs === startUs) return null;
+    if (startUs <= measuredFrom && endUs >= lastStartUs) return null;
+    return { fromUs: Math.max(startUs, measuredFrom), toUs: Math.min(endUs, untilUs) };
+  });
+}
+
+/** In order, and without overlaps or empty ones. */
+function united(spans: readonly Span[]): Span[] {
+  const apart: Span[] = [];
+  for (const span of spans.toSorted((a, b) => a.fromUs - b.fromUs)) {
+    const fromUs = Math.max(span.fromUs, apart.at(-1)?.toUs ?? 0);
+    if (fromUs < span.toUs) apart.push({ ...span, fromUs });
   }
-  return spans;
+  return apart;
 }
 
 /** Coordinated omission: in a closed loop, a fault that makes clients wait also keeps requests away. */
@@ -76,8 +103,10 @@ export function omissionWarnings(run: MeasuredRun): string[] {
   const { scenario, scenario: { workload }, healedAtUs } = run.outcome;
   if (workload.kind !== "mix" || workload.openLoop) return [];
   const { faults } = withOccurrences(scenario, healedAtUs / US_PER_MS);
-  const { requests, during, loadUs, faultyUs } = exposureTo(faults, run);
-  const due = (requests - during) * faultyUs / (loadUs - faultyUs);
+  const { requests, during, waitedUs, loadUs, faultyUs } = exposureTo(faults, run);
+  // Clients may wait for a timeout long after the fault has ended.
+  const calmUs = loadUs - Math.max(faultyUs, waitedUs / workload.clients);
+  const due = (requests - during) * faultyUs / calmUs;
   if (!(due >= DUE_MIN && during < due / 2)) return [];
   return [
     `too few requests met the faults for their failures and delays to count in full, as a client sends nothing while it waits: ${GIVE_A_RATE}`,
@@ -86,13 +115,15 @@ export function omissionWarnings(run: MeasuredRun): string[] {
 
 /** A point's row of the series `exposure`. Null if no request has met a fault that passes. */
 export function exposureRow(runs: readonly Exposure[]): Row | null {
-  const total = (name: keyof Exposure): number => runs.reduce((sum, run) => sum + run[name], 0);
+  const total = (name: Exclude<keyof Exposure, "leftOut">): number =>
+    runs.reduce((sum, run) => sum + run[name], 0);
   if (total("during") === 0) return null;
   return {
     loadMs: rounded(total("loadUs") / US_PER_MS / runs.length),
     during: rounded(100 * total("during") / total("requests"), 2),
     // Rounding down keeps 99.98% from becoming 100%.
     servedDuring: Math.floor(1_000 * total("served") / total("during")) / 10,
+    leftOut: [...new Set(runs.flatMap(({ leftOut }) => leftOut))].join("; "),
   };
 }
 
@@ -106,8 +137,12 @@ export function exposureSentence(points: number, rows: readonly Row[] = []): str
   if (rows.length === 0) return null;
   const [during, served] = ["during", "servedDuring"]
     .map((column) => [...new Set(endsOf(rows, column))].join(" to "));
+  const kinds = new Set(rows.flatMap(({ leftOut }) => leftOut ? `${leftOut}`.split("; ") : []));
+  const others = kinds.size > 0
+    ? ` That share leaves out other faults: ${listed([...kinds])}.`
+    : "";
   const where = rows.length < points ? `at ${rows.length} of ${points} points, ` : "";
-  return `The figures count the whole load: ${where}${during}% of its requests began during a fault, and ${served}% of those were served.`;
+  return `The figures count the whole load: ${where}${during}% of its requests met a fault, and ${served}% of those were served.${others}`;
 }
 
 /** A load has a fixed number of requests, so at a higher rate it is shorter, and more of it meets a fault. */

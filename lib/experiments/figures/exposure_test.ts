@@ -22,7 +22,7 @@ Deno.test("exposure: a slower load meets less of a fault, and the answer says so
   assert.match(`${result.warnings}`, /loads differ in length/);
   assert.match(
     answerSentence(readDefinition(file), result),
-    /whole load: [\d.]+ to [\d.]+% of its requests began during a fault, and 0% of those were served/,
+    /whole load: [\d.]+ to [\d.]+% of its requests met a fault, and [01](\.\d)?( to [01](\.\d)?)?% of those were served/,
   );
 });
 
@@ -40,4 +40,17 @@ Deno.test("exposure: clients that wait out a fault hide it, unless they have a r
     assert.match(`${(await ask({ ...FILE, faults })).warnings}`, /too few requests met/);
     assert.doesNotMatch(`${(await ask({ ...paced, faults })).warnings}`, /too few requests met/);
   }
+});
+
+Deno.test("exposure: requests in progress meet a fault, and faults without a span are named", async () => {
+  const crash = { kind: "crash", node: "n1", atMs: 1_000, downMs: 100 };
+  const others = [{ kind: "delay", latency: "100", atMs: 0, forMs: 1e6 }];
+  const workload = { ...paced.workload, routing: "balancer" };
+  const file = { ...FILE, config: {}, workload, faults: [crash, ...others] };
+  const result = await ask(file);
+  assert.ok(result.series.exposure[0].servedDuring < 100);
+  assert.match(
+    answerSentence(readDefinition(file), result),
+    /share leaves out other faults: delay\.$/,
+  );
 });
