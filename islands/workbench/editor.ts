@@ -11,7 +11,7 @@ import type { Control } from "./control.ts";
 import { controlsOf, sideControlsOf } from "./controls.ts";
 import { valuesIn, withValues } from "./edits.ts";
 import { type FaultName, withFault, withoutFault } from "./fault_menu.ts";
-import { listNote } from "./listed_nodes.ts";
+import { lostZonesNote } from "./listed_nodes.ts";
 import { changedFiles, missingFiles, type NamedFile, withNamedFiles } from "./named_files.ts";
 import { hasOriginalSetup, leavesOriginal, ORIGINAL_ENDED, withoutOriginal } from "./opening.ts";
 import { axisOf, headingOf, RUNS } from "./plot_choice.ts";
@@ -266,7 +266,7 @@ export class Editor {
       const isAnother = changesOf(base, next).length > 0 ||
         hasOriginalSetup(base) && axisOf(next) !== null;
       if (isAnother && base.runs === undefined) next = { ...next, runs: next.runs ?? RUNS };
-      const note = endsOriginal ? ORIGINAL_ENDED : listNote(base, next);
+      const note = endsOriginal ? ORIGINAL_ENDED : lostZonesNote(base, next);
       return { question: this.reworded(next, base), note };
     } catch (error) {
       if (!(error instanceof ScenarioError)) throw error;

@@ -4,7 +4,7 @@ import type { Value } from "../../lib/experiments/questions/varied.ts";
 import { durationMs } from "../../lib/random/duration.ts";
 import type { Control } from "./control.ts";
 import { QUORUMS } from "./controls.ts";
-import { resizedList } from "./listed_nodes.ts";
+import { listsNodes, resizedList } from "./listed_nodes.ts";
 import { axisOf, withFittingPlots } from "./plot_choice.ts";
 import {
   objectOf,
@@ -14,6 +14,7 @@ import {
   valuesAt,
   variedOf,
   withField,
+  without,
   withoutField,
   withVaried,
 } from "./question.ts";
@@ -68,8 +69,7 @@ export function withValues(
     const changed = quorums.map((each) => `${each}`.replace(/^\d+/, values.join()));
     return withValues(question, QUORUMS, [...new Set(changed)]);
   }
-  const nodes = path === "nodes" && values.length === 1 ? resizedList(question, values[0]) : null;
-  if (nodes !== null) return { ...withFittingPlots(withoutField(question, path), question), nodes };
+  if (path === "nodes" && listsNodes(question)) return withListKept(question, control, values);
   let next = path === QUORUMS.path || COUNTS.includes(path)
     ? withoutOtherQuorums(question, path, values)
     : question;
@@ -87,6 +87,15 @@ export function withValues(
   const varied = variedOf(next).filter(([each]) => each !== path);
   if (isVaried) varied.splice(placeFor(next, path), 0, [path, values]);
   return withFittingPlots(withVaried(next, varied), question);
+}
+
+/** One number resizes the list. Any other values go to `vary`, so that the list is there to return to. */
+function withListKept(question: Question, control: Control, values: readonly Value[]): Question {
+  const resized = values.length === 1 ? resizedList(question, values[0]) : null;
+  const next = withValues(without(question, "nodes"), control, values);
+  const isMistake = values.length === 1 && resized === null;
+  const vary = isMistake && { vary: { ...objectOf(next.vary), nodes: values } };
+  return { ...next, ...vary, nodes: resized ?? question.nodes };
 }
 
 /**

@@ -133,3 +133,11 @@ Deno.test("plots of all operations, and logarithmic axes where there are numbers
   assert.deepEqual(plotted(logarithmic(withOperation(original, "all"))), ["all log log"]);
   assert.deepEqual(plotted(logarithmic(withFigures(original, ["throughput"]))), ["all point log"]);
 });
+
+Deno.test("a figure that has no course over time gets another axis", () => {
+  const timed = withAxis(withFigures(original, ["served"]), "time");
+  const both = withFigures(timed, ["served", "lost"]);
+  for (const question of [both, withAxis(both, "time")]) {
+    assert.deepEqual(readDefinition(question).plots.map(({ x }) => x), ["time", "quorums"]);
+  }
+});

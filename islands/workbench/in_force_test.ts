@@ -141,7 +141,13 @@ Deno.test("listed nodes keep their zones at another number, or the page says tha
   await set("Nodes", 6);
   const placed = bench.checked.value.usual.nodes.map(({ id, zone }) => id + zone);
   assert.equal(placed.join(" "), "n2a n3b n4a n5b n6a n7b");
-  assert.match(editor.note.value, /No fault names a new node/);
+  const hints = () => JSON.stringify(bench.checked.value.hints);
+  assert.match(hints(), /part of a zone: 1 of the 3 nodes in a/);
   await set("Nodes", 4, 6);
-  assert.match(editor.note.value, /zones and weights are gone/);
+  await set("Keys", 9);
+  assert.match(hints(), /zones and weights are not used/);
+  await set("Nodes");
+  assert.equal(bench.checked.value.usual.nodes[5].zone, "b");
+  await set("Nodes", 1);
+  assert.match(editor.note.value, /No node is left in b/);
 });

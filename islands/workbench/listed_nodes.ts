@@ -1,15 +1,21 @@
 /** A question may list its nodes, with zones and weights. The control "Nodes" gives only a number. */
 import { NODES_MAX } from "../../lib/config/fields.ts";
-import { listOf, type Question } from "./question.ts";
+import { listed } from "../../lib/text/format.ts";
+import { listOf, type Question, valuesAt } from "./question.ts";
 
-/** New nodes fill the zones in turn. Null if there is no list, or if it cannot have that length. */
+/** Whether the question has a list that says more than a number. */
+export function listsNodes(question: Question): boolean {
+  return listOf(question.nodes).some(({ zone, weight = 1 }) => zone !== undefined || weight !== 1);
+}
+
+/** New nodes fill the zones in turn. Null if the list cannot have that length. */
 export function resizedList(question: Question, count: unknown): Question[] | null {
-  const listed = listOf(question.nodes);
+  const given = listOf(question.nodes);
   const isCount = typeof count === "number" && Number.isInteger(count) && count > 0;
-  if (!isCount || count > NODES_MAX || !isPlaced(listed)) return null;
-  const zones = [...new Set(listed.map(({ zone }) => zone))];
-  const taken = new Set([...listed, ...listOf(question.spares)].map(({ id }) => id));
-  const nodes = listed.slice(0, count);
+  if (!isCount || count > NODES_MAX) return null;
+  const zones = zonesOf(question);
+  const taken = new Set([...given, ...listOf(question.spares)].map(({ id }) => id));
+  const nodes = given.slice(0, count);
   for (let number = nodes.length + 1; nodes.length < count; number++) {
     const [id, zone] = [`n${number}`, zones[nodes.length % zones.length]];
     if (!taken.has(id)) nodes.push(zone === undefined ? { id } : { id, zone });
@@ -17,17 +23,32 @@ export function resizedList(question: Question, count: unknown): Question[] | nu
   return nodes;
 }
 
-/** What an edit has done to the list besides changing its length, if that can move a figure. */
-export function listNote(earlier: Question, later: Question): string | null {
-  const [olds, news] = [listOf(earlier.nodes), listOf(later.nodes)];
-  if (!isPlaced(olds)) return null;
-  if (news.length === 0) {
-    return "The nodes are no longer listed, so the list's zones and weights are gone. To keep them, go Back and give one number at a time.";
-  }
-  if (news.length <= olds.length || listOf(later.faults).length === 0) return null;
-  return "No fault names a new node. So faults that hit a whole zone may hit only a part of it here.";
+/** A zone that has lost its nodes does not come back when the list grows again. */
+export function lostZonesNote(earlier: Question, later: Question): string | null {
+  const lost = zonesOf(earlier).filter((zone) => zone && !zonesOf(later).includes(zone));
+  if (lost.length === 0 || !Array.isArray(later.nodes)) return null;
+  return `No node is left in ${
+    listed(lost.map(String))
+  }, and new ones will not go there. Back undoes this.`;
 }
 
-function isPlaced(nodes: readonly Question[]): boolean {
-  return nodes.some(({ zone, weight = 1 }) => zone !== undefined || weight !== 1);
+/** Where the list does less than it seems to. The question must be `flattened`. */
+export function listWarning(question: Question): string | null {
+  if (!listsNodes(question)) return null;
+  if (valuesAt(question, "nodes").length > 0) {
+    return "While the number of nodes is varied, their list's zones and weights are not used, so faults may hit other copies than meant. To keep them, give one number at a time.";
+  }
+  const named = listOf(question.faults).map(({ node }) => node);
+  const parts = zonesOf(question).filter(Boolean).flatMap((zone) => {
+    const nodes = listOf(question.nodes).filter((each) => each.zone === zone);
+    const { length } = nodes.filter(({ id }) => named.includes(id));
+    return length > 0 && length < nodes.length
+      ? `${length} of the ${nodes.length} nodes in ${zone}`
+      : [];
+  });
+  return parts.length === 0 ? null : `Faults hit only a part of a zone: ${listed(parts)}.`;
+}
+
+function zonesOf(question: Question): unknown[] {
+  return [...new Set(listOf(question.nodes).map(({ zone }) => zone))];
 }

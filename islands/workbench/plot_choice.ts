@@ -30,9 +30,16 @@ function pathNamed(question: Question, name: unknown): string | undefined {
 
 /** The path of a varied field, or what else is on the x axis. Null if there are only distributions. */
 export function axisOf(question: Question): string | null {
-  const plot = plotsOf(question).find(({ x }) => x !== DISTRIBUTION);
+  const plots = plotsOf(question).filter(({ x }) => x !== DISTRIBUTION);
+  const plot = plots.find((each) => plots.every(({ x }) => fitsAxis(figureOf(each), x))) ??
+    plots[0];
   if (plot === undefined) return null;
   return `${pathNamed(question, plot.x) ?? plot.x ?? variedOf(question)[0]?.[0] ?? "operation"}`;
+}
+
+/** Some figures are known only at the end of a run, so they cannot be drawn over time. */
+export function fitsAxis(figure: string, x: unknown): boolean {
+  return x !== "time" || isFigure(figure) && FIGURES[figure].overTime !== "nothing";
 }
 
 export function withFigures(question: Question, figures: readonly string[]): Question {
@@ -42,7 +49,7 @@ export function withFigures(question: Question, figures: readonly string[]): Que
     const kept = earlier.filter((plot) => figureOf(plot) === y);
     if (kept.length > 0) return kept;
     if (y === DISTRIBUTION) return original.plots;
-    return [x === undefined ? { y } : { x, y }];
+    return [x === undefined || !fitsAxis(y, x) ? { y } : { x, y }];
   });
   const isNew = (figure: string): boolean =>
     figures.includes(figure) && !figuresOf(question).includes(figure);
@@ -98,7 +105,9 @@ export function withLogAxes(question: Question, wanted: string, present: LogAxes
 
 export function withAxis(question: Question, x: string): Question {
   const plots = plotsOf(question).map((plot) =>
-    plot.x === DISTRIBUTION ? plot : { ...without(plot, "color", "facet", "xScale", "mark"), x }
+    plot.x === DISTRIBUTION || !fitsAxis(figureOf(plot), x)
+      ? plot
+      : { ...without(plot, "color", "facet", "xScale", "mark"), x }
   );
   const next = { ...question, plots };
   return x === "throughput" && operationOf(next) === "" ? withOperation(next, "all") : next;

@@ -9,6 +9,7 @@ import {
   axisOf,
   DISTRIBUTION,
   figuresOf,
+  fitsAxis,
   operationOf,
   plotsKinds,
   titleOf,
@@ -135,7 +136,7 @@ export function PlotChoice({ editor }: Props): JSX.Element {
     ...variedOf(question).map(([path]) => path),
     axis ?? "",
     "throughput",
-    "time",
+    ...figures.some((figure) => fitsAxis(figure, "time")) ? ["time"] : [],
   ]);
   return (
     <fieldset class="row" aria-label="What is plotted" disabled={editor.isUnreadable.value}>

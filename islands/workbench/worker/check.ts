@@ -23,8 +23,9 @@ import type { RunPlan } from "../../../lib/experiments/run_plan.ts";
 import { ScenarioError } from "../../../lib/config/fields.ts";
 import type { Scenario } from "../../../lib/simulation/scenario/scenario.ts";
 import type { LoadTimes } from "../fault_menu.ts";
+import { listWarning } from "../listed_nodes.ts";
 import type { LogAxes } from "../plot_choice.ts";
-import { plainPath, type Question, valueAt, without } from "../question.ts";
+import { flattened, plainPath, type Question, valueAt, without } from "../question.ts";
 import { Asked, type Hint, hintsOf } from "./hints.ts";
 import { controlNotes, repeatedDefaults } from "./in_force.ts";
 import { withRemedy } from "./warnings.ts";
@@ -87,6 +88,7 @@ export function check(question: Question): Checked | Mistake {
     const tasks = points.length * definition.runs;
     const workers = workersThatFit(memory, Math.min(cores, tasks), PAGE_BYTES);
     const own = customExperiment(experiment);
+    const ofList = listWarning(flattened(experiment));
     const timeOn = (each: Engine): number => estimateMs(own.prepare(each, {}), workers);
     return (engine === "live" ? whyNotLive(usual, plan.definition) : null) ?? {
       plan,
@@ -112,6 +114,7 @@ export function check(question: Question): Checked | Mistake {
       })),
       hints: [
         ...engine === "simulated" ? memoryHints(memory) : [],
+        ...ofList === null ? [] : [{ text: ofList }],
         ...hintsOf(asked),
         ...definitionWarnings(experiment).map((text) => withRemedy(`${text}.`, asked)),
       ],
