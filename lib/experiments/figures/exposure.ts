@@ -6,7 +6,7 @@ import { type Fault, isMembershipFault } from "../../faults/faults.ts";
 import { US_PER_MS, usOf } from "../../faults/link_rules.ts";
 import { recurs, withOccurrences } from "../../faults/recurrence.ts";
 import { listed } from "../../text/format.ts";
-import { rounded, type Row } from "../experiment.ts";
+import { type Engine, rounded, type Row } from "../experiment.ts";
 import type { MeasuredRun, Span } from "./measured_run.ts";
 import { faultEnds } from "./recovery_timer.ts";
 
@@ -20,7 +20,7 @@ export interface Exposure {
   readonly waitedUs: number;
   readonly loadUs: number;
   readonly faultyUs: number;
-  /** The kinds of the faults that do not count: they recur, last through the load, or have no known end. */
+  /** In words, what does not count: faults that recur, last through the load, or have no known end. */
   readonly leftOut: readonly string[];
 }
 
@@ -33,8 +33,16 @@ const DUE_MIN = 20;
 const ALIKE = 1.25;
 
 /** Recurring faults are left out: they meet the same share of a load of any length. */
-export function exposureOf(run: MeasuredRun): Exposure {
-  return exposureTo(run.outcome.scenario.faults, run);
+export function exposureOf(run: MeasuredRun, engine: Engine): Exposure {
+  const { faults } = run.outcome.scenario;
+  const exposure = exposureTo(faults, run);
+  const restarts = engine === "live" &&
+    faults.some((fault) => "node" in fault && "downMs" in fault);
+  if (!restarts) return exposure;
+  return {
+    ...exposure,
+    leftOut: [...exposure.leftOut, "the time that a process needs to start again"],
+  };
 }
 
 function exposureTo(faults: readonly Fault[], run: MeasuredRun): Exposure {
@@ -61,7 +69,7 @@ function exposureTo(faults: readonly Fault[], run: MeasuredRun): Exposure {
     loadUs: Math.max(0, untilUs - run.outcome.history.measuredFrom),
     faultyUs: spans.reduce((sum, { fromUs, toUs }) => sum + toUs - fromUs, 0),
     leftOut: faults.filter((_, i) => ofFaults[i] === null).map((fault) =>
-      recurs(fault) ? `recurring ${fault.kind}` : fault.kind
+      `the ${recurs(fault) ? "recurring " : ""}fault “${fault.kind}”`
     ),
   };
 }
@@ -137,10 +145,8 @@ export function exposureSentence(points: number, rows: readonly Row[] = []): str
   if (rows.length === 0) return null;
   const [during, served] = ["during", "servedDuring"]
     .map((column) => [...new Set(endsOf(rows, column))].join(" to "));
-  const kinds = new Set(rows.flatMap(({ leftOut }) => leftOut ? `${leftOut}`.split("; ") : []));
-  const others = kinds.size > 0
-    ? ` That share leaves out other faults: ${listed([...kinds])}.`
-    : "";
+  const leftOut = new Set(rows.flatMap((row) => row.leftOut ? `${row.leftOut}`.split("; ") : []));
+  const others = leftOut.size > 0 ? ` That share leaves out ${listed([...leftOut])}.` : "";
   const where = rows.length < points ? `at ${rows.length} of ${points} points, ` : "";
   return `The figures count the whole load: ${where}${during}% of its requests met a fault, and ${served}% of those were served.${others}`;
 }

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { ask } from "../../../tests/support/own_results.ts";
 import { readDefinition } from "../questions/definition.ts";
 import { answerSentence } from "../questions/summary.ts";
+import { exposureOf } from "./exposure.ts";
 
 /** No get is served while a node is away. */
 const FILE = {
@@ -51,6 +52,25 @@ Deno.test("exposure: requests in progress meet a fault, and faults without a spa
   assert.ok(result.series.exposure[0].servedDuring < 100);
   assert.match(
     answerSentence(readDefinition(file), result),
-    /share leaves out other faults: delay\.$/,
+    /share leaves out the fault “delay”\.$/,
   );
+});
+
+Deno.test("exposure: an update whose get fails sends no put, and the run says so", async () => {
+  const withActs = (acts) => ask({ ...paced, workload: { ...paced.workload, acts } });
+  assert.match(`${(await withActs({ update: 1 })).warnings}`, /served leaves out the put/);
+  assert.equal((await withActs({ get: 1, "put-with-context": 1 })).warnings, undefined);
+});
+
+Deno.test("exposure: it is told for any plotted figure of requests", async () => {
+  const file = { ...paced, plots: [{ y: "bytes" }, { y: "served" }] };
+  assert.match(answerSentence(readDefinition(file), await ask(file)), /met a fault/);
+});
+
+Deno.test("exposure: a real process is down for longer than its fault", () => {
+  const faults = [{ kind: "crash", node: "n1", atMs: 1, downMs: 1 }];
+  const outcome = { scenario: { faults }, history: { measuredFrom: 0 }, recovery: {} };
+  const run = { outcome, operations: [], idleFromUs: 9_000 };
+  assert.deepEqual(exposureOf(run, "simulated").leftOut, []);
+  assert.match(`${exposureOf(run, "live").leftOut}`, /needs to start/);
 });

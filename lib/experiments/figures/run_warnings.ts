@@ -14,6 +14,7 @@ const EXCESS_MAX = 0.1;
 const OPERATIONS_A_PERIOD = 10;
 const PERIODS_MAX = 50;
 const BURST_MIN = 10;
+const UNSENT_SHARE_MAX = 0.02;
 
 /** Warnings have no numbers of the run, so that those of all runs and points can be told once. */
 export function runWarnings(
@@ -24,7 +25,7 @@ export function runWarnings(
   return [
     ...loadWarnings(run.outcome),
     ...servedWarnings(run),
-    ...concerns.includes("requests") ? omissionWarnings(run) : [],
+    ...concerns.includes("requests") ? [...omissionWarnings(run), ...updateWarnings(run)] : [],
     ...staleWarnings(run),
     ...modeWarnings(run),
     ...faultWarnings(run, runs, concerns),
@@ -153,6 +154,20 @@ function servedWarnings({ operations, outcome }: MeasuredRun): string[] {
   if (!isExcessive && !hasBurstOfFailures(operations)) return [];
   return [
     `failures count too often, as clients asked again at once after an error: ${GIVE_A_RATE}`,
+  ];
+}
+
+/** An update ends if its get fails, so fewer puts than gets meet an outage. Those of YCSB go on. */
+function updateWarnings({ operations }: MeasuredRun): string[] {
+  const puts = operations.filter(({ kind }) => kind === "put");
+  const gets = operations.filter(({ kind, act }) => kind === "get" && act === "update");
+  const unsent = Math.min(
+    gets.length - puts.filter(({ act }) => act === "update").length,
+    gets.filter(({ outcome }) => outcome !== "ok").length,
+  );
+  if (unsent <= UNSENT_SHARE_MAX * puts.length) return [];
+  return [
+    "served leaves out the put of each update whose get failed, as it was never sent, so puts may seem to fare better than they would: use a mix of requests without `workload.acts.update`",
   ];
 }
 

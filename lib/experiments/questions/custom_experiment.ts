@@ -115,7 +115,7 @@ async function measure(
   const concerns = concernsOf(definition);
   const tables = {
     ...tablesOf(measured, runWarnings(measured, definition.runs, concerns)),
-    ...concerns.includes("requests") && { exposure: exposureOf(measured) },
+    ...concerns.includes("requests") && { exposure: exposureOf(measured, context.engine) },
   };
   if (!definition.plots.some(({ table }) => table === "time")) return tables;
   return { ...tables, ...await overTime(measured, run === 0 ? null : first) };

@@ -110,7 +110,8 @@ export function answerSentence({ plots, varied }: Definition, measured: Measured
       worst.operation === "all" ? "request" : worst.operation
     }s were served.`
     : "";
-  const exposure = concernsOfFigure(figure, true).includes("requests") &&
+  const exposure =
+    plottedFigures(plots).some((each) => concernsOfFigure(each, true).includes("requests")) &&
     exposureSentence(measured.series.all?.length ?? 0, measured.series.exposure);
   const found = `${title}: ${ranges.join("; ") || "no point has a value"}.${failures}`;
   return exposure ? `${found} ${exposure}` : found;
