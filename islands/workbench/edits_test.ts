@@ -140,4 +140,6 @@ Deno.test("a figure that has no course over time gets another axis", () => {
   for (const question of [both, withAxis(both, "time")]) {
     assert.deepEqual(readDefinition(question).plots.map(({ x }) => x), ["time", "quorums"]);
   }
+  const third = withFigures(withFigures(timed, ["lost", "served"]), ["lost", "served", "mean"]);
+  assert.equal(third.plots[2].x, "time");
 });

@@ -148,6 +148,9 @@ Deno.test("listed nodes keep their zones at another number, or the page says tha
   assert.match(hints(), /zones and weights are not used/);
   await set("Nodes");
   assert.equal(bench.checked.value.usual.nodes[5].zone, "b");
+  await editor.addFault("A partition");
+  await set("Nodes", 4, 6);
+  assert.match(bench.mistake.value.message, /zones and weights are not used/);
   await set("Nodes", 1);
   assert.match(editor.note.value, /No node is left in b/);
 });

@@ -32,10 +32,14 @@ export function lostZonesNote(earlier: Question, later: Question): string | null
   }, and new ones will not go there. Back undoes this.`;
 }
 
+export function isListUnused(question: Question): boolean {
+  return listsNodes(question) && valuesAt(question, "nodes").length > 0;
+}
+
 /** Where the list does less than it seems to. The question must be `flattened`. */
 export function listWarning(question: Question): string | null {
   if (!listsNodes(question)) return null;
-  if (valuesAt(question, "nodes").length > 0) {
+  if (isListUnused(question)) {
     return "While the number of nodes is varied, their list's zones and weights are not used, so faults may hit other copies than meant. To keep them, give one number at a time.";
   }
   const named = listOf(question.faults).map(({ node }) => node);

@@ -28,11 +28,15 @@ function pathNamed(question: Question, name: unknown): string | undefined {
     ?.[0];
 }
 
+/** The first plot that could take the chosen x axis. */
+function leadingPlot(question: Question): Question | undefined {
+  const plots = plotsOf(question).filter(({ x }) => x !== DISTRIBUTION);
+  return plots.find((each) => plots.every(({ x }) => fitsAxis(figureOf(each), x))) ?? plots[0];
+}
+
 /** The path of a varied field, or what else is on the x axis. Null if there are only distributions. */
 export function axisOf(question: Question): string | null {
-  const plots = plotsOf(question).filter(({ x }) => x !== DISTRIBUTION);
-  const plot = plots.find((each) => plots.every(({ x }) => fitsAxis(figureOf(each), x))) ??
-    plots[0];
+  const plot = leadingPlot(question);
   if (plot === undefined) return null;
   return `${pathNamed(question, plot.x) ?? plot.x ?? variedOf(question)[0]?.[0] ?? "operation"}`;
 }
@@ -44,7 +48,7 @@ export function fitsAxis(figure: string, x: unknown): boolean {
 
 export function withFigures(question: Question, figures: readonly string[]): Question {
   const earlier = plotsOf(question);
-  const x = earlier.find((plot) => plot.x !== DISTRIBUTION)?.x;
+  const x = leadingPlot(question)?.x;
   const plots = [...new Set(figures)].flatMap((y): Question[] => {
     const kept = earlier.filter((plot) => figureOf(plot) === y);
     if (kept.length > 0) return kept;

@@ -23,7 +23,7 @@ import type { RunPlan } from "../../../lib/experiments/run_plan.ts";
 import { ScenarioError } from "../../../lib/config/fields.ts";
 import type { Scenario } from "../../../lib/simulation/scenario/scenario.ts";
 import type { LoadTimes } from "../fault_menu.ts";
-import { listWarning } from "../listed_nodes.ts";
+import { isListUnused, listWarning } from "../listed_nodes.ts";
 import type { LogAxes } from "../plot_choice.ts";
 import { flattened, plainPath, type Question, valueAt, without } from "../question.ts";
 import { Asked, type Hint, hintsOf } from "./hints.ts";
@@ -123,9 +123,11 @@ export function check(question: Question): Checked | Mistake {
     if (error instanceof ScenarioError) return { path: error.field, message: error.message };
     if (!(error instanceof ParameterError)) throw error;
     const field = error.issues[0]?.parameter ?? "";
+    const flat = flattened(question);
+    const cause = field.includes("faults") && isListUnused(flat) ? `. ${listWarning(flat)}` : "";
     return {
       path: plainPath(field.replace(/^experiment\.(cluster\.)?(vary\.)?/, "")),
-      message: error.message,
+      message: error.message + cause,
     };
   }
 }
