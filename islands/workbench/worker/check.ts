@@ -124,11 +124,11 @@ export function check(question: Question): Checked | Mistake {
     if (!(error instanceof ParameterError)) throw error;
     const field = error.issues[0]?.parameter ?? "";
     const flat = flattened(question);
-    const cause = field.includes("faults") && isListUnused(flat) ? `. ${listWarning(flat)}` : "";
-    return {
-      path: plainPath(field.replace(/^experiment\.(cluster\.)?(vary\.)?/, "")),
-      message: error.message + cause,
-    };
+    const path = plainPath(field.replace(/^experiment\.(cluster\.)?(vary\.)?/, ""));
+    // A fault may name a node or a zone that only the list has.
+    const isOfName = path.startsWith("faults") && typeof valueAt(flat, path) === "string";
+    const cause = isOfName && isListUnused(flat) ? `. ${listWarning(flat)}` : "";
+    return { path, message: error.message + cause };
   }
 }
 

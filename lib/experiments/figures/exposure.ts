@@ -55,7 +55,7 @@ function exposureTo(faults: readonly Fault[], run: MeasuredRun): Exposure {
   const during = requests.toSorted((a, b) => a.startedAt - b.startedAt).filter(
     ({ startedAt, endedAt }) => {
       while ((spans[next]?.toUs ?? Infinity) <= startedAt) next++;
-      return (spans[next]?.fromUs ?? Infinity) <= endedAt;
+      return (spans[next]?.fromUs ?? Infinity) <= Math.min(endedAt, untilUs);
     },
   );
   return {

@@ -59,6 +59,12 @@ Deno.test("exposure: requests in progress meet a fault, and faults without a spa
 Deno.test("exposure: an update whose get fails sends no put, and the run says so", async () => {
   const withActs = (acts) => ask({ ...paced, workload: { ...paced.workload, acts } });
   assert.match(`${(await withActs({ update: 1 })).warnings}`, /served leaves out the put/);
+  const brief = await ask({
+    ...FILE,
+    workload: { rate: 200, operations: 4_000, keys: 1_000, acts: { update: 1 } },
+    faults: [{ ...FILE.faults[0], forMs: 100 }],
+  });
+  assert.match(`${brief.warnings}`, /served leaves out the put/);
   assert.equal((await withActs({ get: 1, "put-with-context": 1 })).warnings, undefined);
 });
 

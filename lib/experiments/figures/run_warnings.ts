@@ -14,7 +14,6 @@ const EXCESS_MAX = 0.1;
 const OPERATIONS_A_PERIOD = 10;
 const PERIODS_MAX = 50;
 const BURST_MIN = 10;
-const UNSENT_SHARE_MAX = 0.02;
 
 /** Warnings have no numbers of the run, so that those of all runs and points can be told once. */
 export function runWarnings(
@@ -165,7 +164,8 @@ function updateWarnings({ operations }: MeasuredRun): string[] {
     gets.length - puts.filter(({ act }) => act === "update").length,
     gets.filter(({ outcome }) => outcome !== "ok").length,
   );
-  if (unsent <= UNSENT_SHARE_MAX * puts.length) return [];
+  const failed = puts.filter(({ outcome }) => outcome !== "ok").length;
+  if (unsent <= EXCESS_MAX * failed) return [];
   return [
     "served leaves out the put of each update whose get failed, as it was never sent, so puts may seem to fare better than they would: use a mix of requests without `workload.acts.update`",
   ];
