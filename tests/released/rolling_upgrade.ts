@@ -20,6 +20,11 @@ import { put } from "../support/rest_calls.ts";
 
 const CLIENTS = 4;
 const SETTLE_MS = 60_000;
+/**
+ * A probe asks whether all owners understand each other, not how fast. On a busy machine, one that has
+ * just started and takes in its hints can be slower than the usual timeout.
+ */
+const PROBE = { sloppy: false, timeoutMs: 8_000 };
 
 /** The releases to which the tests also go back, and which then import an export of this version. */
 const PREVIOUS = releasesFrom("e82594cd");
@@ -234,10 +239,12 @@ export async function untilAllAreUp(cluster: HandStartedCluster): Promise<void> 
 export async function assertAllServe(cluster: HandStartedCluster, when: string): Promise<void> {
   for (const writer of cluster.nodes) {
     const key = `${when}, through ${writer.id}`;
-    const error = errorOf(await clientOf(writer).put(key, key, { w: 3, sloppy: false }));
-    assert.equal(error, null, `${key}: ${error}`);
+    const startedMs = performance.now();
+    const written = await clientOf(writer).put(key, key, { ...PROBE, w: 3 });
+    const tookMs = Math.round(performance.now() - startedMs);
+    assert.equal(errorOf(written), null, `${key}, after ${tookMs} ms: ${JSON.stringify(written)}`);
     for (const reader of cluster.nodes) {
-      const read = await clientOf(reader).get(key, { r: 3, sloppy: false });
+      const read = await clientOf(reader).get(key, { ...PROBE, r: 3 });
       const told = `${key}, read through ${reader.id}: ${errorOf(read) ?? "no single value"}`;
       assert.ok(read.outcome === "ok" && read.found === true, told);
       assert.equal(new TextDecoder().decode(read.value), key);
