@@ -125,3 +125,12 @@ Deno.test("a kept result follows the chosen figure, and is saved with the rows",
   assert.deepEqual(tables[0].rows.slice(0, 2).map(({ cells }) => cells[0]), ["no", "yes"]);
   assert.match(csv, /,result\r\n(.*,new\r\n){6}(.*,kept\r\n){3}$/);
 });
+
+Deno.test("a kept result says that it may lack the warnings of a later figure", async () => {
+  const { bench, editor, set, drawn } = await opened({ ...BASE, runs: 1, plots: [{ y: "bytes" }] });
+  bench.keep();
+  await set("Nodes", 4);
+  assert.doesNotMatch((await drawn()).ofKept, /warnings/);
+  await editor.edit((question) => ({ ...question, plots: [{ y: "served" }] }));
+  assert.match((await drawn()).ofKept, /may lack their warnings/);
+});

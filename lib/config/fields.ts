@@ -7,8 +7,10 @@ import { parseDistribution, parseLegs, SpecError } from "../random/latency.ts";
 /** The name of a node or a zone. */
 export const ID = /^[A-Za-z0-9][A-Za-z0-9_-]{0,31}$/;
 export const ID_RULE = "1 to 32 of A-Z a-z 0-9 _ -";
-export const NODES_MAX = 10_000;
 export const ZONE_RULE = `${ID_RULE}, such as West-Europe for West Europe`;
+
+/** Of a scenario. Pages read it here, so that they need not load the scenario's reader. */
+export const NODES_MAX = 10_000;
 
 /** Thrown for an invalid scenario. The message is for the person who wrote it. */
 export class ScenarioError extends Error {

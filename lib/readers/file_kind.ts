@@ -50,7 +50,7 @@ function kindOfJson(json: Readonly<Record<string, unknown>>): Kind {
   if ("experiment" in json && "rows" in json) return "result";
   if ("vary" in json || "plots" in json || json.cluster instanceof Object) return "question";
   const names = Object.keys(json);
-  // A matrix may list its regions as `nodes`, but a scenario's are no names.
+  // A matrix may list its regions as "nodes": ["eu", "us"]. A scenario lists objects there.
   const hasNames = Array.isArray(json.nodes) && typeof json.nodes[0] === "string";
   if (hasNames && matricesIn(json).some(([name]) => !SCENARIO_FIELDS.includes(name))) {
     return "zones";

@@ -8,7 +8,10 @@ import {
 import { ONE_LEG } from "../../../lib/experiments/engines/workload_engines.ts";
 import type { Cell, Experiment, Row } from "../../../lib/experiments/experiment.ts";
 import { FIGURES } from "../../../lib/experiments/figures/figures.ts";
-import { customExperiment } from "../../../lib/experiments/questions/custom_experiment.ts";
+import {
+  concernsOf,
+  customExperiment,
+} from "../../../lib/experiments/questions/custom_experiment.ts";
 import { type Definition, readDefinition } from "../../../lib/experiments/questions/definition.ts";
 import {
   answerSentence,
@@ -120,7 +123,7 @@ export function draw(
   return {
     engine: result.engine,
     answer: main.answer,
-    ofKept: kept && keptSentence(kept, main),
+    ofKept: beside && kept && keptSentence(kept, main, beside.plan),
     warnings,
     hints: [
       ...isJudged ? flatHints(asked, definition, plottedRows(plots, result)) : [],
@@ -138,7 +141,7 @@ export function draw(
   };
 }
 
-/** A kept plan that plots the question's figures. It keeps its own axes, as it may vary other fields. */
+/** A kept plan that plots the question's figures. Its x axis is its own first varied field. */
 function withFiguresOf(question: Question, plan: Checked["plan"]): Checked["plan"] {
   const file = JSON.parse(plan.definition);
   const hasAll = figuresOf(question).every((figure) => figuresOf(file).includes(figure));
@@ -203,7 +206,8 @@ function plotsOf(main: Shown, other: Shown | undefined, kept: Shown | null): Plo
   return [...views, ...plotViews({ plots: own }, kept.result, undefined, PLOT_WIDTH)];
 }
 
-function keptSentence(kept: Shown, main: Shown): string {
+function keptSentence(kept: Shown, main: Shown, keptPlan: Checked["plan"]): string {
+  const checked = concernsOf(readDefinition(JSON.parse(keptPlan.definition)));
   const changes = changesOf(kept.question, main.question);
   const [from, to] = [wordsOfSide(changes, "from"), wordsOfSide(changes, "to")];
   return [
@@ -214,6 +218,8 @@ function keptSentence(kept: Shown, main: Shown): string {
     ...changedFiles(kept.question, main.question).map((name) =>
       `The kept one has another version of ${name}.`
     ),
+    concernsOf(main.definition).some((concern) => !checked.includes(concern)) &&
+    "The kept one was not run for these figures, so it may lack their warnings.",
     kept.definition.runs === 1 && "The kept one has a single run, so a difference may be chance.",
   ].filter(Boolean).join(" ");
 }

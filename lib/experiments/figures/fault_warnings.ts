@@ -140,7 +140,7 @@ function roundWarnings(
       `recoverMs depends on when the last fault ends, ${why}: vary ${name}.atMs to see how much`,
     );
   }
-  // A shorter time is only that of the last requests.
+  // Far below a round, convergeMs is only the time for the last puts to reach all owners.
   if (concerns.includes("convergeMs") && convergence.ms > roundMs / 10 && convergence.ms < mostMs) {
     warnings.push(
       `convergeMs depends on when the load ends, ${why}: vary its length to see how much`,
