@@ -34,6 +34,8 @@ export interface TlsFront {
 const CONNECTIONS_MAX = 4_096;
 /** The pause after a connection could not be accepted. Clients wait in the backlog meanwhile. */
 const PAUSE_MS = 100;
+/** For how long a client may go on sending after the server has closed. */
+const LINGER_MS = 30_000;
 /** The size of a TLS record. */
 const READ_BYTES = 16_384;
 
@@ -122,17 +124,30 @@ function duplexOf(connection: Deno.TcpConn): Duplex {
   return stream;
 }
 
+/**
+ * The server may answer and close while the client is still sending, as it does for headers that are too
+ * long. That answer must arrive. So the rest of the request is read and dropped: closing a socket with
+ * unread bytes resets the connection, and the client could lose the answer.
+ */
 function pipeBothWays(outer: TLSSocket, inner: Socket): void {
+  ignoreFailedWrites(inner);
   outer.pipe(inner);
   inner.pipe(outer);
-  const end = () => {
-    outer.destroy();
-    inner.destroy();
-  };
-  for (const socket of [outer, inner]) {
-    socket.on("error", end);
-    socket.on("close", end);
-  }
+  outer.on("error", () => outer.destroy());
+  outer.on("close", () => inner.destroy());
+  inner.on("error", () => inner.destroy());
+  inner.on("close", () => outer.unpipe(inner).resume().end());
+  outer.on("finish", () => {
+    const lingering = setTimeout(() => outer.destroy(), LINGER_MS);
+    outer.on("close", () => clearTimeout(lingering));
+  });
+}
+
+/** A failed write would destroy the socket with its unread answer. Reading also finds that it is closed. */
+function ignoreFailedWrites(socket: Socket): void {
+  const { _write: write, _writev: writeMany } = socket;
+  socket._write = (chunk, encoding, done) => write.call(socket, chunk, encoding, () => done());
+  socket._writev = (chunks, done) => writeMany?.call(socket, chunks, () => done());
 }
 
 /** A path for the socket in `directory`; null if the system allows none of that length. */

@@ -1,5 +1,7 @@
 /** The TLS proxy in front of a server on a unix socket, with a peer's session as client. */
 import { equal, match } from "node:assert/strict";
+import { once } from "node:events";
+import { connect } from "node:tls";
 import { plainMessage } from "../rpc/attachments.ts";
 import { RpcSession } from "../rpc/session.ts";
 import { respondWithMessages } from "../rpc/stream.ts";
@@ -82,5 +84,25 @@ Deno.test("a node's port outlasts the directory of its unix socket", async () =>
     equal(await exchange(url, CERT, "2"), "2");
   } finally {
     await listening.close();
+  }
+});
+
+Deno.test("a refusal reaches a client that is still sending", async () => {
+  const directory = await Deno.makeTempDir({ prefix: "dynamo-tls-" });
+  const path = socketPathIn(directory);
+  const server = Deno.serve({ path, onListen: () => {} }, () => new Response());
+  const front = await openTlsFront({ cert: CERT, key: KEY }, "127.0.0.1", 0, () => ({ path }));
+  // The server refuses after 64 KiB and closes. The rest is more than the sockets' buffers hold.
+  const request = new TextEncoder().encode(`GET / HTTP/1.1\r\nX: ${"A".repeat(12_000_000)}`);
+  try {
+    const client = connect({ host: "127.0.0.1", port: front.port, ca: CERT, allowHalfOpen: true });
+    let answer = "";
+    client.on("data", (bytes) => answer += bytes).end(request);
+    await once(client, "close");
+    match(answer, /^HTTP\/1.1 400 /);
+  } finally {
+    await front.close();
+    await server.shutdown();
+    await Deno.remove(directory, { recursive: true });
   }
 });
