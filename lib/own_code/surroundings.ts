@@ -34,6 +34,8 @@ export class Surroundings implements AmbientRun {
   allowsRealSockets = true;
   /** The names of the processes that have never been up, so that their ports are not known yet. */
   readonly starting = new Set<string>();
+  /** The servers of processes, named as in "process shop at localhost:3000", and whether a client came. */
+  readonly servers = new Map<string, boolean>();
   /** The first error of the program, be it in background work. */
   failure: { readonly error: unknown } | null = null;
   /** Resolves when the real work has ended that virtual time waits for; null if there is none. */
