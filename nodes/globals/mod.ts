@@ -12,10 +12,7 @@ import { beginReadings } from "./early_readings.ts";
 import { routeFetch } from "./fetch.ts";
 import { routeRealWork } from "./real_work.ts";
 import { runs } from "./routing.ts";
-import { routeClients } from "./sockets/clients.ts";
-import { watchOtherSockets } from "./sockets/real_sockets.ts";
-import { routeServers } from "./sockets/servers.ts";
-import { routeUndici } from "./sockets/undici.ts";
+import { routeSockets } from "./sockets/mod.ts";
 import { routeTimers } from "./timers.ts";
 
 /** Fake timers are wrapped too. All else is wrapped once, so that a user's mock of it stays. */
@@ -40,10 +37,7 @@ if (routerOf() === undefined) {
   routeChance();
   routeRealWork();
   routeFetch();
-  routeClients();
-  routeServers();
-  routeUndici();
-  watchOtherSockets();
+  routeSockets();
   routeDenoErrors();
   renewNamedImports();
 }

@@ -6,11 +6,21 @@ import type { Surroundings } from "../../../lib/own_code/surroundings.ts";
 import { liveRun, type Real, wrap } from "../routing.ts";
 import { type Address, addressOf, textOf } from "./addresses.ts";
 
+/** A real port may differ from seed to seed, while the name of a server must not. */
+const REAL_PLACE = "a real port";
+
 /** The ports of this program's real servers, each with whether a run has started it. */
 const realPorts = new Map<number, boolean>();
 
 export function isRealPort({ port }: Address): boolean {
   return realPorts.has(Number(port));
+}
+
+/** Records that a process listens at `place`, or that a client has come there. A restart forgets no client. */
+export function noteServer(run: Surroundings, place: string, hasClient: boolean): void {
+  if (run.processName === undefined) return;
+  const name = `process ${run.processName} at ${place}`;
+  if (!run.main.servers.get(name)) run.main.servers.set(name, hasClient);
 }
 
 export function noteRealServer(
@@ -23,6 +33,8 @@ export function noteRealServer(
     server.once("close", () => realPorts.delete(port));
   });
   if (run?.processName === undefined) return;
+  noteServer(run, REAL_PLACE, false);
+  server.once("connection", () => noteServer(run, REAL_PLACE, true));
   run.onEnd(() => {
     server.close();
     server.closeAllConnections?.();

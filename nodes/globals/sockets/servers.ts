@@ -6,7 +6,7 @@ import type { Surroundings } from "../../../lib/own_code/surroundings.ts";
 import { liveRun, type Real, wrap } from "../routing.ts";
 import { type Address, infoOf, keyOf, readArguments, textOf } from "./addresses.ts";
 import { type InnerSocket, type MemoryHandle, systemError } from "./memory_handle.ts";
-import { noteRealServer } from "./real_sockets.ts";
+import { noteRealServer, noteServer } from "./real_sockets.ts";
 
 interface InnerServer extends net.Server {
   _handle: unknown;
@@ -60,6 +60,7 @@ class Listener {
     this.#owner = owner;
     this.isInherited = leftOpen.delete(this.#key);
     portsOf(owner).listeners.set(this.#key, this);
+    noteServer(owner, this.#key, false);
     this.#disown = owner.onEnd(() => {
       this.#owner = null;
       if (owner.processName !== undefined) return this.discard();
@@ -71,7 +72,9 @@ class Listener {
 
   /** False if the connection is refused. */
   accept(client: MemoryHandle): boolean {
-    if (this.#owner !== null) accept(this.#server, this.#owner, client);
+    if (this.#owner === null) return false;
+    noteServer(this.#owner, this.#key, true);
+    accept(this.#server, this.#owner, client);
     return this.isOpen;
   }
 
