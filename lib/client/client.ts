@@ -24,6 +24,7 @@ import {
   readGetAnswer,
   readPutAnswer,
   refused,
+  type ResolvedGetResult,
 } from "./results.ts";
 import { encoded, type NewValue, readable, type Sibling, type StoredValue } from "./values.ts";
 
@@ -78,17 +79,24 @@ export type Resolver<Read extends Sibling = Sibling> = (
   siblings: readonly Read[],
 ) => NewValue | Promise<NewValue>;
 
+export interface WithResolver<Resolve = Resolver<StoredValue>> {
+  readonly resolve: Resolve;
+}
+
+/** The result of a get with this resolver, or with `null` for none. */
+type GetResultWith<Resolve> = Resolve extends null ? GetResult<StoredValue> : ResolvedGetResult;
+
 interface CommonOptions {
   readonly sloppy?: boolean;
   /** The node's time limit, ms. The whole call takes at most half a second longer. */
   readonly timeoutMs?: number;
   readonly signal?: AbortSignal;
 }
-export interface GetOptions extends CommonOptions {
+export interface GetOptions<Resolve = Resolver<StoredValue> | null> extends CommonOptions {
   readonly r?: number;
   readonly pr?: number;
   /** In place of the client's resolver; null: none. */
-  readonly resolve?: Resolver<StoredValue> | null;
+  readonly resolve?: Resolve;
 }
 export interface DeleteOptions extends CommonOptions {
   readonly w?: number;
@@ -132,13 +140,24 @@ interface Session {
   readonly contexts: Map<string, ContextToken>;
 }
 
-export class DynamoClient {
+/** For a parameter or a field that takes only a client with a resolver. */
+export interface ResolvingClient extends DynamoClient<"resolve"> {
+  readonly "~hasResolver"?: true;
+}
+
+/** `Given` is inferred: it is `"resolve"` if the options certainly have a resolver. */
+export class DynamoClient<Given extends "resolve" = never> {
+  /** Absent at run time. It keeps a client without a resolver from passing as a `ResolvingClient`. */
+  // deno-lint-ignore no-explicit-any -- released programs assign any client to an inferred variable
+  declare readonly "~hasResolver"?: [Given] extends [never] ? boolean : any;
   private readonly own: Session;
   /** A client in a module outlives simulated runs, and each of them is another cluster. */
   private readonly sessions = new WeakMap<AmbientRun, Session>();
   private readonly token: string | null;
 
   /** Throws {@link RangeError} if no node is given, or if `token` or `ca` cannot be used. */
+  constructor(options: ClientOptions & Record<Given, object>);
+  constructor(options: ClientOptions);
   constructor(private readonly options: ClientOptions) {
     if (options.nodes.length === 0) {
       throw new RangeError("nodes must have at least one URL: it is empty");
@@ -171,6 +190,19 @@ export class DynamoClient {
   }
 
   /** Reads a key. If it finds no value in a lost range, it fails with the code `range-lost`. */
+  get<Own extends Resolver<StoredValue>>(
+    key: string,
+    options: GetOptions & WithResolver<Own>,
+  ): Promise<GetResultWith<Own>>;
+  get<Own extends Resolver<StoredValue>>(
+    key: string,
+    options?: GetOptions<Own>,
+  ): Promise<GetResultWith<[Given] extends [never] ? null : Own>>;
+  get<Own extends Resolver<StoredValue>>(
+    key: string,
+    options?: GetOptions<Own | null>,
+  ): Promise<GetResult<StoredValue>>;
+  // All overloads have the same type parameter, so that one plain function can override or mock them.
   async get(key: string, options: GetOptions = {}): Promise<GetResult<StoredValue>> {
     return await this.read(key, options, new Deadline(this.session.timing, options));
   }

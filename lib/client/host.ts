@@ -23,6 +23,8 @@ export interface ClientHost {
   send(request: NodeRequest): Promise<{ readonly reply: Reply } | Refusal>;
   /** An id that no other writer of a set or counter has. */
   newWriterId(): string;
+  /** Adds to the warnings of a simulated run, which keeps only the first of a kind. */
+  warn?(kind: string, text: string): void;
   /** `send` may deliver a request twice, and then returns only the second answer. */
   readonly mayResend?: boolean;
 }

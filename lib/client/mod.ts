@@ -17,6 +17,7 @@ export type {
   RangeLost,
   RequestError,
   Resolver,
+  ResolvingClient,
   RingSpan,
   Sibling,
   StoredValue,

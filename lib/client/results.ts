@@ -50,6 +50,14 @@ export type GetResult<Read extends Sibling = Sibling> =
   }
   | { readonly outcome: "failed"; readonly error: RequestError };
 
+/**
+ * The result of a get with a resolver: whatever is found has a value. `found` is never `"siblings"`.
+ * The type keeps that case, so that code which handles it compiles with any client.
+ */
+export type ResolvedGetResult =
+  | Exclude<GetResult<StoredValue>, { found: "siblings" }>
+  | Extract<GetResult<StoredValue>, { found: "siblings" }> & StoredValue;
+
 export type PutResult =
   | {
     readonly outcome: "ok";

@@ -1,6 +1,11 @@
 /** The cluster that `simulate` and `fuzz` give to a user's function. */
 import { routerOf } from "../client/ambient.ts";
-import { clientOn, type ClientOptions, type DynamoClient } from "../client/client.ts";
+import {
+  clientOn,
+  type ClientOptions,
+  type DynamoClient,
+  type WithResolver,
+} from "../client/client.ts";
 import { type Counters, newCounters } from "../dynamo/counters.ts";
 import { SeededRandom } from "../random/seeded.ts";
 import { DURATION_MS_MAX, type Fault } from "../faults/faults.ts";
@@ -19,6 +24,8 @@ import type { Processes } from "./processes/processes.ts";
 import { SimulatedHost, urlOf } from "./simulated_host.ts";
 import type { Surroundings } from "./surroundings.ts";
 
+type SimulatedClientOptions = Partial<Omit<ClientOptions, "fetch" | "ca">>;
+
 /** A cluster in virtual time. Its nodes are named by their ids: `n1`, `n2`, … */
 export interface Cluster {
   /** The members, without those that leave. */
@@ -28,7 +35,8 @@ export interface Cluster {
   /** The virtual time since the start. */
   readonly nowMs: number;
   /** A client whose `nodes` are ids. Default: all present members. */
-  client(options?: Partial<Omit<ClientOptions, "fetch" | "ca">>): DynamoClient;
+  client(options: SimulatedClientOptions & WithResolver): DynamoClient<"resolve">;
+  client(options?: SimulatedClientOptions): DynamoClient;
   /**
    * Runs a part of your application as a process, with all timers, requests and servers that `start` sets
    * going. `start` is called at once, and again after each crash. Needs `import "dynamo-simulator/globals"`.
@@ -190,7 +198,7 @@ export function clusterOf(
     get nowMs() {
       return world.now / 1_000;
     },
-    client(given = {}) {
+    client(given: SimulatedClientOptions = {}) {
       // With a misspelt `nodes`, a client would silently reach both sides of a partition.
       const odd = Object.keys(given).find((name) => !CLIENT_OPTIONS.includes(name));
       if (odd !== undefined) {

@@ -127,6 +127,10 @@ export class SimulatedHost implements ClientHost {
     return [0, 1, 2].map(() => this.random.uint32().toString(36)).join("-");
   }
 
+  warn(kind: string, text: string): void {
+    this.live.warnings.add(kind, text);
+  }
+
   /** A node is named by its id or by its URL. Rejects for any other address. */
   send(request: NodeRequest): Promise<Answer> {
     const { signal, url } = request;

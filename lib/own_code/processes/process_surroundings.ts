@@ -77,6 +77,7 @@ export class ProcessSurroundings extends Surroundings {
     return {
       nowMs: () => host.nowMs(),
       newWriterId: () => host.newWriterId(),
+      warn: (kind, text) => host.warn(kind, text),
       after: (ms, act, isLimit) => this.after(ms, act, isLimit).cancel,
       send: (request) => this.sendThrough(host, request),
     };
