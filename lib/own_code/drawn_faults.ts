@@ -171,6 +171,7 @@ function splitting(random: SeededRandom): Draw<Scene> {
 export class DrawnFaults {
   /** Each drawn fault with its time in the run. */
   readonly timed = new Map<Fault, Hung>();
+  isStopped = false;
   /** Those that wait for the request that ends them. */
   private readonly ending = new Map<Fault, Hung>();
   private requests = 0;
@@ -178,7 +179,6 @@ export class DrawnFaults {
   /** By process. */
   private readonly occasions = new Map<string, number>();
   private hasBegun = false;
-  private isStopped = false;
 
   constructor(
     private readonly live: LiveRun,

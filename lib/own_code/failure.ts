@@ -1,5 +1,6 @@
 /** What failed in a run of a user's function, and how the user is told. */
 import { routerOf } from "../client/ambient.ts";
+import type { Violation } from "../simulation/checkers/checker.ts";
 import { firstDifference } from "./request_lines.ts";
 import type { Trial } from "./trial.ts";
 
@@ -30,6 +31,10 @@ export function failureOf({ ending, result }: Trial<unknown>): string | null {
   // An assertion library has its own frames first, and a user's helper may have one.
   const own = frames.filter((line) => !/node_modules|\bnode:|\bext:|jsr\.io/.test(line));
   return [name, ...own.slice(0, 2)].join();
+}
+
+export function violationLine({ checker, message }: Violation): string {
+  return `The store violates ${checker}: ${message}`;
 }
 
 export function isRepeatOf(again: Trial<unknown>, first: Trial<unknown>): boolean {

@@ -1,19 +1,18 @@
 /** `fuzz`: a user's function under drawn faults, for many seeds. */
 import { routerOf } from "../client/ambient.ts";
 import type { Fault, FaultKind } from "../faults/faults.ts";
-import { usOf } from "../faults/link_rules.ts";
-import { isWrite } from "../simulation/workload/history.ts";
-import { formatCount, plural } from "../text/format.ts";
+import { formatCount } from "../text/format.ts";
 import type { Cluster } from "./cluster.ts";
 import { DRAWABLE_KINDS, drawing, HARMLESS_KINDS } from "./drawn_faults.ts";
 import { failureOf, whyNotRepeated } from "./failure.ts";
 import { errorOf } from "./fuzz_error.ts";
 import { BROWSER, type Platform } from "./platform.ts";
-import { durationOf } from "./processes/process_faults.ts";
 import { firstDifference } from "./request_lines.ts";
 import { fieldsOf, readSetting } from "./setting.ts";
 import type { HistoryEntry, SimulateOptions } from "./simulate.ts";
 import { type Program, runTrial, type Trial } from "./trial.ts";
+import { verdictOf } from "./verdict/strict.ts";
+import { Tally } from "./verdict/tally.ts";
 
 export interface FuzzOptions<Fixture = undefined> extends Omit<SimulateOptions<Fixture>, "seed"> {
   /** How many seeds to run. Default: 100, or as many as `timeLimitMs` allows. */
@@ -33,7 +32,7 @@ export interface FuzzResult {
   readonly seeds: number;
   /** The seeds in which no write was acknowledged, so that they show little. */
   readonly unproven: number;
-  /** The seeds in which no fault met a process or a request of the function. */
+  /** The seeds in which no fault met a process or a request of the function, other than its fixture. */
   readonly unfaulted: number;
   /** What may make this result mean little. It was also printed with `console.warn`. */
   readonly warnings: readonly string[];
@@ -56,7 +55,6 @@ export interface FuzzError extends Error {
 }
 
 const SEEDS_MAX = 2 ** 32;
-const NO_REQUEST = "No request has reached the cluster: give your application cluster.urls";
 
 /**
  * Runs the function for each seed under drawn faults. Rejects with a {@link FuzzError} at the first
@@ -114,13 +112,10 @@ export async function fuzzOn(
     warnings.add("repeat", [said, ...whyNotRepeated(trial, again)].join("\n"));
   };
   let first: Trial<unknown> | undefined;
-  const operations = { total: 0, ok: 0, failed: 0, indeterminate: 0 };
-  /** By process, whether any seed had a message of it. */
-  const isUsed = new Map<string, boolean>();
-  let [seeds, unproven, unfaulted, faults] = [0, 0, 0, 0];
+  const tally = new Tally();
   if (signal?.aborted) throw signal.reason;
   do {
-    const seed = from + seeds++;
+    const seed = from + tally.seeds;
     const trial = await passed(seed);
     first ??= trial;
     if (seed === from || seed === from + Math.floor(wanted / 2)) await repeat(trial);
@@ -130,66 +125,15 @@ export async function fuzzOn(
         `Your function returned false for seed ${seed}, which fails nothing: throw or assert`,
       );
     }
-    faults += trial.drawn.size;
-    for (const count of ["total", "ok", "failed", "indeterminate"] as const) {
-      operations[count] += trial.result.operations[count];
-    }
-    for (const { name, hasMessages } of trial.processes) {
-      isUsed.set(name, hasMessages || isUsed.get(name) === true);
-    }
-    if (!hasWritten(trial)) unproven++;
-    if (!isFaulted(trial)) unfaulted++;
-  } while (seeds < wanted && !isStopped());
+    tally.add(trial);
+  } while (tally.seeds < wanted && !isStopped());
+  const { seeds, unproven, unfaulted, faults, operations } = tally;
   // State may take many runs to show, as that of a limiter does.
   if (seeds > 2) await repeat(first);
   if (seeds < wanted && fields.has("seeds")) {
     const share = `${formatCount(seeds)} of ${formatCount(wanted)}`;
     warnings.add("time", `Only ${share} seeds ran within timeLimitMs`);
   }
-  for (const [name, hasMessages] of isUsed) {
-    if (hasMessages || kinds.length === 0) continue;
-    warnings.add(
-      `unused ${name}`,
-      `Process ${name} had no request or connection in any seed, so it was never crashed or paused. ` +
-        "Code runs where it is called, and a server where it listens: do that in start or in run()",
-    );
-  }
-  if (kinds.length > 0 && unfaulted > seeds / 2) {
-    warnings.add("unfaulted", whyUnfaulted(unfaulted, seeds, operations.total));
-  } else if (kinds.length > 0 && operations.total === 0) {
-    warnings.add("unused cluster", NO_REQUEST);
-  }
-  if (kinds.length > 0 && unproven === seeds && operations.total > 0) {
-    warnings.add(
-      "unproven",
-      "No write was acknowledged in any seed (unproven), so they show little",
-    );
-  }
-  return { seeds, unproven, unfaulted, faults, operations, warnings: warnings.texts };
-}
-
-/** A fixture counts only for a function that writes nothing itself. */
-function hasWritten({ operations, setupRequests }: Trial<unknown>): boolean {
-  const writes = operations.filter(isWrite);
-  const own = writes.filter(({ id }) => id > setupRequests);
-  return (own.length > 0 ? own : writes).some(({ outcome }) => outcome === "ok");
-}
-
-/** Whether a fault has met a process, or was in effect while a request of the function was under way. */
-function isFaulted(
-  { operations, setupRequests, scenario, hasProcessFaults }: Trial<unknown>,
-): boolean {
-  const requests = operations.slice(setupRequests);
-  return hasProcessFaults || scenario.faults.some((fault) => {
-    const [fromUs, untilUs] = [usOf(fault.atMs), usOf(fault.atMs + durationOf(fault))];
-    return requests.some(({ startedAt, endedAt }) => startedAt <= untilUs && fromUs <= endedAt);
-  });
-}
-
-function whyUnfaulted(unfaulted: number, seeds: number, requests: number): string {
-  const why = requests === 0
-    ? NO_REQUEST
-    : "Faults begin with your requests, and settle() and heal() end them for good: write a fixture in `setup`";
-  const share = `${unfaulted} of ${plural(seeds, "seed")}`;
-  return `In ${share} no fault met a request of your function (unfaulted). ${why}`;
+  tally.warn(warnings, kinds.length > 0);
+  return { seeds, unproven, unfaulted, faults, operations, warnings: verdictOf(common) };
 }

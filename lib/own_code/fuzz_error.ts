@@ -1,5 +1,6 @@
 /** The error of a seed that has failed: its faults are shrunk, and told with its requests. */
 import { routerOf } from "../client/ambient.ts";
+import type { Violation } from "../simulation/checkers/checker.ts";
 import { formatScenario } from "../simulation/scenario/scenario.ts";
 import { formatSpan, plural, shorten } from "../text/format.ts";
 import { type Hung, redrawing } from "./drawn_faults.ts";
@@ -9,6 +10,7 @@ import {
   isRepeatOf,
   messageOf,
   NOT_REPEATED,
+  violationLine,
   whyNotRepeated,
 } from "./failure.ts";
 import { processOf, sentenceOf } from "./processes/process_faults.ts";
@@ -40,9 +42,7 @@ export async function errorOf(
   if (repeats && first.drawn.size > 0) await runWith(hungOf(trial));
   const { ending, result: { violations: [violation] }, drawn, shortened, scenario, operations } =
     trial;
-  const error = "error" in ending
-    ? ending.error
-    : new Error(`The store violates ${violation?.checker}: ${violation?.message}`);
+  const error = "error" in ending ? ending.error : new Error(violationLine(violation as Violation));
   const { seed } = scenario;
   const name = shorten(
     `Your test fails at its end: ${messageOf(error).split("\n")[0]}`,

@@ -19,6 +19,7 @@ export interface Setting {
   /** Beyond these the program is taken to run for ever. */
   readonly limit: { readonly ms: number; readonly waits: number };
   readonly realSockets: "warn" | "fail";
+  readonly strict: boolean;
   readonly platform: Platform;
   readonly warnings: Warnings;
   /** Ends a run with its reason. */
@@ -51,6 +52,7 @@ export function readSetting(
   }
   const { setup } = input as Pick<Setting, "setup">;
   if (setup !== undefined && typeof setup !== "function") fields.fail("setup", "a function");
+  const strict = fields.boolean("strict", false);
   const realSockets = fields.oneOf("realSockets", ["warn", "fail"], "warn");
   if (realSockets === "fail" && routerOf() === undefined) {
     fields.fail(
@@ -71,7 +73,7 @@ export function readSetting(
     ...listed.length > 0 && { faults: listed.filter((fault) => processOf(fault) === undefined) },
     config: withDefaults(fields.object("config"), { ...background, n }),
     network: withDefaults(fields.object("network"), NETWORK),
-  }, ["setup", "realSockets", ...ownFields]);
+  }, ["setup", "realSockets", "strict", ...ownFields]);
   refuseRecurring(given, "your function or fuzz makes the faults that recur");
   const spares = fields.has("spares") ? given.spares : sparesFor(given);
   const limit = fields.has("durationMs")
@@ -82,7 +84,8 @@ export function readSetting(
   const processFaults = listed.flatMap((fault, i) =>
     processOf(fault) === undefined ? [] : readProcessFault(`faults[${i}]`, fault, ids)
   );
-  return { scenario, processFaults, setup, limit, realSockets, platform, warnings: new Warnings() };
+  const warnings = new Warnings();
+  return { scenario, processFaults, setup, limit, realSockets, strict, platform, warnings };
 }
 
 function withDefaults(fields: Fields, defaults: object): object {

@@ -7,6 +7,7 @@ import { BROWSER, type Platform } from "./platform.ts";
 import { requestLines } from "./request_lines.ts";
 import { readSetting } from "./setting.ts";
 import { type Program, runTrial } from "./trial.ts";
+import { verdictOf } from "./verdict/strict.ts";
 
 /** A scenario without a workload. `durationMs` is the virtual time that the function may take. */
 export interface SimulateOptions<Fixture = undefined>
@@ -15,6 +16,8 @@ export interface SimulateOptions<Fixture = undefined>
   readonly setup?: (cluster: Cluster) => Fixture | Promise<Fixture>;
   /** What a socket to an address outside the run gives. With `"fail"` it sends nothing. Default: `"warn"`. */
   readonly realSockets?: "warn" | "fail";
+  /** Rejects at the end if there was any warning, with their texts. Default: false. */
+  readonly strict?: boolean;
 }
 
 export interface SimulateResult<T> extends ScenarioResult {
@@ -61,7 +64,8 @@ export async function simulateOn<T>(
   const trial = await runTrial(setting, run);
   const { ending, result, operations } = trial;
   if ("value" in ending) {
-    const [history, warnings] = [operations.flatMap(entriesOf), setting.warnings.texts];
+    const history = operations.flatMap(entriesOf);
+    const warnings = verdictOf(setting, result.violations[0]);
     return { ...publicResultOf(result), value: ending.value, history, warnings };
   }
   const again = await runTrial(setting, run);

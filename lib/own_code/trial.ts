@@ -6,12 +6,12 @@ import type { Scenario } from "../simulation/scenario/scenario.ts";
 import type { Operation } from "../simulation/workload/history.ts";
 import { type Cluster, clusterOf } from "./cluster.ts";
 import { type Draw, DrawnFaults, type Hung } from "./drawn_faults.ts";
-import { LiveRun } from "./live_run.ts";
 import { Processes } from "./processes/processes.ts";
 import type { Setting } from "./setting.ts";
 import { Exchanged } from "./simulated_host.ts";
 import { Surroundings } from "./surroundings.ts";
 import { requireWithin, runOn, takeTurns } from "./turns.ts";
+import { type Sequel, TracedRun } from "./verdict/traced_run.ts";
 
 export type Program<T, Fixture = never> = (cluster: Cluster, fixture: Fixture) => T | Promise<T>;
 
@@ -30,7 +30,10 @@ export interface Trial<T> {
   /** Repeats the run without the program. */
   readonly scenario: Scenario;
   readonly processes: readonly { readonly name: string; readonly hasMessages: boolean }[];
-  readonly hasProcessFaults: boolean;
+  /** The faults of processes that have begun. */
+  readonly processFaults: readonly Fault[];
+  /** Null if the function has not ended the drawn faults. */
+  readonly sequel: Sequel | null;
   /** For each server of a process, whether a client came. */
   readonly servers: ReadonlyMap<string, boolean>;
   /** The drawn faults that have begun. */
@@ -45,7 +48,7 @@ export async function runTrial<T>(
   draw: Draw = () => [],
 ): Promise<Trial<T>> {
   const { scenario, setup, limit, warnings } = setting;
-  const live = new LiveRun(scenario, warnings);
+  const live = new TracedRun(scenario, warnings);
   const exchanged = new Exchanged();
   const surroundings = new Surroundings(live, exchanged);
   surroundings.allowsRealSockets = setting.realSockets === "warn";
@@ -53,6 +56,7 @@ export async function runTrial<T>(
   for (const fault of setting.processFaults) processes.schedule(fault);
   const drawn = new DrawnFaults(live, processes, draw);
   const cluster = clusterOf(surroundings, processes, () => drawn.stop());
+  live.follow(cluster, () => drawn.isStopped);
   let [setupRequests, tookMs] = [0, 0];
   let returned: { readonly value: T } | undefined;
   const main = async (): Promise<void> => {
@@ -104,7 +108,8 @@ export async function runTrial<T>(
     setupRequests,
     scenario: live.scenario,
     processes: processes.declared,
-    hasProcessFaults: processes.declared.some(({ faults }) => faults.begun.length > 0),
+    processFaults: processes.declared.flatMap(({ faults }) => faults.begun),
+    sequel: live.sequel,
     servers: surroundings.servers,
     drawn: drawn.timed,
     shortened: live.shortened,

@@ -1,0 +1,105 @@
+/** Counts what the seeds that passed have shown, and warns if that is little. */
+import { isWrite } from "../../simulation/workload/history.ts";
+import { formatCount, plural } from "../../text/format.ts";
+import type { Trial } from "../trial.ts";
+import type { Warnings } from "../warnings.ts";
+import { isFaulted, testsAfterFaults } from "./unfaulted.ts";
+
+const NO_REQUEST = "No request has reached the cluster: give your application cluster.urls";
+const USE_SETUP =
+  "Faults begin with your requests, and settle() and heal() end them for good: write a fixture in `setup`";
+
+export class Tally {
+  seeds = 0;
+  unproven = 0;
+  faults = 0;
+  readonly operations = { total: 0, ok: 0, failed: 0, indeterminate: 0 };
+  /** The seeds in which no fault met the function at all. */
+  private spared = 0;
+  /** The other seeds in which the faults seem to have met only a fixture. */
+  private late = 0;
+  /** By process, whether any seed had a message of it. */
+  private readonly processes = new Map<string, boolean>();
+  /** By server, whether a client came in any seed. */
+  private readonly servers = new Map<string, boolean>();
+
+  get unfaulted(): number {
+    return this.spared + (this.isTestLate ? this.late : 0);
+  }
+
+  /** Most seeds must agree: in a few, faults cut a test so short that it looks like a fixture. */
+  private get isTestLate(): boolean {
+    return this.late > (this.seeds - this.spared) / 2;
+  }
+
+  add(trial: Trial<unknown>): void {
+    const { operations, processes, servers } = this;
+    this.seeds++;
+    this.faults += trial.drawn.size;
+    for (const count of ["total", "ok", "failed", "indeterminate"] as const) {
+      operations[count] += trial.result.operations[count];
+    }
+    for (const { name, hasMessages } of trial.processes) {
+      if (!processes.get(name)) processes.set(name, hasMessages);
+    }
+    for (const [name, isAsked] of trial.servers) {
+      if (!servers.get(name)) servers.set(name, isAsked);
+    }
+    if (!hasWritten(trial)) this.unproven++;
+    if (!isFaulted(trial)) this.spared++;
+    else if (testsAfterFaults(trial)) this.late++;
+  }
+
+  warn(warnings: Warnings, drawsFaults: boolean): void {
+    this.warnOfUnused(warnings, drawsFaults);
+    if (!drawsFaults) return;
+    const { seeds, unfaulted, unproven, operations: { total } } = this;
+    const share = (count: number): string => `${formatCount(count)} of ${plural(seeds, "seed")}`;
+    if (unfaulted > seeds / 2) {
+      const what = this.isTestLate
+        ? "the writes after settle() or heal(), which seem to be the part under test"
+        : "a request of your function";
+      const why = total === 0 ? NO_REQUEST : USE_SETUP;
+      warnings.add("unfaulted", `In ${share(unfaulted)} no fault met ${what} (unfaulted). ${why}`);
+    } else if (total === 0) {
+      warnings.add("unused cluster", NO_REQUEST);
+    }
+    if (unproven > seeds / 2 && total > 0) {
+      const which = unproven === seeds ? "any seed" : share(unproven);
+      warnings.add(
+        "unproven",
+        `No write was acknowledged in ${which} (unproven), so they show little`,
+      );
+    }
+  }
+
+  private warnOfUnused(warnings: Warnings, drawsFaults: boolean): void {
+    const unused = drawsFaults ? falseIn(this.processes) : [];
+    for (const name of unused) {
+      warnings.add(
+        `unused ${name}`,
+        `Process ${name} had no request or connection in any seed, so it was never crashed or paused. ` +
+          "Code runs where it is called, and a server where it listens: do that in start or in run()",
+      );
+    }
+    for (const server of falseIn(this.servers)) {
+      if (unused.some((name) => server.startsWith(`process ${name} at `))) continue;
+      warnings.add(
+        `unasked ${server}`,
+        `The server of ${server} was never asked in any seed, so its handlers were not tested. ` +
+          "Send your requests to its address, or do not start it",
+      );
+    }
+  }
+}
+
+function falseIn(facts: ReadonlyMap<string, boolean>): string[] {
+  return [...facts.keys()].filter((name) => !facts.get(name));
+}
+
+/** A fixture counts only for a function that writes nothing itself. */
+function hasWritten({ operations, setupRequests }: Trial<unknown>): boolean {
+  const writes = operations.filter(isWrite);
+  const own = writes.filter(({ id }) => id > setupRequests);
+  return (own.length > 0 ? own : writes).some(({ outcome }) => outcome === "ok");
+}
