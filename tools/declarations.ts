@@ -1,5 +1,6 @@
 /**
  * The types of a module as one declaration file: its exports, and only those types that they mention.
+ * The file exports these types too, so that a user can name whatever a signature uses.
  *
  * TypeScript and Deno write a file for each module. Those would put the whole simulator into a user's
  * type check, with imports of packages that the user does not have.
@@ -44,11 +45,13 @@ class Collector {
 
   constructor(private readonly program: ts.Program) {}
 
-  /** Returns the names that the module exports. */
+  /** Returns the names that the module exports, and those of the types that they mention. */
   addExportsOf(path: string): string[] {
     const names = this.statementsOf(path).flatMap(exportedBy);
     for (const name of names) this.add(path, name);
-    return names;
+    const types = [...this.found.keys()]
+      .filter((name) => !this.isValue(name) && !this.imported.includes(name));
+    return [...new Set([...names, ...types])];
   }
 
   /** Returns the import statement. Call it before anything is added. */
