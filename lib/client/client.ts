@@ -3,8 +3,6 @@
  *
  * Only `keys` throws because of the store or the network. Every other operation returns its outcome.
  */
-import type { CoordinatorChoice } from "../dynamo/types/config.ts";
-import type { FloatSource } from "../random/seeded.ts";
 import { type AmbientRun, BUILT_IN, routerOf } from "./ambient.ts";
 import { Deadline, TIMING, type Timing } from "./deadline.ts";
 import { type Asked, Dispatcher } from "./dispatcher.ts";
@@ -12,6 +10,14 @@ import { type ClientHost, realHost } from "./host.ts";
 import { readToken, type Transport, wrongHeader } from "./http.ts";
 import { type KeyMethod, pathOf } from "./key_path.ts";
 import { type KeysOptions, listKeys } from "./listing.ts";
+import type {
+  ClientOptions,
+  DeleteOptions,
+  GetOptions,
+  PutOptions,
+  Resolver,
+  WithResolver,
+} from "./options.ts";
 import {
   badAnswer,
   baseOfChange,
@@ -26,6 +32,7 @@ import {
   refused,
   type ResolvedGetResult,
 } from "./results.ts";
+import { OF_CALL, OF_CLIENT, warnOfUnknown } from "./unknown_options.ts";
 import { encoded, type NewValue, readable, type Sibling, type StoredValue } from "./values.ts";
 
 export type {
@@ -37,82 +44,18 @@ export type {
   RingSpan,
 } from "./results.ts";
 export type { KeysError, KeysOptions } from "./listing.ts";
+export type {
+  ClientOptions,
+  DeleteOptions,
+  GetOptions,
+  PutOptions,
+  Resolver,
+  WithResolver,
+} from "./options.ts";
 export type { NewValue, Sibling, StoredValue, Value } from "./values.ts";
-
-export interface ClientOptions {
-  /**
-   * URLs of nodes, at least one. A partition-aware client learns the others from the ring, and
-   * falls back on these when the members do not answer at the addresses that they advertise.
-   */
-  readonly nodes: readonly string[];
-  readonly routing?: "any" | "partition-aware";
-  /** Partition-aware: which replica of a key is asked first. */
-  readonly coordinator?: CoordinatorChoice;
-  /** Merges siblings into one value. Without it, a get returns all siblings. */
-  readonly resolve?: Resolver<StoredValue>;
-  /** For the whole operation with all its attempts, ms. */
-  readonly timeoutMs?: number;
-  /**
-   * For how many keys to remember the last context. A write without a context then uses the remembered
-   * one, like a session that reads before it writes. 0: none.
-   */
-  readonly rememberContexts?: number;
-  /** Sends calls that wait at the same time together, with `POST /kv`. A proxy must pass that route on. */
-  readonly multiplex?: boolean;
-  /** The token of the nodes' `--kv-token-file`. White space around it is ignored. */
-  readonly token?: string | undefined;
-  /**
-   * The certificates to trust in place of the runtime's, as PEM text: a CA's, or a node's self-signed
-   * one. Only `dynamo-simulator/client` takes it, in Node.js and Deno, and not together with `fetch`.
-   */
-  readonly ca?: string | undefined;
-  /** Deno's own sends even loopback requests to `HTTP_PROXY`, unless `NO_PROXY` names the nodes. */
-  readonly fetch?: (url: string, init: RequestInit) => Promise<Response>;
-  /** The source of random choices. */
-  readonly random?: FloatSource;
-  /** The age at which the ring is fetched again, ms (section 6.4: every 10 s). */
-  readonly ringMaxAgeMs?: number;
-}
-
-/** A client calls it as a `Resolver<StoredValue>`: the siblings have `text()` and `json()`. */
-export type Resolver<Read extends Sibling = Sibling> = (
-  siblings: readonly Read[],
-) => NewValue | Promise<NewValue>;
-
-export interface WithResolver<Resolve = Resolver<StoredValue>> {
-  readonly resolve: Resolve;
-}
 
 /** The result of a get with this resolver, or with `null` for none. */
 type GetResultWith<Resolve> = Resolve extends null ? GetResult<StoredValue> : ResolvedGetResult;
-
-interface CommonOptions {
-  readonly sloppy?: boolean;
-  /** The node's time limit, ms. The whole call takes at most half a second longer. */
-  readonly timeoutMs?: number;
-  readonly signal?: AbortSignal;
-}
-export interface GetOptions<Resolve = Resolver<StoredValue> | null> extends CommonOptions {
-  readonly r?: number;
-  readonly pr?: number;
-  /** In place of the client's resolver; null: none. */
-  readonly resolve?: Resolve;
-}
-export interface DeleteOptions extends CommonOptions {
-  readonly w?: number;
-  readonly pw?: number;
-  /** The context of the versions to replace; null: none, even if one is remembered. */
-  readonly context?: ContextToken | null;
-  /**
-   * Making the write twice does no harm, as for a set that only grows. When it is unknown whether it
-   * arrived, because its coordinator was killed or cut off, the client sends it to another node. Both
-   * may take effect: the key then has two siblings until the next write.
-   */
-  readonly isIdempotent?: boolean;
-}
-export interface PutOptions extends DeleteOptions {
-  readonly contentType?: string;
-}
 
 const TIMEOUT_MS = 5_000;
 const RING_MAX_AGE_MS = 10_000;
@@ -155,8 +98,9 @@ export class DynamoClient<Given extends "resolve" = never> {
   private readonly sessions = new WeakMap<AmbientRun, Session>();
   private readonly token: string | null;
 
-  /** Throws {@link RangeError} if no node is given, or if `token` or `ca` cannot be used. */
+  /** A client with a resolver, whose gets merge siblings. */
   constructor(options: ClientOptions & Record<Given, object>);
+  /** Throws {@link RangeError} if no node is given, or if `token` or `ca` cannot be used. */
   constructor(options: ClientOptions);
   constructor(private readonly options: ClientOptions) {
     if (options.nodes.length === 0) {
@@ -171,6 +115,8 @@ export class DynamoClient<Given extends "resolve" = never> {
     this.token = options.token === undefined ? null : readToken(options.token);
     this.own = sessionOf(options, (options as AllOptions)[INTERNAL]?.host);
     Object.defineProperty(this, TIMING, { get: () => this.session.timing, enumerable: true });
+    // In a run, the client's first call gives this warning.
+    if (!routerOf()?.current()) warnOfUnknown(this.own.timing.host, options, OF_CLIENT);
   }
 
   private get session(): Session {
@@ -185,6 +131,7 @@ export class DynamoClient<Given extends "resolve" = never> {
         run,
         session = sessionOf(options, isRouted ? run.newClientHost(host) : undefined),
       );
+      warnOfUnknown(session.timing.host, options, OF_CLIENT);
     }
     return session;
   }
@@ -204,12 +151,12 @@ export class DynamoClient<Given extends "resolve" = never> {
   ): Promise<GetResult<StoredValue>>;
   // All overloads have the same type parameter, so that one plain function can override or mock them.
   async get(key: string, options: GetOptions = {}): Promise<GetResult<StoredValue>> {
-    return await this.read(key, options, new Deadline(this.session.timing, options));
+    return await this.read(key, options, this.begin(options));
   }
 
   /** Writes a key. Rejects with a `TypeError` if the value is of no kind that can be stored whole. */
   async put(key: string, value: NewValue, options: PutOptions = {}): Promise<PutResult> {
-    const deadline = new Deadline(this.session.timing, options);
+    const deadline = this.begin(options);
     const body = await encoded(value, "a value");
     const contentType = options.contentType ?? body.contentType;
     return await this.write("PUT", key, { value: body.value, contentType }, options, deadline);
@@ -220,13 +167,7 @@ export class DynamoClient<Given extends "resolve" = never> {
    * is lost or in doubt, that fails with the code `range-lost`.
    */
   async delete(key: string, options: DeleteOptions = {}): Promise<PutResult> {
-    return await this.write(
-      "DELETE",
-      key,
-      null,
-      options,
-      new Deadline(this.session.timing, options),
-    );
+    return await this.write("DELETE", key, null, options, this.begin(options));
   }
 
   /**
@@ -240,7 +181,7 @@ export class DynamoClient<Given extends "resolve" = never> {
     change: (current: StoredValue | null) => NewValue | null | Promise<NewValue | null>,
     options: PutOptions & GetOptions = {},
   ): Promise<(PutResult | { readonly outcome: "ok"; readonly unchanged: true }) & RangeLost> {
-    const deadline = new Deadline(this.session.timing, options);
+    const deadline = this.begin(options);
     const read = baseOfChange(await this.read(key, options, deadline));
     if (read.outcome !== "ok") return read;
     if (read.found === "siblings") {
@@ -274,6 +215,12 @@ export class DynamoClient<Given extends "resolve" = never> {
       } as const;
       return dispatcher.ask(request, new Deadline(timing, options));
     });
+  }
+
+  private begin(options: GetOptions & PutOptions): Deadline {
+    const { timing } = this.session;
+    warnOfUnknown(timing.host, options, OF_CALL);
+    return new Deadline(timing, options);
   }
 
   private async read(

@@ -23,5 +23,7 @@ export type {
   StoredValue,
   Value,
 } from "./client.ts";
+export { orThrow } from "./or_throw.ts";
+export type { OutcomeError } from "./or_throw.ts";
 export { CounterWriter, resolveCounter, resolveSet, SetWriter } from "./writers.ts";
 export type { ReadResult, WriterOptions } from "./writers.ts";

@@ -4,7 +4,13 @@ import { TIMING } from "../../lib/client/deadline.ts";
 import { type ClientOptions, DynamoClient as PortableClient } from "../../lib/client/mod.ts";
 import { directTransport } from "./direct_fetch.ts";
 
-export { CounterWriter, resolveCounter, resolveSet, SetWriter } from "../../lib/client/mod.ts";
+export {
+  CounterWriter,
+  orThrow,
+  resolveCounter,
+  resolveSet,
+  SetWriter,
+} from "../../lib/client/mod.ts";
 
 export class DynamoClient extends PortableClient {
   /** The package's other bundles have their own copy of this class, such as that of `simulate`. */

@@ -12,6 +12,7 @@ import { launchBrowser } from "../support/browser.ts";
 import { releasesFrom, withRelease } from "../released/released.ts";
 import { PROJECT } from "../support/sources.ts";
 import { type Example, examplesOf, installExports, runIn, RUNTIMES } from "./user_project.ts";
+import { importsOfAllTypes, NARROWED_USES, RELEASED_USES } from "./client_types.ts";
 import { programOf } from "./typescript_program.ts";
 
 const TOKEN = "the-token-of-this-test";
@@ -84,7 +85,7 @@ Deno.test("exports", async (t) => {
     await t.step("all faults give the same result everywhere", () => simulatesAlike(project));
     await t.step("the README's merge fails alike everywhere", () => failsAlike(project, built));
     await t.step("they load with require, also in another realm", () => loadsWithRequire(project));
-    await t.step("the types hold in a strict project", () => checksTypes(project));
+    await t.step("the types hold in a strict project", () => checksTypes(project, built));
     await t.step("the manuals' examples compile", () => compilesExamples(project));
   });
 });
@@ -318,7 +319,7 @@ function writeFiles(project: string, texts: Record<string, string>): string[] {
   });
 }
 
-function checksTypes(project: string): void {
+function checksTypes(project: string, built: string): void {
   const both = writeFiles(project, {
     "common.cts": TYPED,
     "typed.ts": `${TYPED} import { use as common } from "./common.cjs";
@@ -334,6 +335,12 @@ function checksTypes(project: string): void {
       { module: Kind.CommonJS, moduleResolution: Resolution.Node10 },
     ]
   ) assert.deepEqual(errorsOf(both, { ...strict, ...options }), [], Kind[options.module]);
+  const uses = writeFiles(project, {
+    "released.ts": RELEASED_USES,
+    "narrowed.ts": NARROWED_USES,
+    "all_types.ts": importsOfAllTypes(built),
+  });
+  assert.deepEqual(errorsOf(uses, { ...strict, module: Kind.NodeNext }), []);
 }
 
 /** In place of `@types/node` and the libraries' types: the little that the examples use. */

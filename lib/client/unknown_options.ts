@@ -1,0 +1,101 @@
+/** Warns of options that have no effect, such as `ttl`. Released programs may pass them, so none is refused. */
+import { type AmbientRun, routerOf } from "./ambient.ts";
+import type { ClientHost } from "./host.ts";
+import type { ClientOptions, GetOptions, PutOptions } from "./options.ts";
+
+interface KnownOptions {
+  readonly taker: string;
+  readonly names: readonly string[];
+}
+
+export const OF_CLIENT: KnownOptions = {
+  taker: "A client",
+  names: [
+    "nodes",
+    "token",
+    "ca",
+    "resolve",
+    "timeoutMs",
+    "routing",
+    "coordinator",
+    "ringMaxAgeMs",
+    "rememberContexts",
+    "multiplex",
+    "fetch",
+    "random",
+  ] satisfies (keyof ClientOptions)[],
+};
+
+/** One list for all calls, as programs pass one object, such as `{ r: 2, w: 2 }`, to gets and puts. */
+export const OF_CALL: KnownOptions = {
+  taker: "A call of a client or writer",
+  names: [
+    "context",
+    "r",
+    "pr",
+    "w",
+    "pw",
+    "resolve",
+    "contentType",
+    "isIdempotent",
+    "sloppy",
+    "timeoutMs",
+    "signal",
+  ] satisfies (keyof (GetOptions & PutOptions))[],
+};
+
+/** A result may serve as options for its `context`, as in `put(key, value, read)`. So may its error. */
+const RESULT_FIELDS: readonly string[] = [
+  "outcome",
+  "found",
+  "value",
+  "siblings",
+  "node",
+  "coordinator",
+  "acks",
+  "hints",
+  "rangeLost",
+  "warning",
+  "unchanged",
+  "error",
+  "message",
+  "status",
+  "code",
+  "needed",
+  "got",
+  "unreachable",
+  "tried",
+];
+
+/** The warnings that have been printed outside simulated runs. */
+const printed = new Set<string>();
+const hostsOfRuns = new WeakMap<AmbientRun, ClientHost>();
+
+/** Shows no value, as a misspelt option may hold a secret. */
+export function warnOfUnknown(host: ClientHost, options: object, known: KnownOptions): void {
+  const { taker, names } = known;
+  if (typeof options === "string") {
+    return warn(host, `${taker} ignores a string as options. For a context, write { context }`);
+  }
+  for (const name of Object.keys(options)) {
+    if (names.includes(name) || Reflect.get(options, name) === undefined) continue;
+    if (("outcome" in options || "tried" in options) && RESULT_FIELDS.includes(name)) continue;
+    warn(host, `${taker} has no option '${name}', and ignores it. It has ${names.join(", ")}`);
+  }
+}
+
+function warn(host: ClientHost, text: string): void {
+  const simulated = host.warn === undefined ? hostOfRun() : host;
+  if (simulated?.warn !== undefined) return simulated.warn(text, text);
+  if (printed.has(text)) return;
+  printed.add(text);
+  console.warn(`dynamo-simulator: ${text}`);
+}
+
+/** A client with its own `fetch` has a real host even in a run, so it warns through this one. */
+function hostOfRun(): ClientHost | undefined {
+  const run = routerOf()?.current();
+  if (run === undefined) return undefined;
+  if (!hostsOfRuns.has(run)) hostsOfRuns.set(run, run.newClientHost());
+  return hostsOfRuns.get(run);
+}
