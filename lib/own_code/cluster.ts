@@ -41,7 +41,12 @@ export interface Cluster {
    * Runs a part of your application as a process, with all timers, requests and servers that `start` sets
    * going. `start` is called at once, and again after each crash. Needs `import "dynamo-simulator/globals"`.
    */
-  process<T>(name: string, start: () => T): Process<Awaited<T>>;
+  process<T>(name: string, start: () => T, options?: ProcessOptions): Process<Awaited<T>>;
+  /**
+   * Calls `cleanUp` when the calling process crashes or exits, or else when the run ends. It is for state in
+   * a module, such as a scheduler's list of tasks. It can send nothing, and its timers never fire.
+   */
+  onEnd(cleanUp: () => unknown): void;
   /** Refuses a process's requests to these nodes, or to all, until `heal` or `settle`. */
   cutOff(name: string, nodes?: readonly string[]): void;
   /** Stops a node or a process for so long, or until `heal` or `settle`. Its clocks go on. */
@@ -78,10 +83,19 @@ export interface Cluster {
   status(id: string): NodeStatus;
 }
 
+export interface ProcessOptions {
+  /** Starts it again after an exit with a code other than 0, which otherwise fails the seed. */
+  readonly restart?: boolean;
+}
+
 export interface Process<Started> {
+  /** The code of its last `process.exit` or `Deno.exit`; null if it has never exited. */
+  readonly exitCode: number | null;
+  /** Resolves with the code of its next exit, or at once if it has exited and stays down. */
+  exited(): Promise<number>;
   /**
    * Waits until the process is up, and calls `work` in it with what `start` has returned. Rejects with the
-   * code `crashed` if the process dies first.
+   * code `crashed` or `exited` if the process dies first.
    */
   run<T>(work: (started: Started) => T | PromiseLike<T>): Promise<T>;
 }
@@ -183,7 +197,7 @@ export function clusterOf(
     const endMs = cluster.nowMs + START_MS;
     for (let pauseMs: number = CLOSE_MS; cluster.nowMs < endMs; pauseMs *= 2) {
       await sleep(Math.min(LOOK_MS[1], pauseMs));
-      if (process.isUp) return;
+      if (!process.isExpected) return;
     }
   };
 
@@ -213,10 +227,17 @@ export function clusterOf(
       const host = new SimulatedHost(live, exchanged, own.child("writers"));
       return clientOn(host, { random: own, ...options, nodes });
     },
-    process(name, start) {
-      const process = processes.declare(name, start);
-      return { run: (work) => process.run(work) };
+    process(name, start, options) {
+      const process = processes.declare(name, start, options);
+      return {
+        get exitCode() {
+          return process.exitCode;
+        },
+        exited: () => process.exited(),
+        run: (work) => process.run(work),
+      };
     },
+    onEnd: (cleanUp) => processes.cleanUps.add(cleanUp),
     cutOff(name, nodes = live.ids) {
       if (!Array.isArray(nodes)) throw new TypeError('nodes must be a list of ids, such as ["n1"]');
       if (nodes !== live.ids) nodes.forEach(machineOf);
@@ -270,6 +291,7 @@ export function clusterOf(
       if (process !== undefined) {
         begin({ kind: "restart", node: processId(id) });
         process.faults.end(isCrash);
+        if (process.afterExit !== null) process.revive();
         return untilStarted(process);
       }
       if (machineOf(id).isGone) throw new Error(`Cannot restart ${id}: it has left the cluster`);
@@ -316,7 +338,7 @@ export function clusterOf(
           calmAtMs = cluster.nowMs + CLOSE_MS;
         }
         if (cluster.nowMs < calmAtMs) return "a process catches up";
-        const isStarting = processes.declared.some(({ isUp }) => !isUp);
+        const isStarting = processes.declared.some(({ isExpected }) => isExpected);
         if (isStarting && cluster.nowMs < startedByMs) return "a process is starting";
         const why = whyUnsettled(live, underWay);
         // Every disk that will ever return is back, and nobody else could end the doubt.

@@ -96,9 +96,15 @@ export class LiveRun {
     return this.timers.nextAt ?? Infinity;
   }
 
-  /** Lets time pass until one timer or answer is due, and hands it over. False if it was cancelled. */
-  wakeNext(): boolean {
+  /** Lets time pass until a timer or an answer is due. False if one is due already. */
+  passTime(): boolean {
+    const { now } = this.world;
     this.runThrough(() => this.nextTimerUs);
+    return this.world.now > now;
+  }
+
+  /** Hands over the timer or answer that is due. False if it was cancelled. */
+  wakeNext(): boolean {
     const act = this.timers.pop() as () => void;
     this.limits.delete(act);
     this.loose.delete(act);

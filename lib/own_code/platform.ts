@@ -8,6 +8,8 @@ export interface Platform {
   nowMs(): number;
   /** Saves a scenario, and returns the path of the file. */
   save(text: string, seed: number): string | undefined;
+  /** The program of this seed gets a turn, in which it may hang. Null: the simulator has the turn. */
+  watch(seed: number | null): void;
 }
 
 const LOOK_MS = 10;
@@ -35,4 +37,5 @@ export const BROWSER: Platform = {
   },
   nowMs: () => performance.now(),
   save: () => undefined,
+  watch: () => {},
 };

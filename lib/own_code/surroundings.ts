@@ -7,6 +7,7 @@ import type { ClientHost } from "../client/host.ts";
 import type { NodeRequest } from "../client/http.ts";
 import { SeededRandom } from "../random/seeded.ts";
 import type { LiveRun, Wait } from "./live_run.ts";
+import { RealWork } from "./real_work.ts";
 import { type Answer, type Exchanged, nodeOf, SimulatedHost } from "./simulated_host.ts";
 
 export type Host = Pick<SimulatedHost, Exclude<keyof ClientHost, "mayResend">>;
@@ -25,8 +26,9 @@ export class Surroundings implements AmbientRun {
   /** Those of the user's function. They have what holds for the whole run, such as its `failure`. */
   readonly main: Surroundings;
   readonly processName?: string;
-  /** By a crash, or with the run. */
+  /** By a crash, by an exit, or with the run. */
   hasEnded = false;
+  hasExited = false;
   /** Apart, so that a library's pool of random bytes does not shift `Math.random`. */
   readonly numbers: SeededRandom;
   readonly bytes: SeededRandom;
@@ -38,8 +40,8 @@ export class Surroundings implements AmbientRun {
   readonly servers = new Map<string, boolean>();
   /** The first error of the program, be it in background work. */
   failure: { readonly error: unknown } | null = null;
-  /** Resolves when the real work has ended that virtual time waits for; null if there is none. */
-  held: Promise<unknown> | null = null;
+  /** One for the whole run. */
+  readonly realWork: RealWork;
   /** Even a run that has failed lasts until then, µs: a library resets its state with a timer of 1 ms. */
   tidiedAtUs = -1;
   private readonly root: SeededRandom;
@@ -55,6 +57,7 @@ export class Surroundings implements AmbientRun {
     stream = "globals",
   ) {
     this.main = main ?? this;
+    this.realWork = main?.realWork ?? new RealWork(live);
     this.root = SeededRandom.from(live.scenario.seed).child(stream);
     this.numbers = this.root.child("numbers");
     this.bytes = this.root.child("bytes");
@@ -108,13 +111,11 @@ export class Surroundings implements AmbientRun {
     return () => this.cleanUps.delete(cleanUp);
   }
 
-  /** Returns whether there was anything to clean up. */
-  end(): boolean {
+  end(): void {
     const cleanUps = [...this.cleanUps];
     this.hasEnded = true;
     this.cleanUps.clear();
     for (const cleanUp of cleanUps) cleanUp();
-    return cleanUps.length > 0;
   }
 
   /** False if the run has passed already, so that the error must be reported in another way. */
@@ -123,14 +124,21 @@ export class Surroundings implements AmbientRun {
     return this.failure !== null;
   }
 
+  /** The code here calls `process.exit`. Returns the error that this call throws. */
+  exit(code: number): Error {
+    const error = new Error(
+      `Your function has called exit(${code}) outside a process, which would end the test runner. ` +
+        "Run that code in cluster.process",
+    );
+    this.fail(error);
+    return error;
+  }
+
   /** Virtual time stands still until the work has ended. Results come in the order of the calls. */
-  hold<T>(work: Promise<T>): Promise<T> {
-    const { main } = this;
-    const held = main.held = Promise.allSettled([main.held, work]);
-    return held.then(() => {
-      if (main.held === held) main.held = null;
-      return new Promise((resolve) => this.deliver(() => resolve(work)));
-    });
+  async hold<T>(work: Promise<T>): Promise<T> {
+    const ended = Promise.allSettled([work]);
+    await this.realWork.hold(this, () => ended);
+    return new Promise((resolve) => this.deliver(() => resolve(work)));
   }
 
   nodeAt(url: string): string | undefined {

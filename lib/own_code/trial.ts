@@ -10,7 +10,7 @@ import { Processes } from "./processes/processes.ts";
 import type { Setting } from "./setting.ts";
 import { Exchanged } from "./simulated_host.ts";
 import { Surroundings } from "./surroundings.ts";
-import { requireWithin, runOn, takeTurns } from "./turns.ts";
+import { finishRealWork, requireWithin, runOn, takeTurn, takeTurns, tidy } from "./turns.ts";
 import { type Sequel, TracedRun } from "./verdict/traced_run.ts";
 
 export type Program<T, Fixture = never> = (cluster: Cluster, fixture: Fixture) => T | Promise<T>;
@@ -36,6 +36,8 @@ export interface Trial<T> {
   readonly sequel: Sequel | null;
   /** For each server of a process, whether a client came. */
   readonly servers: ReadonlyMap<string, boolean>;
+  /** Its `race` may be set after the run, when the work that was overtaken ends. */
+  readonly realWork: { readonly race: string | null };
   /** The drawn faults that have begun. */
   readonly drawn: ReadonlyMap<Fault, Hung>;
   /** For those that the program has ended, how long they lasted. */
@@ -67,12 +69,16 @@ export async function runTrial<T>(
     for (const { name } of processes.declared) drawn.onOccasion(name, "running", live.world.now);
     returned = { value: await program(cluster, fixture as never) };
   };
-  // Not at once: the stack of an error would show who called, and differ from that of the next run.
-  const start = () => Promise.resolve().then(main).catch((error) => surroundings.fail(error));
+  let begin!: () => void;
+  const start = () =>
+    new Promise<void>((resolve) => begin = resolve).then(main).catch((error) =>
+      surroundings.fail(error)
+    );
   const router = routerOf<Surroundings>();
   router?.refresh();
   void (router === undefined ? start() : router.enter(surroundings, start));
   try {
+    await takeTurn(surroundings, setting, begin);
     await takeTurns(
       live,
       surroundings,
@@ -82,15 +88,12 @@ export async function runTrial<T>(
     );
     tookMs = cluster.nowMs;
     if (live.openWaits > 0) await runOn(live, surroundings, setting);
-    const { tidiedAtUs } = surroundings;
-    while (live.nextTimerUs <= tidiedAtUs) if (live.wakeNext()) await setting.platform.nextTurn();
+    await tidy(surroundings, setting);
   } catch (error) {
     surroundings.fail(error);
   }
   drawn.stop();
-  const result = live.finish();
-  // Libraries need a turn to take closed connections out of their pools.
-  if (surroundings.end()) await setting.platform.nextTurn();
+  const result = await finish(surroundings, processes, setting);
   for (const { name, isDeclared } of processes.all) {
     if (isDeclared || surroundings.failure !== null) continue;
     warnings.add(
@@ -111,7 +114,27 @@ export async function runTrial<T>(
     processFaults: processes.declared.flatMap(({ faults }) => faults.begun),
     sequel: live.sequel,
     servers: surroundings.servers,
+    realWork: surroundings.realWork,
     drawn: drawn.timed,
     shortened: live.shortened,
   };
+}
+
+/** Ends the program, and checks the store. */
+async function finish(
+  main: Surroundings,
+  { cleanUps }: Processes,
+  setting: Setting,
+): Promise<RunResult> {
+  if (!cleanUps.isEmpty) await takeTurn(main, setting, () => cleanUps.runAll());
+  await finishRealWork(main, setting);
+  setting.platform.watch(null);
+  const result = main.live.finish();
+  // Libraries need a turn to take closed connections out of their pools.
+  await takeTurn(main, setting, () => {
+    main.realWork.onTimePassed();
+    main.end();
+  });
+  setting.platform.watch(null);
+  return result;
 }

@@ -12,27 +12,77 @@ const OUTSIDE_MS = 1_500;
 /** For how long what the function has left open goes on. Each open wait allows some more of both kinds. */
 const AFTERWARDS = { ms: 60_000, requests: 1_000, timers: 10_000, forEachOpen: 20 };
 
+/**
+ * Calls `wake`, and resolves when the program has come to rest. Both turns of the event loop are asked for
+ * at once, so that no real event comes between them.
+ */
+export async function takeTurn(
+  { live, realWork }: Surroundings,
+  { platform }: Setting,
+  wake: () => void,
+): Promise<void> {
+  const router = routerOf();
+  const opens = router && platform.nextTurn();
+  const closes = platform.nextTurn();
+  if (opens !== undefined) await opens;
+  router?.refresh();
+  platform.watch(live.scenario.seed);
+  realWork.isInTurn = true;
+  try {
+    wake();
+  } finally {
+    await closes;
+    realWork.isInTurn = false;
+  }
+}
+
+/** Lets time pass until something is due, and wakes the program with it. False if it was cancelled. */
+function wakeNext({ live, realWork }: Surroundings, { platform }: Setting): boolean {
+  platform.watch(null);
+  if (live.passTime()) realWork.onTimePassed();
+  platform.watch(live.scenario.seed);
+  return live.wakeNext();
+}
+
+/** Also a run that has failed does this, as a module's log would otherwise wait for ever. */
+export async function finishRealWork(surroundings: Surroundings, setting: Setting): Promise<void> {
+  const { realWork } = surroundings;
+  while (realWork.isHolding) await takeTurn(surroundings, setting, await realWork.next());
+}
+
 /** Wakes the program until it fails or `isDone`. `check` is called before time passes. */
 export async function takeTurns(
   live: LiveRun,
   surroundings: Surroundings,
-  { platform, signal }: Setting,
+  setting: Setting,
   isDone: () => boolean,
   check: () => void = () => {},
 ): Promise<void> {
+  const { platform, signal } = setting;
+  const { realWork } = surroundings;
   const isOver = (): boolean => surroundings.failure !== null || isDone();
   const hasReturned = (): boolean =>
-    isOver() || !live.isIdle || surroundings.held !== null || signal?.aborted === true;
-  for (await platform.nextTurn();; await platform.nextTurn()) {
-    routerOf()?.refresh();
-    if (surroundings.failure === null && surroundings.held !== null) await surroundings.held;
-    else if (isOver()) return;
-    else {
-      if (signal?.aborted) throw signal.reason;
-      // Virtual time stands still while the program waits only for something outside.
-      if (live.isIdle && (await platform.pause(OUTSIDE_MS, hasReturned), hasReturned())) continue;
-      do check(); while (!isOver() && !live.wakeNext());
-    }
+    isOver() || !live.isIdle || realWork.isHolding || signal?.aborted === true;
+  for (;;) {
+    if (realWork.isHolding) await finishRealWork(surroundings, setting);
+    if (isOver()) return;
+    if (signal?.aborted) throw signal.reason;
+    // Virtual time stands still while the program waits only for something outside.
+    const { isIdle } = live;
+    if (isIdle && (await platform.pause(OUTSIDE_MS, hasReturned), hasReturned())) continue;
+    await takeTurn(surroundings, setting, () => {
+      // Something real may have woken the program before the turn began.
+      if (isOver() || realWork.isHolding || live.isIdle !== isIdle) return;
+      do check(); while (!isOver() && !wakeNext(surroundings, setting));
+    });
+  }
+}
+
+/** Lets the brief timers fire with which libraries reset their state. */
+export async function tidy(surroundings: Surroundings, setting: Setting): Promise<void> {
+  const { live, tidiedAtUs } = surroundings;
+  while (live.nextTimerUs <= tidiedAtUs) {
+    await takeTurn(surroundings, setting, () => wakeNext(surroundings, setting));
   }
 }
 
@@ -70,7 +120,11 @@ export function requireWithin(
   live: LiveRun,
   processes: Processes,
 ): void {
-  const errorOf = (text: string): Error => new Error([text, ...processes.hindrances].join(".\n"));
+  const errorOf = (text: string): Error => {
+    const error = new Error([text, ...processes.hindrances].join(".\n"));
+    // Failures are compared by their stacks, and this one would differ between a run and its repeat.
+    return Object.assign(error, { stack: String(error) });
+  };
   if (live.isIdle && !live.hasLimits) {
     const at = `Your function waits for ever: at ${
       formatSpan(live.world.now / US_PER_MS)

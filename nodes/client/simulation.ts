@@ -8,6 +8,7 @@ import { fuzzOn } from "../../lib/own_code/fuzz.ts";
 import type * as portable from "../../lib/own_code/mod.ts";
 import type { Platform } from "../../lib/own_code/platform.ts";
 import { simulateOn } from "../../lib/own_code/simulate.ts";
+import { watch } from "./watchdog.ts";
 
 export { runScenario } from "../../lib/own_code/mod.ts";
 
@@ -20,6 +21,7 @@ const NODE: Platform = {
   },
   nowMs: () => process.uptime() * 1_000,
   save,
+  watch,
 };
 
 export const simulate: typeof portable.simulate = (options, run) => simulateOn(NODE, options, run);

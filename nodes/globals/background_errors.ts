@@ -1,13 +1,16 @@
 /** An error that nobody catches fails the run that it comes from. Any other takes its usual way. */
-import { runInThisContext } from "node:vm";
+import { nodeProcess } from "./builtins.ts";
+import { excuse } from "./real_work/races.ts";
 import { type Real, runs, wrap } from "./routing.ts";
 
 const EVENTS: readonly unknown[] = ["unhandledRejection", "uncaughtException"];
 
-/** Jest gives a test a copy of `process`, which gets no events. */
-const REAL_PROCESS: object = runInThisContext("process");
-
-const isTaken = (error: unknown): boolean => runs.getStore()?.fail(error) ?? false;
+function isTaken(error: unknown): boolean {
+  const run = runs.getStore();
+  // After an error in a tick, Node.js runs the other ticks when the turn is over.
+  excuse(run);
+  return run?.fail(error) ?? false;
+}
 
 const EMIT: ProxyHandler<Real> = {
   apply: (real, self, args) =>
@@ -16,7 +19,7 @@ const EMIT: ProxyHandler<Real> = {
 
 /** A listener could not keep the error from those of a test runner. Libraries such as signal-exit undo this. */
 export function routeProcessErrors(): void {
-  wrap(REAL_PROCESS, "emit", EMIT);
+  wrap(nodeProcess, "emit", EMIT);
 }
 
 export function routeDenoErrors(): void {

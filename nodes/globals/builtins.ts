@@ -3,14 +3,18 @@
  * renews these copies on request. Deno makes them at a module's first `import`, so it is required here.
  */
 import module from "node:module";
+import { runInThisContext } from "node:vm";
 
 const require = module.createRequire(import.meta.url);
 
 export const timers: typeof import("node:timers") = require("node:timers");
 export const promises: typeof import("node:timers/promises") = require("node:timers/promises");
 export const nodeCrypto: typeof import("node:crypto") = require("node:crypto");
+export const fs: typeof import("node:fs") = require("node:fs");
+/** Jest gives a test a copy of `process`, which gets no events. */
+export const nodeProcess: NodeJS.Process = runInThisContext("process");
 
-const WRAPPED = /^(?:node:)?(timers|timers\/promises|crypto|http2)$/;
+const WRAPPED = /^(?:node:)?((?:timers|fs)(?:\/promises)?|crypto|http2)$/;
 
 export function renewNamedImports(): void {
   module.syncBuiltinESMExports();

@@ -7,6 +7,7 @@
  * passes the same place again has made its own object.
  */
 import type { Surroundings } from "../../lib/own_code/surroundings.ts";
+import { framesBelow } from "./frames.ts";
 
 export type Clock = "date" | "uptime";
 
@@ -21,7 +22,6 @@ interface Reading {
 const ADVICE = "If that is a limiter or a cache, it goes wrong: create it inside the function";
 /** A stack costs microseconds, so only so many readings are looked at, in each run and between runs. */
 const LOOKS_MAX = 500;
-const FRAMES = 8;
 /** A constructor may read the clock through a helper or two. */
 const CONSTRUCTOR_FRAMES = 3;
 
@@ -32,19 +32,6 @@ const testLines = new Map<string, number>();
 /** The keys of `early` whose objects the current run has made again. */
 const remade = new Set<string>();
 const looks = { outside: 0, inside: 0 };
-
-function framesBelow(callee: (...args: never[]) => unknown): NodeJS.CallSite[] {
-  const { prepareStackTrace, stackTraceLimit } = Error;
-  const holder: { stack?: NodeJS.CallSite[] } = {};
-  Object.assign(Error, {
-    prepareStackTrace: (_: Error, frames: unknown) => frames,
-    stackTraceLimit: FRAMES,
-  });
-  Error.captureStackTrace(holder, callee);
-  const { stack } = holder;
-  Object.assign(Error, { prepareStackTrace, stackTraceLimit });
-  return Array.isArray(stack) ? stack : [];
-}
 
 function readingOf(frames: readonly NodeJS.CallSite[]): Reading {
   const file = frames[0]?.getFileName() ?? "";

@@ -9,8 +9,10 @@ import { renewNamedImports } from "./builtins.ts";
 import { routeChance } from "./chance.ts";
 import { routeClocks } from "./clocks.ts";
 import { beginReadings } from "./early_readings.ts";
+import { noteRunnersCode, routeExits } from "./exits.ts";
 import { routeFetch } from "./fetch.ts";
-import { routeRealWork } from "./real_work.ts";
+import { routeRealWork } from "./real_work/mod.ts";
+import { callingRun, watchForRaces } from "./real_work/races.ts";
 import { runs } from "./routing.ts";
 import { routeSockets } from "./sockets/mod.ts";
 import { routeTimers } from "./timers.ts";
@@ -25,9 +27,13 @@ function refresh(): void {
 // The package has this module twice, for `import` and for `require`.
 if (routerOf() === undefined) {
   const router: Router<Surroundings> = {
-    current: () => runs.getStore(),
+    current: callingRun,
     enter(run, act) {
-      if (run === run.main) beginReadings();
+      if (run === run.main) {
+        beginReadings();
+        noteRunnersCode(run);
+        watchForRaces(run);
+      }
       return runs.run(run, act);
     },
     refresh,
@@ -36,6 +42,7 @@ if (routerOf() === undefined) {
   refresh();
   routeChance();
   routeRealWork();
+  routeExits();
   routeFetch();
   routeSockets();
   routeDenoErrors();

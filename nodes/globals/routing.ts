@@ -1,17 +1,19 @@
 /** Wraps a function, so that a call goes to the run that it comes from, and otherwise to the function. */
-import { AsyncLocalStorage, AsyncResource } from "node:async_hooks";
+import { AsyncResource } from "node:async_hooks";
 import type { Surroundings } from "../../lib/own_code/surroundings.ts";
+import { callingRun } from "./real_work/races.ts";
+import { runs } from "./runs.ts";
 
 export type Real = (...args: unknown[]) => unknown;
 /** `real` calls the wrapped function, outside the run: it may use other wrapped ones. */
 export type InRun = (run: Surroundings, args: never, real: Real) => unknown;
 
-export const runs = new AsyncLocalStorage<Surroundings | undefined>();
+export { runs };
 const wrappers = new WeakSet<object>();
 
 /** A real socket or a file may outlive the run that opened it, and then has the real timers again. */
 export function liveRun(): Surroundings | undefined {
-  const run = runs.getStore();
+  const run = callingRun();
   return run?.isOver ? undefined : run;
 }
 
@@ -35,8 +37,12 @@ export function isWrapper(value: object): boolean {
 }
 
 /** Does nothing if the owner lacks the function, or has a wrapper already. A proxy keeps its properties. */
-export function wrap(owner: object | undefined, name: string, handler: ProxyHandler<Real>): void {
-  const real = (owner as Record<string, unknown> | undefined)?.[name];
+export function wrap(
+  owner: object | undefined,
+  name: string | symbol,
+  handler: ProxyHandler<Real>,
+): void {
+  const real = (owner as Record<string | symbol, unknown> | undefined)?.[name];
   if (typeof real !== "function" || wrappers.has(real)) return;
   const wrapper = new Proxy(real as Real, handler);
   wrappers.add(wrapper);

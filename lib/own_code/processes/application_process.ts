@@ -1,21 +1,31 @@
-/** A part of the application that is started, crashes, and is started again, as under a supervisor. */
+/** A part of the application that is started, crashes or exits, and is started again, as under a supervisor. */
 import { type Router, routerOf } from "../../client/ambient.ts";
 import type { Passage, Surroundings } from "../surroundings.ts";
+import type { CleanUps } from "./clean_ups.ts";
 import { FaultSchedule } from "./fault_schedule.ts";
 import { ProcessSurroundings } from "./process_surroundings.ts";
 
 /** A call of `run` that has not ended. */
 interface Call {
   readonly begin: () => void;
-  readonly crash: () => void;
+  /** Rejects it, because the process has crashed or has exited. */
+  readonly abandon: () => void;
 }
 
 /** A `start` may return without awaiting its server, which Fastify opens some turns later. */
 const LISTEN_MS = 5;
+/** The pause between an exit and the next start. */
+const RESTART_MS = 100;
 
 export class ApplicationProcess {
   readonly faults: FaultSchedule;
   hasMessages = false;
+  /** Of its last exit. */
+  exitCode: number | null = null;
+  /** What follows an exit. Null while the process has not exited since its last start. */
+  afterExit: "stays down" | "restarts" | null = null;
+  private isSupervised = false;
+  private readonly exitListeners: (() => void)[] = [];
   /** Null until it is declared: faults can be listed for it earlier. */
   private start: (() => unknown) | null = null;
   private starts = 0;
@@ -28,6 +38,7 @@ export class ApplicationProcess {
   constructor(
     readonly name: string,
     private readonly main: Surroundings,
+    private readonly cleanUps: CleanUps,
     private readonly observe: (passage: Passage, atUs: number) => void,
   ) {
     this.faults = new FaultSchedule(main.live, () => this.followFaults());
@@ -41,11 +52,17 @@ export class ApplicationProcess {
     return this.started !== null;
   }
 
+  /** Whether `restart` and `settle` have a reason to wait for it. */
+  get isExpected(): boolean {
+    return !this.isUp && this.afterExit !== "stays down";
+  }
+
   get isBehind(): boolean {
     return (this.surroundings?.backlog.length ?? 0) > 0;
   }
 
-  declare(start: () => unknown): void {
+  declare(start: () => unknown, isSupervised: boolean): void {
+    this.isSupervised = isSupervised;
     this.faults.beginDue();
     this.start = start;
     this.main.starting.add(this.name);
@@ -56,6 +73,35 @@ export class ApplicationProcess {
   onMessage(passage: Passage, atUs: number): void {
     this.hasMessages = true;
     this.observe(passage, atUs);
+  }
+
+  onExit(code: number): void {
+    const { main, starts } = this;
+    this.exitCode = code;
+    this.afterExit = code !== 0 && this.isSupervised ? "restarts" : "stays down";
+    if (code !== 0 && !this.isSupervised) {
+      const advice = "If a supervisor would start it again, declare it with { restart: true }";
+      main.fail(new Error(`Process ${this.name} has exited with code ${code}. ${advice}`));
+    }
+    this.stop();
+    for (const listener of this.exitListeners.splice(0)) listener();
+    if (this.afterExit === "stays down") main.starting.delete(this.name);
+    else main.after(RESTART_MS, () => this.starts === starts && this.revive()).keep(false);
+  }
+
+  /** Starts it again after an exit, as soon as no crash keeps it down. */
+  revive(): void {
+    this.afterExit = null;
+    this.followFaults();
+  }
+
+  exited(): Promise<number> {
+    const { current: caller } = this.main;
+    return new Promise((resolve) => {
+      const tell = (code = this.exitCode as number): void => caller.deliver(() => resolve(code));
+      if (this.afterExit === "stays down") tell();
+      else this.exitListeners.push(tell);
+    });
   }
 
   run<T>(work: (started: never) => T | PromiseLike<T>): Promise<T> {
@@ -79,30 +125,52 @@ export class ApplicationProcess {
         );
       const call: Call = {
         begin: () => this.enter(perform),
-        crash: () => end(() => reject(Object.assign(crashed, { code: "crashed" }))),
+        abandon: () => {
+          const error = this.afterExit === null
+            ? Object.assign(crashed, { code: "crashed" })
+            : this.exitedError();
+          end(() => reject(error));
+        },
       };
       caller.deliver(() => {
         this.calls.add(call);
         live.openCalls++;
         if (this.isUp) call.begin();
+        else if (!this.isExpected) call.abandon();
       });
     });
+  }
+
+  private exitedError(): Error {
+    const { name, exitCode } = this;
+    const message =
+      `Process ${name} has exited with code ${exitCode} before the work of run() ended. ` +
+      'If you expect that, catch the code "exited"';
+    return Object.assign(new Error(message), { code: "exited", exitCode });
   }
 
   private followFaults(): void {
     const { surroundings, faults: { isDown }, start } = this;
     if (surroundings === null) {
-      if (!isDown && start !== null && !this.main.isOver) this.launch(start);
+      if (!isDown && start !== null && this.afterExit === null && !this.main.isOver) {
+        this.launch(start);
+      }
     } else if (isDown) {
-      this.surroundings = this.started = null;
-      surroundings.end();
-      for (const call of this.calls) call.crash();
+      this.stop();
     } else {
       surroundings.onFaultsChanged();
     }
   }
 
+  private stop(): void {
+    const { surroundings } = this;
+    this.surroundings = this.started = null;
+    surroundings?.end();
+    for (const call of this.calls) call.abandon();
+  }
+
   private launch(start: () => unknown): void {
+    this.cleanUps.runDue();
     const surroundings = this.surroundings = new ProcessSurroundings(
       this.main,
       this,

@@ -14,6 +14,7 @@ interface Owner {
   readonly faults: FaultSchedule;
   /** A fault that is added for `atUs` meets the process before the message passes. */
   onMessage(passage: Passage, atUs: number): void;
+  onExit(code: number): void;
 }
 
 const REFUSAL_MS = 1;
@@ -66,6 +67,13 @@ export class ProcessSurroundings extends Surroundings {
 
   override fail(error: unknown): boolean {
     return this.hasEnded || this.main.fail(error);
+  }
+
+  /** Only the first exit counts, and none after a crash. */
+  override exit(code: number): Error {
+    this.hasExited = true;
+    if (!this.hasEnded) this.owner.onExit(code);
+    return new Error(`Process ${this.processName} has exited, which this error only simulates`);
   }
 
   override isRefusedBy(node: string): boolean {

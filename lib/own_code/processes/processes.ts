@@ -5,6 +5,7 @@ import { US_PER_MS } from "../../faults/link_rules.ts";
 import type { Untimed } from "../live_run.ts";
 import type { Passage, Surroundings } from "../surroundings.ts";
 import { ApplicationProcess } from "./application_process.ts";
+import { CleanUps } from "./clean_ups.ts";
 import { isCrash } from "./fault_schedule.ts";
 import { processOf, readProcessFault } from "./process_faults.ts";
 
@@ -13,9 +14,12 @@ export type Occasion = Passage | "new" | "running";
 
 export class Processes {
   onOccasion: (name: string, occasion: Occasion, atUs: number) => void = () => {};
+  readonly cleanUps: CleanUps;
   private readonly byName = new Map<string, ApplicationProcess>();
 
-  constructor(private readonly main: Surroundings) {}
+  constructor(private readonly main: Surroundings) {
+    this.cleanUps = new CleanUps(main);
+  }
 
   /** With those that only a listed fault names. */
   get all(): ApplicationProcess[] {
@@ -28,7 +32,10 @@ export class Processes {
 
   /** How they could be the reason that the function waits for ever. */
   get hindrances(): string[] {
-    return this.declared.flatMap(({ name, isUp, faults }) => {
+    return this.declared.flatMap(({ name, isUp, faults, exitCode }) => {
+      if (exitCode !== null) {
+        return `Process ${name} has exited with code ${exitCode}, so its promises never settle`;
+      }
       if (faults.isDown) return `Process ${name} is down until restart() or settle()`;
       if (faults.isPaused) return `Process ${name} is paused`;
       if (!isUp) return `The start of process ${name} has not returned, which run() waits for`;
@@ -42,8 +49,8 @@ export class Processes {
     return this.declared.find((process) => process.name === name);
   }
 
-  declare(name: string, start: () => unknown): ApplicationProcess {
-    const { ids, world } = this.main.live;
+  declare(name: string, start: () => unknown, options: unknown): ApplicationProcess {
+    const { ids, world, warnings } = this.main.live;
     if (typeof name !== "string" || !/^\P{Cc}+$/u.test(name) || typeof start !== "function") {
       throw new TypeError('process needs a name and a function, as in process("shop", () => {})');
     }
@@ -56,9 +63,17 @@ export class Processes {
       const other = ids.includes(name) ? "a node" : "another process";
       throw new RangeError(`A process cannot be called ${JSON.stringify(name)}, as ${other} is`);
     }
+    const { restart = false, ...others } = Object(options);
+    if (typeof restart !== "boolean") throw new TypeError("restart must be true or false");
+    for (const other of Object.keys(others)) {
+      warnings.add(
+        `process ${other}`,
+        `process ignores the option '${other}': it has only restart`,
+      );
+    }
     const process = this.named(name);
     this.onOccasion(name, "new", world.now);
-    process.declare(start);
+    process.declare(start, restart);
     return process;
   }
 
@@ -92,6 +107,7 @@ export class Processes {
       new ApplicationProcess(
         name,
         this.main,
+        this.cleanUps,
         (passage, atUs) => this.onOccasion(name, passage, atUs),
       );
     this.byName.set(name, process);

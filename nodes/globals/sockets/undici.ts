@@ -5,7 +5,7 @@
  */
 import { subscribe } from "node:diagnostics_channel";
 import type { Surroundings } from "../../../lib/own_code/surroundings.ts";
-import { holdForCompilers } from "../real_work.ts";
+import { holdForCompilers } from "../real_work/computations.ts";
 import { type Real, runs, scopeIn, wrap } from "../routing.ts";
 import { handleOf, type InnerSocket, type MemoryHandle, systemError } from "./memory_handle.ts";
 

@@ -1,14 +1,13 @@
-/**
- * Work that takes real time, as hashing a password does. Virtual time waits for it, or it would race ahead
- * to the next timeout.
- */
+/** Virtual time waits for computations on other threads: hashes, compression and compilers. */
 import dns from "node:dns";
+import { errorMonitor } from "node:events";
 import type { Transform } from "node:stream";
 import zlib from "node:zlib";
-import type { Surroundings } from "../../lib/own_code/surroundings.ts";
-import { nodeCrypto } from "./builtins.ts";
-import { type InRun, liveRun, type Real, routed, wrap } from "./routing.ts";
-import { isLoopback } from "./sockets/addresses.ts";
+import type { Surroundings } from "../../../lib/own_code/surroundings.ts";
+import { nodeCrypto } from "../builtins.ts";
+import { type InRun, liveRun, type Real, routed, wrap } from "../routing.ts";
+import { isLoopback } from "../sockets/addresses.ts";
+import { excuse } from "./races.ts";
 
 const SUBTLE = "decrypt deriveBits deriveKey digest encrypt exportKey generateKey importKey sign " +
   "unwrapKey verify wrapKey";
@@ -57,9 +56,11 @@ const COMPRESS: ProxyHandler<Real> = {
     const output: unknown[] = [];
     stream.push = (piece) => output.push(piece) > 0;
     const work = new Promise((resolve) => {
-      // After an error there is no callback.
-      const finish = (): void => resolve(stream.off("close", finish));
-      Reflect.apply(real, stream.on("close", finish), [chunk, encoding, finish]);
+      // After an error there is no callback, and the stream tells its listeners by itself.
+      const onError = (): void => excuse(run);
+      const finish = (): void => resolve(stream.off("close", finish).off(errorMonitor, onError));
+      stream.on("close", finish).on(errorMonitor, onError);
+      Reflect.apply(real, stream, [chunk, encoding, finish]);
     });
     return void run.hold(work).then(() => {
       stream.push = push;
@@ -69,19 +70,18 @@ const COMPRESS: ProxyHandler<Real> = {
   },
 };
 
-export function routeRealWork(): void {
+export function routeComputations(): void {
   // They differ under jsdom.
   for (const each of [globalThis.crypto, nodeCrypto.webcrypto]) {
     for (const name of SUBTLE.split(" ")) wrap(each?.subtle, name, routed(heldPromise));
   }
   for (const name of ["scrypt", "pbkdf2"]) wrap(nodeCrypto, name, routed(heldCallback));
   for (const name of ["compile", "instantiate"]) wrap(globalThis.WebAssembly, name, COMPILE);
-  for (
-    const name
-      of "Gzip Gunzip Deflate Inflate DeflateRaw InflateRaw Unzip BrotliCompress BrotliDecompress"
-        .split(" ")
-  ) {
-    wrap(Reflect.get(zlib, name).prototype, "_transform", COMPRESS);
+  for (const creator of Object.keys(zlib).filter((name) => name.startsWith("create"))) {
+    const name = creator.slice("create".length);
+    wrap(Reflect.get(zlib, name)?.prototype, "_transform", COMPRESS);
+    // Such as `gzip`, which uses no stream from Node.js 26 on.
+    wrap(zlib, name.replace(/^./, (first) => first.toLowerCase()), routed(heldCallback));
   }
   wrap(dns, "lookup", LOOKUP);
 }

@@ -1,0 +1,54 @@
+/**
+ * What `cluster.onEnd` was given. A real process takes its modules with it, and a simulated one does not.
+ * A clean-up runs in a process that is dead already, so it cannot save what a crash would have lost.
+ */
+import { type Router, routerOf } from "../../client/ambient.ts";
+import type { Surroundings } from "../surroundings.ts";
+import { FaultSchedule } from "./fault_schedule.ts";
+import { ProcessSurroundings } from "./process_surroundings.ts";
+
+interface CleanUp {
+  readonly owner: Surroundings;
+  readonly act: () => unknown;
+}
+
+export class CleanUps {
+  private readonly waiting = new Set<CleanUp>();
+
+  constructor(private readonly main: Surroundings) {}
+
+  get isEmpty(): boolean {
+    return this.waiting.size === 0;
+  }
+
+  add(act: () => unknown): void {
+    if (typeof act !== "function") throw new TypeError("onEnd needs a function");
+    if (routerOf() === undefined) throw new Error('onEnd needs import "dynamo-simulator/globals"');
+    const { current: owner, live } = this.main;
+    this.waiting.add({ owner, act });
+    // In a later turn, as a crash can come amid a call of the library that is to be cleaned up.
+    owner.onEnd(() => live.isOver || live.after(0, () => this.runDue()));
+  }
+
+  /** Those of the processes that have ended. */
+  runDue(): void {
+    for (const cleanUp of this.waiting) if (cleanUp.owner.hasEnded) this.run(cleanUp);
+  }
+
+  runAll(): void {
+    for (const { owner } of this.waiting) if (owner !== this.main) owner.end();
+    for (const cleanUp of this.waiting) this.run(cleanUp);
+  }
+
+  private run(cleanUp: CleanUp): void {
+    const { main } = this;
+    this.waiting.delete(cleanUp);
+    const ignore = (): void => {};
+    const faults = new FaultSchedule(main.live, ignore);
+    const nobody = { name: "onEnd", faults, onMessage: ignore, onExit: ignore };
+    const dead = new ProcessSurroundings(main, nobody, 0);
+    dead.end();
+    new Promise((done) => done((routerOf() as Router).enter(dead, cleanUp.act)))
+      .catch((error) => dead.hasExited || main.fail(error));
+  }
+}

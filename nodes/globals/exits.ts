@@ -1,0 +1,68 @@
+/** `process.exit` and `Deno.exit` end the simulated process that calls them, and never the test runner. */
+import type { Surroundings } from "../../lib/own_code/surroundings.ts";
+import { nodeProcess } from "./builtins.ts";
+import { callingRun } from "./real_work/races.ts";
+import { type InRun, type Real, routed, runs, wrap } from "./routing.ts";
+
+/** A loop may catch the exit and call it again. After so many calls it returns, and the loop goes on to a wait. */
+const THROWS_MAX = 100;
+
+/** By run, the runner's own `exitCode` at its start. */
+const runnersCodes = new WeakMap<Surroundings, typeof nodeProcess.exitCode>();
+const calls = new WeakMap<Surroundings, number>();
+
+const keeper = (): Pick<typeof nodeProcess, "exitCode"> => globalThis.Deno ?? globalThis.process;
+
+export function noteRunnersCode(main: Surroundings): void {
+  runnersCodes.set(main, keeper().exitCode);
+}
+
+/** `exitCode` cannot be wrapped. If it has changed within the run, it belongs to the code that exits. */
+function takeExitCode({ main, isOver }: Surroundings): unknown {
+  const [code, runners] = [keeper().exitCode, runnersCodes.get(main)];
+  if (isOver || code === runners) return 0;
+  globalThis.process.exitCode = runners;
+  return code;
+}
+
+/** JavaScript cannot be interrupted. An error at least skips the lines that follow the call. */
+const exit: InRun = (run, [given]: [unknown]) => {
+  const preset = takeExitCode(run);
+  const code = Number(given ?? preset ?? 0);
+  if (!Number.isInteger(code)) {
+    throw new TypeError(`An exit code must be an integer: it is ${given}`);
+  }
+  const error = run.exit(code);
+  const count = (calls.get(run) ?? 0) + 1;
+  calls.set(run, count);
+  if (count <= THROWS_MAX) throw error;
+};
+
+/**
+ * A real signal is meant for the runner. Its listeners would be called in the run that has added the first
+ * of them, where their exit ends nothing, so Ctrl-C would not work. Those of a process end with it.
+ */
+function listening(remove: string): ProxyHandler<Real> {
+  return {
+    apply(real, owner, args) {
+      const run = runs.getStore();
+      if (run === undefined || !/^SIG/.test(String(args[0]))) {
+        return Reflect.apply(real, owner, args);
+      }
+      const result = runs.run(undefined, Reflect.apply, real, owner, args);
+      if (run.processName !== undefined) run.onEnd(() => (owner ?? Deno)[remove](...args));
+      return result;
+    },
+  };
+}
+
+export function routeExits(): void {
+  for (const owner of [globalThis.process, nodeProcess]) {
+    wrap(owner, "exit", routed(exit, callingRun));
+    for (const name of ["on", "addListener", "prependListener"]) {
+      wrap(owner, name, listening("off"));
+    }
+  }
+  wrap(globalThis.Deno, "exit", routed(exit, callingRun));
+  wrap(globalThis.Deno, "addSignalListener", listening("removeSignalListener"));
+}

@@ -1,0 +1,78 @@
+/** Virtual time waits for Deno's own functions on files. */
+import { liveRun } from "../routing.ts";
+import {
+  type Form,
+  holdFor,
+  isRegular,
+  isStream,
+  withIterator,
+  withPromise,
+} from "./file_calls.ts";
+
+const OF_DENO =
+  "chmod chown copyFile create link lstat makeTempDir makeTempFile mkdir open readFile " +
+  "readLink readTextFile realPath remove rename stat symlink truncate utime";
+/** Without `lock`, which waits for another holder. */
+const OF_FILE = "read seek stat sync syncData truncate tryLock unlock utime write";
+const CHUNK_BYTES = 65_536;
+
+const writing: Form = async (run, call, args) => {
+  const [path, data, options] = args as [string, unknown, Deno.WriteFileOptions?];
+  if (!isStream(data)) return void await withPromise(run, call, args);
+  await Deno.writeFile(path, new Uint8Array(), options);
+  for await (const piece of data) {
+    await withPromise(run, call, [path, piece, { append: true, signal: options?.signal }]);
+  }
+};
+
+function readableOf(file: Deno.FsFile): ReadableStream<Uint8Array> {
+  const close = (): void => file[Symbol.dispose]();
+  return new ReadableStream({
+    type: "bytes",
+    async pull(stream) {
+      const bytes = new Uint8Array(CHUNK_BYTES);
+      const length = await file.read(bytes);
+      if (length !== null) return stream.enqueue(bytes.subarray(0, length));
+      close();
+      stream.close();
+      stream.byobRequest?.respond(0);
+    },
+    cancel: close,
+  });
+}
+
+function writableOf(file: Deno.FsFile): WritableStream<Uint8Array> {
+  const close = (): void => file[Symbol.dispose]();
+  return new WritableStream({
+    async write(bytes) {
+      while (bytes.length > 0) bytes = bytes.subarray(await file.write(bytes));
+    },
+    close,
+    abort: close,
+  });
+}
+
+/** A file's own streams are native. In a run they are replaced with streams that call its methods. */
+function replaceStream(name: string, streamOf: (file: Deno.FsFile) => object): void {
+  const { prototype } = Deno.FsFile;
+  const native = Object.getOwnPropertyDescriptor(prototype, name)?.get;
+  const streams = new WeakMap<Deno.FsFile, object>();
+  Object.defineProperty(prototype, name, {
+    get(this: Deno.FsFile) {
+      if (!streams.has(this)) {
+        streams.set(this, liveRun() && isRegular(this) ? streamOf(this) : native?.call(this));
+      }
+      return streams.get(this);
+    },
+  });
+}
+
+export function routeDenoFiles(): void {
+  if (!("Deno" in globalThis)) return;
+  for (const name of OF_DENO.split(" ")) holdFor(Deno, name, withPromise);
+  for (const name of ["writeFile", "writeTextFile"]) holdFor(Deno, name, writing);
+  holdFor(Deno, "readDir", withIterator);
+  for (const name of OF_FILE.split(" ")) holdFor(Deno.FsFile.prototype, name, withPromise, true);
+  replaceStream("readable", readableOf);
+  replaceStream("writable", writableOf);
+}

@@ -1,0 +1,100 @@
+/** Virtual time waits for `node:fs` and its promises. The streams of files call the same functions. */
+import type { FileHandle } from "node:fs/promises";
+import { promisify } from "node:util";
+import type { Surroundings } from "../../../lib/own_code/surroundings.ts";
+import { fs } from "../builtins.ts";
+import { liveRun, runs, wrap } from "../routing.ts";
+import {
+  type Form,
+  holdFor,
+  isRegular,
+  isStream,
+  withCallback,
+  withIterator,
+  withPromise,
+} from "./file_calls.ts";
+
+type WriteOptions = { readonly flag?: string; readonly mode?: number } | undefined;
+
+const OF_HANDLE =
+  "chmod chown close datasync read readFile readv stat sync truncate utimes write writev";
+
+/** The class of handles is not exported, and in Node.js each handle has a `close` of its own. */
+function holdForHandle(handle: FileHandle): FileHandle {
+  for (const name of OF_HANDLE.split(" ")) holdFor(handle, name, withPromise, true);
+  for (const name of ["writeFile", "appendFile"]) holdFor(handle, name, writingToHandle, true);
+  wrap(handle, "readableWebStream", {
+    apply(real, self, args) {
+      const [run, stream] = [liveRun(), Reflect.apply(real, self, args) as ReadableStream];
+      return run !== undefined && isRegular(handle) ? heldStream(run, stream) : stream;
+    },
+  });
+  return handle;
+}
+
+/** A stream of bytes calls the handle's `read`. The other kind, which Node.js 20 makes, is native. */
+function heldStream(run: Surroundings, stream: ReadableStream): ReadableStream {
+  try {
+    stream.getReader({ mode: "byob" }).releaseLock();
+    return stream;
+  } catch {
+    const reader = stream.getReader();
+    return new ReadableStream({
+      async pull(held) {
+        const { done, value } = await run.realWork.hold(
+          run,
+          () => runs.run(undefined, () => reader.read()),
+        );
+        if (done) held.close();
+        else held.enqueue(value);
+      },
+      cancel: (reason) => reader.cancel(reason),
+    });
+  }
+}
+
+const writingToHandle: Form = async (run, call, [data, ...rest]) => {
+  for await (const piece of isStream(data) ? data : [data]) {
+    await withPromise(run, call, [piece, ...rest]);
+  }
+};
+
+function writing(defaultFlag: string): Form {
+  return async (run, call, args) => {
+    const [file, data, options] = args as [string | FileHandle, unknown, WriteOptions];
+    if (!isStream(data)) return void await withPromise(run, call, args);
+    const handle = "fd" in Object(file)
+      ? file as FileHandle
+      : await fs.promises.open(file as string, options?.flag ?? defaultFlag, options?.mode);
+    try {
+      await handle.writeFile(data as never, options as never);
+    } finally {
+      if (handle !== file) await handle.close();
+    }
+  };
+}
+
+export function routeNodeFiles(): void {
+  const { promises, promises: { open }, Dir } = fs;
+  // Outside a run too, as a handle from there may be used in one.
+  Object.assign(promises, { open: (...args: [string]) => open(...args).then(holdForHandle) });
+  holdFor(promises, "writeFile", writing("w"));
+  holdFor(promises, "appendFile", writing("a"));
+  holdFor(promises, "glob", withIterator);
+  holdFor(fs.exists, promisify.custom, withPromise);
+  holdFor(fs.realpath, "native", withCallback);
+  // Each call that ends by itself has a synchronous twin, and no watcher has one.
+  for (const twin of Object.keys(fs).filter((name) => name.endsWith("Sync"))) {
+    const name = twin.slice(0, -"Sync".length);
+    holdFor(fs, name, withCallback);
+    holdFor(promises, name, withPromise);
+  }
+  for (const name of ["read", "close"]) {
+    holdFor(
+      Dir.prototype,
+      name,
+      (run, call, args) => (args[0] ? withCallback : withPromise)(run, call, args),
+    );
+  }
+  for (const name of ["entries", Symbol.asyncIterator]) holdFor(Dir.prototype, name, withIterator);
+}

@@ -1,0 +1,100 @@
+// An exit ends only its process. Each process can clean up after itself.
+import "dynamo-simulator/globals";
+import assert from "node:assert/strict";
+import fs from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import process, { exit } from "node:process";
+import { test } from "node:test";
+import { simulate } from "dynamo-simulator/simulation";
+
+const run = (program) => simulate({ nodes: 1, strict: true }, program);
+
+for (
+  const [name, end] of Object.entries({
+    exit,
+    "process.exit": process.exit,
+    ...globalThis.Deno && { "Deno.exit": Deno.exit },
+  })
+) {
+  test(`${name} ends its process, whose catch and finally change nothing`, async () => {
+    const lock = fs.mkdtempSync(join(tmpdir(), "lock-"));
+    const { history } = await run(async (cluster) => {
+      const client = cluster.client();
+      const job = cluster.process("job", async () => {
+        try {
+          await client.put("order", "7");
+          end(0);
+        } catch {
+          client.put("caught", "");
+          end(1);
+        } finally {
+          fetch(`${cluster.urls[0]}/kv/finally`, { method: "PUT", body: "" });
+          fs.rmdirSync(lock);
+        }
+      });
+      assert.deepEqual([job.exitCode, await job.exited(), job.exitCode], [null, 0, 0]);
+      await cluster.settle();
+      await assert.rejects(job.run(() => {}), { code: "exited", exitCode: 0 });
+      assert.ok(cluster.nowMs < 1_000, "settle() has waited for it");
+      await cluster.restart("job");
+    });
+    assert.deepEqual(history.map(({ key }) => key), ["order", "order"]);
+    fs.rmdirSync(lock);
+  });
+
+  test(`${name} fails the seed outside a process, and with a code other than 0`, async () => {
+    const caught = (code) => () => Promise.resolve(code).then(end).catch(() => {});
+    await assert.rejects(run(caught(0)), /called exit\(0\) outside a process/);
+    await assert.rejects(
+      run((cluster) => cluster.process("job", caught(3)).exited()),
+      /Process job has exited with code 3.*restart: true }$/,
+    );
+  });
+}
+
+test("with restart, a process starts again until it exits with 0", async () => {
+  const runnersCode = process.exitCode;
+  await run(async (cluster) => {
+    const ends = [
+      () => process.nextTick(() => process.exit(2)),
+      () => (process.exitCode = 1, process.exit()),
+      () => process.exit(),
+    ];
+    const job = cluster.process("job", () => setTimeout(ends.shift(), 10), { restart: true });
+    assert.deepEqual([await job.exited(), await job.exited(), await job.exited()], [2, 1, 0]);
+    await cluster.sleep(60_000);
+  });
+  assert.equal(process.exitCode, runnersCode);
+});
+
+test("a loop that catches its exit comes to rest", () =>
+  run((cluster) =>
+    cluster.process("job", async () => {
+      for (;;) await Promise.resolve(0).then(process.exit).then(() => cluster.sleep(1), () => {});
+    }).exited()
+  ));
+
+test("a process's listener for a signal ends with it", async () => {
+  const count = process.listenerCount("SIGUSR2");
+  await run(async (cluster) => {
+    const web = cluster.process("web", () => process.on("SIGUSR2", () => process.exit(0)));
+    await assert.rejects(web.run(() => process.emit("SIGUSR2")), { code: "exited" });
+    assert.equal(process.listenerCount("SIGUSR2"), count);
+  });
+});
+
+test("onEnd runs at each end of a process, before its next start, and sends nothing", async () => {
+  const seen = [];
+  const { history } = await run(async (cluster) => {
+    const cleanUp = (name) => () => (seen.push(name), cluster.client().put("saved", ""));
+    cluster.onEnd(cleanUp("function"));
+    const job = cluster.process("job", () => (seen.push("start"), cluster.onEnd(cleanUp("end"))));
+    await cluster.restart("job");
+    await job.run(() => process.exit(0)).catch(() => cluster.sleep(1));
+    assert.equal(seen.join(), "start,end,start,end");
+    await cluster.restart("job");
+  });
+  assert.deepEqual([seen.slice(4), history], [["start", "function", "end"], []]);
+  await assert.rejects(run((cluster) => cluster.onEnd(() => assert.fail("in onEnd"))), /in onEnd/);
+});
