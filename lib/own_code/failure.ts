@@ -4,6 +4,20 @@ import type { Violation } from "../simulation/checkers/checker.ts";
 import { firstDifference } from "./request_lines.ts";
 import type { Trial } from "./trial.ts";
 
+export const CLEAN_UP =
+  "Create state inside your function or a process's start. Or clean it up when the process ends, " +
+  "with cluster.process(name, start, { onEnd }).";
+
+/** Why a seed that has passed may fail later. */
+export function whyNotPassedAgain(): string[] {
+  const cause =
+    "The likely cause is state in a module (a registry, a scheduler, a cache, a lock), " +
+    "which outlives a run and survives a crash.";
+  const unrouted =
+    'Without import "dynamo-simulator/globals", it may also be Math.random, Date.now or a real timer.';
+  return [cause, routerOf() === undefined ? unrouted : CLEAN_UP];
+}
+
 /** Why two runs of one seed may differ, with the first request that does. */
 export function whyNotRepeated(first: Trial<unknown>, second: Trial<unknown>): string[] {
   const causes = routerOf() === undefined
@@ -14,6 +28,7 @@ export function whyNotRepeated(first: Trial<unknown>, second: Trial<unknown>): s
   return [
     ...firstDifference(first, second) ?? [],
     `Your code depends on something else: ${causes}`,
+    ...first.processes.length > 0 ? [CLEAN_UP] : [],
   ];
 }
 

@@ -8,7 +8,7 @@ import { failureOf, whyNotRepeated } from "./failure.ts";
 import { errorOf } from "./fuzz_error.ts";
 import { BROWSER, type Platform } from "./platform.ts";
 import { firstDifference } from "./request_lines.ts";
-import { fieldsOf, readSetting } from "./setting.ts";
+import { fieldsOf, readSetting, withSeed } from "./setting.ts";
 import type { HistoryEntry, SimulateOptions } from "./simulate.ts";
 import { type Program, runTrial, type Trial } from "./trial.ts";
 import { verdictOf } from "./verdict/strict.ts";
@@ -91,13 +91,15 @@ export async function fuzzOn(
   const endMs = platform.nowMs() + limitMs;
   const isStopped = (): boolean => signal?.aborted === true || platform.nowMs() >= endMs;
   const { warnings } = common;
+  const tally = new Tally();
+  const drawingOf = (seed: number) => drawing(seed, kinds);
   const passed = async (seed: number): Promise<Trial<unknown>> => {
-    const setting = { ...common, scenario: { ...common.scenario, seed } };
-    const trial = await runTrial({ ...setting, signal }, run, drawing(seed, kinds));
+    const setting = withSeed(common, seed);
+    const trial = await runTrial({ ...setting, signal }, run, drawingOf(seed));
     const { ending } = trial;
     const isAborted = signal?.aborted && "error" in ending && ending.error === signal.reason;
     if (failureOf(trial) !== null && !isAborted) {
-      throw await errorOf(trial, setting, run, isStopped);
+      throw await errorOf(trial, setting, run, { from, passed: tally.seeds, drawingOf, isStopped });
     }
     if (signal?.aborted) throw signal.reason;
     return trial;
@@ -112,12 +114,12 @@ export async function fuzzOn(
     warnings.add("repeat", [said, ...whyNotRepeated(trial, again)].join("\n"));
   };
   let first: Trial<unknown> | undefined;
-  const tally = new Tally();
   if (signal?.aborted) throw signal.reason;
   do {
     const seed = from + tally.seeds;
     const trial = await passed(seed);
     first ??= trial;
+    tally.add(trial);
     if (seed === from || seed === from + Math.floor(wanted / 2)) await repeat(trial);
     if ("value" in trial.ending && trial.ending.value === false) {
       warnings.add(
@@ -125,7 +127,6 @@ export async function fuzzOn(
         `Your function returned false for seed ${seed}, which fails nothing: throw or assert`,
       );
     }
-    tally.add(trial);
   } while (tally.seeds < wanted && !isStopped());
   const { seeds, unproven, unfaulted, faults, operations } = tally;
   // State may take many runs to show, as that of a limiter does.

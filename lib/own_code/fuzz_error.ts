@@ -3,19 +3,21 @@ import { routerOf } from "../client/ambient.ts";
 import type { Violation } from "../simulation/checkers/checker.ts";
 import { formatScenario } from "../simulation/scenario/scenario.ts";
 import { formatSpan, plural, shorten } from "../text/format.ts";
-import { type Hung, redrawing } from "./drawn_faults.ts";
+import { type Draw, type Hung, redrawing } from "./drawn_faults.ts";
 import {
   annotated,
+  CLEAN_UP,
   failureOf,
   isRepeatOf,
   messageOf,
   NOT_REPEATED,
   violationLine,
+  whyNotPassedAgain,
   whyNotRepeated,
 } from "./failure.ts";
 import { processOf, sentenceOf } from "./processes/process_faults.ts";
 import { requestLines } from "./request_lines.ts";
-import type { Setting } from "./setting.ts";
+import { type Setting, withSeed } from "./setting.ts";
 import { entriesOf } from "./simulate.ts";
 import { type Program, runTrial, type Trial } from "./trial.ts";
 
@@ -25,14 +27,49 @@ const MOVES_PER_FAULT = 10;
 const UNLIKE_THE_WORLD =
   "If it passes outside a run: here the year is 2025, and a timeout overtakes real I/O " +
   "such as files and import().";
+const STARTED_AGAIN =
+  "If a process works only when it first starts, look for state in a module, which survives a crash and a run.";
 const NOT_SHRUNK = "The search for fewer faults was stopped, so not all of them may be needed.";
+
+/** How far `fuzz` has come. */
+export interface Search {
+  readonly from: number;
+  /** How many seeds have passed. */
+  readonly passed: number;
+  readonly drawingOf: (seed: number) => Draw;
+  readonly isStopped: () => boolean;
+}
 
 export async function errorOf(
   first: Trial<unknown>,
   setting: Setting,
   run: Program<unknown>,
-  isStopped: () => boolean,
+  search: Search,
 ): Promise<Error> {
+  const { seed } = first.scenario;
+  const { from, passed, drawingOf, isStopped } = search;
+  // What earlier runs have left behind fails with any faults, so there is nothing to shrink.
+  const blamingState = (finding: string): Error =>
+    errorWith(first, setting, (faults, requests) => [
+      finding,
+      ...whyNotPassedAgain(),
+      ...first.drawn.size > 0 ? [`Seed ${seed} had ${faults}`] : [],
+      ...requests,
+      rerunLine(from, Math.max(passed, seed - from + 1)),
+    ]);
+  if (seed < from + passed) {
+    return blamingState(`Seed ${seed} passed, and then failed in a second run.`);
+  }
+  if (passed > 0) {
+    const control = await runTrial(withSeed(setting, from), run, drawingOf(from));
+    // Another error tells nothing: a real failure may have skipped the function's own clean-up.
+    if (failureOf(control) === failureOf(first)) {
+      return blamingState(
+        `Seed ${seed} fails. Seed ${from} passed earlier, but fails in the same way in a second run.`,
+      );
+    }
+  }
+
   const runWith = (faults: readonly Hung[]) => runTrial(setting, run, redrawing(faults));
   const again = await runWith(hungOf(first));
   const repeats = isRepeatOf(again, first);
@@ -40,6 +77,30 @@ export async function errorOf(
   const isUnfinished = isStopped() && trial.drawn.size > 0;
   // Shrinking ends with runs that pass. The application's last logs must be those of the failure.
   if (repeats && first.drawn.size > 0) await runWith(hungOf(trial));
+  // No seed has passed that could tell whether a restart, or an earlier test, has left something behind.
+  const mayBeState = repeats && passed === 0 && trial.drawn.size === 0 &&
+    trial.processes.length > 0;
+  return errorWith(trial, setting, (faults, requests) => [
+    `Seed ${seed} fails with ${faults}`,
+    ...isUnfinished ? [NOT_SHRUNK] : [],
+    ...requests,
+    ...trial.drawn.size === 0 && routerOf() !== undefined ? [UNLIKE_THE_WORLD] : [],
+    ...mayBeState ? [STARTED_AGAIN, CLEAN_UP] : [],
+    ...repeats ? [] : [NOT_REPEATED, ...whyNotRepeated(first, again)],
+    rerunLine(seed, 1),
+  ]);
+}
+
+function rerunLine(from: number, seeds: number): string {
+  return `To run it again: fuzz({ from: ${from}, seeds: ${seeds} }, …)`;
+}
+
+/** The trial's error with the fields of a `FuzzError`. `linesOf` gets its faults and requests in words. */
+function errorWith(
+  trial: Trial<unknown>,
+  setting: Setting,
+  linesOf: (faults: string, requests: readonly string[]) => string[],
+): Error {
   const { ending, result: { violations: [violation] }, drawn, shortened, scenario, operations } =
     trial;
   const error = "error" in ending ? ending.error : new Error(violationLine(violation as Violation));
@@ -51,18 +112,14 @@ export async function errorOf(
   const text = formatScenario({ ...scenario, name });
   const file = setting.platform.save(text, seed);
   const faults = [...drawn.keys()].sort((a, b) => a.atMs - b.atMs);
-  const lines = [
-    `Seed ${seed} fails with ${
-      faults.length === 0 ? "no drawn fault." : `${plural(faults.length, "drawn fault")}:`
-    }`,
+  const faultLines = [
+    faults.length === 0 ? "no drawn fault." : `${plural(faults.length, "drawn fault")}:`,
     ...faults.map((fault) =>
       `  ${formatSpan(fault.atMs)}: ${sentenceOf(shortened.get(fault) ?? fault)}`
     ),
-    ...isUnfinished ? [NOT_SHRUNK] : [],
-    ...requestLines(trial, messageOf(error)),
-    ...faults.length === 0 && routerOf() !== undefined ? [UNLIKE_THE_WORLD] : [],
-    ...repeats ? [] : [NOT_REPEATED, ...whyNotRepeated(first, again)],
-    `To run it again: fuzz({ from: ${seed}, seeds: 1 }, …)`,
+  ];
+  const lines = [
+    ...linesOf(faultLines.join("\n"), requestLines(trial, messageOf(error))),
     `To watch it, open this file in the time machine: ${file ?? "(save error.scenario as one)"}`,
   ];
   const history = operations.flatMap(entriesOf);

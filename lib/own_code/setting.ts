@@ -88,6 +88,10 @@ export function readSetting(
   return { scenario, processFaults, setup, limit, realSockets, strict, platform, warnings };
 }
 
+export function withSeed(setting: Setting, seed: number): Setting {
+  return { ...setting, scenario: { ...setting.scenario, seed } };
+}
+
 function withDefaults(fields: Fields, defaults: object): object {
   return {
     ...defaults,

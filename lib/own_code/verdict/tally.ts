@@ -20,8 +20,8 @@ export class Tally {
   private late = 0;
   /** By process, whether any seed had a message of it. */
   private readonly processes = new Map<string, boolean>();
-  /** By server, whether a client came in any seed. */
-  private readonly servers = new Map<string, boolean>();
+  /** By server, in how many seeds it listened, and whether a client came in any. */
+  private readonly servers = new Map<string, { seeds: number; isAsked: boolean }>();
 
   get unfaulted(): number {
     return this.spared + (this.isTestLate ? this.late : 0);
@@ -43,7 +43,8 @@ export class Tally {
       if (!processes.get(name)) processes.set(name, hasMessages);
     }
     for (const [name, isAsked] of trial.servers) {
-      if (!servers.get(name)) servers.set(name, isAsked);
+      const known = servers.get(name) ?? { seeds: 0, isAsked };
+      servers.set(name, { seeds: known.seeds + 1, isAsked: known.isAsked || isAsked });
     }
     if (!hasWritten(trial)) this.unproven++;
     if (!isFaulted(trial)) this.spared++;
@@ -74,7 +75,9 @@ export class Tally {
   }
 
   private warnOfUnused(warnings: Warnings, drawsFaults: boolean): void {
-    const unused = drawsFaults ? falseIn(this.processes) : [];
+    const unused = [...this.processes.keys()].filter((name) =>
+      drawsFaults && !this.processes.get(name)
+    );
     for (const name of unused) {
       warnings.add(
         `unused ${name}`,
@@ -82,7 +85,9 @@ export class Tally {
           "Code runs where it is called, and a server where it listens: do that in start or in run()",
       );
     }
-    for (const server of falseIn(this.servers)) {
+    for (const [server, { seeds, isAsked }] of this.servers) {
+      // A server on a random port has another name in each seed, and a crash may keep one from its client.
+      if (isAsked || seeds <= this.seeds / 2) continue;
       if (unused.some((name) => server.startsWith(`process ${name} at `))) continue;
       warnings.add(
         `unasked ${server}`,
@@ -91,10 +96,6 @@ export class Tally {
       );
     }
   }
-}
-
-function falseIn(facts: ReadonlyMap<string, boolean>): string[] {
-  return [...facts.keys()].filter((name) => !facts.get(name));
 }
 
 /** A fixture counts only for a function that writes nothing itself. */

@@ -15,7 +15,7 @@ export function isFaulted(trial: Trial<unknown>): boolean {
 
 /** Whether the function seems to write a fixture, end the faults, and only then begin its test. */
 export function testsAfterFaults(trial: Trial<unknown>): boolean {
-  const { operations, setupRequests, processFaults, sequel, tookMs } = trial;
+  const { operations, setupRequests, processFaults, drawn, sequel, tookMs } = trial;
   // With a fixture in `setup`, the test begins with the function.
   if (sequel === null || operations.slice(0, setupRequests).some(isWrite)) return false;
   const { fromUs, requests, settlesUs } = sequel;
@@ -24,7 +24,8 @@ export function testsAfterFaults(trial: Trial<unknown>): boolean {
     requests.has(id) && startedAt <= usOf(tookMs)
   );
   // The function may cause faults of its own.
-  if (processFaults.some(({ atMs }) => usOf(atMs) >= fromUs) || meetsAny(trial, late)) return false;
+  const own = processFaults.filter((fault) => !drawn.has(fault));
+  if (own.some(({ atMs }) => usOf(atMs) >= fromUs) || meetsAny(trial, late)) return false;
   return isTest(late.filter(isWrite), early.filter(isWrite), settlesUs);
 }
 

@@ -1,0 +1,79 @@
+import "./mod.ts";
+import assert from "node:assert/strict";
+import http from "node:http";
+import { fuzz, simulate } from "../client/simulation.ts";
+
+const CALM = { seeds: 4, nodes: 1, kinds: [] };
+const errorOf = (call) => call.then(() => assert.fail("passed"), (error) => error);
+const writes = (cluster) => cluster.client().put("k", "v");
+
+Deno.test("strict: a warning rejects the call, unless the function fails", async () => {
+  // This gives a warning unless the function declares the process.
+  const faults = [{ kind: "restart", atMs: 1, node: "process shop" }];
+  for (const [call, options] of [[fuzz, CALM], [simulate, { nodes: 1 }]]) {
+    const strict = { ...options, faults, strict: true };
+    const { warnings } = await call({ ...options, faults }, writes);
+    const error = await errorOf(call(strict, writes));
+    assert.ok(error.message.endsWith(`fails for 1 warning:\n- ${warnings[0]}`));
+    assert.deepEqual(error.warnings, warnings);
+    const declares = (cluster) => cluster.process("shop", () => {});
+    assert.deepEqual((await call(strict, declares)).warnings, []);
+    await assert.rejects(call({ strict: "yes" }, writes), /strict must be/);
+  }
+  let runs = 0;
+  const failsLater = () => assert.notEqual(++runs, 3, "real");
+  await assert.rejects(fuzz({ ...CALM, faults, strict: true }, failsLater), { message: /^real/ });
+});
+
+Deno.test("fuzz: it warns if most seeds are unproven, and not if some are", async () => {
+  const writingIn = (share) =>
+    fuzz(
+      { seeds: 20, nodes: 1, kinds: ["clock-skew"] },
+      (cluster) => cluster.random() < share ? writes(cluster) : cluster.client().get("k"),
+    );
+  assert.match((await writingIn(0.2)).warnings.join(), /in 1\d of 20 seeds \(unproven\)/);
+  assert.doesNotMatch((await writingIn(0.8)).warnings.join(), /unproven/);
+});
+
+Deno.test("fuzz: a server that no seed asks is warned of once", async () => {
+  const serving = (askedShare, portOf = () => 3000) => async (cluster) => {
+    const port = portOf();
+    cluster.process("shop", () => http.createServer((_, response) => response.end()).listen(port));
+    if (cluster.random() < askedShare) await fetch(`http://localhost:${port}`);
+    await writes(cluster);
+  };
+  const warningsOf = async (run, kinds = []) =>
+    (await fuzz({ seeds: 8, nodes: 1, kinds }, run)).warnings.join("|");
+  assert.match(await warningsOf(serving(0)), /^The server of process shop at \S+3000 [^|]*$/);
+  assert.match(await warningsOf(serving(0), ["clock-skew"]), /^Process shop had no [^|]*$/);
+  assert.equal(await warningsOf(serving(0.5)), "");
+  assert.equal(await warningsOf(serving(0.5, () => 3000 + Math.floor(Math.random() * 999))), "");
+  assert.deepEqual((await simulate({ nodes: 1 }, serving(0))).warnings, []);
+});
+
+Deno.test("fuzz: a failure that earlier runs cause names state in a module", async () => {
+  const messageOf = async (run) => (await errorOf(fuzz(CALM, run))).message;
+  const withRoomFor = (starts) => (cluster) => {
+    cluster.process("worker", () => assert.ok(starts-- > 0, "full"));
+    return cluster.restart("worker");
+  };
+  for (
+    const [starts, finding] of [
+      [1, /^full\n\nSeed 1 fails with/],
+      [2, /^full\n\nSeed 1 passed, and then failed in a second run[^]*from: 1, seeds: 1 /],
+      [4, /^full\n\nSeed 2 fails. Seed 1 passed earlier[^]*from: 1, seeds: 2 /],
+      [12, /^full\n\nSeed 1 passed, and then[^]*from: 1, seeds: 4 /],
+    ]
+  ) {
+    const message = await messageOf(withRoomFor(starts));
+    assert.match(message, finding);
+    assert.match(message, /state in a module[^]*\{ onEnd \}/);
+  }
+  let first;
+  const real = await messageOf(({ random }) => {
+    const drawn = random();
+    assert.equal(drawn, first ??= drawn);
+  });
+  assert.match(real, /Seed 2 fails with/);
+  assert.doesNotMatch(real, /module/);
+});
