@@ -2,7 +2,9 @@
 import { STATUS_CODES } from "node:http";
 import type { Surroundings } from "../../lib/own_code/surroundings.ts";
 import { askNode } from "./node_answers.ts";
-import { routed, runs, wrap } from "./routing.ts";
+import { routed, wrap } from "./routing.ts";
+import { warnOfOptions } from "./sockets/options.ts";
+import { callingRun } from "./sockets/real_servers.ts";
 import { fetchFromServer, redirectOf } from "./sockets/server_fetch.ts";
 
 const REDIRECTS_MAX = 20;
@@ -12,10 +14,15 @@ async function simulatedFetch(
   args: Parameters<typeof fetch>,
 ): Promise<Response> {
   let request = new Request(...args);
+  const isStream = Symbol.asyncIterator in Object(args[1]?.body);
+  warnOfOptions(run, "fetch", args[1] ?? {});
   for (let redirects = 0;; redirects++) {
     const [url = ""] = request.url.split("#");
-    const body = request.body === null ? undefined : new Uint8Array(await request.arrayBuffer());
-    const served = run.nodeAt(url) === undefined ? await fetchFromServer(run, request, body) : null;
+    const isNode = run.nodeAt(url) !== undefined;
+    // A server gets a stream piece by piece. It gets a copy, as a redirect needs the body again.
+    const stream = isStream && !isNode ? request.clone().body : null;
+    const body = request.body && !stream ? new Uint8Array(await request.arrayBuffer()) : undefined;
+    const served = isNode ? null : await fetchFromServer(run, request, body ?? stream);
     const response = served ?? await fetchFromNode(run, request, url, body);
     const next = redirectOf(request, body, response);
     if (next === null) {
@@ -72,5 +79,5 @@ function fetchFromNode(
 
 /** Also what comes too late for its run must not reach the real network. */
 export function routeFetch(): void {
-  wrap(globalThis, "fetch", routed(simulatedFetch, () => runs.getStore()));
+  wrap(globalThis, "fetch", routed(simulatedFetch, callingRun));
 }

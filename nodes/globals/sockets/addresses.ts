@@ -8,10 +8,14 @@ export interface Address {
   readonly path?: string | null;
 }
 
-type Arguments = [
-  options: Address & { readonly signal?: AbortSignal },
-  callback: (() => void) | null,
-];
+export interface Options extends Address {
+  readonly signal?: AbortSignal;
+  readonly family?: number | string;
+  readonly localAddress?: string;
+  readonly localPort?: number;
+}
+
+type Arguments = [options: Options, callback: (() => void) | null];
 
 /** The arguments of `connect` or `listen`, in any of their forms. `net.connect` has read them already. */
 export function readArguments(args: unknown[]): Arguments {
@@ -29,6 +33,17 @@ export function isLoopback(host: Address["host"]): boolean {
   return !host || /^(localhost|(::ffff:)?127(\.\d+){3}|0\.0\.0\.0|::1?)$/i.test(host);
 }
 
+export function isPort(given: Address["port"]): boolean {
+  const port = Number(given ?? 0);
+  return port === (port & 0xffff);
+}
+
+/** Whether the `blockList` of a server or socket has the address. Node.js 20 keeps no such list. */
+export function isBlocked(by: object, address: string | undefined): boolean {
+  const list: net.BlockList | undefined = Reflect.get(by, "blockList");
+  return address !== undefined && !!list?.check(address, net.isIPv6(address) ? "ipv6" : "ipv4");
+}
+
 export function textOf({ host, port, path }: Address): string {
   return path || `${host?.includes(":") ? `[${host}]` : host || "localhost"}:${port}`;
 }
@@ -38,7 +53,8 @@ export function keyOf({ host = null, port, path = null }: Address): string {
   return textOf({ host: isLoopback(host) ? null : host, port: Number(port), path });
 }
 
-export function infoOf({ host, port }: Address): AddressInfo {
-  const address = host && net.isIP(host) ? host : "127.0.0.1";
+export function infoOf({ host, port, family }: Options): AddressInfo {
+  const loopback = family === 6 || family === "IPv6" ? "::1" : "127.0.0.1";
+  const address = host && net.isIP(host) ? host : loopback;
   return { address, family: `IPv${net.isIP(address)}`, port: Number(port ?? 0) };
 }

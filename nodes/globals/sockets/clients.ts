@@ -8,10 +8,25 @@ import http from "node:http";
 import net from "node:net";
 import tls from "node:tls";
 import type { Surroundings } from "../../../lib/own_code/surroundings.ts";
-import { isWrapper, type Real, runs, wrap } from "../routing.ts";
-import { type Address, infoOf, readArguments, textOf } from "./addresses.ts";
-import { handleOf, type InnerSocket, MemoryHandle, systemError } from "./memory_handle.ts";
+import { isWrapper, type Real, wrap } from "../routing.ts";
+import {
+  type Address,
+  infoOf,
+  isBlocked,
+  type Options,
+  readArguments,
+  textOf,
+} from "./addresses.ts";
+import {
+  handleOf,
+  type InnerSocket,
+  MemoryHandle,
+  type Route,
+  systemError,
+} from "./memory_handle.ts";
 import { acceptAtNode } from "./node_server.ts";
+import { warnOfSocket } from "./options.ts";
+import { callingRun } from "./real_servers.ts";
 import { refusalOf } from "./real_sockets.ts";
 import { listenerAt } from "./servers.ts";
 import { mayBeInRun, untilKnown } from "./starting_servers.ts";
@@ -42,11 +57,21 @@ function isInRun(run: Surroundings, address: Address): boolean {
   return mayBeInRun(run, address) || run.nodeAt(`${originOf(address)}/`) !== undefined;
 }
 
+function routeTo({ network }: Surroundings, options: Options, isNode: boolean): Route {
+  const freePort = CLIENT_PORTS.first + network.uint32() % CLIENT_PORTS.count;
+  const latencyMs = isNode ? null : LATENCY_MS.least + LATENCY_MS.spread * network.float();
+  if (options.path) return { local: {}, remote: {}, latencyMs };
+  const remote = infoOf(options);
+  const { localAddress: host = null, localPort } = options;
+  const local = infoOf({ host, port: localPort || freePort, family: remote.family });
+  return { local, remote, latencyMs };
+}
+
 /** Calls `leave` if the address turns out to be neither a node's nor that of a server of the run. */
 function connectInRun(
   run: Surroundings,
   given: net.Socket,
-  address: Address,
+  address: Options,
   leave: () => void,
 ): net.Socket {
   const socket = given as InnerSocket;
@@ -56,22 +81,22 @@ function connectInRun(
   if (socket.destroyed) Reflect.get(socket, "_undestroy").call(socket);
   // `net.connect` has started a real timer.
   socket.setTimeout(0);
-  const handle = new MemoryHandle(socket, run, {
-    local: infoOf({ port: CLIENT_PORTS.first + run.network.uint32() % CLIENT_PORTS.count }),
-    remote: infoOf(address),
-    latencyMs: node === undefined
-      ? LATENCY_MS.least + LATENCY_MS.spread * run.network.float()
-      : null,
-  });
+  const route = routeTo(run, address, node !== undefined);
+  const handle = new MemoryHandle(socket, run, route);
   socket.setTimeout(timeout);
   socket.connecting = true;
   noteConnection(handle);
   const arrive = (late: readonly string[]): void => {
     if (handleOf(socket) !== handle) return;
     const listener = listenerAt(run, address);
-    if (node === undefined ? listener?.accept(handle) : acceptAtNode(node, origin, handle)) {
+    const isKnown = node !== undefined || listener !== undefined;
+    if (isKnown) warnOfSocket(run, socket, address);
+    if (isKnown && isBlocked(socket, route.remote.address)) {
+      const error = systemError("connect", "ERR_IP_BLOCKED", textOf(address));
+      handle.notify(() => socket.destroy(error));
+    } else if (node === undefined ? listener?.accept(handle) : acceptAtNode(node, origin, handle)) {
       handle.notify(() => connected(socket));
-    } else if (node === undefined && listener === undefined && late.length === 0) {
+    } else if (!isKnown && late.length === 0) {
       handle.notify(() => (handle.release(), leave()));
     } else {
       const why = late.length > 0 ? `: the start of ${late.join(", ")} has not returned` : "";
@@ -99,7 +124,7 @@ export function areSocketsMocked(): boolean {
 const CONNECT: ProxyHandler<Real> = {
   apply(real, socket: InnerSocket, args) {
     const [address, callback] = readArguments(args);
-    const run = runs.getStore();
+    const run = callingRun();
     realAddresses.set(socket, textOf(address));
     // nock has taken over its writes, and connects another socket for what it lets through.
     const isMock = Object.hasOwn(socket, "_writeGeneric");
@@ -122,7 +147,7 @@ const WRITE: ProxyHandler<Real> = {
   apply(real, socket: InnerSocket, args) {
     const [isMany, data, encoding, done] = args;
     // The runtime calls again when it is connected.
-    if (socket.connecting || runs.getStore() === undefined && !handleOf(socket)) {
+    if (socket.connecting || callingRun() === undefined && !handleOf(socket)) {
       return Reflect.apply(real, socket, args);
     }
     const handle = handleOf(socket);
@@ -183,7 +208,7 @@ const START_TLS: ProxyHandler<Real> = {
 /** An `http.Agent` pools connections by a name. These two keep those of each run and process apart. */
 const ADD_REQUEST: ProxyHandler<Real> = {
   apply(real, agent, [request, options, ...rest]) {
-    const run = runs.getStore();
+    const run = callingRun();
     if (run !== undefined && isInRun(run, { ...options, path: options.socketPath })) {
       if (!pools.has(run)) pools.set(run, ++poolCount);
       const pool = `:pool ${pools.get(run)}:`;

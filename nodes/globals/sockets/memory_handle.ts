@@ -17,12 +17,13 @@ export interface InnerSocket extends Socket {
   _server?: { _connections: number } | null;
   connecting: boolean;
   timeout?: number;
-  parser?: { remove?(): void; close(): void } | null;
+  parser?: { incoming?: { complete: boolean } | null; remove?(): void; close(): void } | null;
 }
 
-interface Route {
-  readonly local: AddressInfo;
-  readonly remote: AddressInfo;
+export interface Route {
+  /** Both are empty for a Unix socket. */
+  readonly local: Partial<AddressInfo>;
+  readonly remote: Partial<AddressInfo>;
   /** Null for a node, whose requests get their latencies and faults from the simulator. */
   readonly latencyMs: number | null;
 }

@@ -1,5 +1,7 @@
 /** The network of a run: its servers and connections are in memory, and real ones are reported. */
 import { routeClients } from "./clients.ts";
+import { routeDenoServe } from "./deno_serve.ts";
+import { watchOtherServers } from "./real_servers.ts";
 import { watchOtherSockets } from "./real_sockets.ts";
 import { routeServers } from "./servers.ts";
 import { routeUndici } from "./undici.ts";
@@ -7,6 +9,8 @@ import { routeUndici } from "./undici.ts";
 export function routeSockets(): void {
   routeClients();
   routeServers();
+  routeDenoServe();
   routeUndici();
+  watchOtherServers();
   watchOtherSockets();
 }

@@ -16,6 +16,8 @@ const connections = new WeakMap<Socket, Connection>();
 /** It never listens. Like a real node, it keeps an idle connection for ever. */
 const server = http.createServer({
   keepAliveTimeout: 0,
+  headersTimeout: 0,
+  requestTimeout: 0,
   maxHeaderSize: 16_384 + TOKEN_CHARACTERS_MAX,
 }, serve);
 

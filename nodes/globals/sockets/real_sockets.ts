@@ -1,44 +1,14 @@
 /** Nothing leaves a run in silence: a real socket gives a warning, or with `realSockets: "fail"` a failure. */
 import dgram from "node:dgram";
 import http2 from "node:http2";
-import type { AddressInfo, Server } from "node:net";
-import type { Surroundings } from "../../../lib/own_code/surroundings.ts";
 import { liveRun, type Real, wrap } from "../routing.ts";
 import { type Address, addressOf, textOf } from "./addresses.ts";
 
-/** A real port may differ from seed to seed, while the name of a server must not. */
-const REAL_PLACE = "a real port";
-
 /** The ports of this program's real servers, each with whether a run has started it. */
-const realPorts = new Map<number, boolean>();
+export const realPorts = new Map<number, boolean>();
 
 export function isRealPort({ port }: Address): boolean {
   return realPorts.has(Number(port));
-}
-
-/** Records that a process listens at `place`, or that a client has come there. A restart forgets no client. */
-export function noteServer(run: Surroundings, place: string, hasClient: boolean): void {
-  if (run.processName === undefined) return;
-  const name = `process ${run.processName} at ${place}`;
-  if (!run.main.servers.get(name)) run.main.servers.set(name, hasClient);
-}
-
-export function noteRealServer(
-  server: Server & { closeAllConnections?(): void },
-  run: Surroundings | undefined,
-): void {
-  server.prependOnceListener("listening", () => {
-    const port = (server.address() as AddressInfo)?.port;
-    realPorts.set(port, run !== undefined);
-    server.once("close", () => realPorts.delete(port));
-  });
-  if (run?.processName === undefined) return;
-  noteServer(run, REAL_PLACE, false);
-  server.once("connection", () => noteServer(run, REAL_PLACE, true));
-  run.onEnd(() => {
-    server.close();
-    server.closeAllConnections?.();
-  });
 }
 
 /** Reports that the calling code uses the address. Returns an error if it must not. */

@@ -1,13 +1,15 @@
 /** `fetch` for a server of the run, or for a mock. That of Deno is native, so it cannot use a connection in memory. */
 import http from "node:http";
 import net from "node:net";
-import { pipeline, type Transform } from "node:stream";
+import { pipeline, Readable, type Transform } from "node:stream";
 import tls from "node:tls";
 import zlib from "node:zlib";
 import type { Surroundings } from "../../../lib/own_code/surroundings.ts";
 import { addressOf } from "./addresses.ts";
 import { areSocketsMocked, confined } from "./clients.ts";
 import { mayBeInRun } from "./starting_servers.ts";
+
+type Body = Uint8Array | ReadableStream<Uint8Array> | null;
 
 /** Taken at the start: a mocking library has seen the call of `fetch` already. */
 const { ClientRequest } = http;
@@ -23,7 +25,7 @@ const DECODERS = new Map<unknown, () => Transform>([
 export async function fetchFromServer(
   run: Surroundings,
   request: Request,
-  body: Uint8Array | undefined,
+  body: Body,
 ): Promise<Response | null> {
   const url = new URL(request.url);
   const address = addressOf(url);
@@ -43,7 +45,7 @@ export async function fetchFromServer(
 function exchange(
   run: Surroundings,
   { url, method, headers, signal }: Request,
-  body: Uint8Array | undefined,
+  body: Body,
   createConnection: () => net.Socket,
 ): Promise<Response> {
   const target = new URL(url);
@@ -56,8 +58,9 @@ function exchange(
         "accept": "*/*",
         "accept-encoding": "gzip, deflate",
         "user-agent": "node",
-        ...Object.fromEntries(headers),
-        ...body && { "content-length": body.length },
+        // A proxy passes on the framing of the request that it got.
+        ...Object.fromEntries([...headers].filter(([name]) => name !== "transfer-encoding")),
+        ...body && framingOf(body, headers),
         host: target.host,
       },
       createConnection,
@@ -72,15 +75,26 @@ function exchange(
       (cause) => reject(signal.aborted ? signal.reason : new TypeError("fetch failed", { cause })),
     );
     request.on("response", (message) => resolve(responseOf(answer = message, method, signal)));
-    request.end(body);
+    if (body === null || "length" in body) return void request.end(body);
+    request.flushHeaders();
+    Readable.from(body).on("error", (error) => request.destroy(error)).pipe(request);
   });
 }
 
-function responseOf(message: http.IncomingMessage, method: string, signal: AbortSignal): Response {
-  const { statusCode: status = 0, statusMessage: statusText = "", rawHeaders } = message;
-  const headers = rawHeaders.flatMap((name, i): [string, string][] =>
+function framingOf(body: NonNullable<Body>, headers: Headers): http.OutgoingHttpHeaders {
+  if ("length" in body) return { "content-length": body.length };
+  return headers.has("content-length") ? {} : { "transfer-encoding": "chunked" };
+}
+
+export function headersOf({ rawHeaders }: http.IncomingMessage): [string, string][] {
+  return rawHeaders.flatMap((name, i): [string, string][] =>
     i % 2 === 0 ? [[name, rawHeaders[i + 1] as string]] : []
   );
+}
+
+function responseOf(message: http.IncomingMessage, method: string, signal: AbortSignal): Response {
+  const { statusCode: status = 0, statusMessage: statusText = "" } = message;
+  const headers = headersOf(message);
   if (method === "HEAD" || WITHOUT_BODY.includes(status)) {
     message.resume();
     return new Response(null, { status, statusText, headers });
@@ -116,7 +130,8 @@ export function redirectOf(
     for (const name of ["authorization", "cookie"]) headers.delete(name);
   }
   const becomesGet = status === 303 ? method !== "HEAD" : status < 303 && method === "POST";
-  if (!becomesGet) return new Request(url, { method, headers, signal, body: body ?? null });
+  const repeated = { method, headers, signal, body: body ?? request.body, duplex: "half" };
+  if (!becomesGet) return new Request(url, repeated);
   for (const name of ["content-type", "content-length"]) headers.delete(name);
   return new Request(url, { headers, signal });
 }

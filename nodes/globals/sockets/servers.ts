@@ -1,18 +1,31 @@
 /** A server that listens inside a run gets a port of that run, and none of the machine. */
+import http from "node:http";
 import net from "node:net";
-import { nextTick } from "node:process";
+import { nextTick, versions } from "node:process";
 import tls from "node:tls";
 import type { Surroundings } from "../../../lib/own_code/surroundings.ts";
 import { liveRun, type Real, wrap } from "../routing.ts";
-import { type Address, infoOf, keyOf, readArguments, textOf } from "./addresses.ts";
+import {
+  type Address,
+  infoOf,
+  isBlocked,
+  isPort,
+  keyOf,
+  readArguments,
+  textOf,
+} from "./addresses.ts";
 import { type InnerSocket, type MemoryHandle, systemError } from "./memory_handle.ts";
-import { noteRealServer, noteServer } from "./real_sockets.ts";
+import { warnOfOptions } from "./options.ts";
+import { callingRun, isDead, noteRealServer, noteServer } from "./real_servers.ts";
+import { limitRequests, stopRealTimeouts } from "./request_timeouts.ts";
 
 interface InnerServer extends net.Server {
   _handle: unknown;
   _connections: number;
   _pipeName?: string;
   readonly allowHalfOpen: boolean;
+  readonly pauseOnConnect: boolean;
+  readonly highWaterMark?: number;
 }
 
 interface Ports {
@@ -25,6 +38,9 @@ interface Ports {
 /** Above those that Linux hands out, so that they hide no real server. */
 const FREE_PORTS = { first: 61_000, count: 4_500, apart: 250 };
 const LEFT_OPEN_MAX = 16;
+const IS_DENO = "Deno" in globalThis;
+/** Elsewhere, a `maxConnections` of 0 means no limit. */
+const IS_ZERO_A_LIMIT = !IS_DENO && parseInt(versions.node) > 20;
 
 const portsByRun = new WeakMap<Surroundings, Ports>();
 const portsTaken = new WeakMap<Surroundings, number>();
@@ -124,12 +140,29 @@ export function leftOpenAt(address: Address): Listener | undefined {
 /** Gives the server the other end of the client's connection, and returns that. */
 export function accept(given: net.Server, owner: Surroundings, client: MemoryHandle): net.Socket {
   const server = given as InnerServer;
-  const socket = new net.Socket({ allowHalfOpen: server.allowHalfOpen }) as InnerSocket;
+  const { allowHalfOpen, highWaterMark } = server;
+  const options = { allowHalfOpen, highWaterMark };
+  const socket = new net.Socket(options) as InnerSocket;
   client.pairWith(socket, owner).notify(() => {
+    if (!admits(server, socket)) return void socket.destroy();
+    if (server.pauseOnConnect) socket.pause();
     server._connections++;
     server.emit("connection", Object.assign(socket, { server, _server: server }));
+    if (server instanceof http.Server) limitRequests(server, socket, owner);
   });
   return socket;
+}
+
+/** Applies `maxConnections` and `blockList`. Only Node.js tells of a connection that it drops. */
+function admits(server: InnerServer, socket: net.Socket): boolean {
+  const { localAddress, localPort, localFamily, remoteAddress, remotePort, remoteFamily } = socket;
+  const max = server.maxConnections ?? Infinity;
+  const isFull = server._connections >= max && (max !== 0 || IS_ZERO_A_LIMIT);
+  if (isFull && !IS_DENO) {
+    const ends = { localAddress, localPort, localFamily, remoteAddress, remotePort, remoteFamily };
+    server.emit("drop", ends);
+  }
+  return !isFull && !isBlocked(server, remoteAddress);
 }
 
 /** A process gets the same ports after each restart, so its clients find it again. */
@@ -148,40 +181,52 @@ function freePort(run: Surroundings): number {
 
 /** TLS and HTTP/2 are native code, which needs a real socket. The runtime also words what is wrong. */
 function canBeSimulated(server: InnerServer, address: Address): boolean {
-  const port = Number(address.port ?? 0);
   return !(server instanceof tls.Server) && !("updateSettings" in server) && !server._handle &&
-    !["fd", "handle", "_handle"].some((name) => name in address) && port === (port & 0xffff);
+    !["fd", "handle", "_handle"].some((name) => name in address) && isPort(address.port);
+}
+
+/** Returns an error if the address is in use. */
+export function listenInMemory(run: Surroundings, given: net.Server, asked: Address): Error | null {
+  const server = given as InnerServer;
+  leftOpenAt(asked)?.discard();
+  const address = asked.path && !asked.port
+    ? asked
+    : { host: asked.host || "::", port: Number(asked.port) || freePort(run) };
+  const other = listenerAt(run, address);
+  if (other?.isInherited) other.discard();
+  if (other?.isOpen) {
+    const why = `${textOf(address)}: all processes of a run share its ports`;
+    return systemError("listen", "EADDRINUSE", why);
+  }
+  const listener = new Listener(server, address, !asked.path && !Number(asked.port));
+  listener.openIn(run);
+  nextTick(() => {
+    if (listener.isOpen) server.emit("listening");
+    stopRealTimeouts(server, () => server._handle instanceof Listener);
+  });
+  return null;
 }
 
 const LISTEN: ProxyHandler<Real> = {
   apply(real, server: InnerServer, args) {
     const [asked, callback] = readArguments(args);
-    const run = liveRun();
+    const run = callingRun();
+    if (isDead(run)) return server;
     if (server._handle instanceof Listener && !server._handle.isOpen) {
       server._handle.close();
       server._handle = null;
     }
-    leftOpen.get(keyOf(asked))?.discard();
     if (run === undefined || !canBeSimulated(server, asked)) {
+      leftOpenAt(asked)?.discard();
       noteRealServer(server, run);
       return Reflect.apply(real, server, args);
     }
-    if (run.hasEnded) return server;
-    const address = asked.path && !asked.port
-      ? asked
-      : { host: asked.host || "::", port: Number(asked.port) || freePort(run) };
+    warnOfOptions(run, "listen", asked);
     if (callback !== null) server.once("listening", callback);
-    const other = listenerAt(run, address);
-    if (other?.isInherited) other.discard();
-    if (other?.isOpen) {
-      const why = `${textOf(address)}: all processes of a run share its ports`;
-      nextTick(() => server.emit("error", systemError("listen", "EADDRINUSE", why)));
-      return server;
-    }
-    const listener = new Listener(server, address, !asked.path && !Number(asked.port));
-    listener.openIn(run);
-    asked.signal?.addEventListener("abort", () => server.close());
-    nextTick(() => listener.isOpen && server.emit("listening"));
+    if (asked.signal?.aborted) nextTick(() => server.close());
+    else asked.signal?.addEventListener("abort", () => server.close());
+    const inUse = listenInMemory(run, server, asked);
+    if (inUse !== null) nextTick(() => server.emit("error", inUse));
     return server;
   },
 };

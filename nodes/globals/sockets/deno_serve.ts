@@ -1,0 +1,133 @@
+/** Inside a run, `Deno.serve` is a server of `node:http` in memory, and so belongs to its process. */
+import http from "node:http";
+import type { AddressInfo, Socket } from "node:net";
+import type { Surroundings } from "../../../lib/own_code/surroundings.ts";
+import { liveRun, type Real, wrap } from "../routing.ts";
+import { type Address, isPort } from "./addresses.ts";
+import { answer, requestsInMemory } from "./deno_exchange.ts";
+import { handleOf } from "./memory_handle.ts";
+import { warnOfOptions } from "./options.ts";
+import { callingRun, isDead, noteRealDenoServer, serveOnRealPort } from "./real_servers.ts";
+import { leftOpenAt, listenInMemory } from "./servers.ts";
+
+interface Options extends Deno.ServeOptions {
+  readonly hostname?: string;
+  readonly port?: number;
+  readonly path?: string;
+  readonly handler?: Deno.ServeHandler;
+}
+
+/** Deno either needs a real socket for these, or words what is wrong with them. */
+const REAL_OPTIONS = ["cert", "key", "certFile", "keyFile", "alpnProtocols", "cid", "tunnel"];
+/** `Deno.serve` has no deadlines, and takes larger headers than `node:http`. */
+const LIKE_DENO = {
+  headersTimeout: 0,
+  requestTimeout: 0,
+  keepAliveTimeout: 0,
+  requireHostHeader: false,
+  maxHeaderSize: 65_536,
+};
+
+function addrOf(server: http.Server, { host, port, path }: Address): Deno.Addr {
+  if (path) return { transport: "unix", path };
+  const bound = server.address() as AddressInfo | null;
+  return {
+    transport: "tcp",
+    hostname: bound?.address ?? `${host}`,
+    port: bound?.port ?? Number(port),
+  };
+}
+
+/** Unlike `close`, a shutdown also ends connections that have sent no request, or become idle later. */
+function shutdownOf(server: http.Server): () => Promise<void> {
+  const closed = new Promise<void>((resolve) => server.once("close", resolve));
+  const idle = new Set<Socket>();
+  const onIdle = (socket: Socket): void => {
+    if (server.listening && !socket.destroyed) idle.add(socket);
+    else socket.destroy();
+  };
+  server.on("connection", (socket) => {
+    // A socket that ends with its run emits only the second event.
+    for (const event of ["close", "agentRemove"]) socket.on(event, () => idle.delete(socket));
+    onIdle(socket);
+  });
+  server.prependListener("request", ({ socket }, reply) => {
+    idle.delete(socket);
+    reply.on("close", () => onIdle(socket));
+  });
+  return () => {
+    server.close();
+    for (const socket of idle) socket.destroy();
+    return closed;
+  };
+}
+
+function serveInMemory(
+  run: Surroundings,
+  address: Address,
+  options: Options,
+  handler: Deno.ServeHandler,
+): Deno.HttpServer {
+  const server = http.createServer(LIKE_DENO);
+  warnOfOptions(run, "Deno.serve", options);
+  const inUse = isDead(run) ? null : listenInMemory(run, server, address);
+  if (inUse !== null) {
+    const error = new Deno.errors.AddrInUse(`Address already in use (${inUse.message})`);
+    throw Object.assign(error, { code: "EADDRINUSE" });
+  }
+  const addr = addrOf(server, address);
+  server.on("request", (message, reply) => {
+    answer({ addr, handler, onError: options.onError }, message, reply);
+  });
+  const shutdown = shutdownOf(server);
+  options.signal?.addEventListener("abort", () => server.close().closeAllConnections());
+  // Deno's default would print a line for each seed and restart.
+  if (!isDead(run)) options.onListen?.(addr);
+  return {
+    addr,
+    finished: new Promise((resolve) => server.once("close", () => run.deliver(resolve))),
+    shutdown,
+    ref() {},
+    unref() {},
+    [Symbol.asyncDispose]: shutdown,
+  };
+}
+
+const SERVE: ProxyHandler<Real> = {
+  apply(real, self, args) {
+    const run = callingRun();
+    const options: Options = typeof args[0] === "function" ? {} : args[0] ?? {};
+    const handler = [args[0], args[1], options.handler].find((each) => typeof each === "function");
+    const { path, hostname, port } = options;
+    const address: Address = path ? { path } : { host: hostname ?? "0.0.0.0", port: port ?? 8000 };
+    if (handler === undefined) return Reflect.apply(real, self, args);
+    const isReal = REAL_OPTIONS.some((name) => Reflect.get(options, name)) || !isPort(address.port);
+    if (run !== undefined && (isDead(run) || !isReal)) {
+      return serveInMemory(run, address, options, handler);
+    }
+    leftOpenAt(address)?.discard();
+    return run === undefined
+      ? noteRealDenoServer(Reflect.apply(real, self, args) as Deno.HttpServer, false)
+      : serveOnRealPort(run, real, options, handler);
+  },
+};
+
+const UPGRADE: ProxyHandler<Real> = {
+  apply(real, self, args) {
+    const run = liveRun();
+    const [request, options] = args;
+    const isInMemory = requestsInMemory.has(request) || handleOf(options?.socket ?? {});
+    if (run === undefined || !isInMemory) return Reflect.apply(real, self, args);
+    const why = `Seed ${run.live.scenario.seed} has called Deno.upgradeWebSocket, which cannot ` +
+      "work in memory. Test that route outside a run";
+    // The server turns the error into an answer.
+    run.live.warnings.add("upgradeWebSocket", why);
+    throw new Deno.errors.NotSupported(why);
+  },
+};
+
+export function routeDenoServe(): void {
+  if (!("Deno" in globalThis)) return;
+  wrap(Deno, "serve", SERVE);
+  wrap(Deno, "upgradeWebSocket", UPGRADE);
+}

@@ -1,0 +1,48 @@
+/**
+ * The options that cannot work in memory. Those that only tune TCP, such as `noDelay`, `keepAlive` and
+ * `backlog`, need no warning: a connection in memory delays no small packet, loses no peer, and waits in no queue.
+ */
+import net from "node:net";
+import type { Surroundings } from "../../../lib/own_code/surroundings.ts";
+import type { Address } from "./addresses.ts";
+
+const ONE_SERVER = "only one server can listen on a port";
+const NO_FILE = "a Unix socket has no file";
+const OWN_CONNECTION = "fetch makes its own connection";
+
+/** By function and option, what holds in a run. */
+const IGNORED = {
+  "listen": {
+    reusePort: ONE_SERVER,
+    ipv6Only: "IPv4 and IPv6 share their ports",
+    readableAll: NO_FILE,
+    writableAll: NO_FILE,
+  },
+  "connect": {
+    lookup: "the names of its servers and nodes are not looked up",
+    onread: 'bytes arrive only as "data" events',
+  },
+  "fetch": { client: OWN_CONNECTION, dispatcher: OWN_CONNECTION },
+  "Deno.serve": { reusePort: ONE_SERVER, automaticCompression: "answers are sent as they are" },
+};
+
+export function warnOfOptions(run: Surroundings, call: keyof typeof IGNORED, given: object): void {
+  const { scenario: { seed }, warnings } = run.live;
+  if (run.hasEnded) return;
+  for (const [name, why] of Object.entries(IGNORED[call])) {
+    if (!Reflect.get(given, name)) continue;
+    warnings.add(
+      `option ${name} of ${call}`,
+      `Seed ${seed} ignores the option ${name} of ${call}: in a run, ${why}. Leave it out in this test`,
+    );
+  }
+}
+
+export function warnOfSocket(run: Surroundings, socket: net.Socket, address: Address): void {
+  // `onread` is an option of the constructor, which keeps it under a symbol.
+  const key = Object.getOwnPropertySymbols(socket).find((each) => each.description === "kBufferCb");
+  warnOfOptions(run, "connect", {
+    onread: key && Reflect.get(socket, key),
+    lookup: !address.path && !net.isIP(address.host ?? "") && Reflect.get(address, "lookup"),
+  });
+}

@@ -1,0 +1,167 @@
+/** A server that needs a real port ends with its process. Code whose run or process has ended gets no port. */
+import dgram from "node:dgram";
+import type { AddressInfo, Server } from "node:net";
+import type { Surroundings } from "../../../lib/own_code/surroundings.ts";
+import { promises } from "../builtins.ts";
+import { liveRun, type Real, runs, wrap } from "../routing.ts";
+import { realPorts } from "./real_sockets.ts";
+
+/** A real port may differ from seed to seed, while the name of a server must not. */
+const REAL_PLACE = "a real port";
+
+const never = (): Promise<never> => new Promise(() => {});
+
+/** The surroundings of the calling code, even if its run is over. */
+export function callingRun(): Surroundings | undefined {
+  return liveRun() ?? runs.getStore();
+}
+
+export function isDead(run: Surroundings | undefined): boolean {
+  return run !== undefined && (run.hasEnded || run.isOver);
+}
+
+/** Records that a process listens at `place`, or that a client has come there. A restart forgets no client. */
+export function noteServer(run: Surroundings, place: string, hasClient: boolean): void {
+  if (run.processName === undefined) return;
+  const name = `process ${run.processName} at ${place}`;
+  if (!run.main.servers.get(name)) run.main.servers.set(name, hasClient);
+}
+
+/** A server of the user's function stays open, as it may serve all seeds. Returns what takes this back. */
+function endWithProcess(run: Surroundings, close: () => void): () => void {
+  return run.processName === undefined ? () => {} : run.onEnd(close);
+}
+
+function warnOfPort({ live }: Surroundings, call: string, advice: string): void {
+  live.warnings.add(
+    `port of ${call}`,
+    `Seed ${live.scenario.seed} has opened a real port, as ${call} cannot work in memory. What arrives ` +
+      `there has no virtual time and no faults, and the run's fetch does not reach it. A fixed port ` +
+      `may still be in use at a restart. ${advice}`,
+  );
+}
+
+export function noteRealServer(
+  server: Server & { closeAllConnections?(): void },
+  run: Surroundings | undefined,
+): void {
+  server.prependOnceListener("listening", () => {
+    const port = (server.address() as AddressInfo)?.port;
+    realPorts.set(port, run !== undefined);
+    server.once("close", () => realPorts.delete(port));
+  });
+  if (run === undefined) return;
+  noteServer(run, REAL_PLACE, false);
+  server.once("connection", () => noteServer(run, REAL_PLACE, true));
+  endWithProcess(run, () => {
+    server.close();
+    server.closeAllConnections?.();
+  });
+}
+
+export function noteRealDenoServer(server: Deno.HttpServer, isInRun: boolean): Deno.HttpServer {
+  const { port } = server.addr as Deno.NetAddr;
+  realPorts.set(port, isInRun);
+  server.finished = server.finished.finally(() => realPorts.delete(port));
+  return server;
+}
+
+/** Calls the real `Deno.serve` for code of a run. */
+export function serveOnRealPort(
+  run: Surroundings,
+  serve: Real,
+  options: Deno.ServeOptions,
+  handler: Deno.ServeHandler,
+): Deno.HttpServer {
+  const ending = new AbortController();
+  const abort = (): void => ending.abort();
+  const noting: Deno.ServeHandler = (request, info) => {
+    noteServer(run, REAL_PLACE, true);
+    return handler(request, info);
+  };
+  const { onListen = () => {}, signal } = options;
+  const server = serve({ ...options, onListen, signal: ending.signal }, noting) as Deno.HttpServer;
+  const need = "cert" in options ? "TLS" : "this transport";
+  warnOfPort(run, `Deno.serve with ${need}`, "Serve plain HTTP on a port in this test");
+  noteServer(run, REAL_PLACE, false);
+  signal?.addEventListener("abort", abort);
+  const { shutdown, finished } = noteRealDenoServer(server, true);
+  const forget = endWithProcess(run, () => {
+    abort();
+    // A restart may need the port.
+    run.main.hold(finished);
+  });
+  server.finished = finished.then(() => new Promise((resolve) => run.deliver(resolve)));
+  server.shutdown = () => {
+    // Deno throws an uncaught error if an abort follows a shutdown.
+    forget();
+    return shutdown();
+  };
+  return server;
+}
+
+/** Dead code gets a listener at which nothing arrives. An error could end the test runner. */
+function deafListener(addr: object): object {
+  const nothing = (): void => {};
+  return {
+    addr,
+    accept: never,
+    receive: never,
+    send: never,
+    close: nothing,
+    ref: nothing,
+    unref: nothing,
+    [Symbol.dispose]: nothing,
+    [Symbol.asyncIterator]: () => ({ next: never }),
+  };
+}
+
+function denoListen(name: string): ProxyHandler<Real> {
+  return {
+    apply(real, self, args) {
+      const run = callingRun();
+      if (isDead(run)) return deafListener(args[0]);
+      const listener = Reflect.apply(real, self, args) as Deno.Listener;
+      if (run === undefined) return listener;
+      warnOfPort(run, `Deno.${name}`, "Use Deno.serve or node:net, or mock it");
+      endWithProcess(run, () => {
+        try {
+          listener.close();
+          // Deno frees the port when its event loop has dropped the pending accept.
+          run.main.hold(runs.run(undefined, () => promises.scheduler.yield()));
+        } catch (error) {
+          // The application has closed it.
+          if (!(error instanceof Deno.errors.BadResource)) throw error;
+        }
+      });
+      return listener;
+    },
+  };
+}
+
+const BIND: ProxyHandler<Real> = {
+  apply(real, socket: dgram.Socket, args) {
+    const run = callingRun();
+    if (isDead(run)) return socket;
+    Reflect.apply(real, socket, args);
+    // This is how `send` and `connect` bind. Such a client may be in a module, and serve all seeds.
+    const isClient = args[0]?.port === 0 && args[0].exclusive;
+    if (run === undefined || isClient) return socket;
+    warnOfPort(run, "bind of node:dgram", "Mock it");
+    const forget = endWithProcess(run, () => socket.close());
+    wrap(socket, "close", {
+      apply(close, self, given) {
+        forget();
+        return Reflect.apply(close, self, given);
+      },
+    });
+    return socket;
+  },
+};
+
+/** Those that do not go through `net.Server` or `Deno.serve`. */
+export function watchOtherServers(): void {
+  wrap(dgram.Socket.prototype, "bind", BIND);
+  if (!("Deno" in globalThis)) return;
+  for (const name of ["listen", "listenTls", "listenDatagram"]) wrap(Deno, name, denoListen(name));
+}

@@ -1,0 +1,44 @@
+/** `headersTimeout` and `requestTimeout` of an HTTP server, in virtual time. The runtime measures real time. */
+import type http from "node:http";
+import { US_PER_MS } from "../../../lib/faults/link_rules.ts";
+import type { Wait } from "../../../lib/own_code/live_run.ts";
+import type { Surroundings } from "../../../lib/own_code/surroundings.ts";
+import { wrap } from "../routing.ts";
+import { handleOf, type InnerSocket } from "./memory_handle.ts";
+
+const CHECK_INTERVAL_MS = 30_000;
+
+/** The runtime asks its list of connections, which it keeps under a symbol, for those that have expired. */
+export function stopRealTimeouts(server: object, isInMemory: () => boolean): void {
+  for (const key of Object.getOwnPropertySymbols(server)) {
+    wrap(Reflect.get(server, key), "expired", {
+      apply: (real, list, args) => isInMemory() ? [] : Reflect.apply(real, list, args),
+    });
+  }
+}
+
+/** Call it after the server has got the socket, so that the parser sees each piece first. */
+export function limitRequests(server: http.Server, socket: InnerSocket, owner: Surroundings): void {
+  const intervalMs = Reflect.get(server, "connectionsCheckingInterval") || CHECK_INTERVAL_MS;
+  let begunMs: number | undefined;
+  let timer: Wait | undefined;
+  const expire = (): void => {
+    const error = Object.assign(new Error("Request timeout"), { code: "ERR_HTTP_REQUEST_TIMEOUT" });
+    handleOf(socket)?.notify(() => socket.emit("error", error));
+  };
+  const onProgress = (): void => {
+    timer?.cancel();
+    // An upgraded connection has no parser.
+    if (!socket.parser) return void socket.off("data", onProgress);
+    const { incoming } = socket.parser;
+    const nowMs = owner.live.world.now / US_PER_MS;
+    const limitMs = (!incoming && server.headersTimeout) || server.requestTimeout;
+    begunMs = incoming?.complete ? undefined : begunMs ?? nowMs;
+    if (begunMs === undefined || !limitMs || owner.hasEnded) return;
+    const checkMs = Math.ceil((begunMs + limitMs) / intervalMs) * intervalMs;
+    timer = owner.after(Math.max(0, checkMs - nowMs), expire);
+    timer.keep(false);
+  };
+  socket.on("data", onProgress).on("close", () => timer?.cancel());
+  onProgress();
+}
