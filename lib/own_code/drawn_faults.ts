@@ -60,8 +60,16 @@ const CHANCE_MAX = 0.6;
 const SPLITTING = 0.4;
 /** Of the other faults, the share at a node that the request needs. */
 const AIMED = 0.7;
-/** The share of seeds in which the nodes are spared if there are processes, so that those get far. */
-const PROCESSES_ALONE = 0.3;
+/**
+ * What a seed that does not split does to the nodes once there are processes. Some spare them, so that the
+ * processes get far. Some split after all, which makes up for the splits that a stopped process misses.
+ */
+const BESIDE_PROCESSES = ["keep", "keep", "keep", "spare", "split"] as const;
+/**
+ * A wrong merge needs several writes in a row while the replicas differ. Each stop of a process breaks that
+ * row: a crash ends a write, and the nodes repair while it lasts. So a seed that splits has few stops.
+ */
+const STOPS_WHILE_SPLITTING = 1;
 
 export function drawing(seed: number, kinds: readonly FaultKind[]): Draw {
   const random = SeededRandom.from(seed).child("drawn faults");
@@ -71,17 +79,22 @@ export function drawing(seed: number, kinds: readonly FaultKind[]): Draw {
     ...!splits || chance(random, 0.25) ? [harming(random, kinds)] : [],
   ];
   const byProcess = new Map<string, ProcessDraw>();
-  const sparesNodes = COMMON_KINDS.some((kind) => kinds.includes(kind)) &&
-    chance(SeededRandom.from(seed).child("spared nodes"), PROCESSES_ALONE);
+  const own = SeededRandom.from(seed).child("beside processes");
+  const isKept = splits || !COMMON_KINDS.some((kind) => kinds.includes(kind));
+  const plan = isKept ? "keep" : pick(own, BESIDE_PROCESSES);
+  const splitsInstead = plan === "split" && kinds.includes("partition");
+  const besideProcesses = plan === "keep" ? draws : splitsInstead ? [splitting(own)] : [];
+  let stopsLeft = splits || splitsInstead ? STOPS_WHILE_SPLITTING : Infinity;
   return (scene) => {
     if (!("process" in scene)) {
-      return sparesNodes && byProcess.size > 0 ? [] : draws.flatMap((draw) => draw(scene));
+      return (byProcess.size > 0 ? besideProcesses : draws).flatMap((draw) => draw(scene));
     }
     const { process, request, occasion, members } = scene;
     const draw = byProcess.get(process) ?? drawingFor(process, seed, kinds);
     byProcess.set(process, draw);
     const fault = draw(occasion, members);
-    return fault === null ? [] : [{ request, fault }];
+    if (fault === null) return [];
+    return fault.kind === "clock-skew" || stopsLeft-- > 0 ? [{ request, fault }] : [];
   };
 }
 

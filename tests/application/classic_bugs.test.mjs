@@ -101,3 +101,17 @@ for (
     assert.deepEqual((await fuzz({ ...STORE, seeds }, program(true))).warnings, []);
   });
 }
+
+for (const [program, percent] of [[outbox, 13], [newestWins, 9], [lease, 7]]) {
+  test(`${program.name}: the bug shows in ${percent}% of the seeds or more`, async () => {
+    const seeds = 400;
+    // A set, as fuzz repeats some seeds.
+    const found = new Set();
+    await fuzz({ ...STORE, seeds }, (cluster) =>
+      program(false)(cluster).catch((error) => {
+        assert.equal(error.name, "AssertionError");
+        found.add(cluster.random());
+      }));
+    assert.ok(100 * found.size >= percent * seeds, `${found.size} of ${seeds}`);
+  });
+}

@@ -15,12 +15,14 @@ export type ProcessDraw = (occasion: Occasion, members: () => readonly string[])
 
 const LONGEST_MS = [10, 400, 5_000, 30_000];
 /** A pause matters when it outlasts a lease or a timeout. */
-const LONGEST_PAUSES_MS = [2_000, 30_000, 120_000, 120_000];
+const LONGEST_PAUSES_MS = [2_000, 30_000, 120_000, 120_000, 120_000];
 /** The chance of a fault at the first write, and after how many messages it has fallen to a half. */
 const PACES = [[0.6, 3], [0.3, 8], [0.15, 20], [0.04, 100]] as const;
 /** Of that chance, the share at a read. Some processes crash at none, so that they live to make their writes. */
 const AT_READS = 0.5;
-const WRONG_CLOCKS = 0.4;
+/** The share at the very first message. A process has done nothing by then, so a fault mostly delays its start. */
+const AT_FIRST = 0.25;
+const WRONG_CLOCKS = 0.5;
 /** A process has one of these sets, as one kind hides another: a crash ends what a pause has held up. */
 const MIXES: readonly (readonly FaultKind[])[] = [
   ["crash"],
@@ -51,7 +53,8 @@ export function drawingFor(name: string, seed: number, kinds: readonly FaultKind
       return { kind: "clock-skew", atMs: 0, forMs: DURATION_MS_MAX, node, byMs };
     }
     const share = occasion.isWrite ? half / (half + writes++) : half / (half + reads++) * atReads;
-    if (chosen.length === 0 || !chance(random, first * share)) return null;
+    const weight = writes + reads === 1 ? AT_FIRST : 1;
+    if (chosen.length === 0 || !chance(random, first * share * weight)) return null;
     // A microsecond after an answer, the process has decided by it, and has sent nothing yet.
     const nearUs = occasion.isLeaving ? 0 : pick(random, [0, 1]);
     const atMs = (chance(random, 0.85) ? nearUs : upTo([3_000, 300_000])) / US_PER_MS;
