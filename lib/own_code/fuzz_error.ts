@@ -32,7 +32,7 @@ const STARTED_AGAIN =
 const NOT_SHRUNK = "The search for fewer faults was stopped, so not all of them may be needed.";
 
 /** How far `fuzz` has come. */
-export interface Search {
+interface Search {
   readonly from: number;
   /** How many seeds have passed. */
   readonly passed: number;

@@ -73,7 +73,7 @@ const lease = (isRight) => async (cluster) => {
 };
 
 for (
-  const [program, message] of [
+  const [program, message, from = 1] of [
     [
       outbox,
       /^no outbox entry\n[^]* 1 drawn fault:\n.*process shop (crashes|restarts)[^]*\[shop\] n\d put order/,
@@ -82,11 +82,15 @@ for (
       newestWins,
       /^the older write has won\n[^]* 1 drawn fault:\n.*clock of process (old is .* ahead|new is .* behind)/,
     ],
-    [lease, /^paid twice\n[^]* 1 drawn fault:\n.*process a is paused/],
+    // Seed 15 pays twice in another way: a split hides an indeterminate put from the next holder.
+    [lease, /^paid twice\n[^]* 1 drawn fault:\n.*process a is paused/, 16],
   ]
 ) {
   test(`${program.name}: the bug is found, and simulate repeats it with the error's faults`, async () => {
-    const error = await fuzz(STORE, program(false)).then(assert.fail, (error) => error);
+    const error = await fuzz({ ...STORE, from }, program(false)).then(
+      assert.fail,
+      (error) => error,
+    );
     assert.match(error.message, message);
     const { seed, faults } = error;
     const again = await simulate(
