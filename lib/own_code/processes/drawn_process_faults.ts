@@ -22,6 +22,8 @@ const PACES = [[0.6, 3], [0.3, 8], [0.15, 20], [0.04, 100]] as const;
 const AT_READS = 0.5;
 /** The share at the very first message. A process has done nothing by then, so a fault mostly delays its start. */
 const AT_FIRST = 0.25;
+/** The weight just before a write, for a process that does not crash. A pause there makes the write stale. */
+const BEFORE_WRITES = 1.4;
 const WRONG_CLOCKS = 0.5;
 /** A process has one of these sets, as one kind hides another: a crash ends what a pause has held up. */
 const MIXES: readonly (readonly FaultKind[])[] = [
@@ -53,7 +55,8 @@ export function drawingFor(name: string, seed: number, kinds: readonly FaultKind
       return { kind: "clock-skew", atMs: 0, forMs: DURATION_MS_MAX, node, byMs };
     }
     const share = occasion.isWrite ? half / (half + writes++) : half / (half + reads++) * atReads;
-    const weight = writes + reads === 1 ? AT_FIRST : 1;
+    const makesStale = occasion.isWrite && occasion.isLeaving && !chosen.includes("crash");
+    const weight = writes + reads === 1 ? AT_FIRST : makesStale ? BEFORE_WRITES : 1;
     if (chosen.length === 0 || !chance(random, first * share * weight)) return null;
     // A microsecond after an answer, the process has decided by it, and has sent nothing yet.
     const nearUs = occasion.isLeaving ? 0 : pick(random, [0, 1]);
