@@ -87,7 +87,6 @@ export class RealWork {
       `Seed ${seed} has raced with real work: virtual time went on while ${code} waited for ` +
       "something outside the run, such as a child process, a worker, a native add-on or import(). A " +
       "timeout can overtake such work. Do it before the run, use its synchronous form, or mock it";
-    this.hasRealSockets ||= warnings.texts.some((text) => text.includes("real socket"));
     if (!this.hasRealSockets) warnings.add("race", this.race);
   }
 }

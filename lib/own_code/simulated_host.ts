@@ -154,7 +154,7 @@ export class SimulatedHost implements ClientHost {
     if (found !== undefined) return found;
     const why =
       `Seed ${seed} cannot reach ${url}: a simulated run has no network but cluster.urls ` +
-      "and the node:http servers that listen inside it. Give your code a mock of that service";
+      "and the servers that listen inside it, without TLS. Give your code a mock of that service";
     // The application may catch the error.
     warnings.add(`address ${authority}`, why);
     throw new Error(why);

@@ -135,6 +135,7 @@ async function finish(
     main.realWork.onTimePassed();
     main.end();
   });
+  await finishRealWork(main, setting);
   setting.platform.watch(null);
   return result;
 }

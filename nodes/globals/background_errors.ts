@@ -1,7 +1,8 @@
 /** An error that nobody catches fails the run that it comes from. Any other takes its usual way. */
 import { nodeProcess } from "./builtins.ts";
 import { excuse } from "./real_work/races.ts";
-import { type Real, runs, wrap } from "./routing.ts";
+import { type Real, wrap } from "./routing.ts";
+import { runs } from "./runs.ts";
 
 const EVENTS: readonly unknown[] = ["unhandledRejection", "uncaughtException"];
 

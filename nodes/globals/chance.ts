@@ -2,7 +2,8 @@
 import { Buffer } from "node:buffer";
 import type { Surroundings } from "../../lib/own_code/surroundings.ts";
 import { nodeCrypto } from "./builtins.ts";
-import { type InRun, routed, runs, wrap } from "./routing.ts";
+import { type InRun, routed, wrap } from "./routing.ts";
+import { runs } from "./runs.ts";
 
 type Fillable = ArrayBufferView & { readonly BYTES_PER_ELEMENT?: number } | ArrayBuffer;
 

@@ -2,7 +2,8 @@
 import type { Surroundings } from "../../lib/own_code/surroundings.ts";
 import { nodeProcess } from "./builtins.ts";
 import { callingRun } from "./real_work/races.ts";
-import { type InRun, type Real, routed, runs, wrap } from "./routing.ts";
+import { type InRun, type Real, routed, wrap } from "./routing.ts";
+import { runs } from "./runs.ts";
 
 /** A loop may catch the exit and call it again. After so many calls it returns, and the loop goes on to a wait. */
 const THROWS_MAX = 100;

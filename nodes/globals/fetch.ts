@@ -4,7 +4,7 @@ import type { Surroundings } from "../../lib/own_code/surroundings.ts";
 import { askNode } from "./node_answers.ts";
 import { routed, wrap } from "./routing.ts";
 import { warnOfOptions } from "./sockets/options.ts";
-import { callingRun } from "./sockets/real_servers.ts";
+import { callingRun } from "./real_work/races.ts";
 import { fetchFromServer, redirectOf } from "./sockets/server_fetch.ts";
 
 const REDIRECTS_MAX = 20;

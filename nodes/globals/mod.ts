@@ -13,7 +13,7 @@ import { noteRunnersCode, routeExits } from "./exits.ts";
 import { routeFetch } from "./fetch.ts";
 import { routeRealWork } from "./real_work/mod.ts";
 import { callingRun, watchForRaces } from "./real_work/races.ts";
-import { runs } from "./routing.ts";
+import { runs } from "./runs.ts";
 import { routeSockets } from "./sockets/mod.ts";
 import { routeTimers } from "./timers.ts";
 

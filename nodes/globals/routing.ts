@@ -8,7 +8,6 @@ export type Real = (...args: unknown[]) => unknown;
 /** `real` calls the wrapped function, outside the run: it may use other wrapped ones. */
 export type InRun = (run: Surroundings, args: never, real: Real) => unknown;
 
-export { runs };
 const wrappers = new WeakSet<object>();
 
 /** A real socket or a file may outlive the run that opened it, and then has the real timers again. */

@@ -177,3 +177,18 @@ test("what cannot work in memory is named, and no real port outlives its process
   end();
   assert.deepEqual((await late).map(({ addr }) => addr.port), [0, 0, 0, 0]);
 });
+
+test("a restart finds its real port free", async () => {
+  let [port, starts] = [0, 0];
+  await simulate(ONE, async (cluster) => {
+    cluster.process("raw", () => {
+      const listener = Deno.listen({ ...FREE, port });
+      listener.accept().catch(() => {});
+      port = listener.addr.port;
+      starts++;
+    });
+    await cluster.sleep(1);
+    await cluster.restart("raw");
+  });
+  assert.equal(starts, 2);
+});

@@ -170,12 +170,16 @@ export class ApplicationProcess {
   }
 
   private launch(start: () => unknown): void {
+    const { main } = this;
+    const surroundings = this.surroundings = new ProcessSurroundings(main, this, this.starts++);
+    const begin = (): void => this.callStart(surroundings, start);
+    // The last start may still be writing a file, or closing a real port.
+    if (this.starts > 1 && main.realWork.isHolding) surroundings.after(0, begin);
+    else begin();
+  }
+
+  private callStart(surroundings: ProcessSurroundings, start: () => unknown): void {
     this.cleanUps.runDue();
-    const surroundings = this.surroundings = new ProcessSurroundings(
-      this.main,
-      this,
-      this.starts++,
-    );
     this.enter(async () => {
       try {
         const result = start();

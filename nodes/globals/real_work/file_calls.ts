@@ -7,7 +7,8 @@
  */
 import type { Surroundings } from "../../../lib/own_code/surroundings.ts";
 import { fs } from "../builtins.ts";
-import { liveRun, type Real, runs, scopeIn, wrap } from "../routing.ts";
+import { liveRun, type Real, scopeIn, wrap } from "../routing.ts";
+import { runs } from "../runs.ts";
 import { excuse } from "./races.ts";
 
 /** Calls the wrapped function with these arguments, outside the run. */

@@ -3,7 +3,8 @@ import type { FileHandle } from "node:fs/promises";
 import { promisify } from "node:util";
 import type { Surroundings } from "../../../lib/own_code/surroundings.ts";
 import { fs } from "../builtins.ts";
-import { liveRun, runs, wrap } from "../routing.ts";
+import { liveRun, wrap } from "../routing.ts";
+import { runs } from "../runs.ts";
 import {
   type Form,
   holdFor,

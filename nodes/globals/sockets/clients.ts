@@ -26,7 +26,7 @@ import {
 } from "./memory_handle.ts";
 import { acceptAtNode } from "./node_server.ts";
 import { warnOfSocket } from "./options.ts";
-import { callingRun } from "./real_servers.ts";
+import { callingRun } from "../real_work/races.ts";
 import { refusalOf } from "./real_sockets.ts";
 import { listenerAt } from "./servers.ts";
 import { mayBeInRun, untilKnown } from "./starting_servers.ts";

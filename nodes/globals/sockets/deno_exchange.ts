@@ -1,6 +1,7 @@
 /** Gives one request of `node:http` to a handler of `Deno.serve`, and sends its `Response` as Deno would. */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { nextTick } from "node:process";
+import { runs } from "../runs.ts";
 import { headersOf } from "./server_fetch.ts";
 
 interface Service {
@@ -39,7 +40,8 @@ export async function answer(
 }
 
 function serverError(error: unknown): Response {
-  console.error(error);
+  // A real process would not have lived to print it.
+  if (!runs.getStore()?.hasExited) console.error(error);
   return new Response(new TextEncoder().encode("Internal Server Error"), { status: 500 });
 }
 

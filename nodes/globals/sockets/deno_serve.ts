@@ -7,7 +7,8 @@ import { type Address, isPort } from "./addresses.ts";
 import { answer, requestsInMemory } from "./deno_exchange.ts";
 import { handleOf } from "./memory_handle.ts";
 import { warnOfOptions } from "./options.ts";
-import { callingRun, isDead, noteRealDenoServer, serveOnRealPort } from "./real_servers.ts";
+import { isDead, noteRealDenoServer, serveOnRealPort } from "./real_servers.ts";
+import { callingRun } from "../real_work/races.ts";
 import { leftOpenAt, listenInMemory } from "./servers.ts";
 
 interface Options extends Deno.ServeOptions {

@@ -9,7 +9,8 @@ import { nextTick } from "node:process";
 import type { Wait } from "../../../lib/own_code/live_run.ts";
 import type { Surroundings } from "../../../lib/own_code/surroundings.ts";
 import { promises } from "../builtins.ts";
-import { runs, type Scope, scopeIn } from "../routing.ts";
+import { type Scope, scopeIn } from "../routing.ts";
+import { runs } from "../runs.ts";
 
 /** What Node.js and Deno both have in a socket beyond its documentation. */
 export interface InnerSocket extends Socket {

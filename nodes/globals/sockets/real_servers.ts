@@ -3,18 +3,15 @@ import dgram from "node:dgram";
 import type { AddressInfo, Server } from "node:net";
 import type { Surroundings } from "../../../lib/own_code/surroundings.ts";
 import { promises } from "../builtins.ts";
-import { liveRun, type Real, runs, wrap } from "../routing.ts";
+import { callingRun } from "../real_work/races.ts";
+import { type Real, wrap } from "../routing.ts";
+import { runs } from "../runs.ts";
 import { realPorts } from "./real_sockets.ts";
 
 /** A real port may differ from seed to seed, while the name of a server must not. */
 const REAL_PLACE = "a real port";
 
 const never = (): Promise<never> => new Promise(() => {});
-
-/** The surroundings of the calling code, even if its run is over. */
-export function callingRun(): Surroundings | undefined {
-  return liveRun() ?? runs.getStore();
-}
 
 export function isDead(run: Surroundings | undefined): boolean {
   return run !== undefined && (run.hasEnded || run.isOver);
@@ -32,12 +29,12 @@ function endWithProcess(run: Surroundings, close: () => void): () => void {
   return run.processName === undefined ? () => {} : run.onEnd(close);
 }
 
-function warnOfPort({ live }: Surroundings, call: string, advice: string): void {
+function warnOfPort({ live, realWork }: Surroundings, call: string, advice: string): void {
+  realWork.hasRealSockets = true;
   live.warnings.add(
     `port of ${call}`,
     `Seed ${live.scenario.seed} has opened a real port, as ${call} cannot work in memory. What arrives ` +
-      `there has no virtual time and no faults, and the run's fetch does not reach it. A fixed port ` +
-      `may still be in use at a restart. ${advice}`,
+      `there has no virtual time and no faults, and the run's fetch does not reach it. ${advice}`,
   );
 }
 

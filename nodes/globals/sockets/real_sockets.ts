@@ -20,6 +20,7 @@ export function refusalOf(address: string): Error | null {
     "If that is your server, let it listen inside the function, without TLS or HTTP/2, " +
     "and await that. If it is another service, mock it";
   if (run.main.allowsRealSockets && !run.hasEnded) {
+    run.realWork.hasRealSockets = true;
     // A server that each run starts anew has another port each time.
     const isOwn = realPorts.get(Number(address.replace(/^(localhost|127\.0\.0\.1|\[::1\]):/, "")));
     warnings.add(

@@ -16,7 +16,8 @@ import {
 } from "./addresses.ts";
 import { type InnerSocket, type MemoryHandle, systemError } from "./memory_handle.ts";
 import { warnOfOptions } from "./options.ts";
-import { callingRun, isDead, noteRealServer, noteServer } from "./real_servers.ts";
+import { isDead, noteRealServer, noteServer } from "./real_servers.ts";
+import { callingRun } from "../real_work/races.ts";
 import { limitRequests, stopRealTimeouts } from "./request_timeouts.ts";
 
 interface InnerServer extends net.Server {

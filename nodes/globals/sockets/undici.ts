@@ -6,7 +6,8 @@
 import { subscribe } from "node:diagnostics_channel";
 import type { Surroundings } from "../../../lib/own_code/surroundings.ts";
 import { holdForCompilers } from "../real_work/computations.ts";
-import { type Real, runs, scopeIn, wrap } from "../routing.ts";
+import { type Real, scopeIn, wrap } from "../routing.ts";
+import { runs } from "../runs.ts";
 import { handleOf, type InnerSocket, type MemoryHandle, systemError } from "./memory_handle.ts";
 
 interface Message {
