@@ -43,7 +43,7 @@ const failure = await fuzz({ seeds }, shopWith(longest)).then(() => null, (error
 assert.match(failure?.message ?? "the wrong merge has passed", /is missing/);
 console.log(`Keeping the longest cart: ${failure.message}`);
 
-const { faults, unproven } = await fuzz({ seeds }, shopWith(union));
+const { faults, unproven } = await fuzz({ seeds, strict: true }, shopWith(union));
 console.log(
   `The union passes ${seeds} seeds with ${faults} faults; ${unproven} had no acknowledged write.`,
 );

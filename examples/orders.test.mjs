@@ -9,7 +9,7 @@ import request from "supertest";
 import { createApp } from "./orders.mjs";
 
 test("a confirmed order is stored, and every order has its outbox entry", async () => {
-  await fuzz({ seeds: 100, nodes: 3, realSockets: "fail" }, async (cluster) => {
+  await fuzz({ seeds: 100, nodes: 3, strict: true, realSockets: "fail" }, async (cluster) => {
     cluster.process("orders", () => createApp(cluster.urls).listen(3000));
 
     const statuses = [];

@@ -26,4 +26,4 @@ test("writes go on while a process is down", async (t) => {
   await writesWhileDown(cluster);
 });
 
-test("and while a simulated node is", () => simulate({ nodes: 3 }, writesWhileDown));
+test("and while a simulated node is", () => simulate({ nodes: 3, strict: true }, writesWhileDown));

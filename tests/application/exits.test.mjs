@@ -6,7 +6,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import process, { exit } from "node:process";
 import { test } from "node:test";
-import { simulate } from "dynamo-simulator/simulation";
+import { fuzz, simulate } from "dynamo-simulator/simulation";
+import cron from "node-cron";
 
 const run = (program) => simulate({ nodes: 1, strict: true }, program);
 
@@ -97,4 +98,28 @@ test("onEnd runs at each end of a process, before its next start, and sends noth
   });
   assert.deepEqual([seen.slice(4), history], [["start", "function", "end"], []]);
   await assert.rejects(run((cluster) => cluster.onEnd(() => assert.fail("in onEnd"))), /in onEnd/);
+});
+
+test("a worker on node-cron passes with a clean-up, and is told of it otherwise", async () => {
+  const worker = (cleansUp) =>
+    fuzz({ seeds: 5, nodes: 3, strict: true }, async (cluster) => {
+      cluster.process("worker", () => {
+        const task = cron.schedule("* * * * * *", () => cluster.client().put("beat", "1"));
+        if (cleansUp) cluster.onEnd(() => task.destroy());
+      });
+      await cluster.sleep(6_000);
+      await cluster.settle();
+    });
+  await worker(true);
+  await assert.rejects(worker(false), /Seed 1 passed, and then failed[^]*module[^]*cluster.onEnd/);
+});
+
+test("a process whose start always exits with an error is warned of", async () => {
+  const { warnings } = await fuzz({ seeds: 3, nodes: 1, kinds: [] }, async (cluster) => {
+    for (const code of [0, 1]) {
+      const start = () => cluster.client().put("k", "v").then(() => process.exit(code));
+      await cluster.process(`job ${code}`, start, { restart: true }).exited();
+    }
+  });
+  assert.match(warnings.join("|"), /^Process job 1 never got through its start[^|]*$/);
 });

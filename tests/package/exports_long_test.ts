@@ -346,6 +346,8 @@ function checksTypes(project: string, built: string): void {
 /** In place of `@types/node` and the libraries' types: the little that the examples use. */
 const NODE_TYPES = `
   declare module "node:fs" { export function readFileSync(path: string, as: "utf8"): string; }
+  declare const Deno: Record<"serve" | "test", (...args: unknown[]) => unknown>;
+  declare module "node:process";
   declare module "axios";
   declare module "supertest";
   declare module "express" {

@@ -1,6 +1,7 @@
 /** Runs the tests of `tests/application`, with real libraries and runners, where the package is installed. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
+import process from "node:process";
 import { runTask } from "../support/new_machine.ts";
 import { PROJECT } from "../support/sources.ts";
 import { type Installed, outputOf } from "./installed_package.ts";
@@ -14,6 +15,7 @@ const LIBRARIES = [
   "nock@14.0.17",
   "node-fetch@3.3.2",
   "undici@7.30.5",
+  "node-cron@4.6.2",
   "hono@4.13.28",
   "p-limit@7.3.3",
   "p-retry@6.2.1",
@@ -23,7 +25,33 @@ const LIBRARIES = [
   "jest-environment-jsdom@29.7.0",
   "vitest@3.2.7",
 ];
+const WITH_LIBRARIES = ["globals", "answers", "shop", "sockets", "classic_bugs", "mocks"];
+/** They depend on the insides of a runtime, so they run on the oldest Node.js that we support and on the newest. */
+const PROBES = ["socket_probes", "work_probes", "races", "exits"];
 const DENO = ["-A", "--no-config", "--no-check", "--node-modules-dir=manual"];
+
+/** The program that npm's package `node` gives for this tag, without that package's install script. */
+async function installNode(folder: string, tag: string): Promise<string> {
+  await Deno.mkdir(folder);
+  const install = (spec: string) =>
+    outputOf(
+      folder,
+      "npm",
+      "install",
+      "--prefix=.",
+      "--no-audit",
+      "--ignore-scripts",
+      "--no-bin-links",
+      spec,
+    );
+  await install(`node@${tag}`);
+  const { version } = JSON.parse(
+    await Deno.readTextFile(join(folder, "node_modules/node/package.json")),
+  );
+  const name = `node-${process.platform}-${process.arch}`;
+  await install(`${name}@${version}`);
+  return join(folder, "node_modules", name, "bin", "node");
+}
 
 /** The application is a project of its own inside the user's, and finds the package there. */
 export async function testsApplication(t: Deno.TestContext, user: Installed): Promise<void> {
@@ -52,21 +80,53 @@ export async function testsApplication(t: Deno.TestContext, user: Installed): Pr
     return task.stdout();
   };
 
-  for (const name of ["globals", "answers", "shop", "sockets", "classic_bugs", "mocks"]) {
-    await t.step(
-      `${name} in Node.js`,
-      async () => void await passes("node", "--test", `${name}.test.mjs`),
-    );
-    await t.step(`${name} in Deno`, async () => {
-      await passes(
-        Deno.execPath(),
-        "test",
-        ...DENO,
-        "--preload=./preload.mjs",
-        `${name}.test.mjs`,
+  const passAll = async (runtime: string, names: string[], program: string, ...args: string[]) => {
+    for (const name of names) {
+      await t.step(
+        `${name} in ${runtime}`,
+        async () => void await passes(program, ...args, `${name}.test.mjs`),
       );
-    });
+    }
+  };
+
+  await passAll("Node.js", WITH_LIBRARIES, "node", "--test");
+  for (const tag of ["20", "latest"]) {
+    const node = await installNode(join(cwd, `node-${tag}`), tag);
+    await passAll(`Node.js ${(await passes(node, "--version")).trim()}`, PROBES, node, "--test");
   }
+  const denoTest = [Deno.execPath(), "test", ...DENO];
+  const inDeno = [...WITH_LIBRARIES, ...PROBES, "deno_serve"];
+  await passAll("Deno", inDeno, ...denoTest, "--preload=./preload.mjs");
+  await t.step("the manual's test for Deno passes, and finds a wrong confirmation", async () => {
+    const [{ code }] = await examplesOf("testing.md", "ts");
+    write("votes_test.ts", code);
+    await passes(...denoTest, "votes_test.ts");
+    write("votes_test.ts", code.replace("503", "201"));
+    await assert.rejects(passes(...denoTest, "votes_test.ts"), /vote is lost\n\nSeed \d+ fails/);
+  });
+  await t.step("a run that hangs prints its seed", async () => {
+    write(
+      "hang.mjs",
+      `import { simulate } from "dynamo-simulator/simulation";
+      await simulate({ seed: 7 }, async () => { for (;;) await null; });`,
+    );
+    await Promise.all(
+      [["node"], [Deno.execPath(), "run", ...DENO]].map(async ([program, ...args]) => {
+        const signal = AbortSignal.timeout(120_000);
+        await using child = new Deno.Command(program, {
+          args: [...args, "hang.mjs"],
+          cwd,
+          stderr: "piped",
+          signal,
+        }).spawn();
+        let told = "";
+        for await (const text of child.stderr.pipeThrough(new TextDecoderStream())) {
+          if ((told += text).includes("The test goes on")) break;
+        }
+        assert.match(told, /Seed 7 has been in one turn for 10 s/);
+      }),
+    );
+  });
   await t.step(
     "under the fake timers of node:test and sinon, before the import and after",
     async () => {
