@@ -6,7 +6,7 @@ import type { Trial } from "./trial.ts";
 
 export const CLEAN_UP =
   "Create state inside your function or a process's start. Or clean it up when the process ends, " +
-  "with cluster.process(name, start, { onEnd }).";
+  "with cluster.onEnd(() => …) in its start.";
 
 /** Why a seed that has passed may fail later. */
 export function whyNotPassedAgain(): string[] {
@@ -23,7 +23,7 @@ export function whyNotRepeated(first: Trial<unknown>, second: Trial<unknown>): s
   const causes = routerOf() === undefined
     ? "Math.random, Date.now, a real timer, or state from an earlier run. " +
       'import "dynamo-simulator/globals" gives the first three to the seed.'
-    : "state in a module (a counter, a cache, a limiter, nanoid's pool of ids), real I/O (files, sockets), or " +
+    : "state in a module (a counter, a cache, a limiter, nanoid's pool of ids), a file that an earlier run has changed, a real socket, or " +
       "a library that was loaded before dynamo-simulator/globals.";
   return [
     ...firstDifference(first, second) ?? [],
@@ -56,13 +56,23 @@ export function isRepeatOf(again: Trial<unknown>, first: Trial<unknown>): boolea
   return again.result.traceHash === first.result.traceHash && failureOf(again) === failureOf(first);
 }
 
-/** The error with more text and fields. What cannot take them becomes the cause of a new error. */
+/** The error with more text and fields. */
 export function annotated(thrown: unknown, text: string, fields: object): Error {
+  return reworded(thrown, (message) => `${message.trimEnd()}\n\n${text}\n`, fields);
+}
+
+/** The error with this text before its message. */
+export function introduced(thrown: unknown, text: string): Error {
+  return reworded(thrown, (message) => `${text}.\n\n${message}`, {});
+}
+
+/** What cannot be changed becomes the cause of a new error. */
+function reworded(thrown: unknown, reword: (message: string) => string, fields: object): Error {
   const error = isError(thrown) && Object.isExtensible(thrown)
     ? thrown
     : new Error(messageOf(thrown), { cause: thrown });
   const { message, stack = "" } = error;
-  const longer = `${message.trimEnd()}\n\n${text}\n`;
+  const longer = reword(message);
   // Test runners print the stack, which has a copy of the message.
   const texts = {
     message: longer,

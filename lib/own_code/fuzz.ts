@@ -136,5 +136,5 @@ export async function fuzzOn(
     warnings.add("time", `Only ${share} seeds ran within timeLimitMs`);
   }
   tally.warn(warnings, kinds.length > 0);
-  return { seeds, unproven, unfaulted, faults, operations, warnings: verdictOf(common) };
+  return { seeds, unproven, unfaulted, faults, operations, warnings: await verdictOf(common) };
 }

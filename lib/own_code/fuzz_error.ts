@@ -8,6 +8,7 @@ import {
   annotated,
   CLEAN_UP,
   failureOf,
+  introduced,
   isRepeatOf,
   messageOf,
   NOT_REPEATED,
@@ -20,13 +21,14 @@ import { requestLines } from "./request_lines.ts";
 import { type Setting, withSeed } from "./setting.ts";
 import { entriesOf } from "./simulate.ts";
 import { type Program, runTrial, type Trial } from "./trial.ts";
+import { LATE_MS, waitForRace } from "./verdict/late_races.ts";
 
 const NAME_LENGTH_MAX = 100;
 /** By how many messages a fault is moved at most, for each other fault that this may save. */
 const MOVES_PER_FAULT = 10;
 const UNLIKE_THE_WORLD =
-  "If it passes outside a run: here the year is 2025, and a timeout overtakes real I/O " +
-  "such as files and import().";
+  "If it passes outside a run: here the year is 2025, and a timeout overtakes real work " +
+  "such as child processes and import().";
 const STARTED_AGAIN =
   "If a process works only when it first starts, look for state in a module, which survives a crash and a run.";
 const NOT_SHRUNK = "The search for fewer faults was stopped, so not all of them may be needed.";
@@ -41,6 +43,20 @@ interface Search {
 }
 
 export async function errorOf(
+  first: Trial<unknown>,
+  setting: Setting,
+  run: Program<unknown>,
+  search: Search,
+): Promise<Error> {
+  const { realWork } = first;
+  await waitForRace(setting, LATE_MS.failedSearch, () => realWork.race !== null);
+  // A seed that has raced may fail in a second run without any state, so seeds that passed prove nothing.
+  const known = realWork.race === null ? search : { ...search, passed: 0 };
+  const error = await explained(first, setting, run, known);
+  return realWork.race === null ? error : introduced(error, realWork.race);
+}
+
+async function explained(
   first: Trial<unknown>,
   setting: Setting,
   run: Program<unknown>,
@@ -79,7 +95,7 @@ export async function errorOf(
   if (repeats && first.drawn.size > 0) await runWith(hungOf(trial));
   // No seed has passed that could tell whether a restart, or an earlier test, has left something behind.
   const mayBeState = repeats && passed === 0 && trial.drawn.size === 0 &&
-    trial.processes.length > 0;
+    trial.processes.length > 0 && first.realWork.race === null;
   return errorWith(trial, setting, (faults, requests) => [
     `Seed ${seed} fails with ${faults}`,
     ...isUnfinished ? [NOT_SHRUNK] : [],

@@ -4,7 +4,7 @@
  */
 export { runScenario } from "../simulation/mod.ts";
 export type { Scenario, ScenarioResult } from "../simulation/mod.ts";
-export type { Cluster, NodeStatus, Process } from "./cluster.ts";
+export type { Cluster, NodeStatus, Process, ProcessOptions } from "./cluster.ts";
 export { fuzz } from "./fuzz.ts";
 export type { FuzzError, FuzzOptions, FuzzResult } from "./fuzz.ts";
 export { simulate } from "./simulate.ts";

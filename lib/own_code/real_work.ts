@@ -85,7 +85,7 @@ export class RealWork {
     const code = place === undefined ? "your code" : `the code at ${place}`;
     this.race =
       `Seed ${seed} has raced with real work: virtual time went on while ${code} waited for ` +
-      "something outside the run, such as a child process, a worker, a native add-on or import(). A " +
+      "something outside the run, such as a socket, a child process, a worker, a native add-on or import(). A " +
       "timeout can overtake such work. Do it before the run, use its synchronous form, or mock it";
     if (!this.hasRealSockets) warnings.add("race", this.race);
   }

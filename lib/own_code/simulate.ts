@@ -2,11 +2,19 @@
 import { publicResultOf, type Scenario, type ScenarioResult } from "../simulation/mod.ts";
 import type { Operation } from "../simulation/workload/history.ts";
 import type { Cluster } from "./cluster.ts";
-import { annotated, isRepeatOf, messageOf, NOT_REPEATED, whyNotRepeated } from "./failure.ts";
+import {
+  annotated,
+  introduced,
+  isRepeatOf,
+  messageOf,
+  NOT_REPEATED,
+  whyNotRepeated,
+} from "./failure.ts";
 import { BROWSER, type Platform } from "./platform.ts";
 import { requestLines } from "./request_lines.ts";
 import { readSetting } from "./setting.ts";
 import { type Program, runTrial } from "./trial.ts";
+import { LATE_MS, waitForRace } from "./verdict/late_races.ts";
 import { verdictOf } from "./verdict/strict.ts";
 
 /** A scenario without a workload. `durationMs` is the virtual time that the function may take. */
@@ -62,12 +70,14 @@ export async function simulateOn<T>(
 ): Promise<SimulateResult<T>> {
   const setting = readSetting(scenario, run, platform);
   const trial = await runTrial(setting, run);
-  const { ending, result, operations } = trial;
+  const { ending, result, operations, realWork } = trial;
   if ("value" in ending) {
     const history = operations.flatMap(entriesOf);
-    const warnings = verdictOf(setting, result.violations[0]);
+    const warnings = await verdictOf(setting, result.violations[0]);
     return { ...publicResultOf(result), value: ending.value, history, warnings };
   }
+  await waitForRace(setting, LATE_MS.usual, () => realWork.race !== null);
+  if (realWork.race !== null) throw introduced(ending.error, realWork.race);
   const again = await runTrial(setting, run);
   if (isRepeatOf(again, trial)) throw ending.error;
   const requests = requestLines(trial, messageOf(ending.error));

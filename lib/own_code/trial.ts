@@ -6,6 +6,7 @@ import type { Scenario } from "../simulation/scenario/scenario.ts";
 import type { Operation } from "../simulation/workload/history.ts";
 import { type Cluster, clusterOf } from "./cluster.ts";
 import { type Draw, DrawnFaults, type Hung } from "./drawn_faults.ts";
+import type { ApplicationProcess } from "./processes/application_process.ts";
 import { Processes } from "./processes/processes.ts";
 import type { Setting } from "./setting.ts";
 import { Exchanged } from "./simulated_host.ts";
@@ -29,7 +30,10 @@ export interface Trial<T> {
   readonly setupRequests: number;
   /** Repeats the run without the program. */
   readonly scenario: Scenario;
-  readonly processes: readonly { readonly name: string; readonly hasMessages: boolean }[];
+  readonly processes: readonly Pick<
+    ApplicationProcess,
+    "name" | "hasMessages" | "hasWorked" | "exitCode"
+  >[];
   /** The faults of processes that have begun. */
   readonly processFaults: readonly Fault[];
   /** Null if the function has not ended the drawn faults. */

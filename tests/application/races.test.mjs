@@ -1,8 +1,10 @@
 // Real work that virtual time does not wait for is named. Work that it waits for ends in order.
 import "dynamo-simulator/globals";
 import assert from "node:assert/strict";
+import { AsyncResource } from "node:async_hooks";
 import { execFile, execFileSync } from "node:child_process";
 import fs from "node:fs";
+import http from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
@@ -97,4 +99,25 @@ withPath("a module's log outlasts crashes and runs", async (path) => {
   });
   await new Promise((closed) => log.close(closed));
   assert.equal(fs.readFileSync(path, "utf8").split("\n").length, lines + 1);
+});
+
+/** A real timer, as it is bound to the code outside all runs. */
+const afterRun = AsyncResource.bind((act) => void setTimeout(act, 30));
+
+/** A timeout overtakes the handler, whose work ends only with the run. */
+const overtaken = (check) => async (cluster) => {
+  let release;
+  const ended = new Promise((resolve) => release = resolve);
+  cluster.onEnd(() => afterRun(release));
+  const serve = (_, answer) => ended.then(() => answer.end());
+  cluster.process("web", () => http.createServer(serve).listen(3000));
+  await fetch("http://localhost:3000", { signal: AbortSignal.timeout(5_000) }).catch(check);
+};
+
+test("a race begins the error of its seed, and fails a strict test", async () => {
+  const message = new RegExp(`^${RACE.source}.*\n\nno answer`);
+  for (const [call, options] of [[simulate, ONE], [fuzz, { ...ONE, seeds: 1, kinds: [] }]]) {
+    await assert.rejects(call(options, overtaken(() => assert.fail("no answer"))), { message });
+    await assert.rejects(call({ ...options, strict: true }, overtaken(() => {})), RACE);
+  }
 });

@@ -20,6 +20,8 @@ const RESTART_MS = 100;
 export class ApplicationProcess {
   readonly faults: FaultSchedule;
   hasMessages = false;
+  /** Whether a start has ever returned, or has exited with 0. */
+  hasWorked = false;
   /** Of its last exit. */
   exitCode: number | null = null;
   /** What follows an exit. Null while the process has not exited since its last start. */
@@ -78,6 +80,7 @@ export class ApplicationProcess {
   onExit(code: number): void {
     const { main, starts } = this;
     this.exitCode = code;
+    this.hasWorked ||= code === 0;
     this.afterExit = code !== 0 && this.isSupervised ? "restarts" : "stays down";
     if (code !== 0 && !this.isSupervised) {
       const advice = "If a supervisor would start it again, declare it with { restart: true }";
@@ -186,6 +189,7 @@ export class ApplicationProcess {
         const value = typeof Object(result).then === "function" ? await result : result;
         if (surroundings.hasEnded) return;
         this.started = { value };
+        this.hasWorked = true;
         surroundings.after(LISTEN_MS, () => this.main.starting.delete(this.name));
         for (const call of [...this.calls]) call.begin();
       } catch (error) {

@@ -3,13 +3,18 @@ import type { Violation } from "../../simulation/checkers/checker.ts";
 import { plural } from "../../text/format.ts";
 import { violationLine } from "../failure.ts";
 import type { Setting } from "../setting.ts";
+import { LATE_MS, waitForRace } from "./late_races.ts";
 
 /**
  * The warnings of a call whose function has passed. With `strict` it throws if there are any. The error
  * takes the place of the result, so it begins with a `violation` that the result would have shown.
  */
-export function verdictOf({ strict, warnings }: Setting, violation?: Violation): readonly string[] {
-  const { texts } = warnings;
+export async function verdictOf(
+  setting: Setting,
+  violation?: Violation,
+): Promise<readonly string[]> {
+  const { strict, warnings: { texts } } = setting;
+  if (strict) await waitForRace(setting, LATE_MS.usual, () => texts.length > 0);
   if (!strict || texts.length === 0) return texts;
   const lines = [
     ...violation === undefined ? [] : [violationLine(violation)],

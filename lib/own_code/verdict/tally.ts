@@ -20,6 +20,8 @@ export class Tally {
   private late = 0;
   /** By process, whether any seed had a message of it. */
   private readonly processes = new Map<string, boolean>();
+  /** By process, whether in each seed its start has only exited with an error. */
+  private readonly failing = new Map<string, boolean>();
   /** By server, in how many seeds it listened, and whether a client came in any. */
   private readonly servers = new Map<string, { seeds: number; isAsked: boolean }>();
 
@@ -33,13 +35,14 @@ export class Tally {
   }
 
   add(trial: Trial<unknown>): void {
-    const { operations, processes, servers } = this;
+    const { operations, processes, failing, servers } = this;
     this.seeds++;
     this.faults += trial.drawn.size;
     for (const count of ["total", "ok", "failed", "indeterminate"] as const) {
       operations[count] += trial.result.operations[count];
     }
-    for (const { name, hasMessages } of trial.processes) {
+    for (const { name, hasMessages, hasWorked, exitCode } of trial.processes) {
+      if (failing.get(name) !== false) failing.set(name, !hasWorked && exitCode !== null);
       if (!processes.get(name)) processes.set(name, hasMessages);
     }
     for (const [name, isAsked] of trial.servers) {
@@ -75,6 +78,13 @@ export class Tally {
   }
 
   private warnOfUnused(warnings: Warnings, drawsFaults: boolean): void {
+    for (const [name, isFailing] of this.failing) {
+      if (!isFailing) continue;
+      warnings.add(
+        `failing ${name}`,
+        `Process ${name} never got through its start: it has exited with an error in every seed`,
+      );
+    }
     const unused = [...this.processes.keys()].filter((name) =>
       drawsFaults && !this.processes.get(name)
     );
