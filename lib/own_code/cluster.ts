@@ -9,18 +9,15 @@ import {
 import { type Counters, newCounters } from "../dynamo/counters.ts";
 import { SeededRandom } from "../random/seeded.ts";
 import { DURATION_MS_MAX, type Fault } from "../faults/faults.ts";
-import { divergentKeys, hintsHeld } from "../simulation/healing.ts";
-import { hasRequests, unsettled } from "../simulation/unfinished.ts";
 import type { Machine } from "../simulation/world/machine.ts";
-import { activeReplicasOf } from "../simulation/world/running.ts";
-import { latestStatus } from "../simulation/world/membership_orders.ts";
-import { isMoving, type Task } from "../simulation/world/tasks.ts";
+import { isMoving } from "../simulation/world/tasks.ts";
 import { formatSpan } from "../text/format.ts";
-import type { LiveRun, Untimed } from "./live_run.ts";
+import type { Untimed } from "./live_run.ts";
 import type { ApplicationProcess } from "./processes/application_process.ts";
 import { isCrash } from "./processes/fault_schedule.ts";
 import { processId, processOf } from "./processes/process_faults.ts";
 import type { Processes } from "./processes/processes.ts";
+import { IN_DOUBT, membersOf, whyNotServing, whyUnsettled } from "./settling.ts";
 import { SimulatedHost, urlOf } from "./simulated_host.ts";
 import type { Surroundings } from "./surroundings.ts";
 
@@ -129,8 +126,6 @@ const URLS_UNROUTED =
   'HTTP clients reach cluster.urls only after import "dynamo-simulator/globals"';
 
 const PROCESS_ACTS = "for crash, restart, pause, cutOff and skewClock";
-
-const IN_DOUBT = "ranges are in doubt";
 
 /** The pause between two looks at the cluster grows from the first to the second. */
 const LOOK_MS = [5, 1_000] as const;
@@ -367,49 +362,4 @@ function namesOf({ declared }: Processes): string {
   return declared.length === 0
     ? "Declare it with cluster.process"
     : `The processes are ${declared.map(({ name }) => name).join(", ")}`;
-}
-
-/** While no node runs, every machine that has run counts. */
-export function membersOf({ world }: LiveRun): string[] {
-  const isAnyUp = world.machines.some(({ isUp }) => isUp);
-  return world.machines.filter(({ id, boot, isGone }) =>
-    boot > 0 && (isAnyUp ? latestStatus(world, id) === "member" : !isGone)
-  ).map(({ id }) => id);
-}
-
-/** `underWay`: what was sent before the faults ended. A late message can still change a replica. */
-function whyUnsettled(live: LiveRun, underWay: ReadonlySet<Task>): string | undefined {
-  const { world, run } = live;
-  if (world.waiting.some((task) => underWay.has(task))) return "delayed messages are under way";
-  const bereft = world.machines.find(({ replica }) => replica?.lostRanges.length);
-  if (bereft !== undefined) return `ranges of ${bereft.id} are lost with all their owners' disks`;
-  const [key] = divergentKeys(world, run.driver.keys);
-  const { antiEntropyIntervalMs, hintedHandoff } = live.scenario.config;
-  const noRepair = antiEntropyIntervalMs === 0 ? ", and antiEntropyIntervalMs is 0" : "";
-  if (key !== undefined) return `the replicas of '${key}' differ${noRepair}`;
-  if (hasRequests(world)) return "requests are in flight";
-  const [held] = hintsHeld(world);
-  const noHandoff = hintedHandoff ? "" : ", and hintedHandoff is off";
-  if (held !== undefined) return `${held.node} holds hints for ${held.target}${noHandoff}`;
-  const unready = whyNotServing(live);
-  if (unready !== undefined) return unready;
-  const states = activeReplicasOf(world.machines).map(({ recovery }) => recovery);
-  const isCopied = states.every(({ status, ranges }) => status === "settled" && ranges === 0);
-  return isCopied && states.some(({ doubtful }) => doubtful) ? IN_DOUBT : unsettled(world)[0];
-}
-
-/** Of these nodes, or else of all members. */
-function whyNotServing(live: LiveRun, ids?: readonly string[]): string | undefined {
-  const replicaOf = (node: string) => live.world.machine(live.world.indexOf(node)).replica;
-  const members = membersOf(live);
-  const running = members.filter((peer) => replicaOf(peer) !== null);
-  for (const id of ids ?? members) {
-    const replica = replicaOf(id);
-    if (replica?.isReady !== true) return `${id} is not ready`;
-    const unheard = running.find((peer) => replica.withholdsFrom(peer));
-    if (unheard !== undefined) return `${id} has not heard from ${unheard} since its start`;
-    const observer = running.find((peer) => replicaOf(peer)?.suspects(id));
-    if (observer !== undefined) return `${observer} believes that ${id} is down`;
-  }
-  return undefined;
 }

@@ -9,7 +9,7 @@ import { SeededRandom } from "../random/seeded.ts";
 import { faultsAt } from "../simulation/aim/acts.ts";
 import { chance, drawFault, integer, plainDice } from "../simulation/scenario/swarm_faults.ts";
 import type { ScriptedOperation } from "../simulation/workload/workload_plan.ts";
-import { membersOf } from "./cluster.ts";
+import { membersOf } from "./settling.ts";
 import type { LiveRun } from "./live_run.ts";
 import { drawingFor, type ProcessDraw } from "./processes/drawn_process_faults.ts";
 import { processOf } from "./processes/process_faults.ts";
