@@ -67,7 +67,7 @@ Deno.test("fuzz: a failure that earlier runs cause names state in a module", asy
   ) {
     const message = await messageOf(withRoomFor(starts));
     assert.match(message, finding);
-    assert.match(message, /state in a module[^]*\{ onEnd \}/);
+    assert.match(message, /state in a module[^]*cluster\.onEnd/);
   }
   let first;
   const real = await messageOf(({ random }) => {

@@ -91,8 +91,10 @@ withPath("a module's log outlasts crashes and runs", async (path) => {
   let lines = 0;
   await fuzz({ seeds: 20, kinds: ["crash"], strict: true }, async (cluster) => {
     cluster.process("shop", async () => {
-      log.write(`${++lines}\n`);
-      await cluster.client().put("k", "v");
+      for (const key of ["a", "b", "c", "d"]) {
+        log.write(`${++lines}\n`);
+        await cluster.client().put(key, "v");
+      }
     });
     await cluster.sleep(100);
     await cluster.settle();
