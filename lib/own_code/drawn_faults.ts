@@ -83,7 +83,7 @@ export function drawing(seed: number, kinds: readonly FaultKind[]): Draw {
   const isKept = splits || !COMMON_KINDS.some((kind) => kinds.includes(kind));
   const plan = isKept ? "keep" : pick(own, BESIDE_PROCESSES);
   const splitsInstead = plan === "split" && kinds.includes("partition");
-  const besideProcesses = plan === "keep" ? draws : splitsInstead ? [splitting(own)] : [];
+  const besideProcesses = plan === "spare" ? [] : splitsInstead ? [splitting(own)] : draws;
   let stopsLeft = splits || splitsInstead ? STOPS_WHILE_SPLITTING : Infinity;
   return (scene) => {
     if (!("process" in scene)) {
