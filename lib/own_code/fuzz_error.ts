@@ -27,7 +27,7 @@ const NAME_LENGTH_MAX = 100;
 /** By how many messages a fault is moved at most, for each other fault that this may save. */
 const MOVES_PER_FAULT = 10;
 const UNLIKE_THE_WORLD =
-  "If it passes outside a run: here the year is 2025, and a timeout overtakes real work " +
+  "If it passes outside a run: here the year is 2025, but files have real dates, and a timeout overtakes real work " +
   "such as child processes and import().";
 const STARTED_AGAIN =
   "If a process works only when it first starts, look for state in a module, which survives a crash and a run.";

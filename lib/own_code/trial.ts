@@ -6,7 +6,6 @@ import type { Scenario } from "../simulation/scenario/scenario.ts";
 import type { Operation } from "../simulation/workload/history.ts";
 import { type Cluster, clusterOf } from "./cluster.ts";
 import { type Draw, DrawnFaults, type Hung } from "./drawn_faults.ts";
-import type { ApplicationProcess } from "./processes/application_process.ts";
 import { Processes } from "./processes/processes.ts";
 import type { Setting } from "./setting.ts";
 import { Exchanged } from "./simulated_host.ts";
@@ -30,10 +29,9 @@ export interface Trial<T> {
   readonly setupRequests: number;
   /** Repeats the run without the program. */
   readonly scenario: Scenario;
-  readonly processes: readonly Pick<
-    ApplicationProcess,
-    "name" | "hasMessages" | "hasWorked" | "exitCode"
-  >[];
+  readonly processes: readonly { readonly name: string; readonly hasMessages: boolean }[];
+  /** The names of those that were exiting and restarting in a loop at the end. */
+  readonly looping: readonly string[];
   /** The faults of processes that have begun. */
   readonly processFaults: readonly Fault[];
   /** Null if the function has not ended the drawn faults. */
@@ -97,6 +95,7 @@ export async function runTrial<T>(
     surroundings.fail(error);
   }
   drawn.stop();
+  const looping = processes.declared.filter(({ isLooping }) => isLooping).map(({ name }) => name);
   const result = await finish(surroundings, processes, setting);
   for (const { name, isDeclared } of processes.all) {
     if (isDeclared || surroundings.failure !== null) continue;
@@ -115,6 +114,7 @@ export async function runTrial<T>(
     setupRequests,
     scenario: live.scenario,
     processes: processes.declared,
+    looping,
     processFaults: processes.declared.flatMap(({ faults }) => faults.begun),
     sequel: live.sequel,
     servers: surroundings.servers,

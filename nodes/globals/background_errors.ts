@@ -1,6 +1,6 @@
 /** An error that nobody catches fails the run that it comes from. Any other takes its usual way. */
 import { nodeProcess } from "./builtins.ts";
-import { excuse } from "./real_work/races.ts";
+import { callingRun, excuse } from "./real_work/races.ts";
 import { type Real, wrap } from "./routing.ts";
 import { runs } from "./runs.ts";
 
@@ -8,14 +8,21 @@ const EVENTS: readonly unknown[] = ["unhandledRejection", "uncaughtException"];
 
 function isTaken(error: unknown): boolean {
   const run = runs.getStore();
+  // A process that has ended reports no error, but this one shows that it has raced.
+  if (run?.isOver && !run.hasExited) callingRun();
   // After an error in a tick, Node.js runs the other ticks when the turn is over.
   excuse(run);
   return run?.fail(error) ?? false;
 }
 
 const EMIT: ProxyHandler<Real> = {
-  apply: (real, self, args) =>
-    (EVENTS.includes(args[0]) && isTaken(args[1])) || Reflect.apply(real, self, args),
+  apply(real, self, args) {
+    // Deno's named export `exit` cannot be wrapped. It tells the runner's listeners, and then calls `Deno.exit`.
+    if (args[0] === "exit" && "Deno" in globalThis && runs.getStore() !== undefined) {
+      return self._exiting = false;
+    }
+    return (EVENTS.includes(args[0]) && isTaken(args[1])) || Reflect.apply(real, self, args);
+  },
 };
 
 /** A listener could not keep the error from those of a test runner. Libraries such as signal-exit undo this. */

@@ -10,12 +10,23 @@ const THROWS_MAX = 100;
 
 /** By run, the runner's own `exitCode` at its start. */
 const runnersCodes = new WeakMap<Surroundings, typeof nodeProcess.exitCode>();
+/** By start of a process, its listeners for the event `exit`. */
+const exitListeners = new WeakMap<Surroundings, Real[]>();
 const calls = new WeakMap<Surroundings, number>();
 
 const keeper = (): Pick<typeof nodeProcess, "exitCode"> => globalThis.Deno ?? globalThis.process;
 
 export function noteRunnersCode(main: Surroundings): void {
   runnersCodes.set(main, keeper().exitCode);
+  main.onEnd(() => {
+    const { exitCode } = keeper();
+    if (!exitCode || exitCode === runnersCodes.get(main)) return;
+    main.live.warnings.add(
+      "exitCode",
+      `Seed ${main.live.scenario.seed} has set exitCode to ${exitCode}, which is that of the test runner. ` +
+        "A simulated process never ends by itself: let it call exit()",
+    );
+  });
 }
 
 /** `exitCode` cannot be wrapped. If it has changed within the run, it belongs to the code that exits. */
@@ -33,7 +44,12 @@ const exit: InRun = (run, [given]: [unknown]) => {
   if (!Number.isInteger(code)) {
     throw new TypeError(`An exit code must be an integer: it is ${given}`);
   }
+  const all = globalThis.process.rawListeners("exit");
+  const listeners = exitListeners.get(run)?.filter((each) => !run.hasEnded && all.includes(each));
   const error = run.exit(code);
+  // They can send nothing, but can still change files.
+  for (const listener of listeners ?? []) listener(code);
+  run.hasExited = run.processName !== undefined;
   const count = (calls.get(run) ?? 0) + 1;
   calls.set(run, count);
   if (count <= THROWS_MAX) throw error;
@@ -47,6 +63,11 @@ function listening(remove: string): ProxyHandler<Real> {
   return {
     apply(real, owner, args) {
       const run = runs.getStore();
+      if (run?.processName !== undefined && args[0] === "exit") {
+        exitListeners.set(run, [...exitListeners.get(run) ?? [], args[1]]);
+        // One that lasts until the end of the run stays, as it may remove a library's temporary files.
+        run.onEnd(() => run.isOver || owner.off(...args));
+      }
       if (run === undefined || !/^SIG/.test(String(args[0]))) {
         return Reflect.apply(real, owner, args);
       }

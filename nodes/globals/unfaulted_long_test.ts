@@ -20,6 +20,7 @@ const WRITERS = {
 
 /** A single letter puts that key. */
 const SHAPES = [
+  ["a settle b", "unfaulted"],
   ["a settle b c read", "unfaulted"],
   ["a settle a settle read", "unfaulted"],
   ["a heal b c d settle read", "unfaulted"],
@@ -71,3 +72,21 @@ for (const [way, writerOf] of Object.entries(WRITERS)) {
     assert.deepEqual(found, SHAPES);
   });
 }
+
+Deno.test("fuzz: a fixture in setup does not hide a test that shows nothing", async () => {
+  const options = { seeds: 7, nodes: 3, setup: (cluster) => cluster.client().put("a", "v") };
+  const late = await fuzz(
+    options,
+    (cluster) => perform("read read read settle b c", cluster, WRITERS["a client"](cluster)),
+  );
+  assert.match(late.warnings.join(), /the writes after settle/);
+  const misspelt = await fuzz(options, async (cluster) => {
+    cluster.process(
+      "shop",
+      () => http.createServer((_, answer) => answer.writeHead(404).end()).listen(3000),
+    );
+    await fetch("http://localhost:3000/odrers").catch(() => {});
+    await perform("settle read", cluster);
+  });
+  assert.match(misspelt.warnings.join(), /No process has sent a request to the cluster/);
+});

@@ -114,12 +114,44 @@ test("a worker on node-cron passes with a clean-up, and is told of it otherwise"
   await assert.rejects(worker(false), /Seed 1 passed, and then failed[^]*module[^]*cluster.onEnd/);
 });
 
-test("a process whose start always exits with an error is warned of", async () => {
+test("a process that exits with an error again and again is warned of", async () => {
   const { warnings } = await fuzz({ seeds: 3, nodes: 1, kinds: [] }, async (cluster) => {
     for (const code of [0, 1]) {
-      const start = () => cluster.client().put("k", "v").then(() => process.exit(code));
+      const start = () => void cluster.client().put("k", "v").then(() => process.exit(code));
       await cluster.process(`job ${code}`, start, { restart: true }).exited();
     }
+    await cluster.sleep(1_000);
   });
-  assert.match(warnings.join("|"), /^Process job 1 never got through its start[^|]*$/);
+  assert.match(warnings.join("|"), /^Process job 1 was exiting and restarting[^|]*$/);
+});
+
+test("an exit calls the process's own listeners, and loses what is not written yet", async () => {
+  const folder = fs.mkdtempSync(join(tmpdir(), "exit-"));
+  const at = (name) => join(folder, name);
+  const ofRunner = () => fs.writeFileSync(at("runner"), "");
+  process.on("exit", ofRunner);
+  await run((cluster) =>
+    cluster.process("job", async () => {
+      const [stream, fd] = [fs.createWriteStream(at("stream")), fs.openSync(at("finally"), "w")];
+      process.once("exit", (code) => fs.writeFileSync(at("listener"), `code ${code}`));
+      await cluster.sleep(1);
+      fs.promises.writeFile(at("promise"), "lost");
+      stream.end("lost");
+      try {
+        exit(0);
+      } finally {
+        fs.writeSync(fd, "lost");
+      }
+    }).exited()
+  );
+  process.off("exit", ofRunner);
+  const found = fs.readdirSync(folder).sort().map((name) => `${name}=${fs.readFileSync(at(name))}`);
+  fs.rmSync(folder, { recursive: true });
+  assert.deepEqual(found, ["finally=", "listener=code 0", "stream="]);
+});
+
+test("an exitCode without an exit is warned of", async () => {
+  const { exitCode } = process;
+  const setting = run((cluster) => cluster.process("job", () => process.exitCode = 5));
+  await assert.rejects(setting.finally(() => process.exitCode = exitCode), /exitCode to 5/);
 });

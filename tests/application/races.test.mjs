@@ -123,3 +123,16 @@ test("a race begins the error of its seed, and fails a strict test", async () =>
     await assert.rejects(call({ ...options, strict: true }, overtaken(() => {})), RACE);
   }
 });
+
+test("a process that fails when its run is over has raced", async () => {
+  for (const isAwaited of [true, false]) {
+    const late = (cluster) => {
+      const ended = new Promise((resolve) => cluster.onEnd(() => afterRun(resolve)));
+      cluster.process("job", () => {
+        const failing = ended.then(assert.fail);
+        return isAwaited && failing;
+      });
+    };
+    await assert.rejects(simulate({ ...ONE, strict: true }, late), /Seed 1 has raced/);
+  }
+});

@@ -20,12 +20,12 @@ const RESTART_MS = 100;
 export class ApplicationProcess {
   readonly faults: FaultSchedule;
   hasMessages = false;
-  /** Whether a start has ever returned, or has exited with 0. */
-  hasWorked = false;
   /** Of its last exit. */
   exitCode: number | null = null;
   /** What follows an exit. Null while the process has not exited since its last start. */
   afterExit: "stays down" | "restarts" | null = null;
+  /** The times of its last three exits with an error. */
+  private failedAtUs: number[] = [];
   private isSupervised = false;
   private readonly exitListeners: (() => void)[] = [];
   /** Null until it is declared: faults can be listed for it earlier. */
@@ -59,6 +59,12 @@ export class ApplicationProcess {
     return !this.isUp && this.afterExit !== "stays down";
   }
 
+  /** Whether it has exited with an error three times, and has not lasted much longer since. */
+  get isLooping(): boolean {
+    const [firstUs = 0, , lastUs] = this.failedAtUs;
+    return lastUs !== undefined && this.main.live.world.now - lastUs <= lastUs - firstUs;
+  }
+
   get isBehind(): boolean {
     return (this.surroundings?.backlog.length ?? 0) > 0;
   }
@@ -80,7 +86,7 @@ export class ApplicationProcess {
   onExit(code: number): void {
     const { main, starts } = this;
     this.exitCode = code;
-    this.hasWorked ||= code === 0;
+    this.failedAtUs = code === 0 ? [] : [...this.failedAtUs.slice(-2), main.live.world.now];
     this.afterExit = code !== 0 && this.isSupervised ? "restarts" : "stays down";
     if (code !== 0 && !this.isSupervised) {
       const advice = "If a supervisor would start it again, declare it with { restart: true }";
@@ -189,11 +195,13 @@ export class ApplicationProcess {
         const value = typeof Object(result).then === "function" ? await result : result;
         if (surroundings.hasEnded) return;
         this.started = { value };
-        this.hasWorked = true;
         surroundings.after(LISTEN_MS, () => this.main.starting.delete(this.name));
         for (const call of [...this.calls]) call.begin();
       } catch (error) {
         surroundings.fail(error);
+      } finally {
+        // This notices a race, if real work has kept the start from ending in time.
+        routerOf()?.current();
       }
     });
   }

@@ -71,7 +71,6 @@ export class ProcessSurroundings extends Surroundings {
 
   /** Only the first exit counts, and none after a crash. */
   override exit(code: number): Error {
-    this.hasExited = true;
     if (!this.hasEnded) this.owner.onExit(code);
     return new Error(`Process ${this.processName} has exited, which this error only simulates`);
   }

@@ -6,6 +6,9 @@ import type { Warnings } from "../warnings.ts";
 import { isFaulted, testsAfterFaults } from "./unfaulted.ts";
 
 const NO_REQUEST = "No request has reached the cluster: give your application cluster.urls";
+const IDLE_PROCESSES =
+  "No process has sent a request to the cluster in any seed, and your function " +
+  "has written nothing. Check that your requests reach the right handler";
 const USE_SETUP =
   "Faults begin with your requests, and settle() and heal() end them for good: write a fixture in `setup`";
 
@@ -20,8 +23,10 @@ export class Tally {
   private late = 0;
   /** By process, whether any seed had a message of it. */
   private readonly processes = new Map<string, boolean>();
-  /** By process, whether in each seed its start has only exited with an error. */
-  private readonly failing = new Map<string, boolean>();
+  /** By process, in how many seeds it ended amid a loop of exits and restarts. */
+  private readonly loops = new Map<string, number>();
+  /** Whether, after `setup`, any seed had a write, or any request of a process. */
+  private hasUsedStore = false;
   /** By server, in how many seeds it listened, and whether a client came in any. */
   private readonly servers = new Map<string, { seeds: number; isAsked: boolean }>();
 
@@ -35,14 +40,17 @@ export class Tally {
   }
 
   add(trial: Trial<unknown>): void {
-    const { operations, processes, failing, servers } = this;
+    const { operations, processes, loops, servers } = this;
     this.seeds++;
     this.faults += trial.drawn.size;
     for (const count of ["total", "ok", "failed", "indeterminate"] as const) {
       operations[count] += trial.result.operations[count];
     }
-    for (const { name, hasMessages, hasWorked, exitCode } of trial.processes) {
-      if (failing.get(name) !== false) failing.set(name, !hasWorked && exitCode !== null);
+    for (const name of trial.looping) loops.set(name, (loops.get(name) ?? 0) + 1);
+    this.hasUsedStore ||= trial.operations.slice(trial.setupRequests).some((each) =>
+      isWrite(each) || trial.senders.has(each.id)
+    );
+    for (const { name, hasMessages } of trial.processes) {
       if (!processes.get(name)) processes.set(name, hasMessages);
     }
     for (const [name, isAsked] of trial.servers) {
@@ -74,15 +82,17 @@ export class Tally {
         "unproven",
         `No write was acknowledged in ${which} (unproven), so they show little`,
       );
+    } else if (total > 0 && !this.hasUsedStore && [...this.processes.values()].includes(true)) {
+      warnings.add("idle processes", IDLE_PROCESSES);
     }
   }
 
   private warnOfUnused(warnings: Warnings, drawsFaults: boolean): void {
-    for (const [name, isFailing] of this.failing) {
-      if (!isFailing) continue;
+    for (const [name, seeds] of this.loops) {
+      if (seeds <= this.seeds / 2) continue;
       warnings.add(
-        `failing ${name}`,
-        `Process ${name} never got through its start: it has exited with an error in every seed`,
+        `looping ${name}`,
+        `Process ${name} was exiting and restarting in a loop at the end of most seeds, so it may never work`,
       );
     }
     const unused = [...this.processes.keys()].filter((name) =>

@@ -16,8 +16,7 @@ export function isFaulted(trial: Trial<unknown>): boolean {
 /** Whether the function seems to write a fixture, end the faults, and only then begin its test. */
 export function testsAfterFaults(trial: Trial<unknown>): boolean {
   const { operations, setupRequests, processFaults, drawn, sequel, tookMs } = trial;
-  // With a fixture in `setup`, the test begins with the function.
-  if (sequel === null || operations.slice(0, setupRequests).some(isWrite)) return false;
+  if (sequel === null) return false;
   const { fromUs, requests, settlesUs } = sequel;
   const early = operations.filter(({ startedAt }) => startedAt <= fromUs);
   const late = operations.filter(({ id, startedAt }) =>
@@ -26,7 +25,16 @@ export function testsAfterFaults(trial: Trial<unknown>): boolean {
   // The function may cause faults of its own.
   const own = processFaults.filter((fault) => !drawn.has(fault));
   if (own.some(({ atMs }) => usOf(atMs) >= fromUs) || meetsAny(trial, late)) return false;
-  return isTest(late.filter(isWrite), early.filter(isWrite), settlesUs);
+  const [puts, earlyWrites] = [late.filter(isPut).length, early.filter(isWrite)];
+  // With a fixture in `setup`, whatever the function writes under faults is its test.
+  if (earlyWrites.some(({ id }) => id <= setupRequests)) {
+    return puts > 1 && earlyWrites.every(({ id }) => id <= setupRequests);
+  }
+  // Last checks would look at what was written under faults.
+  const written = new Set(earlyWrites.map(({ key }) => key));
+  const looksBack = late.some(({ kind, key }) => kind === "list" || written.has(key));
+  if (puts > 0 && puts >= earlyWrites.length && !looksBack) return true;
+  return isTest(late.filter(isWrite), earlyWrites, settlesUs);
 }
 
 /**

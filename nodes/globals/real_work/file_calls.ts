@@ -17,10 +17,12 @@ export type Form = (run: Surroundings, call: Call, args: unknown[]) => unknown;
 
 /** The calls that can wait for the other end of a pipe or a terminal. */
 const TRANSFERS = /^(open|create|readv?|writev?|(read|write|append|copy)(Text)?File)$/;
-/** The calls that change a file by its path. A descriptor may be that of a log which processes share. */
 const CHANGES =
-  /^((write|append|copy)(Text)?File|create|cp|mkdir|rename|remove|rm|rmdir|truncate|(un|sym)?link)(Sync)?$/;
+  /^(writev?|(write|append|copy)(Text)?File|create|cp|mkdir|rename|remove|rm|rmdir|f?truncate|(un|sym)?link)$/;
+const OPENS = /^(open|create)$/;
 
+/** By start of a process, the descriptors and files that it has opened. */
+const opened = new WeakMap<Surroundings, Set<unknown>>();
 const { fstatSync, statSync } = fs;
 
 /** `target`: a path, a descriptor or an open file. The standard streams never count, even if redirected. */
@@ -39,10 +41,38 @@ export function isRegular(target: unknown): boolean {
   }
 }
 
-/** A `finally` runs after an exit only here, so it must not remove the lock that a real exit leaves. */
-function refuseAfterExit(run: Surroundings | undefined, name: string, target: unknown): void {
-  if (!run?.hasExited || !CHANGES.test(name) || typeof target === "number") return;
+/**
+ * A real exit leaves the lock that a `finally` would remove, and loses what a stream has not written. A file
+ * that others have opened may be a shared log, which an error would break for all.
+ */
+function refuseAfterExit(run: Surroundings, name: string, target: unknown): void {
+  if (!run.hasExited || !CHANGES.test(name)) return;
+  const isOpenFile = typeof target === "number" || "stat" in Object(target);
+  if (isOpenFile && !opened.get(run)?.has(target)) return;
   throw new Error(`Process ${run.processName} has exited, so it cannot call ${name}`);
+}
+
+/** Calls a function that opens a file, with a callback, with a promise or at once. */
+function open(run: Surroundings, call: Call, args: unknown[]): unknown {
+  const note = (file: unknown): unknown => {
+    opened.set(run, (opened.get(run) ?? new Set()).add(file));
+    return file;
+  };
+  const callback = args.at(-1);
+  if (typeof callback === "function") {
+    return call(args.with(-1, (error: unknown, fd: unknown) => callback(error, note(fd))));
+  }
+  const result = call(args) as Promise<unknown>;
+  return "then" in Object(result) ? result.then(note) : note(result);
+}
+
+/** The wrapped function, as the code of this run calls it. */
+function callOf(run: Surroundings, name: string, target: unknown, real: Call): Call {
+  const outside: Call = (args) => runs.run(undefined, real, args);
+  return (args) => {
+    refuseAfterExit(run, name, target);
+    return OPENS.test(name) ? open(run, outside, args) : outside(args);
+  };
 }
 
 /** `isMethod`: the file is the owner of the function, and not its first argument. */
@@ -54,20 +84,29 @@ export function holdFor(owner: object, key: string | symbol, form: Form, isMetho
       if (caller === undefined || (TRANSFERS.test(name) && !isRegular(target))) {
         return Reflect.apply(real, self, args);
       }
-      const call: Call = (given) => {
-        refuseAfterExit(caller, name, target);
-        return runs.run(undefined, Reflect.apply, real, self, given);
-      };
-      if (liveRun() !== undefined) return form(caller, call, args);
-      excuse(caller);
-      return Reflect.apply(real, self, args);
+      if (liveRun() === undefined) {
+        excuse(caller);
+        return Reflect.apply(real, self, args);
+      }
+      // A change waits until the turn is over, so that an exit in this turn loses it.
+      if (CHANGES.test(name) && caller.processName !== undefined && !caller.realWork.isHolding) {
+        caller.realWork.hold(caller, () => Promise.resolve());
+      }
+      return form(
+        caller,
+        callOf(caller, name, target, (given) => Reflect.apply(real, self, given)),
+        args,
+      );
     },
   });
-  if (!CHANGES.test(name)) return;
+  if (!CHANGES.test(name) && !OPENS.test(name)) return;
   wrap(owner, `${name}Sync`, {
     apply(real, self, args) {
-      refuseAfterExit(runs.getStore(), `${name}Sync`, args[0]);
-      return Reflect.apply(real, self, args);
+      const caller = runs.getStore();
+      const call: Call = (given) => Reflect.apply(real, self, given);
+      return (caller === undefined ? call : callOf(caller, name, isMethod ? self : args[0], call))(
+        args,
+      );
     },
   });
 }
