@@ -77,7 +77,6 @@ export async function runTrial<T>(
       surroundings.fail(error)
     );
   const router = routerOf<Surroundings>();
-  router?.refresh();
   void (router === undefined ? start() : router.enter(surroundings, start));
   try {
     await takeTurn(surroundings, setting, begin);

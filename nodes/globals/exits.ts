@@ -1,6 +1,7 @@
 /** `process.exit` and `Deno.exit` end the simulated process that calls them, and never the test runner. */
 import type { Surroundings } from "../../lib/own_code/surroundings.ts";
 import { nodeProcess } from "./builtins.ts";
+import { takeExitCode } from "./exit_code.ts";
 import { callingRun } from "./real_work/races.ts";
 import { type InRun, type Real, routed, wrap } from "./routing.ts";
 import { runs } from "./runs.ts";
@@ -8,34 +9,9 @@ import { runs } from "./runs.ts";
 /** A loop may catch the exit and call it again. After so many calls it returns, and the loop goes on to a wait. */
 const THROWS_MAX = 100;
 
-/** By run, the runner's own `exitCode` at its start. */
-const runnersCodes = new WeakMap<Surroundings, typeof nodeProcess.exitCode>();
 /** By start of a process, its listeners for the event `exit`. */
 const exitListeners = new WeakMap<Surroundings, Real[]>();
 const calls = new WeakMap<Surroundings, number>();
-
-const keeper = (): Pick<typeof nodeProcess, "exitCode"> => globalThis.Deno ?? globalThis.process;
-
-export function noteRunnersCode(main: Surroundings): void {
-  runnersCodes.set(main, keeper().exitCode);
-  main.onEnd(() => {
-    const { exitCode } = keeper();
-    if (!exitCode || exitCode === runnersCodes.get(main)) return;
-    main.live.warnings.add(
-      "exitCode",
-      `Seed ${main.live.scenario.seed} has set exitCode to ${exitCode}, which is that of the test runner. ` +
-        "A simulated process never ends by itself: let it call exit()",
-    );
-  });
-}
-
-/** `exitCode` cannot be wrapped. If it has changed within the run, it belongs to the code that exits. */
-function takeExitCode({ main, isOver }: Surroundings): unknown {
-  const [code, runners] = [keeper().exitCode, runnersCodes.get(main)];
-  if (isOver || code === runners) return 0;
-  globalThis.process.exitCode = runners;
-  return code;
-}
 
 /** JavaScript cannot be interrupted. An error at least skips the lines that follow the call. */
 const exit: InRun = (run, [given]: [unknown]) => {

@@ -9,7 +9,8 @@ import { renewNamedImports } from "./builtins.ts";
 import { routeChance } from "./chance.ts";
 import { routeClocks } from "./clocks.ts";
 import { beginReadings } from "./early_readings.ts";
-import { noteRunnersCode, routeExits } from "./exits.ts";
+import { watchExitCode } from "./exit_code.ts";
+import { routeExits } from "./exits.ts";
 import { routeFetch } from "./fetch.ts";
 import { routeRealWork } from "./real_work/mod.ts";
 import { callingRun, watchForRaces } from "./real_work/races.ts";
@@ -31,12 +32,14 @@ if (routerOf() === undefined) {
     enter(run, act) {
       if (run === run.main) {
         beginReadings();
-        noteRunnersCode(run);
         watchForRaces(run);
       }
       return runs.run(run, act);
     },
-    refresh,
+    beginTurn(main) {
+      refresh();
+      return watchExitCode(main);
+    },
   };
   Object.defineProperty(globalThis, ROUTER, { value: router, configurable: true });
   refresh();

@@ -155,3 +155,13 @@ test("an exitCode without an exit is warned of", async () => {
   const setting = run((cluster) => cluster.process("job", () => process.exitCode = 5));
   await assert.rejects(setting.finally(() => process.exitCode = exitCode), /exitCode to 5/);
 });
+
+test("an exitCode that the runner sets meanwhile stays the runner's", async () => {
+  const { exitCode } = process;
+  const running = run((cluster) => cluster.process("job", () => process.exit()).exited());
+  process.exitCode = 9;
+  const kept = await running.then(() => process.exitCode).finally(() =>
+    process.exitCode = exitCode
+  );
+  assert.equal(kept, 9);
+});
