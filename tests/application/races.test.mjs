@@ -12,7 +12,7 @@ import { promisify } from "node:util";
 import { fuzz, simulate } from "dynamo-simulator/simulation";
 
 const ONE = { nodes: 1 };
-const RACE = /Seed 1 has raced with real work: .* the code at \S*races.test.mjs:\d+ waited/;
+const RACE = /Seed 1 has raced with real work: .* the code at .*races.test.mjs:\d+ waited/;
 const child = () => promisify(execFile)("true");
 const warningsOf = async (run) => (await simulate(ONE, run)).warnings;
 
@@ -59,7 +59,9 @@ test("real work that a timer has overtaken is a race, with its place", async () 
 withPath("virtual time does not wait for a pipe or a watcher", async (path) => {
   execFileSync("mkfifo", [path]);
   const { value } = await simulate(ONE, async (cluster) => {
-    const [read, watcher] = [fs.promises.readFile(path, "utf8"), fs.watch(path)];
+    // Another file, as Deno's watcher opens what it watches, and would block on the pipe.
+    fs.writeFileSync(`${path}.watched`, "");
+    const [read, watcher] = [fs.promises.readFile(path, "utf8"), fs.watch(`${path}.watched`)];
     await cluster.sleep(1_000);
     watcher.close();
     await promisify(execFile)("sh", ["-c", 'printf tea > "$0"', path]);
@@ -103,8 +105,11 @@ withPath("a module's log outlasts crashes and runs", async (path) => {
   assert.equal(fs.readFileSync(path, "utf8").split("\n").length, lines + 1);
 });
 
-/** A real timer, as it is bound to the code outside all runs. */
-const afterRun = AsyncResource.bind((act) => void setTimeout(act, 30));
+/** Waits for the last turns of a run, with the real `setImmediate` of the code outside all runs. */
+const afterRun = AsyncResource.bind(async (act) => {
+  for (let turn = 0; turn < 4; turn++) await new Promise(setImmediate);
+  act();
+});
 
 /** A timeout overtakes the handler, whose work ends only with the run. */
 const overtaken = (check) => async (cluster) => {
