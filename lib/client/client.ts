@@ -46,6 +46,7 @@ export type {
 export type { KeysError, KeysOptions } from "./listing.ts";
 export type {
   ClientOptions,
+  CommonOptions,
   DeleteOptions,
   GetOptions,
   PutOptions,

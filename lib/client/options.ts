@@ -48,7 +48,7 @@ export interface WithResolver<Resolve = Resolver<StoredValue>> {
   readonly resolve: Resolve;
 }
 
-interface CommonOptions {
+export interface CommonOptions {
   readonly sloppy?: boolean;
   /** The node's time limit, ms. The whole call takes at most half a second longer. */
   readonly timeoutMs?: number;
