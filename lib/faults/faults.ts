@@ -32,57 +32,57 @@ export interface Links {
   readonly legs?: readonly MessageLeg[];
 }
 
-interface Happens {
+interface TimedFault {
   /** Virtual time since the start, ms. */
   readonly atMs: number;
   /** From `atMs` on, the fault recurs at random, with this mean time between its beginnings. */
   readonly everyMs?: number;
 }
 
-interface Lasts extends Happens {
+interface LastingFault extends TimedFault {
   readonly forMs: number;
 }
 
 export type LinkFault =
-  | Lasts & Links & { readonly kind: "loss"; readonly probability: number }
+  | LastingFault & Links & { readonly kind: "loss"; readonly probability: number }
   /** A copy follows within `withinMs` of the original's arrival. */
-  | Lasts & Links & {
+  | LastingFault & Links & {
     readonly kind: "duplicate";
     readonly probability: number;
     readonly withinMs: number;
   }
   /** Some messages are delayed by up to `byMs`, so that later ones overtake them. */
-  | Lasts & Links & {
+  | LastingFault & Links & {
     readonly kind: "reorder";
     readonly probability: number;
     readonly byMs: number;
   }
-  | Lasts & Links & { readonly kind: "delay"; readonly latency: string }
+  | LastingFault & Links & { readonly kind: "delay"; readonly latency: string }
   /**
    * Each link gets a random priority. Messages of a higher one overtake those of a lower one, which
    * wait for multiples of `stepMs`. At `changes` random times a link falls to the lowest priority.
    */
-  | Lasts & Links & {
+  | LastingFault & Links & {
     readonly kind: "priorities";
     readonly stepMs: number;
     readonly changes: number;
   }
-  | Lasts & Links & { readonly kind: "bandwidth"; readonly bytesPerSecond: number }
+  | LastingFault & Links & { readonly kind: "bandwidth"; readonly bytesPerSecond: number }
   /** No message arrives; at the end all of them do. */
-  | Lasts & Links & { readonly kind: "clog" }
-  | Lasts & {
+  | LastingFault & Links & { readonly kind: "clog" }
+  | LastingFault & {
     readonly kind: "partition";
     readonly groups: readonly (readonly string[])[];
     readonly how: CutMode;
   }
-  | Lasts & {
+  | LastingFault & {
     readonly kind: "partition-oneway";
     readonly from: readonly string[];
     readonly to: readonly string[];
     readonly how: CutMode;
   }
   /** The link is down for the first `downMs` of every `periodMs`. */
-  | Lasts & Links & {
+  | LastingFault & Links & {
     readonly kind: "flapping";
     readonly periodMs: number;
     readonly downMs: number;
@@ -91,28 +91,28 @@ export type LinkFault =
 
 export type MachineFault =
   /** The process ends. Each write in progress may or may not be stored. */
-  | Happens & { readonly kind: "crash"; readonly node: string; readonly downMs: number }
+  | TimedFault & { readonly kind: "crash"; readonly node: string; readonly downMs: number }
   /** Power loss. Writes in progress may be lost, or with probability `torn` leave an unreadable record. */
-  | Happens & {
+  | TimedFault & {
     readonly kind: "kill";
     readonly node: string;
     readonly downMs: number;
     readonly torn: number;
   }
   /** Stopped and started at once. */
-  | Happens & { readonly kind: "restart"; readonly node: string }
+  | TimedFault & { readonly kind: "restart"; readonly node: string }
   /** Like SIGSTOP, a long garbage collection, or a suspended virtual machine. */
-  | Lasts & { readonly kind: "pause"; readonly node: string }
+  | LastingFault & { readonly kind: "pause"; readonly node: string }
   /** The node needs `stepMs` for every event. */
-  | Lasts & { readonly kind: "slow-node"; readonly node: string; readonly stepMs: number }
+  | LastingFault & { readonly kind: "slow-node"; readonly node: string; readonly stepMs: number }
   /** The node is killed and comes back with an empty disk. */
-  | Happens & { readonly kind: "wipe"; readonly node: string; readonly downMs: number }
+  | TimedFault & { readonly kind: "wipe"; readonly node: string; readonly downMs: number }
   /**
    * The node is killed and comes back with its disk as it was `agoMs` earlier: a backup or a snapshot.
    * With a `name`, all nodes start with `--restored` and that name from then on. Without one, this node
    * starts without the flag.
    */
-  | Happens & {
+  | TimedFault & {
     readonly kind: "restore";
     readonly node: string;
     readonly agoMs: number;
@@ -120,58 +120,58 @@ export type MachineFault =
     readonly downMs: number;
   }
   /** The node is restarted on an empty directory, and at the end on its own disk again. */
-  | Lasts & { readonly kind: "unmount"; readonly node: string }
+  | LastingFault & { readonly kind: "unmount"; readonly node: string }
   /** The node stores changes of the keys that it has, but no further key. */
-  | Lasts & { readonly kind: "key-limit"; readonly node: string }
-  | Lasts & { readonly kind: "disk-slow"; readonly node: string; readonly factor: number }
+  | LastingFault & { readonly kind: "key-limit"; readonly node: string }
+  | LastingFault & { readonly kind: "disk-slow"; readonly node: string; readonly factor: number }
   /** Operations fail. A failed store may have been stored anyway. */
-  | Lasts & {
+  | LastingFault & {
     readonly kind: "disk-failing";
     readonly node: string;
     readonly probability: number;
     readonly operations: "loads" | "stores" | "both";
   }
-  | Lasts & { readonly kind: "disk-full"; readonly node: string }
+  | LastingFault & { readonly kind: "disk-full"; readonly node: string }
   /**
    * This many records, chosen at random, become unreadable. `cached`: the node still has them in a
    * cache, until it starts again.
    */
-  | Happens & {
+  | TimedFault & {
     readonly kind: "disk-corrupt";
     readonly node: string;
     readonly records: number;
     readonly cached?: true;
   }
-  | Lasts & { readonly kind: "clock-skew"; readonly node: string; readonly byMs: number }
-  | Happens & { readonly kind: "clock-jump"; readonly node: string; readonly byMs: number };
+  | LastingFault & { readonly kind: "clock-skew"; readonly node: string; readonly byMs: number }
+  | TimedFault & { readonly kind: "clock-jump"; readonly node: string; readonly byMs: number };
 
 /** Membership changes by an operator, requested again until they are decided. */
 export type MembershipFault =
   /** A spare node is started and joins. */
-  | Happens & { readonly kind: "join"; readonly node: string }
+  | TimedFault & { readonly kind: "join"; readonly node: string }
   /** `ends`: once the node has left, its machine is switched off for good, with its disk. */
-  | Happens & { readonly kind: "leave"; readonly node: string; readonly ends?: true }
+  | TimedFault & { readonly kind: "leave"; readonly node: string; readonly ends?: true }
   /**
    * The node dies for good with its disk, and is removed. `alive`: it is cut off only, and goes on
    * running; without a fault that hides it from some member it is not removed. `force`: even if it is
    * the last owner of ranges, which are then lost.
    */
-  | Happens & {
+  | TimedFault & {
     readonly kind: "remove";
     readonly node: string;
     readonly alive?: true;
     readonly force?: true;
   }
   /** The node dies for good with its disk, and a spare takes its place. */
-  | Happens & { readonly kind: "replace"; readonly node: string; readonly by: string }
+  | TimedFault & { readonly kind: "replace"; readonly node: string; readonly by: string }
   /**
    * A removed node joins again with its old disk, or if that is refused with an empty one. `rebuilt`:
    * with an empty one at once, on which it has stored a member's view, as a node with `--peers` does.
    */
-  | Happens & { readonly kind: "return"; readonly node: string; readonly rebuilt?: true };
+  | TimedFault & { readonly kind: "return"; readonly node: string; readonly rebuilt?: true };
 
 /** An operator accepts the loss of the ranges that are lost or in doubt at this time. */
-type AcceptLoss = Happens & { readonly kind: "accept-loss" };
+type AcceptLoss = TimedFault & { readonly kind: "accept-loss" };
 
 export type Fault = LinkFault | MachineFault | MembershipFault | AcceptLoss;
 export type FaultKind = Fault["kind"];

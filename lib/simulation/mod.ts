@@ -4,24 +4,24 @@ import { type RunResult, runScenario as run } from "./run.ts";
 import { parseScenario, type ScenarioInput } from "./scenario/scenario.ts";
 
 /** The fields of faults that have a default. `operations` is that of `disk-failing`. */
-type Defaulted = "how" | "torn" | "operations";
-type WithDefaults<F> = F extends Fault
-  ? Omit<F, Defaulted> & Partial<Pick<F, Extract<keyof F, Defaulted>>>
+type OptionalFaultField = "how" | "torn" | "operations";
+type FaultInput<F> = F extends Fault
+  ? Omit<F, OptionalFaultField> & Partial<Pick<F, Extract<keyof F, OptionalFaultField>>>
   : never;
 
 /** A fault that recurs needs neither a time nor a node. */
-type Recurring<F> = F extends unknown
+type RecurringFault<F> = F extends unknown
   ? Omit<F, "atMs" | "node"> & Partial<F> & { readonly everyMs: number }
   : never;
 
 /** The content of a scenario file (docs/scenarios.md). Every field is optional. */
 export interface Scenario extends Omit<ScenarioInput, "faults"> {
-  readonly faults?: readonly WithDefaults<Fault>[];
+  readonly faults?: readonly FaultInput<Fault>[];
 }
 
 /** A scenario whose faults may recur. Readers of a {@link Scenario} can rely on each fault's time. */
 interface RecurringScenario extends Omit<Scenario, "faults"> {
-  readonly faults?: readonly (WithDefaults<Fault> | Recurring<WithDefaults<Fault>>)[];
+  readonly faults?: readonly (FaultInput<Fault> | RecurringFault<FaultInput<Fault>>)[];
 }
 
 export interface ScenarioResult {

@@ -13,22 +13,22 @@ import type { Delivery, Task } from "./tasks.ts";
 import type { World } from "./world.ts";
 import { copyFields } from "../../copy_fields.ts";
 
-interface Before {
+interface DeviationPoint {
   /** The event that would be next. */
   readonly next: string;
 }
 
 export type Deviation =
   /** The message or disk access takes long: it arrives before `until`, or after all requests. */
-  | Before & { readonly do: "delay"; readonly until?: string }
-  | Before & { readonly do: "lose" }
-  | Before & { readonly do: "duplicate" }
+  | DeviationPoint & { readonly do: "delay"; readonly until?: string }
+  | DeviationPoint & { readonly do: "lose" }
+  | DeviationPoint & { readonly do: "duplicate" }
   /** A request or a fault of the scenario begins ahead of its time. */
-  | Before & { readonly do: "begin"; readonly event: string }
+  | DeviationPoint & { readonly do: "begin"; readonly event: string }
   /** The fault begins now, whatever its `atMs`. */
-  | Before & { readonly do: "fault"; readonly fault: Fault }
+  | DeviationPoint & { readonly do: "fault"; readonly fault: Fault }
   /** The event's random number with this index, from 0, is higher by `by`. */
-  | Before & { readonly do: "draw"; readonly index: number; readonly by: number };
+  | DeviationPoint & { readonly do: "draw"; readonly index: number; readonly by: number };
 
 export const DEVIATION_KINDS: readonly Deviation["do"][] = [
   "delay",
