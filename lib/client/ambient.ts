@@ -13,6 +13,7 @@ export interface AmbientRun {
 }
 
 export interface Router<Run = AmbientRun> {
+  /** The run of the calling code. Each call also notices whether that code has raced with real work. */
   current(): Run | undefined;
   /** Calls `act`, which belongs to the run with all that it starts. */
   enter<T>(run: Run, act: () => T): T;

@@ -134,10 +134,18 @@ const START_MS = 10_000;
 /** Within this time, clients have heard that a process has closed their connections. */
 const CLOSE_MS = 2;
 
+export type RepairCall = "heal" | "settle";
+
+/** Told when a call that ends the faults begins, and when it returns. */
+interface RepairObserver {
+  begins(call: RepairCall): void;
+  returns(): void;
+}
+
 export function clusterOf(
   main: Surroundings,
   processes: Processes,
-  onFaultsEnded: () => void,
+  repair: RepairObserver,
 ): Cluster {
   const { live, exchanged } = main;
   const { world, scenario, scenario: { spares, convergeWithinMs } } = live;
@@ -269,9 +277,10 @@ export function clusterOf(
       );
     },
     heal() {
-      onFaultsEnded();
+      repair.begins("heal");
       live.end((fault) => !crashes.has(fault));
       processes.heal((fault) => !crashes.has(fault));
+      repair.returns();
     },
     crash(id) {
       crashes.add(begin({ kind: "crash", node: targetOf(id), downMs: DURATION_MS_MAX }));
@@ -317,13 +326,13 @@ export function clusterOf(
       await until("leave()", () => isOpen() ? "no member answers" : undefined);
       if (cluster.nodes.includes(id)) throw new Error(`No other member has let ${id} leave`);
     },
-    settle() {
-      onFaultsEnded();
+    async settle() {
+      repair.begins("settle");
       live.end(() => true);
       const underWay = new Set(world.waiting.filter(isMoving));
       const startedByMs = cluster.nowMs + Math.min(START_MS, convergeWithinMs / 2);
       let calmAtMs = processes.declared.length > 0 ? cluster.nowMs + CLOSE_MS : 0;
-      return until("settle()", () => {
+      await until("settle()", () => {
         // The scenario may list faults that begin meanwhile.
         if ([...world.faults.active.values()].some(({ kind }) => kind !== "leave")) {
           live.end(() => true);
@@ -340,6 +349,7 @@ export function clusterOf(
         if (why === IN_DOUBT) live.begin({ kind: "accept-loss" });
         return why;
       });
+      repair.returns();
     },
     sleep,
     random: () => random.float(),

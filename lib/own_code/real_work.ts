@@ -54,6 +54,11 @@ export class RealWork {
     });
   }
 
+  /** Adds one turn before time passes. Work that is held from here on begins only after the present turn. */
+  holdForTurn(waiter: Waiter): void {
+    this.hold(waiter, () => Promise.resolve());
+  }
+
   /** Waits for the oldest work, and returns what delivers its result. */
   async next(): Promise<() => void> {
     const { waiter, finish, deliver } = this.queue[0] as Held;

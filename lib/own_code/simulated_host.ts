@@ -1,8 +1,7 @@
 /** What a client gets in place of a network and a clock: simulated nodes that answer as the REST API does. */
 import { bytesOfBase64 as decoded } from "../client/base64.ts";
-import type { ClientHost, Reply } from "../client/host.ts";
+import type { ClientHost } from "../client/host.ts";
 import type { NodeRequest } from "../client/http.ts";
-import { type Refusal, refused } from "../client/results.ts";
 import { ScenarioError } from "../config/fields.ts";
 import type { ClientReply, ErrorReply } from "../dynamo/types/client_messages.ts";
 import { VALUE_BYTES_MAX } from "../dynamo/types/config.ts";
@@ -10,12 +9,7 @@ import type { ListReply } from "../dynamo/types/listing.ts";
 import type { CausalContext, Version } from "../dynamo/versions/versions.ts";
 import { DURATION_MS_MAX } from "../faults/faults.ts";
 import { allowOf, wrongMethod } from "../node_api/http/allow.ts";
-import {
-  CACHE_CONTROL,
-  type HttpAnswer,
-  jsonAnswer,
-  problemAnswer,
-} from "../node_api/http/answers.ts";
+import { type HttpAnswer, jsonAnswer, problemAnswer } from "../node_api/http/answers.ts";
 import {
   BATCH_TOO_LARGE,
   type Line,
@@ -43,21 +37,8 @@ import type { Operation } from "../simulation/workload/history.ts";
 import type { ScriptedOperation } from "../simulation/workload/workload_plan.ts";
 import { charactersOf, textIn } from "../text/bytes.ts";
 import type { LiveRun, Wait } from "./live_run.ts";
+import { aborted, type Answer, broken, replyOf, silence } from "./simulated_answers.ts";
 import { type End, sendBatch, SERVED } from "./simulated_batch.ts";
-
-export type Answer =
-  | {
-    readonly reply: Reply & {
-      readonly headers: ReadHeaders;
-      readonly bytes: Uint8Array<ArrayBuffer>;
-    };
-  }
-  | Refusal;
-
-interface ReadHeaders {
-  readonly all: Readonly<Record<string, string>>;
-  get(name: string): string | null;
-}
 
 /** What the clients of one run share, as they may pass contexts on. */
 export class Exchanged {
@@ -383,27 +364,4 @@ function headOf({ method, url, headers }: NodeRequest): RequestHead {
 function notAllowed({ method }: NodeRequest, methods: readonly string[]): HttpAnswer {
   const allow = allowOf(methods);
   return problemAnswer("method-not-allowed", wrongMethod(method, allow), {}, { allow });
-}
-
-function replyOf({ status, content, headers }: HttpAnswer): Answer {
-  const { type, body = "" } = content ?? {};
-  const bytes = typeof body === "string" ? new TextEncoder().encode(body) : body;
-  const all: ReadHeaders["all"] = {
-    ...headers,
-    "cache-control": CACHE_CONTROL,
-    ...type !== undefined && { "content-type": type },
-  };
-  return { reply: { status, bytes, headers: { all, get: (name) => all[name] ?? null } } };
-}
-
-export function aborted(isUnsent: boolean): Refusal {
-  return refused("aborted", "the caller aborted the request", isUnsent);
-}
-
-export function broken(node: string, how: "refused" | "reset"): Refusal {
-  return refused("unreachable", `${node}: connection ${how}`, how === "refused");
-}
-
-export function silence(node: string, waitMs: number): Refusal {
-  return refused("timed-out", `${node} did not answer within ${Math.round(waitMs)} ms`, false);
 }

@@ -8,7 +8,8 @@ import type { NodeRequest } from "../client/http.ts";
 import { SeededRandom } from "../random/seeded.ts";
 import type { LiveRun, Wait } from "./live_run.ts";
 import { RealWork } from "./real_work.ts";
-import { type Answer, type Exchanged, nodeOf, SimulatedHost } from "./simulated_host.ts";
+import type { Answer } from "./simulated_answers.ts";
+import { type Exchanged, nodeOf, SimulatedHost } from "./simulated_host.ts";
 
 export type Host = Pick<SimulatedHost, Exclude<keyof ClientHost, "mayResend">>;
 

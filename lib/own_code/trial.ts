@@ -59,8 +59,13 @@ export async function runTrial<T>(
   const processes = new Processes(surroundings);
   for (const fault of setting.processFaults) processes.schedule(fault);
   const drawn = new DrawnFaults(live, processes, draw);
-  const cluster = clusterOf(surroundings, processes, () => drawn.stop());
-  live.follow(cluster, () => drawn.isStopped);
+  const cluster = clusterOf(surroundings, processes, {
+    begins(call) {
+      drawn.stop();
+      live.onRepair(call, drawn.isStopped);
+    },
+    returns: () => live.onRepaired(),
+  });
   let [setupRequests, tookMs] = [0, 0];
   let returned: { readonly value: T } | undefined;
   const main = async (): Promise<void> => {

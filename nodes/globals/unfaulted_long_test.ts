@@ -90,3 +90,10 @@ Deno.test("fuzz: a fixture in setup does not hide a test that shows nothing", as
   });
   assert.match(misspelt.warnings.join(), /No process has sent a request to the cluster/);
 });
+
+Deno.test("fuzz: without splits, faults still meet most seeds of a process with one put", async () => {
+  const { unfaulted } = await fuzz({ seeds: 200, nodes: 3, kinds: ["pause"] }, async (cluster) => {
+    await cluster.process("p", () => cluster.client()).run((client) => client.put("k", "v"));
+  });
+  assert.ok(unfaulted <= 80, `${unfaulted} of 200 are unfaulted`);
+});

@@ -44,10 +44,3 @@ for (
     assert.ok(without >= 20 && within >= without / 2, `${within} against ${without}`);
   });
 }
-
-Deno.test("fuzz: without splits, faults still meet most seeds of a process with one put", async () => {
-  const { unfaulted } = await fuzz({ seeds: 200, nodes: 3, kinds: ["pause"] }, async (cluster) => {
-    await cluster.process("p", () => cluster.client()).run((client) => client.put("k", "v"));
-  });
-  assert.ok(unfaulted <= 80, `${unfaulted} of 200 are unfaulted`);
-});

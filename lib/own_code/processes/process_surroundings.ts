@@ -5,7 +5,8 @@
  */
 import type { NodeRequest } from "../../client/http.ts";
 import type { Wait } from "../live_run.ts";
-import { aborted, type Answer, broken, nodeOf, silence } from "../simulated_host.ts";
+import { aborted, type Answer, broken, silence } from "../simulated_answers.ts";
+import { nodeOf } from "../simulated_host.ts";
 import { type Host, type Passage, Surroundings } from "../surroundings.ts";
 import type { FaultSchedule } from "./fault_schedule.ts";
 

@@ -4,7 +4,7 @@
  * turn in which the function continues is marked, and each timer and request hands the mark of its turn on
  * to the turn that it wakes. Messages on sockets travel by timers, so they carry the mark too.
  */
-import type { Cluster } from "../cluster.ts";
+import type { RepairCall } from "../cluster.ts";
 import { LiveRun, type Wait } from "../live_run.ts";
 
 /** What the function does after its `settle()` or `heal()` has ended the drawn faults. */
@@ -20,30 +20,18 @@ export class TracedRun extends LiveRun {
   sequel: Sequel | null = null;
   private isMarked = false;
 
-  /** Watches the cluster's `settle` and `heal`. Before the first request they do not end the faults. */
-  follow(cluster: Cluster, haveFaultsEnded: () => boolean): void {
-    const { settle, heal } = cluster;
-    const ending = <T>(end: () => T): T => {
-      // A process that comes back with the end of its fault is not the function's work.
-      this.isMarked = false;
-      const result = end();
-      if (haveFaultsEnded()) {
-        this.sequel ??= { fromUs: this.world.now, requests: new Set(), settlesUs: [] };
-      }
-      return result;
-    };
-    const mark = (): void => {
-      this.isMarked = this.sequel !== null;
-    };
-    cluster.heal = () => {
-      ending(heal);
-      mark();
-    };
-    cluster.settle = () => {
-      const settled = ending(settle);
-      this.sequel?.settlesUs.push(this.world.now);
-      return settled.then(mark);
-    };
+  /** The function calls `settle` or `heal`. Before its first request, that does not end the drawn faults. */
+  onRepair(call: RepairCall, haveFaultsEnded: boolean): void {
+    const { now } = this.world;
+    // A process that comes back with the end of its fault is not the function's work.
+    this.isMarked = false;
+    if (haveFaultsEnded) this.sequel ??= { fromUs: now, requests: new Set(), settlesUs: [] };
+    if (call === "settle") this.sequel?.settlesUs.push(now);
+  }
+
+  /** The function continues after that call. */
+  onRepaired(): void {
+    this.isMarked = this.sequel !== null;
   }
 
   override after(ms: number, act: () => void, isLimit?: boolean): Wait {

@@ -90,7 +90,7 @@ export function holdFor(owner: object, key: string | symbol, form: Form, isMetho
       }
       // A change waits until the turn is over, so that an exit in this turn loses it.
       if (CHANGES.test(name) && caller.processName !== undefined && !caller.realWork.isHolding) {
-        caller.realWork.hold(caller, () => Promise.resolve());
+        caller.realWork.holdForTurn(caller);
       }
       return form(
         caller,

@@ -43,7 +43,7 @@ function onCreated(resource: object, type?: unknown): void {
   if (work.isInTurn) momentOf(work).created.add(resource);
   // The runtime has its own immediates, as for the stream of a `Blob`. One more turn lets them run.
   if (type === "Immediate" && !run.isOver && momentOf(work).immediates++ < IMMEDIATES_MAX) {
-    work.hold(run, () => Promise.resolve());
+    work.holdForTurn(run);
   }
 }
 

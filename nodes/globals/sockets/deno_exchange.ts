@@ -1,4 +1,7 @@
-/** Gives one request of `node:http` to a handler of `Deno.serve`, and sends its `Response` as Deno would. */
+/**
+ * Gives one request of `node:http` to a handler of `Deno.serve`, and sends its `Response` as Deno would.
+ * The errors have the messages of Deno 2.9, as a handler may compare them.
+ */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { nextTick } from "node:process";
 import { runs } from "../runs.ts";
