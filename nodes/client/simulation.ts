@@ -8,6 +8,7 @@ import { fuzzOn } from "../../lib/own_code/fuzz.ts";
 import type * as portable from "../../lib/own_code/mod.ts";
 import type { Platform } from "../../lib/own_code/platform.ts";
 import { simulateOn } from "../../lib/own_code/simulate.ts";
+import { watchingForExit } from "./early_exit.ts";
 import { watch } from "./watchdog.ts";
 
 export { runScenario } from "../../lib/own_code/mod.ts";
@@ -24,8 +25,10 @@ const NODE: Platform = {
   watch,
 };
 
-export const simulate: typeof portable.simulate = (options, run) => simulateOn(NODE, options, run);
-export const fuzz: typeof portable.fuzz = (options, run) => fuzzOn(NODE, options, run);
+export const simulate: typeof portable.simulate = (options, run) =>
+  watchingForExit("simulate", options, () => simulateOn(NODE, options, run));
+export const fuzz: typeof portable.fuzz = (options, run) =>
+  watchingForExit("fuzz", options, () => fuzzOn(NODE, options, run));
 
 function save(text: string, seed: number): string | undefined {
   try {

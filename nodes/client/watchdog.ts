@@ -10,7 +10,7 @@ const CELLS = { turn: 0, isWatching: 1 };
 
 const MESSAGE = `has been in one turn for ${LIMIT_S} s, so virtual time stands still and ` +
   "timeLimitMs cannot end it. Look for a loop that awaits neither a timer nor a request, such as a " +
-  "retry without a pause. The test goes on";
+  "retry without a pause, or for a hash or a call on a file that takes so long. The test goes on";
 
 /** It ends when it has had nothing to watch for a while, because Jest loads this module for each file. */
 const WORKER = `

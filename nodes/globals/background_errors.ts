@@ -3,6 +3,7 @@ import { nodeProcess } from "./builtins.ts";
 import { callingRun, excuse } from "./real_work/races.ts";
 import { type Real, wrap } from "./routing.ts";
 import { runs } from "./runs.ts";
+import { emitSignal } from "./signals.ts";
 
 const EVENTS: readonly unknown[] = ["unhandledRejection", "uncaughtException"];
 
@@ -17,8 +18,12 @@ function isTaken(error: unknown): boolean {
 
 const EMIT: ProxyHandler<Real> = {
   apply(real, self, args) {
+    const run = runs.getStore();
+    if (run !== undefined && /^SIG/.test(String(args[0]))) {
+      return emitSignal(run, args[0], args.slice(1));
+    }
     // Deno's named export `exit` cannot be wrapped. It tells the runner's listeners, and then calls `Deno.exit`.
-    if (args[0] === "exit" && "Deno" in globalThis && runs.getStore() !== undefined) {
+    if (args[0] === "exit" && "Deno" in globalThis && run !== undefined) {
       return self._exiting = false;
     }
     return (EVENTS.includes(args[0]) && isTaken(args[1])) || Reflect.apply(real, self, args);
@@ -27,7 +32,7 @@ const EMIT: ProxyHandler<Real> = {
 
 /** A listener could not keep the error from those of a test runner. Libraries such as signal-exit undo this. */
 export function routeProcessErrors(): void {
-  wrap(nodeProcess, "emit", EMIT);
+  for (const owner of [globalThis.process, nodeProcess]) wrap(owner, "emit", EMIT);
 }
 
 export function routeDenoErrors(): void {

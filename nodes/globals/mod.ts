@@ -12,9 +12,11 @@ import { beginReadings } from "./early_readings.ts";
 import { watchExitCode } from "./exit_code.ts";
 import { routeExits } from "./exits.ts";
 import { routeFetch } from "./fetch.ts";
+import { routeProcessEvents } from "./process_events.ts";
 import { routeRealWork } from "./real_work/mod.ts";
 import { callingRun, watchForRaces } from "./real_work/races.ts";
 import { runs } from "./runs.ts";
+import { routeSignals } from "./signals.ts";
 import { routeSockets } from "./sockets/mod.ts";
 import { routeTimers } from "./timers.ts";
 
@@ -46,6 +48,8 @@ if (routerOf() === undefined) {
   routeChance();
   routeRealWork();
   routeExits();
+  routeSignals();
+  routeProcessEvents();
   routeFetch();
   routeSockets();
   routeDenoErrors();

@@ -165,3 +165,25 @@ test("an exitCode that the runner sets meanwhile stays the runner's", async () =
   );
   assert.equal(kept, 9);
 });
+
+test("after its exit, a process can read a file, but not empty it or change its mode", async () => {
+  const folder = fs.mkdtempSync(join(tmpdir(), "exit-"));
+  const file = join(folder, "state");
+  fs.writeFileSync(file, "kept", { mode: 0o600 });
+  let read;
+  const acts = [
+    () => process.exit(0),
+    () => fs.openSync(file, "w"),
+    () => fs.promises.open(file, fs.constants.O_WRONLY | fs.constants.O_TRUNC),
+    () => globalThis.Deno?.open(file, { write: true, truncate: true }),
+    () => fs.chmodSync(file, 0o644),
+    async () => read = await fs.promises.readFile(file, "utf8"),
+  ];
+  await run((cluster) =>
+    cluster.process("job", async () => {
+      for (const act of acts) await Promise.resolve().then(act).catch(() => {});
+    })
+  );
+  assert.deepEqual([read, fs.statSync(file).mode & 0o777], ["kept", 0o600]);
+  fs.rmSync(folder, { recursive: true });
+});

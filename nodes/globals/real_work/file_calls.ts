@@ -18,7 +18,7 @@ export type Form = (run: Surroundings, call: Call, args: unknown[]) => unknown;
 /** The calls that can wait for the other end of a pipe or a terminal. */
 const TRANSFERS = /^(open|create|readv?|writev?|(read|write|append|copy)(Text)?File)$/;
 const CHANGES =
-  /^(writev?|(write|append|copy)(Text)?File|create|cp|mkdir|rename|remove|rm|rmdir|f?truncate|(un|sym)?link)$/;
+  /^(writev?|(write|append|copy)(Text)?File|create|cp|mkdir|rename|remove|rm|rmdir|f?truncate|(un|sym)?link|[fl]?(chmod|chown|utimes?))$/;
 const OPENS = /^(open|create)$/;
 
 /** By start of a process, the descriptors and files that it has opened. */
@@ -41,12 +41,21 @@ export function isRegular(target: unknown): boolean {
   }
 }
 
+/** Whether `open` with these flags or options empties a file, or creates one as a lock. */
+function makesNewFile(flags: unknown): boolean {
+  if (typeof flags === "string") return /[wx]/.test(flags);
+  if (typeof flags === "number") {
+    return (flags & (fs.constants.O_TRUNC | fs.constants.O_EXCL)) !== 0;
+  }
+  return Boolean(Object(flags).truncate || Object(flags).createNew);
+}
+
 /**
  * A real exit leaves the lock that a `finally` would remove, and loses what a stream has not written. A file
  * that others have opened may be a shared log, which an error would break for all.
  */
-function refuseAfterExit(run: Surroundings, name: string, target: unknown): void {
-  if (!run.hasExited || !CHANGES.test(name)) return;
+function refuseAfterExit(run: Surroundings, name: string, target: unknown, args: unknown[]): void {
+  if (!run.hasExited || !(name === "open" ? makesNewFile(args[1]) : CHANGES.test(name))) return;
   const isOpenFile = typeof target === "number" || "stat" in Object(target);
   if (isOpenFile && !opened.get(run)?.has(target)) return;
   throw new Error(`Process ${run.processName} has exited, so it cannot call ${name}`);
@@ -70,7 +79,7 @@ function open(run: Surroundings, call: Call, args: unknown[]): unknown {
 function callOf(run: Surroundings, name: string, target: unknown, real: Call): Call {
   const outside: Call = (args) => runs.run(undefined, real, args);
   return (args) => {
-    refuseAfterExit(run, name, target);
+    refuseAfterExit(run, name, target, args);
     return OPENS.test(name) ? open(run, outside, args) : outside(args);
   };
 }

@@ -1,0 +1,97 @@
+// All processes of a run share `process` with the test runner. What one does there concerns no other.
+import "dynamo-simulator/globals";
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import fs from "node:fs";
+import process from "node:process";
+import { test } from "node:test";
+import { simulate } from "dynamo-simulator/simulation";
+
+const run = (program) => simulate({ nodes: 1, strict: true }, program);
+const DENO = ["run", "-A", "--no-config", "--node-modules-dir=manual"];
+
+/** Runs a script as a program of its own, as only that shows how a runner would end. */
+function endOf(script) {
+  const file = `script-${process.pid}.mjs`;
+  fs.writeFileSync(
+    file,
+    `import process from "node:process";
+    import { fuzz, simulate } from "dynamo-simulator/simulation";
+    ${script}`,
+  );
+  const ended = spawnSync(process.execPath, [...globalThis.Deno ? DENO : [], file]);
+  fs.rmSync(file);
+  return `${ended.status} ${ended.stderr}`;
+}
+
+test("listeners for errors end with their run, and cannot swallow its failure", () => {
+  const end = endOf(`import "dynamo-simulator/globals";
+    function start() {
+      process.on("uncaughtException", () => {}).on("unhandledRejection", () => {});
+      for (const type of ["error", "unhandledrejection"]) {
+        globalThis.addEventListener?.(type, (event) => event.preventDefault());
+      }
+    }
+    await simulate({ nodes: 1 }, (cluster) => {
+      start();
+      cluster.process("web", start);
+      throw new Error("an order is lost");
+    });`);
+  assert.match(end, /^1 .*an order is lost/s);
+});
+
+test("a runner that exits amid a test is told so, and fails if the test is strict", () => {
+  const exiting = (call, strict) =>
+    endOf(`await ${call}({ nodes: 1, strict: ${strict} }, () => process.exit(0));`);
+  assert.match(exiting("simulate", false), /^0 .*exits before simulate has ended/);
+  assert.match(exiting("fuzz", true), /^1 .*exits before fuzz has ended/);
+  assert.equal(
+    endOf("await simulate({ nodes: 1, strict: true }, () => {}); process.exit();"),
+    "0 ",
+  );
+});
+
+const onSignal = (listener) => process.once("SIGTERM", listener);
+
+for (
+  const [name, [listen, send]] of Object.entries({
+    "process.emit": [onSignal, () => process.emit("SIGTERM")],
+    "process.kill": [onSignal, () => process.kill(process.pid)],
+    ...globalThis.Deno && {
+      "Deno.kill": [
+        (listener) => Deno.addSignalListener("SIGTERM", listener),
+        () => Deno.kill(Deno.pid, "SIGTERM"),
+      ],
+    },
+  })
+) {
+  test(`${name} signals the calling process, or all from the function`, async () => {
+    const { history } = await run(async (cluster) => {
+      const [a, b, c] = ["a", "b", "c"].map((key) =>
+        cluster.process(key, () => {
+          listen(() => cluster.client().put(key, "saved").then(() => process.exit(0)));
+        })
+      );
+      await b.run(send);
+      await cluster.sleep(1_000);
+      assert.deepEqual([a.exitCode, b.exitCode, c.exitCode], [null, 0, null]);
+      cluster.pause("a", 500);
+      send();
+      await Promise.all([a.exited(), c.exited()]);
+    });
+    assert.deepEqual(history.map(({ key }) => key), ["b", "c", "a"]);
+  });
+}
+
+test("a signal without a listener ends only its process, with the code that a shell gives", () =>
+  run(async (cluster) => {
+    const killing = (signal) => () => {
+      assert.ok(process.kill(process.pid, 0));
+      process.on("SIGHUP", assert.fail).off("SIGHUP", assert.fail);
+      setTimeout(() => process.kill(process.pid, signal), 1_000);
+    };
+    const jobs = [9, "SIGHUP"].map((signal) =>
+      cluster.process(`job ${signal}`, killing(signal), { restart: true })
+    );
+    assert.deepEqual(await Promise.all(jobs.map((job) => job.exited())), [137, 129]);
+  }));
