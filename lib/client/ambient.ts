@@ -17,8 +17,8 @@ export interface Router<Run = AmbientRun> {
   current(): Run | undefined;
   /** Calls `act`, which belongs to the run with all that it starts. */
   enter<T>(run: Run, act: () => T): T;
-  /** Called before each turn of a run, as a test runner may have replaced timers since. Returns what ends the turn. */
-  beginTurn(main: Run): () => void;
+  /** Called before each turn of a run, as a test runner may have replaced timers since. */
+  refresh(): void;
 }
 
 export const ROUTER = Symbol.for("dynamo-simulator.router");

@@ -293,9 +293,11 @@ export function clusterOf(
     restart(id) {
       const process = processes.find(id);
       if (process !== undefined) {
+        // Read first, as the new start may exit at once.
+        const hasExited = process.afterExit !== null;
         begin({ kind: "restart", node: processId(id) });
         process.faults.end(isCrash);
-        if (process.afterExit !== null) process.revive();
+        if (hasExited) process.revive();
         return untilStarted(process);
       }
       if (machineOf(id).isGone) throw new Error(`Cannot restart ${id}: it has left the cluster`);

@@ -11,6 +11,9 @@ import { RealWork } from "./real_work.ts";
 import type { Answer } from "./simulated_answers.ts";
 import { type Exchanged, nodeOf, SimulatedHost } from "./simulated_host.ts";
 
+/** `served`: it has given an answer that is no server error. */
+export type ServerUse = "listened" | "asked" | "served";
+
 export type Host = Pick<SimulatedHost, Exclude<keyof ClientHost, "mayResend">>;
 
 /** A message on its way into a process or out of it. */
@@ -30,6 +33,8 @@ export class Surroundings implements AmbientRun {
   /** By a crash, by an exit, or with the run. */
   hasEnded = false;
   hasExited = false;
+  /** Whether the program is over, so that a process which ends has neither crashed nor exited. */
+  isEnding = false;
   /** Apart, so that a library's pool of random bytes does not shift `Math.random`. */
   readonly numbers: SeededRandom;
   readonly bytes: SeededRandom;
@@ -37,8 +42,8 @@ export class Surroundings implements AmbientRun {
   allowsRealSockets = true;
   /** The names of the processes that have never been up, so that their ports are not known yet. */
   readonly starting = new Set<string>();
-  /** The servers of processes, named as in "process shop at localhost:3000", and whether a client came. */
-  readonly servers = new Map<string, boolean>();
+  /** The servers of processes, named as in "process shop at localhost:3000", and what they have done. */
+  readonly servers = new Map<string, Set<ServerUse>>();
   /** The first error of the program, be it in background work. */
   failure: { readonly error: unknown } | null = null;
   /** One for the whole run. */
@@ -126,7 +131,7 @@ export class Surroundings implements AmbientRun {
   }
 
   /** The code here calls `process.exit`. Returns the error that this call throws. */
-  exit(code: number): Error {
+  exit(code: number, _callListeners?: () => number): Error {
     const error = new Error(
       `Your function has called exit(${code}) outside a process, which would end the test runner. ` +
         "Run that code in cluster.process",

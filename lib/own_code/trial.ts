@@ -9,7 +9,7 @@ import { type Draw, DrawnFaults, type Hung } from "./drawn_faults.ts";
 import { Processes } from "./processes/processes.ts";
 import type { Setting } from "./setting.ts";
 import { Exchanged } from "./simulated_host.ts";
-import { Surroundings } from "./surroundings.ts";
+import { type ServerUse, Surroundings } from "./surroundings.ts";
 import { finishRealWork, requireWithin, runOn, takeTurn, takeTurns, tidy } from "./turns.ts";
 import { type Sequel, TracedRun } from "./verdict/traced_run.ts";
 
@@ -36,8 +36,8 @@ export interface Trial<T> {
   readonly processFaults: readonly Fault[];
   /** Null if the function has not ended the drawn faults. */
   readonly sequel: Sequel | null;
-  /** For each server of a process, whether a client came. */
-  readonly servers: ReadonlyMap<string, boolean>;
+  /** For each server of a process, what it has done. */
+  readonly servers: ReadonlyMap<string, ReadonlySet<ServerUse>>;
   /** Its `race` may be set after the run, when the work that was overtaken ends. */
   readonly realWork: { readonly race: string | null };
   /** The drawn faults that have begun. */
@@ -134,6 +134,7 @@ async function finish(
   { cleanUps }: Processes,
   setting: Setting,
 ): Promise<RunResult> {
+  main.isEnding = true;
   if (!cleanUps.isEmpty) await takeTurn(main, setting, () => cleanUps.runAll());
   await finishRealWork(main, setting);
   setting.platform.watch(null);

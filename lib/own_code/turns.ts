@@ -17,7 +17,7 @@ const AFTERWARDS = { ms: 60_000, requests: 1_000, timers: 10_000, forEachOpen: 2
  * at once, so that no real event comes between them.
  */
 export async function takeTurn(
-  { live, realWork, main }: Surroundings,
+  { live, realWork }: Surroundings,
   { platform }: Setting,
   wake: () => void,
 ): Promise<void> {
@@ -25,7 +25,7 @@ export async function takeTurn(
   const opens = router && platform.nextTurn();
   const closes = platform.nextTurn();
   if (opens !== undefined) await opens;
-  const endTurn = router?.beginTurn(main);
+  router?.refresh();
   platform.watch(live.scenario.seed);
   realWork.isInTurn = true;
   try {
@@ -33,7 +33,6 @@ export async function takeTurn(
   } finally {
     await closes;
     realWork.isInTurn = false;
-    endTurn?.();
   }
 }
 

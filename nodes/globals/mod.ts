@@ -9,7 +9,7 @@ import { renewNamedImports } from "./builtins.ts";
 import { routeChance } from "./chance.ts";
 import { routeClocks } from "./clocks.ts";
 import { beginReadings } from "./early_readings.ts";
-import { watchExitCode } from "./exit_code.ts";
+import { followExitCode, restoreExitCode, withExitCodeOf } from "./exit_code.ts";
 import { routeExits } from "./exits.ts";
 import { routeFetch } from "./fetch.ts";
 import { routeProcessEvents } from "./process_events.ts";
@@ -22,6 +22,7 @@ import { routeTimers } from "./timers.ts";
 
 /** Fake timers are wrapped too. All else is wrapped once, so that a user's mock of it stays. */
 function refresh(): void {
+  restoreExitCode();
   routeTimers();
   routeClocks();
   routeProcessErrors();
@@ -35,13 +36,12 @@ if (routerOf() === undefined) {
       if (run === run.main) {
         beginReadings();
         watchForRaces(run);
+      } else {
+        followExitCode(run);
       }
-      return runs.run(run, act);
+      return withExitCodeOf(run, () => runs.run(run, act));
     },
-    beginTurn(main) {
-      refresh();
-      return watchExitCode(main);
-    },
+    refresh,
   };
   Object.defineProperty(globalThis, ROUTER, { value: router, configurable: true });
   refresh();

@@ -4,10 +4,12 @@
  */
 import type { Surroundings } from "../../lib/own_code/surroundings.ts";
 import { nodeProcess } from "./builtins.ts";
-import { type Real, wrap } from "./routing.ts";
+import { currentCode } from "./exit_code.ts";
+import { excuse } from "./real_work/races.ts";
+import { type Real, scopeIn, wrap } from "./routing.ts";
 import { runs } from "./runs.ts";
 
-export interface Subscription {
+interface Subscription {
   readonly run: Surroundings;
   readonly event: string;
   readonly listener: Real;
@@ -16,21 +18,51 @@ export interface Subscription {
 }
 
 const ERRORS = /^(uncaughtException|unhandledRejection|error)$/i;
-const ENDS = /^(SIG\w+|exit|beforeExit)$/;
+const ENDS = /^(SIG\w+|exit|beforeExit|(before)?unload)$/;
+const EXITS = ["exit", "unload"];
 
 /** Those of the processes and runs that have not ended. */
 const subscriptions = new Set<Subscription>();
 
-export function subscriptionsTo(name: string): Subscription[] {
-  return [...subscriptions].filter(({ event, listener, emitter }) =>
-    event === name && (emitter?.rawListeners(name).includes(listener) ?? true)
-  );
+/** Listeners for the exit of processes that ended with their run. They may remove temporary files. */
+const leftOver: Subscription[] = [];
+
+function isListening({ event, listener, emitter }: Subscription): boolean {
+  return emitter?.rawListeners(event).includes(listener) ?? true;
 }
 
-/** Whether a listener stays when its code ends, as it may remove a library's temporary files. */
-function stays({ run, event }: Subscription): boolean {
-  if (ERRORS.test(event)) return false;
-  return run.processName === undefined || (event === "exit" && run.isOver);
+export function subscriptionsTo(name: string): Subscription[] {
+  return [...subscriptions].filter((each) => each.event === name && isListening(each));
+}
+
+function tellOfExit({ event, listener, emitter }: Subscription): void {
+  const told = event === "exit" ? Number(currentCode() ?? 0) : new Event(event);
+  if (typeof listener === "function") listener.call(emitter, told);
+  else (listener as EventListenerObject).handleEvent(told as Event);
+}
+
+export function exitListenersOf(run: Surroundings): (() => void)[] {
+  return EXITS.flatMap(subscriptionsTo)
+    .filter((each) => each.run === run)
+    .map((each) => () => tellOfExit(each));
+}
+
+/** Each runs in its dead process, where it cannot change the runner's code. */
+function callLeftOver(): void {
+  for (const each of leftOver) {
+    excuse(each.run);
+    scopeIn(each.run)(() => tellOfExit(each));
+  }
+}
+
+/** The function's listeners for signals and for the exit stay, as it is the runner's own code. */
+function endSubscription(subscription: Subscription, remove: () => void): void {
+  const { run, event } = subscription;
+  if (!subscriptions.delete(subscription) || (run === run.main && !ERRORS.test(event))) return;
+  if (EXITS.includes(event) && run.main.isEnding && isListening(subscription)) {
+    if (leftOver.push(subscription) === 1) globalThis.process.on("exit", callLeftOver);
+  }
+  remove();
 }
 
 function subscribing(remove: Real, emitter?: NodeJS.EventEmitter): ProxyHandler<Real> {
@@ -45,10 +77,8 @@ function subscribing(remove: Real, emitter?: NodeJS.EventEmitter): ProxyHandler<
       const result = runs.run(undefined, Reflect.apply, real, self, args);
       const subscription = { run, event, listener: args[1], emitter };
       subscriptions.add(subscription);
-      run.onEnd(() => {
-        subscriptions.delete(subscription);
-        if (!stays(subscription)) runs.run(undefined, Reflect.apply, remove, self, args);
-      });
+      const removeThis = (): void => void Reflect.apply(remove, self, args);
+      run.onEnd(() => runs.run(undefined, endSubscription, subscription, removeThis));
       return result;
     },
   };
@@ -73,5 +103,6 @@ export function routeProcessEvents(): void {
   if (!("Deno" in globalThis)) return;
   wrap(globalThis, "addEventListener", subscribing(removeEventListener as Real));
   wrap(Deno, "addSignalListener", subscribing(Deno.removeSignalListener as Real));
+  wrap(globalThis, "removeEventListener", UNSUBSCRIBE);
   wrap(Deno, "removeSignalListener", UNSUBSCRIBE);
 }

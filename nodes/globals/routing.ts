@@ -1,6 +1,7 @@
 /** Wraps a function, so that a call goes to the run that it comes from, and otherwise to the function. */
 import { AsyncResource } from "node:async_hooks";
 import type { Surroundings } from "../../lib/own_code/surroundings.ts";
+import { withExitCodeOf } from "./exit_code.ts";
 import { callingRun } from "./real_work/races.ts";
 import { runs } from "./runs.ts";
 
@@ -24,7 +25,7 @@ export function scopeIn(run: Surroundings): Scope {
   const context = runs.run(run, () => new AsyncResource("DynamoSimulator"));
   return (act) => {
     try {
-      context.runInAsyncScope(act);
+      context.runInAsyncScope(withExitCodeOf, undefined, run, act);
     } catch (error) {
       run.fail(error);
     }

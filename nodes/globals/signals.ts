@@ -40,9 +40,7 @@ const kill: InRun = (run, args: [unknown, (string | number)?], real) => {
     return true;
   }
   if (!FATAL.test(name)) return real(...args);
-  const error = run.exit(KILLED + number);
-  run.hasExited = run.processName !== undefined;
-  throw error;
+  throw run.exit(KILLED + number);
 };
 
 export function routeSignals(): void {

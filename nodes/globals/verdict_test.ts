@@ -51,6 +51,27 @@ Deno.test("fuzz: a server that no seed asks is warned of once", async () => {
   assert.deepEqual((await simulate({ nodes: 1 }, serving(0))).warnings, []);
 });
 
+Deno.test("fuzz: a server that fails every request is warned of, and so is an assertion that it hides", async () => {
+  const warningsOf = async (handler) => {
+    const { warnings } = await fuzz(CALM, async (cluster) => {
+      cluster.process("shop", () => Deno.serve(handler), { restart: true });
+      for (const method of ["GET", "PUT"]) {
+        await fetch("http://localhost:8000", { method }).catch(() => {});
+      }
+    });
+    return warnings.join("|");
+  };
+  const answer = (status) => new Response(null, { status });
+  const failing = /^The server of process shop at \S+ has failed every request[^|]*$/;
+  assert.match(await warningsOf(() => answer(500)), failing);
+  assert.match(await warningsOf(() => Deno.exit(1)), failing);
+  assert.equal(await warningsOf(({ method }) => answer(method === "GET" ? 404 : 503)), "");
+  assert.match(
+    await warningsOf(({ method }) => assert.equal(method, "GET", "no get") ?? answer(200)),
+    /^Seed 1 .* Deno.serve .*: no get[^|]*$/,
+  );
+});
+
 Deno.test("fuzz: a failure that earlier runs cause names state in a module", async () => {
   const messageOf = async (run) => (await errorOf(fuzz(CALM, run))).message;
   const withRoomFor = (starts) => (cluster) => {

@@ -150,20 +150,23 @@ test("an exit calls the process's own listeners, and loses what is not written y
   assert.deepEqual(found, ["finally=", "listener=code 0", "stream="]);
 });
 
-test("an exitCode without an exit is warned of", async () => {
-  const { exitCode } = process;
-  const setting = run((cluster) => cluster.process("job", () => process.exitCode = 5));
-  await assert.rejects(setting.finally(() => process.exitCode = exitCode), /exitCode to 5/);
-});
-
-test("an exitCode that the runner sets meanwhile stays the runner's", async () => {
-  const { exitCode } = process;
-  const running = run((cluster) => cluster.process("job", () => process.exit()).exited());
-  process.exitCode = 9;
-  const kept = await running.then(() => process.exitCode).finally(() =>
-    process.exitCode = exitCode
-  );
-  assert.equal(kept, 9);
+test("a log that one process has opened serves the others after its exit", async () => {
+  const folder = fs.mkdtempSync(join(tmpdir(), "exit-"));
+  let log;
+  await run(async (cluster) => {
+    for (const name of ["a", "b"]) {
+      await cluster.process(name, async () => {
+        await cluster.sleep(1);
+        log ??= fs.createWriteStream(join(folder, "log"));
+        await new Promise((written) => log.write(name, written));
+        if (name === "a") log.write("lost");
+        process.exit(0);
+      }).exited();
+    }
+  });
+  await new Promise((closed) => log.close(closed));
+  assert.equal(fs.readFileSync(join(folder, "log"), "utf8"), "ab");
+  fs.rmSync(folder, { recursive: true });
 });
 
 test("after its exit, a process can read a file, but not empty it or change its mode", async () => {

@@ -51,6 +51,16 @@ test("a runner that exits amid a test is told so, and fails if the test is stric
   );
 });
 
+test("listeners for the exit that outlast their run are called, but leave the runner's code alone", () => {
+  const end = endOf(`import "dynamo-simulator/globals";
+    const start = () => process.on("exit", () => (console.error("tidied"), process.exit(0)));
+    for (let i = 0; i < 12; i++) {
+      await simulate({ nodes: 1 }, (cluster) => cluster.process("web", start));
+    }
+    process.exitCode = 5;`);
+  assert.equal(end, `5 ${"tidied\n".repeat(12)}`);
+});
+
 const onSignal = (listener) => process.once("SIGTERM", listener);
 
 for (

@@ -27,7 +27,7 @@ const LIBRARIES = [
 ];
 const WITH_LIBRARIES = ["globals", "answers", "shop", "sockets", "classic_bugs", "mocks"];
 /** They depend on the insides of a runtime, so they run on the oldest Node.js that we support and on the newest. */
-const PROBES = ["socket_probes", "work_probes", "races", "exits", "process_events"];
+const PROBES = ["socket_probes", "work_probes", "races", "exits", "exit_codes", "process_events"];
 const DENO = ["-A", "--no-config", "--no-check", "--node-modules-dir=manual"];
 
 /** The program that npm's package `node` gives for this tag, without that package's install script. */

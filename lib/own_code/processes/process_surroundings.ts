@@ -37,7 +37,7 @@ export class ProcessSurroundings extends Surroundings {
   }
 
   override deliver(act: () => void): void {
-    this.owner.faults.beginDue();
+    if (!this.hasEnded) this.owner.faults.beginDue();
     if (this.hasEnded) return;
     if (this.owner.faults.isPaused || this.backlog.length > 0) this.backlog.push(act);
     else act();
@@ -70,9 +70,16 @@ export class ProcessSurroundings extends Surroundings {
     return this.hasEnded || this.main.fail(error);
   }
 
-  /** Only the first exit counts, and none after a crash. */
-  override exit(code: number): Error {
-    if (!this.hasEnded) this.owner.onExit(code);
+  /**
+   * Only the first exit counts, and none after a crash. Its listeners can send nothing, but can still change
+   * files. `callListeners` returns the code that they leave.
+   */
+  override exit(code: number, callListeners = () => code): Error {
+    if (!this.hasEnded) {
+      this.end();
+      this.owner.onExit(callListeners());
+    }
+    this.hasExited = true;
     return new Error(`Process ${this.processName} has exited, which this error only simulates`);
   }
 

@@ -1,6 +1,7 @@
 /** Counts what the seeds that passed have shown, and warns if that is little. */
 import { isWrite } from "../../simulation/workload/history.ts";
 import { formatCount, plural } from "../../text/format.ts";
+import type { ServerUse } from "../surroundings.ts";
 import type { Trial } from "../trial.ts";
 import type { Warnings } from "../warnings.ts";
 import { isFaulted, testsAfterFaults } from "./unfaulted.ts";
@@ -9,6 +10,11 @@ const NO_REQUEST = "No request has reached the cluster: give your application cl
 const IDLE_PROCESSES =
   "No process has sent a request to the cluster in any seed, and your function " +
   "has written nothing. Check that your requests reach the right handler";
+const NEVER_ASKED = "was never asked in any seed, so its handlers were not tested. " +
+  "Send your requests to its address, or do not start it";
+const NEVER_SERVED =
+  "has failed every request in every seed, with a status from 500 or no answer. " +
+  "If it is a mock that should fail, start it outside a process";
 const USE_SETUP =
   "Faults begin with your requests, and settle() and heal() end them for good: write a fixture in `setup`";
 
@@ -27,8 +33,8 @@ export class Tally {
   private readonly loops = new Map<string, number>();
   /** Whether, after `setup`, any seed had a write, or any request of a process. */
   private hasUsedStore = false;
-  /** By server, in how many seeds it listened, and whether a client came in any. */
-  private readonly servers = new Map<string, { seeds: number; isAsked: boolean }>();
+  /** By server, in how many seeds it listened, and what it has done in any. */
+  private readonly servers = new Map<string, { seeds: number; uses: Set<ServerUse> }>();
 
   get unfaulted(): number {
     return this.spared + (this.isTestLate ? this.late : 0);
@@ -53,9 +59,9 @@ export class Tally {
     for (const { name, hasMessages } of trial.processes) {
       if (!processes.get(name)) processes.set(name, hasMessages);
     }
-    for (const [name, isAsked] of trial.servers) {
-      const known = servers.get(name) ?? { seeds: 0, isAsked };
-      servers.set(name, { seeds: known.seeds + 1, isAsked: known.isAsked || isAsked });
+    for (const [name, uses] of trial.servers) {
+      const known = servers.get(name) ?? { seeds: 0, uses };
+      servers.set(name, { seeds: known.seeds + 1, uses: new Set([...known.uses, ...uses]) });
     }
     if (!hasWritten(trial)) this.unproven++;
     if (!isFaulted(trial)) this.spared++;
@@ -105,15 +111,12 @@ export class Tally {
           "Code runs where it is called, and a server where it listens: do that in start or in run()",
       );
     }
-    for (const [server, { seeds, isAsked }] of this.servers) {
+    for (const [server, { seeds, uses }] of this.servers) {
       // A server on a random port has another name in each seed, and a crash may keep one from its client.
-      if (isAsked || seeds <= this.seeds / 2) continue;
+      if (uses.has("served") || seeds <= this.seeds / 2) continue;
       if (unused.some((name) => server.startsWith(`process ${name} at `))) continue;
-      warnings.add(
-        `unasked ${server}`,
-        `The server of ${server} was never asked in any seed, so its handlers were not tested. ` +
-          "Send your requests to its address, or do not start it",
-      );
+      const finding = uses.has("asked") ? NEVER_SERVED : NEVER_ASKED;
+      warnings.add(`server ${server}`, `The server of ${server} ${finding}`);
     }
   }
 }

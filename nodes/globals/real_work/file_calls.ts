@@ -5,6 +5,7 @@
  * modules and libraries for atomic writes queue their work in a module, which a lost result would block
  * for all later runs.
  */
+import { devNull } from "node:os";
 import type { Surroundings } from "../../../lib/own_code/surroundings.ts";
 import { fs } from "../builtins.ts";
 import { liveRun, type Real, scopeIn, wrap } from "../routing.ts";
@@ -18,12 +19,13 @@ export type Form = (run: Surroundings, call: Call, args: unknown[]) => unknown;
 /** The calls that can wait for the other end of a pipe or a terminal. */
 const TRANSFERS = /^(open|create|readv?|writev?|(read|write|append|copy)(Text)?File)$/;
 const CHANGES =
-  /^(writev?|(write|append|copy)(Text)?File|create|cp|mkdir|rename|remove|rm|rmdir|f?truncate|(un|sym)?link|[fl]?(chmod|chown|utimes?))$/;
+  /^(writev?|(write|append|copy)(Text)?File|create|cp|mkdir|mkdtemp|makeTemp(Dir|File)|rename|remove|rm|rmdir|f?truncate|(un|sym)?link|[fl]?(chmod|chown|utimes?))$/;
 const OPENS = /^(open|create)$/;
 
 /** By start of a process, the descriptors and files that it has opened. */
 const opened = new WeakMap<Surroundings, Set<unknown>>();
-const { fstatSync, statSync } = fs;
+const { fstatSync, openSync, statSync } = fs;
+let nullDevice: number | undefined;
 
 /** `target`: a path, a descriptor or an open file. The standard streams never count, even if redirected. */
 export function isRegular(target: unknown): boolean {
@@ -51,14 +53,23 @@ function makesNewFile(flags: unknown): boolean {
 }
 
 /**
- * A real exit leaves the lock that a `finally` would remove, and loses what a stream has not written. A file
- * that others have opened may be a shared log, which an error would break for all.
+ * A real exit leaves the lock that a `finally` would remove, and loses what a stream has not written. So this
+ * throws for a change after an exit, or returns arguments with which it does nothing.
+ *
+ * An open file may be a shared log, which an error would break for all. Writes to it go on if others have
+ * opened it, and otherwise go to the null device.
  */
-function refuseAfterExit(run: Surroundings, name: string, target: unknown, args: unknown[]): void {
-  if (!run.hasExited || !(name === "open" ? makesNewFile(args[1]) : CHANGES.test(name))) return;
+function afterExit(run: Surroundings, name: string, target: unknown, args: unknown[]): unknown[] {
+  if (!(name === "open" ? makesNewFile(args[1]) : CHANGES.test(name))) return args;
   const isOpenFile = typeof target === "number" || "stat" in Object(target);
-  if (isOpenFile && !opened.get(run)?.has(target)) return;
-  throw new Error(`Process ${run.processName} has exited, so it cannot call ${name}`);
+  if (isOpenFile && !opened.get(run)?.has(target)) return args;
+  if (typeof target === "number" && name.startsWith("write")) {
+    return args.with(0, nullDevice ??= openSync(devNull, "w"));
+  }
+  throw new Error(
+    `Process ${run.processName} has exited, so it cannot call ${name}. ` +
+      "If processes share this file, open it before the run",
+  );
 }
 
 /** Calls a function that opens a file, with a callback, with a promise or at once. */
@@ -78,8 +89,8 @@ function open(run: Surroundings, call: Call, args: unknown[]): unknown {
 /** The wrapped function, as the code of this run calls it. */
 function callOf(run: Surroundings, name: string, target: unknown, real: Call): Call {
   const outside: Call = (args) => runs.run(undefined, real, args);
-  return (args) => {
-    refuseAfterExit(run, name, target, args);
+  return (given) => {
+    const args = run.hasExited ? afterExit(run, name, target, given) : given;
     return OPENS.test(name) ? open(run, outside, args) : outside(args);
   };
 }

@@ -6,11 +6,11 @@
  * awaits a child process and nothing else is open. So hooks mark each promise and callback that a turn
  * creates with its moment. If one of the present moment runs outside a turn, no time has passed for it.
  */
-import { createHook, executionAsyncResource } from "node:async_hooks";
-import v8 from "node:v8";
+import { executionAsyncResource } from "node:async_hooks";
 import type { RealWork } from "../../../lib/own_code/real_work.ts";
 import type { Surroundings } from "../../../lib/own_code/surroundings.ts";
 import { framesBelow } from "../frames.ts";
+import { Hooks } from "../hooks.ts";
 import { runs } from "../runs.ts";
 
 /** What is known of one moment of a run. */
@@ -26,7 +26,7 @@ const IMMEDIATES_MAX = 1_000;
 const FRAMES = 30;
 
 const moments = new WeakMap<RealWork, Moment>();
-const watched = new Set<RealWork>();
+const hooks = new Hooks({ init: onCreated, before: onWoken });
 
 function momentOf(work: RealWork): Moment {
   const last = moments.get(work);
@@ -48,34 +48,15 @@ function onCreated(resource: object, type?: unknown): void {
 }
 
 function onWoken(resource?: object): void {
-  for (const work of watched) {
+  for (const { realWork: work } of hooks.runs) {
     if (work.isInTurn) continue;
     const moment = momentOf(work);
     moment.isExcused ||= moment.created.has(resource ?? executionAsyncResource());
   }
 }
 
-const asyncHook = createHook({
-  init: (_id, type, _trigger, resource) => onCreated(resource, type),
-  before: () => onWoken(),
-});
-/** The async hooks of Deno leave out promises. */
-let stopPromiseHook: (() => void) | undefined;
-
-/** Hooks slow every promise down, so they are on only while there is a run. */
 export function watchForRaces(main: Surroundings): void {
-  if (watched.add(main.realWork).size === 1) {
-    asyncHook.enable();
-    if ("Deno" in globalThis) {
-      stopPromiseHook = v8.promiseHooks.createHook({ init: onCreated, before: onWoken }) as never;
-    }
-  }
-  main.onEnd(() => {
-    watched.delete(main.realWork);
-    if (watched.size > 0) return;
-    asyncHook.disable();
-    stopPromiseHook?.();
-  });
+  hooks.enableFor(main);
 }
 
 /** Code of the run is about to go on outside a turn, though it has not waited for unknown work. */

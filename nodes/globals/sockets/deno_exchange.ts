@@ -43,8 +43,18 @@ export async function answer(
 }
 
 function serverError(error: unknown): Response {
+  const run = runs.getStore();
   // A real process would not have lived to print it.
-  if (!runs.getStore()?.hasExited) console.error(error);
+  if (!run?.hasExited) console.error(error);
+  // A right handler may throw when the store fails, but not these.
+  if (
+    run?.hasEnded === false && ["AssertionError", "ReferenceError"].includes(Object(error).name)
+  ) {
+    run.live.warnings.add(
+      "error in Deno.serve",
+      `Seed ${run.live.scenario.seed} has an error that Deno.serve has only answered with 500: ${error}`,
+    );
+  }
   return new Response(new TextEncoder().encode("Internal Server Error"), { status: 500 });
 }
 

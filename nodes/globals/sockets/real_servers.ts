@@ -7,6 +7,7 @@ import { callingRun } from "../real_work/races.ts";
 import { type Real, wrap } from "../routing.ts";
 import { runs } from "../runs.ts";
 import { realPorts } from "./real_sockets.ts";
+import { noteServer } from "./server_use.ts";
 
 /** A real port may differ from seed to seed, while the name of a server must not. */
 const REAL_PLACE = "a real port";
@@ -15,13 +16,6 @@ const never = (): Promise<never> => new Promise(() => {});
 
 export function isDead(run: Surroundings | undefined): boolean {
   return run !== undefined && (run.hasEnded || run.isOver);
-}
-
-/** Records that a process listens at `place`, or that a client has come there. A restart forgets no client. */
-export function noteServer(run: Surroundings, place: string, hasClient: boolean): void {
-  if (run.processName === undefined) return;
-  const name = `process ${run.processName} at ${place}`;
-  if (!run.main.servers.get(name)) run.main.servers.set(name, hasClient);
 }
 
 /** A server of the user's function stays open, as it may serve all seeds. Returns what takes this back. */
@@ -48,8 +42,8 @@ export function noteRealServer(
     server.once("close", () => realPorts.delete(port));
   });
   if (run === undefined) return;
-  noteServer(run, REAL_PLACE, false);
-  server.once("connection", () => noteServer(run, REAL_PLACE, true));
+  noteServer(run, REAL_PLACE, "listened");
+  server.once("connection", () => noteServer(run, REAL_PLACE, "served"));
   endWithProcess(run, () => {
     server.close();
     server.closeAllConnections?.();
@@ -73,14 +67,14 @@ export function serveOnRealPort(
   const ending = new AbortController();
   const abort = (): void => ending.abort();
   const noting: Deno.ServeHandler = (request, info) => {
-    noteServer(run, REAL_PLACE, true);
+    noteServer(run, REAL_PLACE, "served");
     return handler(request, info);
   };
   const { onListen = () => {}, signal } = options;
   const server = serve({ ...options, onListen, signal: ending.signal }, noting) as Deno.HttpServer;
   const need = "cert" in options ? "TLS" : "this transport";
   warnOfPort(run, `Deno.serve with ${need}`, "Serve plain HTTP on a port in this test");
-  noteServer(run, REAL_PLACE, false);
+  noteServer(run, REAL_PLACE, "listened");
   signal?.addEventListener("abort", abort);
   const { shutdown, finished } = noteRealDenoServer(server, true);
   const forget = endWithProcess(run, () => {

@@ -16,9 +16,10 @@ import {
 } from "./addresses.ts";
 import { type InnerSocket, type MemoryHandle, systemError } from "./memory_handle.ts";
 import { warnOfOptions } from "./options.ts";
-import { isDead, noteRealServer, noteServer } from "./real_servers.ts";
+import { isDead, noteRealServer } from "./real_servers.ts";
 import { callingRun } from "../real_work/races.ts";
 import { limitRequests, stopRealTimeouts } from "./request_timeouts.ts";
+import { noteClient, noteServer } from "./server_use.ts";
 
 interface InnerServer extends net.Server {
   _handle: unknown;
@@ -77,7 +78,7 @@ class Listener {
     this.#owner = owner;
     this.isInherited = leftOpen.delete(this.#key);
     portsOf(owner).listeners.set(this.#key, this);
-    noteServer(owner, this.#key, false);
+    noteServer(owner, this.#key, "listened");
     this.#disown = owner.onEnd(() => {
       this.#owner = null;
       if (owner.processName !== undefined) return this.discard();
@@ -90,8 +91,8 @@ class Listener {
   /** False if the connection is refused. */
   accept(client: MemoryHandle): boolean {
     if (this.#owner === null) return false;
-    noteServer(this.#owner, this.#key, true);
-    accept(this.#server, this.#owner, client);
+    const [owner, server] = [this.#owner, this.#server];
+    noteClient(owner, this.#key, server, accept(server, owner, client));
     return this.isOpen;
   }
 
