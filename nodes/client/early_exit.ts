@@ -3,7 +3,7 @@
  * exit to itself: `dynamo-simulator/globals` may be missing, or code outside the run may call it.
  */
 import { writeSync } from "node:fs";
-import process from "node:process";
+import { runInThisContext } from "node:vm";
 
 interface Call {
   readonly name: string;
@@ -12,18 +12,28 @@ interface Call {
 
 const underWay = new Set<Call>();
 
-function onExit(code: number): void {
-  if (code) return;
+/** Jest gives a test a copy of `process`, which gets no events. */
+const nodeProcess: NodeJS.Process = runInThisContext("process");
+const IS_DENO = "Deno" in globalThis;
+
+function onExit(): void {
+  if (Number((IS_DENO ? Deno : nodeProcess).exitCode)) return;
   const calls = [...underWay];
-  if (calls.some(({ isStrict }) => isStrict)) process.exitCode = 1;
-  writeSync(
-    2,
-    `dynamo-simulator: This program exits before ${
-      calls[0]?.name
-    } has ended, so that test has not ` +
-      'passed. Await it. If your application calls exit, import "dynamo-simulator/globals" first, ' +
-      "and create the application in cluster.process\n",
-  );
+  const isStrict = calls.some((call) => call.isStrict);
+  const text =
+    `This program exits before ${calls[0]?.name} has ended, so that test has not passed. ` +
+    'Await it. If your application calls exit, import "dynamo-simulator/globals" first, ' +
+    "and create the application in cluster.process";
+  // `deno test` ignores a code that is set so late.
+  if (isStrict && IS_DENO) throw new Error(text);
+  writeSync(2, `dynamo-simulator: ${text}\n`);
+  // At once, as a later listener of Jest would exit with 0 again.
+  if (isStrict) nodeProcess.exit(1);
+}
+
+function listenForExit(isOn: boolean): void {
+  if (IS_DENO) (isOn ? addEventListener : removeEventListener)("unload", onExit);
+  else nodeProcess[isOn ? "on" : "off"]("exit", onExit);
 }
 
 export async function watchingForExit<T>(
@@ -32,11 +42,11 @@ export async function watchingForExit<T>(
   test: () => Promise<T>,
 ): Promise<T> {
   const call = { name, isStrict: options?.strict === true };
-  if (underWay.add(call).size === 1) process.on("exit", onExit);
+  if (underWay.add(call).size === 1) listenForExit(true);
   try {
     return await test();
   } finally {
     underWay.delete(call);
-    if (underWay.size === 0) process.off("exit", onExit);
+    if (underWay.size === 0) listenForExit(false);
   }
 }

@@ -3,7 +3,7 @@ import { nodeProcess } from "./builtins.ts";
 import { callingRun, excuse } from "./real_work/races.ts";
 import { type Real, wrap } from "./routing.ts";
 import { runs } from "./runs.ts";
-import { emitSignal } from "./signals.ts";
+import { emitSignal, leavesRun } from "./signals.ts";
 
 const EVENTS: readonly unknown[] = ["unhandledRejection", "uncaughtException"];
 
@@ -19,7 +19,9 @@ function isTaken(error: unknown): boolean {
 const EMIT: ProxyHandler<Real> = {
   apply(real, self, args) {
     const run = runs.getStore();
-    if (run !== undefined && /^SIG/.test(String(args[0]))) {
+    if (
+      run !== undefined && /^(SIG|beforeExit)/.test(String(args[0])) && !leavesRun(run, args[0])
+    ) {
       return emitSignal(run, args[0], args.slice(1));
     }
     // Deno's named export `exit` cannot be wrapped. It tells the runner's listeners, and then calls `Deno.exit`.

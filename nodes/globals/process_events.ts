@@ -1,108 +1,118 @@
 /**
- * A run shares `process` with the test runner, so this notes who has added each listener for an exit, a
- * signal or an uncaught error. One that outlived its run could swallow the error of a failed test.
+ * A run shares `process` with the test runner. So each start of a process has an emitter of its own, which
+ * gets its listeners for signals, for its exit and for uncaught errors. On the real one they would outlive
+ * it, and could swallow the error of a failed test.
  */
+import { EventEmitter } from "node:events";
 import type { Surroundings } from "../../lib/own_code/surroundings.ts";
 import { nodeProcess } from "./builtins.ts";
 import { currentCode } from "./exit_code.ts";
 import { excuse } from "./real_work/races.ts";
-import { type Real, scopeIn, wrap } from "./routing.ts";
+import { type InRun, type Real, routed, scopeIn, wrap } from "./routing.ts";
 import { runs } from "./runs.ts";
 
-interface Subscription {
-  readonly run: Surroundings;
-  readonly event: string;
-  readonly listener: Real;
-  /** Undefined for Deno's own listeners. */
-  readonly emitter: NodeJS.EventEmitter | undefined;
+interface RunEvents {
+  /** Those of the function and of all starts of the processes. */
+  readonly emitters: Map<Surroundings, EventEmitter>;
+  /** The events that any of them has ever listened for. */
+  readonly awaited: Set<unknown>;
 }
 
-const ERRORS = /^(uncaughtException|unhandledRejection|error)$/i;
-const ENDS = /^(SIG\w+|exit|beforeExit|(before)?unload)$/;
-const EXITS = ["exit", "unload"];
+const ERRORS = /^(uncaughtException|unhandledRejection)$/;
+const ENDS = /^(SIG\w+|exit|beforeExit|unload)$/;
+const METHODS = "on once addListener prependListener prependOnceListener off removeListener " +
+  "removeAllListeners listeners rawListeners listenerCount";
 
-/** Those of the processes and runs that have not ended. */
-const subscriptions = new Set<Subscription>();
-
+const eventsByRun = new WeakMap<Surroundings, RunEvents>();
 /** Listeners for the exit of processes that ended with their run. They may remove temporary files. */
-const leftOver: Subscription[] = [];
+const leftOver: (() => void)[] = [];
 
-function isListening({ event, listener, emitter }: Subscription): boolean {
-  return emitter?.rawListeners(event).includes(listener) ?? true;
+export function eventsOf({ main }: Surroundings): RunEvents {
+  const events = eventsByRun.get(main) ?? { emitters: new Map(), awaited: new Set() };
+  eventsByRun.set(main, events);
+  return events;
 }
 
-export function subscriptionsTo(name: string): Subscription[] {
-  return [...subscriptions].filter((each) => each.event === name && isListening(each));
-}
-
-function tellOfExit({ event, listener, emitter }: Subscription): void {
-  const told = event === "exit" ? Number(currentCode() ?? 0) : new Event(event);
-  if (typeof listener === "function") listener.call(emitter, told);
-  else (listener as EventListenerObject).handleEvent(told as Event);
+function emitterOf(run: Surroundings): EventEmitter {
+  const { emitters, awaited } = eventsOf(run);
+  const known = emitters.get(run);
+  if (known !== undefined) return known;
+  const emitter = new EventEmitter().setMaxListeners(0).on(
+    "newListener",
+    (name) => awaited.add(name),
+  );
+  emitters.set(run, emitter);
+  if (run !== run.main) run.onEnd(() => run.main.isEnding && leaveExitListeners(run));
+  return emitter;
 }
 
 export function exitListenersOf(run: Surroundings): (() => void)[] {
-  return EXITS.flatMap(subscriptionsTo)
-    .filter((each) => each.run === run)
-    .map((each) => () => tellOfExit(each));
+  const listeners = (event: string) => emitterOf(run).listeners(event);
+  return [
+    ...listeners("exit").map((each) => () => each.call(nodeProcess, Number(currentCode() ?? 0))),
+    ...listeners("unload").map((each) => () => each(new Event("unload"))),
+  ];
 }
 
-/** Each runs in its dead process, where it cannot change the runner's code. */
-function callLeftOver(): void {
-  for (const each of leftOver) {
-    excuse(each.run);
-    scopeIn(each.run)(() => tellOfExit(each));
+/** They run when the runner exits, but in their dead process, where they cannot change the runner's code. */
+function leaveExitListeners(run: Surroundings): void {
+  for (const listener of exitListenersOf(run)) {
+    if (leftOver.length === 0) {
+      runs.run(
+        undefined,
+        () => globalThis.process.on("exit", () => leftOver.forEach((call) => call())),
+      );
+    }
+    leftOver.push(() => {
+      excuse(run);
+      scopeIn(run)(listener);
+    });
   }
 }
 
-/** The function's listeners for signals and for the exit stay, as it is the runner's own code. */
-function endSubscription(subscription: Subscription, remove: () => void): void {
-  const { run, event } = subscription;
-  if (!subscriptions.delete(subscription) || (run === run.main && !ERRORS.test(event))) return;
-  if (EXITS.includes(event) && run.main.isEnding && isListening(subscription)) {
-    if (leftOver.push(subscription) === 1) globalThis.process.on("exit", callLeftOver);
-  }
-  remove();
-}
-
-function subscribing(remove: Real, emitter?: NodeJS.EventEmitter): ProxyHandler<Real> {
+/** Turns a call into this method of the caller's own emitter. */
+function toOwnEmitter(method: string): ProxyHandler<Real> {
   return {
     apply(real, self, args) {
       const [run, event] = [runs.getStore(), String(args[0])];
-      if (run === undefined || !(ERRORS.test(event) || ENDS.test(event))) {
-        return Reflect.apply(real, self, args);
+      const isOwn = (ERRORS.test(event) || ENDS.test(event)) && typeof args[1] !== "object";
+      if (run === undefined || !isOwn) return Reflect.apply(real, self, args);
+      const emitter = emitterOf(run);
+      const result = Reflect.apply(Reflect.get(emitter, method), emitter, args);
+      // The function is the runner's own code, so it also hears of real signals and the real exit. They must
+      // arrive outside the run, where an exit ends the runner, or Ctrl-C would not work.
+      if (run === run.main && !ERRORS.test(event)) {
+        return runs.run(undefined, Reflect.apply, real, self, args);
       }
-      // A real signal is meant for the runner. It would arrive in the run that has added the first listener,
-      // where an exit ends nothing, so Ctrl-C would not work.
-      const result = runs.run(undefined, Reflect.apply, real, self, args);
-      const subscription = { run, event, listener: args[1], emitter };
-      subscriptions.add(subscription);
-      const removeThis = (): void => void Reflect.apply(remove, self, args);
-      run.onEnd(() => runs.run(undefined, endSubscription, subscription, removeThis));
-      return result;
+      return result === emitter ? self : result;
     },
   };
 }
 
-/** Deno does not tell which of its listeners are left. */
-const UNSUBSCRIBE: ProxyHandler<Real> = {
-  apply(real, self, args) {
-    for (const each of subscriptionsTo(args[0])) {
-      if (each.run === runs.getStore() && each.listener === args[1]) subscriptions.delete(each);
-    }
-    return Reflect.apply(real, self, args);
+/** Deno's listeners for errors stay on the global object, until their process or run ends. */
+const ADD_EVENT_LISTENER: ProxyHandler<Real> = {
+  apply(real, self, args: Parameters<typeof addEventListener>) {
+    toOwnEmitter("on").apply?.(real, self, args);
+    if (args[0] !== "error" && args[0] !== "unhandledrejection") return;
+    runs.getStore()?.onEnd(() => removeEventListener(...args));
   },
 };
 
+const setCaptureCallback: InRun = (run, [callback]: [unknown], real) => {
+  // Another process may have set one, and a second one is refused.
+  real(null);
+  real(callback);
+  run.onEnd(() => real(null));
+};
+
 export function routeProcessEvents(): void {
-  for (const emitter of [globalThis.process, nodeProcess]) {
-    for (const name of ["on", "addListener", "prependListener"]) {
-      wrap(emitter, name, subscribing(emitter.off as Real, emitter));
-    }
+  for (const owner of [globalThis.process, nodeProcess]) {
+    for (const name of METHODS.split(" ")) wrap(owner, name, toOwnEmitter(name));
+    wrap(owner, "setUncaughtExceptionCaptureCallback", routed(setCaptureCallback));
   }
   if (!("Deno" in globalThis)) return;
-  wrap(globalThis, "addEventListener", subscribing(removeEventListener as Real));
-  wrap(Deno, "addSignalListener", subscribing(Deno.removeSignalListener as Real));
-  wrap(globalThis, "removeEventListener", UNSUBSCRIBE);
-  wrap(Deno, "removeSignalListener", UNSUBSCRIBE);
+  wrap(globalThis, "addEventListener", ADD_EVENT_LISTENER);
+  wrap(globalThis, "removeEventListener", toOwnEmitter("off"));
+  wrap(Deno, "addSignalListener", toOwnEmitter("on"));
+  wrap(Deno, "removeSignalListener", toOwnEmitter("off"));
 }

@@ -34,6 +34,7 @@ test("listeners for errors end with their run, and cannot swallow its failure", 
     }
     await simulate({ nodes: 1 }, (cluster) => {
       start();
+      process.setUncaughtExceptionCaptureCallback(() => {});
       cluster.process("web", start);
       throw new Error("an order is lost");
     });`);
@@ -42,7 +43,9 @@ test("listeners for errors end with their run, and cannot swallow its failure", 
 
 test("a runner that exits amid a test is told so, and fails if the test is strict", () => {
   const exiting = (call, strict) =>
-    endOf(`await ${call}({ nodes: 1, strict: ${strict} }, () => process.exit(0));`);
+    endOf(
+      `await ${call}({ nodes: 1, strict: ${strict} }, () => (globalThis.Deno ?? process).exit(0));`,
+    );
   assert.match(exiting("simulate", false), /^0 .*exits before simulate has ended/);
   assert.match(exiting("fuzz", true), /^1 .*exits before fuzz has ended/);
   assert.equal(
@@ -105,3 +108,29 @@ test("a signal without a listener ends only its process, with the code that a sh
     );
     assert.deepEqual(await Promise.all(jobs.map((job) => job.exited())), [137, 129]);
   }));
+
+test("a process removes only its own listeners, and a signal skips one that is down", () =>
+  run(async (cluster) => {
+    let calls = 0;
+    const shared = () => calls++;
+    const [a, b] = ["a", "b", "c"].map((name) =>
+      cluster.process(name, () => process.on("SIGTERM", shared))
+    );
+    await a.run(() => process.off("SIGTERM", shared));
+    await b.run(() => process.removeAllListeners("SIGTERM"));
+    process.emit("SIGTERM");
+    cluster.crash("c");
+    process.kill(process.pid);
+    await cluster.sleep(1);
+    assert.equal(calls, 1);
+  }));
+
+test("the runner's listener gets a signal only if the run has none, and with a warning", async () => {
+  const seen = [];
+  const signalling = (start) =>
+    run((cluster) => cluster.process("web", start).run(() => process.emit("SIGHUP")));
+  process.once("SIGHUP", () => seen.push("runner"));
+  await signalling(() => process.on("SIGHUP", () => seen.push("web")));
+  await assert.rejects(signalling(() => {}), /SIGHUP to listeners outside the run/);
+  assert.deepEqual(seen, ["web", "runner"]);
+});
