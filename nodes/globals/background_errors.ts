@@ -1,5 +1,6 @@
 /** An error that nobody catches fails the run that it comes from. Any other takes its usual way. */
 import { nodeProcess } from "./builtins.ts";
+import { isSignal } from "./process_events.ts";
 import { callingRun, excuse } from "./real_work/races.ts";
 import { type Real, wrap } from "./routing.ts";
 import { runs } from "./runs.ts";
@@ -20,7 +21,8 @@ const EMIT: ProxyHandler<Real> = {
   apply(real, self, args) {
     const run = runs.getStore();
     if (
-      run !== undefined && /^(SIG|beforeExit)/.test(String(args[0])) && !leavesRun(run, args[0])
+      run !== undefined && (isSignal(args[0]) || args[0] === "beforeExit") &&
+      !leavesRun(run, args[0])
     ) {
       return emitSignal(run, args[0], args.slice(1));
     }

@@ -4,9 +4,11 @@
  * it, and could swallow the error of a failed test.
  */
 import { EventEmitter } from "node:events";
+import { constants } from "node:os";
 import type { Surroundings } from "../../lib/own_code/surroundings.ts";
 import { nodeProcess } from "./builtins.ts";
 import { currentCode } from "./exit_code.ts";
+import { framesBelow } from "./frames.ts";
 import { excuse } from "./real_work/races.ts";
 import { type InRun, type Real, routed, scopeIn, wrap } from "./routing.ts";
 import { runs } from "./runs.ts";
@@ -19,13 +21,17 @@ interface RunEvents {
 }
 
 const ERRORS = /^(uncaughtException|unhandledRejection)$/;
-const ENDS = /^(SIG\w+|exit|beforeExit|unload)$/;
-const METHODS = "on once addListener prependListener prependOnceListener off removeListener " +
-  "removeAllListeners listeners rawListeners listenerCount";
+const ENDS = /^(exit|beforeExit|unload|beforeunload)$/;
 
+/** Listeners that the application's own files have added outside a run, unlike a runner or a library. */
+const ofModules = new WeakSet<object>();
 const eventsByRun = new WeakMap<Surroundings, RunEvents>();
 /** Listeners for the exit of processes that ended with their run. They may remove temporary files. */
 const leftOver: (() => void)[] = [];
+
+export function isSignal(event: unknown): boolean {
+  return Object.hasOwn(constants.signals, String(event));
+}
 
 export function eventsOf({ main }: Surroundings): RunEvents {
   const events = eventsByRun.get(main) ?? { emitters: new Map(), awaited: new Set() };
@@ -70,21 +76,68 @@ function leaveExitListeners(run: Surroundings): void {
   }
 }
 
-/** Turns a call into this method of the caller's own emitter. */
-function toOwnEmitter(method: string): ProxyHandler<Real> {
+export function listenersOfModules(event: string): Real[] {
+  const all = runs.run(undefined, () => globalThis.process.rawListeners(event));
+  return (all as Real[]).filter((each) => ofModules.has(each));
+}
+
+/** The calling code, if it is in a run and has its own listeners for this event. */
+function ownerOf([event, listener]: unknown[]): Surroundings | undefined {
+  const isOwn = isSignal(event) || ERRORS.test(String(event)) || ENDS.test(String(event));
+  return isOwn && typeof listener !== "object" ? runs.getStore() : undefined;
+}
+
+/** `once` needs no wrapper, as it calls `on`. */
+function adding(method: "on" | "prependListener"): ProxyHandler<Real> {
   return {
-    apply(real, self, args) {
-      const [run, event] = [runs.getStore(), String(args[0])];
-      const isOwn = (ERRORS.test(event) || ENDS.test(event)) && typeof args[1] !== "object";
-      if (run === undefined || !isOwn) return Reflect.apply(real, self, args);
-      const emitter = emitterOf(run);
-      const result = Reflect.apply(Reflect.get(emitter, method), emitter, args);
-      // The function is the runner's own code, so it also hears of real signals and the real exit. They must
-      // arrive outside the run, where an exit ends the runner, or Ctrl-C would not work.
-      if (run === run.main && !ERRORS.test(event)) {
+    apply: function add(real, self, args: [string, Real]): unknown {
+      const [run, event] = [ownerOf(args), String(args[0])];
+      if (run !== undefined) {
+        emitterOf(run)[method](...args);
+        if (run !== run.main || ERRORS.test(event)) return self;
+        // The function is the runner's own code, so it also hears of real signals and the real exit. They
+        // must arrive outside the run, where an exit ends the runner, or Ctrl-C would not work.
         return runs.run(undefined, Reflect.apply, real, self, args);
       }
-      return result === emitter ? self : result;
+      const result = Reflect.apply(real, self, args);
+      if (isSignal(event) && isApplication(framesBelow(add))) ofModules.add(args[1]);
+      return result;
+    },
+  };
+}
+
+function isApplication(callers: readonly NodeJS.CallSite[]): boolean {
+  const file = callers.map((each) => each.getFileName())
+    .find((each) => !/^(node|ext):.*events/.test(each ?? ""));
+  return !!file && !/^(node|ext):|node_modules/.test(file);
+}
+
+/** A process can remove a listener of a module by name, but `removeAllListeners` leaves those of others. */
+const REMOVE: ProxyHandler<Real> = {
+  apply(real, self, args: [string, Real?]) {
+    const run = ownerOf(args);
+    if (run === undefined) return Reflect.apply(real, self, args);
+    const [emitter, [event, listener]] = [emitterOf(run), args];
+    const count = emitter.listenerCount(event);
+    if (listener === undefined) emitter.removeAllListeners(event);
+    else emitter.off(event, listener);
+    const isDone = listener === undefined || emitter.listenerCount(event) < count;
+    return isDone && run !== run.main ? self : runs.run(undefined, Reflect.apply, real, self, args);
+  },
+};
+
+/** A process sees its own listeners, and the function sees all. */
+function listing(method: "listeners" | "rawListeners" | "listenerCount"): ProxyHandler<Real> {
+  return {
+    apply(real, self, args: [string]) {
+      const run = ownerOf(args);
+      if (run === undefined) return Reflect.apply(real, self, args);
+      if (run !== run.main) return emitterOf(run)[method](...args);
+      const hidden = [...eventsOf(run).emitters]
+        .filter(([each]) => !each.hasEnded && (each !== run || ERRORS.test(args[0])))
+        .map(([, emitter]) => emitter[method](...args));
+      const all = [runs.run(undefined, Reflect.apply, real, self, args), ...hidden];
+      return method === "listenerCount" ? all.reduce((sum, count) => sum + count) : all.flat();
     },
   };
 }
@@ -92,7 +145,7 @@ function toOwnEmitter(method: string): ProxyHandler<Real> {
 /** Deno's listeners for errors stay on the global object, until their process or run ends. */
 const ADD_EVENT_LISTENER: ProxyHandler<Real> = {
   apply(real, self, args: Parameters<typeof addEventListener>) {
-    toOwnEmitter("on").apply?.(real, self, args);
+    adding("on").apply?.(real, self, args);
     if (args[0] !== "error" && args[0] !== "unhandledrejection") return;
     runs.getStore()?.onEnd(() => removeEventListener(...args));
   },
@@ -107,12 +160,17 @@ const setCaptureCallback: InRun = (run, [callback]: [unknown], real) => {
 
 export function routeProcessEvents(): void {
   for (const owner of [globalThis.process, nodeProcess]) {
-    for (const name of METHODS.split(" ")) wrap(owner, name, toOwnEmitter(name));
+    for (const name of ["on", "addListener"]) wrap(owner, name, adding("on"));
+    wrap(owner, "prependListener", adding("prependListener"));
+    for (const name of ["off", "removeListener", "removeAllListeners"]) wrap(owner, name, REMOVE);
+    for (const name of ["listeners", "rawListeners", "listenerCount"] as const) {
+      wrap(owner, name, listing(name));
+    }
     wrap(owner, "setUncaughtExceptionCaptureCallback", routed(setCaptureCallback));
   }
   if (!("Deno" in globalThis)) return;
   wrap(globalThis, "addEventListener", ADD_EVENT_LISTENER);
-  wrap(globalThis, "removeEventListener", toOwnEmitter("off"));
-  wrap(Deno, "addSignalListener", toOwnEmitter("on"));
-  wrap(Deno, "removeSignalListener", toOwnEmitter("off"));
+  wrap(globalThis, "removeEventListener", REMOVE);
+  wrap(Deno, "addSignalListener", adding("on"));
+  wrap(Deno, "removeSignalListener", REMOVE);
 }

@@ -1,28 +1,34 @@
 /** A signal that code of a run sends to its own pid stays in the run. A real one would end the test runner. */
-import type { EventEmitter } from "node:events";
 import { constants } from "node:os";
 import type { Surroundings } from "../../lib/own_code/surroundings.ts";
 import { nodeProcess } from "./builtins.ts";
-import { eventsOf } from "./process_events.ts";
+import { eventsOf, listenersOfModules } from "./process_events.ts";
 import { callingRun } from "./real_work/races.ts";
-import { type InRun, routed, scopeIn, wrap } from "./routing.ts";
+import { type InRun, type Real, routed, scopeIn, wrap } from "./routing.ts";
 import { runs } from "./runs.ts";
 
 const FATAL = /^SIG(HUP|INT|QUIT|ABRT|KILL|USR2|ALRM|TERM)$/;
 /** A shell adds this to the number of the signal that has ended a process. */
 const KILLED = 128;
 
-/** Those that listen: the sender and the function, and all processes if the function is the sender. */
-function receiversOf(sender: Surroundings, name: string): [Surroundings, EventEmitter][] {
-  return [...eventsOf(sender).emitters].filter(([run, emitter]) =>
-    (run === sender || run === sender.main || sender === sender.main) &&
-    !run.hasEnded && emitter.listenerCount(name) > 0
-  );
+/**
+ * The listeners of the sender and the function, and of all processes if the function is the sender. Those
+ * of the application's modules count as the sender's.
+ */
+function receiversOf(sender: Surroundings, name: string): { run: Surroundings; listener: Real }[] {
+  const { main } = sender;
+  const inRun = [...eventsOf(sender).emitters]
+    .filter(([run]) => !run.hasEnded && (run === sender || run === main || sender === main))
+    .flatMap(([run, emitter]) =>
+      (emitter.rawListeners(name) as Real[]).map((listener) => ({ run, listener }))
+    );
+  return [...listenersOfModules(name).map((listener) => ({ run: sender, listener })), ...inRun];
 }
 
-/** Whether only code outside the run listens, with a warning if so. It may be a module, or the test runner. */
+/** Whether only a library or the test runner listens, with a warning if so. */
 export function leavesRun(run: Surroundings, name: string): boolean {
   if (run.hasEnded || eventsOf(run).awaited.has(name)) return false;
+  if (listenersOfModules(name).length > 0) return false;
   if (runs.run(undefined, () => globalThis.process.listenerCount(name)) === 0) return false;
   run.live.warnings.add(
     `signal ${name}`,
@@ -35,8 +41,8 @@ export function leavesRun(run: Surroundings, name: string): boolean {
 /** Calls each listener in its own process. False if there is none. */
 export function emitSignal(sender: Surroundings, name: string, args: unknown[]): boolean {
   const receivers = sender.hasEnded ? [] : receiversOf(sender, name);
-  for (const [run, emitter] of receivers) {
-    run.deliver(() => scopeIn(run)(() => emitter.emit(name, ...args)));
+  for (const { run, listener } of receivers) {
+    run.deliver(() => scopeIn(run)(() => listener.apply(globalThis.process, args)));
   }
   return receivers.length > 0;
 }
@@ -47,10 +53,8 @@ const kill: InRun = (run, args: [unknown, (string | number)?], real) => {
   if (Number(pid) !== nodeProcess.pid || known === undefined) return real(...args);
   const [name, number] = known;
   // The process that the function means may be down.
-  const isHeard = run === run.main
-    ? eventsOf(run).awaited.has(name)
-    : receiversOf(run, name).length > 0;
-  if (isHeard) {
+  const isAwaited = run === run.main && eventsOf(run).awaited.has(name);
+  if (isAwaited || receiversOf(run, name).length > 0) {
     run.after(0, () => emitSignal(run, name, [name, number]));
     return true;
   }
@@ -58,7 +62,17 @@ const kill: InRun = (run, args: [unknown, (string | number)?], real) => {
   throw run.exit(KILLED + number);
 };
 
+/** On Deno, a test may dispatch `unload` to try a shutdown. */
+const DISPATCH: ProxyHandler<Real> = {
+  apply(real, self, args) {
+    const [run, type] = [runs.getStore(), args[0]?.type];
+    const isHeard = run !== undefined && /unload$/.test(type) && emitSignal(run, type, args);
+    return isHeard || Reflect.apply(real, self, args);
+  },
+};
+
 export function routeSignals(): void {
+  if ("Deno" in globalThis) wrap(globalThis, "dispatchEvent", DISPATCH);
   for (const owner of [globalThis.process, nodeProcess, globalThis.Deno]) {
     wrap(owner, "kill", routed(kill, callingRun));
   }

@@ -5,6 +5,7 @@ import { spawnSync } from "node:child_process";
 import fs from "node:fs";
 import process from "node:process";
 import { test } from "node:test";
+import { runInThisContext } from "node:vm";
 import { simulate } from "dynamo-simulator/simulation";
 
 const run = (program) => simulate({ nodes: 1, strict: true }, program);
@@ -56,7 +57,10 @@ test("a runner that exits amid a test is told so, and fails if the test is stric
 
 test("listeners for the exit that outlast their run are called, but leave the runner's code alone", () => {
   const end = endOf(`import "dynamo-simulator/globals";
-    const start = () => process.on("exit", () => (console.error("tidied"), process.exit(0)));
+    function start() {
+      process.on("exit", () => (console.error("tidied"), process.exit(0)));
+      globalThis.addEventListener?.("beforeunload", () => process.exit(0));
+    }
     for (let i = 0; i < 12; i++) {
       await simulate({ nodes: 1 }, (cluster) => cluster.process("web", start));
     }
@@ -129,8 +133,43 @@ test("the runner's listener gets a signal only if the run has none, and with a w
   const seen = [];
   const signalling = (start) =>
     run((cluster) => cluster.process("web", start).run(() => process.emit("SIGHUP")));
-  process.once("SIGHUP", () => seen.push("runner"));
+  const listen = runInThisContext('(listener) => void process.once("SIGHUP", listener)', {
+    filename: "node_modules/runner.js",
+  });
+  listen(() => seen.push("runner"));
   await signalling(() => process.on("SIGHUP", () => seen.push("web")));
   await assert.rejects(signalling(() => {}), /SIGHUP to listeners outside the run/);
   assert.deepEqual(seen, ["web", "runner"]);
 });
+
+test("a signal also reaches the function and the application's modules, once if they say so", async () => {
+  const seen = [];
+  const listen = (name) => process.once("SIGHUP", () => seen.push(name));
+  listen("module");
+  await run(async (cluster) => {
+    listen("function");
+    const web = cluster.process("web", () => listen("web"));
+    assert.equal(process.listeners("SIGHUP").length, 3);
+    await web.run(() => process.kill(process.pid, "SIGHUP"));
+    await cluster.sleep(1);
+  });
+  assert.deepEqual([seen, process.listenerCount("SIGHUP")], [["module", "function", "web"], 0]);
+});
+
+test("a run can remove a listener that was added outside it", async () => {
+  const remove = () => process.off("uncaughtException", assert.fail);
+  for (const program of [remove, (cluster) => cluster.process("web", remove)]) {
+    process.on("uncaughtException", assert.fail);
+    await run(program);
+    assert.ok(!process.listeners("uncaughtException").includes(assert.fail));
+  }
+});
+
+if ("Deno" in globalThis) {
+  test("an unload that the function dispatches reaches its processes", () =>
+    run((cluster) => {
+      const job = cluster.process("job", () => addEventListener("unload", () => Deno.exit(0)));
+      dispatchEvent(new Event("unload"));
+      assert.equal(job.exitCode, 0);
+    }));
+}
