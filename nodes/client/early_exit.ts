@@ -4,6 +4,7 @@
  */
 import { writeSync } from "node:fs";
 import { runInThisContext } from "node:vm";
+import { routerOf } from "../../lib/client/ambient.ts";
 
 interface Call {
   readonly name: string;
@@ -17,6 +18,8 @@ const nodeProcess: NodeJS.Process = runInThisContext("process");
 const IS_DENO = "Deno" in globalThis;
 
 function onExit(): void {
+  // Code of a run cannot end the runner, but may dispatch `unload` to try a shutdown.
+  if (IS_DENO && routerOf()?.current() !== undefined) return;
   if (Number((IS_DENO ? Deno : nodeProcess).exitCode)) return;
   const calls = [...underWay];
   const isStrict = calls.some((call) => call.isStrict);

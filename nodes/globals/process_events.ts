@@ -9,7 +9,7 @@ import type { Surroundings } from "../../lib/own_code/surroundings.ts";
 import { nodeProcess } from "./builtins.ts";
 import { currentCode } from "./exit_code.ts";
 import { framesBelow } from "./frames.ts";
-import { excuse } from "./real_work/races.ts";
+import { callingRun, excuse } from "./real_work/races.ts";
 import { type InRun, type Real, routed, scopeIn, wrap } from "./routing.ts";
 import { runs } from "./runs.ts";
 
@@ -21,10 +21,11 @@ interface RunEvents {
 }
 
 const ERRORS = /^(uncaughtException|unhandledRejection)$/;
-const ENDS = /^(exit|beforeExit|unload|beforeunload)$/;
+const ENDS = /^(exit|beforeExit)$/;
+const OF_DENO = /^(error|unhandledrejection|unload|beforeunload)$/;
 
 /** Listeners that the application's own files have added outside a run, unlike a runner or a library. */
-const ofModules = new WeakSet<object>();
+const ofModules = new EventEmitter().setMaxListeners(0);
 const eventsByRun = new WeakMap<Surroundings, RunEvents>();
 /** Listeners for the exit of processes that ended with their run. They may remove temporary files. */
 const leftOver: (() => void)[] = [];
@@ -77,8 +78,7 @@ function leaveExitListeners(run: Surroundings): void {
 }
 
 export function listenersOfModules(event: string): Real[] {
-  const all = runs.run(undefined, () => globalThis.process.rawListeners(event));
-  return (all as Real[]).filter((each) => ofModules.has(each));
+  return ofModules.rawListeners(event) as Real[];
 }
 
 /** The calling code, if it is in a run and has its own listeners for this event. */
@@ -100,7 +100,7 @@ function adding(method: "on" | "prependListener"): ProxyHandler<Real> {
         return runs.run(undefined, Reflect.apply, real, self, args);
       }
       const result = Reflect.apply(real, self, args);
-      if (isSignal(event) && isApplication(framesBelow(add))) ofModules.add(args[1]);
+      if (isSignal(event) && isApplication(framesBelow(add))) ofModules[method](...args);
       return result;
     },
   };
@@ -112,17 +112,25 @@ function isApplication(callers: readonly NodeJS.CallSite[]): boolean {
   return !!file && !/^(node|ext):|node_modules/.test(file);
 }
 
-/** A process can remove a listener of a module by name, but `removeAllListeners` leaves those of others. */
+/** Without a listener, it removes all. Returns whether it has removed any. */
+function remove(emitter: EventEmitter, event: string, listener?: Real): boolean {
+  const count = emitter.listenerCount(event);
+  if (typeof listener === "function") emitter.off(event, listener);
+  else emitter.removeAllListeners(event);
+  return emitter.listenerCount(event) < count;
+}
+
+/** The function can remove any listener. A process removes its own, or one of a module that it names. */
 const REMOVE: ProxyHandler<Real> = {
   apply(real, self, args: [string, Real?]) {
     const run = ownerOf(args);
-    if (run === undefined) return Reflect.apply(real, self, args);
-    const [emitter, [event, listener]] = [emitterOf(run), args];
-    const count = emitter.listenerCount(event);
-    if (listener === undefined) emitter.removeAllListeners(event);
-    else emitter.off(event, listener);
-    const isDone = listener === undefined || emitter.listenerCount(event) < count;
-    return isDone && run !== run.main ? self : runs.run(undefined, Reflect.apply, real, self, args);
+    if (run?.processName !== undefined) {
+      if (remove(emitterOf(run), ...args) || args[1] === undefined) return self;
+    } else if (run !== undefined) {
+      for (const emitter of eventsOf(run).emitters.values()) remove(emitter, ...args);
+    }
+    remove(ofModules, ...args);
+    return runs.run(undefined, Reflect.apply, real, self, args);
   },
 };
 
@@ -142,13 +150,21 @@ function listing(method: "listeners" | "rawListeners" | "listenerCount"): ProxyH
   };
 }
 
-/** Deno's listeners for errors stay on the global object, until their process or run ends. */
-const ADD_EVENT_LISTENER: ProxyHandler<Real> = {
-  apply(real, self, args: Parameters<typeof addEventListener>) {
-    adding("on").apply?.(real, self, args);
-    if (args[0] !== "error" && args[0] !== "unhandledrejection") return;
-    runs.getStore()?.onEnd(() => removeEventListener(...args));
-  },
+/** Deno's listeners stay on the global object, where a test may dispatch events, until their code ends. */
+const addEventListenerInRun: InRun = (run, args: Parameters<typeof addEventListener>, real) => {
+  const [type, listener] = args;
+  real(...args);
+  if (!OF_DENO.test(type) || (run === run.main && type.endsWith("unload"))) return;
+  if (type === "unload" && typeof listener === "function") emitterOf(run).on(type, listener);
+  run.onEnd(() => runs.run(undefined, () => removeEventListener(...args)));
+};
+
+const removeEventListenerInRun: InRun = (run, args: [string, unknown], real) => {
+  const [type, listener] = args;
+  real(...args);
+  if (type === "unload" && typeof listener === "function") {
+    emitterOf(run).off(type, listener as Real);
+  }
 };
 
 const setCaptureCallback: InRun = (run, [callback]: [unknown], real) => {
@@ -169,8 +185,8 @@ export function routeProcessEvents(): void {
     wrap(owner, "setUncaughtExceptionCaptureCallback", routed(setCaptureCallback));
   }
   if (!("Deno" in globalThis)) return;
-  wrap(globalThis, "addEventListener", ADD_EVENT_LISTENER);
-  wrap(globalThis, "removeEventListener", REMOVE);
+  wrap(globalThis, "addEventListener", routed(addEventListenerInRun, callingRun));
+  wrap(globalThis, "removeEventListener", routed(removeEventListenerInRun, callingRun));
   wrap(Deno, "addSignalListener", adding("on"));
   wrap(Deno, "removeSignalListener", REMOVE);
 }

@@ -22,7 +22,10 @@ function receiversOf(sender: Surroundings, name: string): { run: Surroundings; l
     .flatMap(([run, emitter]) =>
       (emitter.rawListeners(name) as Real[]).map((listener) => ({ run, listener }))
     );
-  return [...listenersOfModules(name).map((listener) => ({ run: sender, listener })), ...inRun];
+  const inModules = listenersOfModules(name).filter((each) =>
+    !inRun.some(({ listener }) => listener === each)
+  );
+  return [...inModules.map((listener) => ({ run: sender, listener })), ...inRun];
 }
 
 /** Whether only a library or the test runner listens, with a warning if so. */
@@ -62,17 +65,7 @@ const kill: InRun = (run, args: [unknown, (string | number)?], real) => {
   throw run.exit(KILLED + number);
 };
 
-/** On Deno, a test may dispatch `unload` to try a shutdown. */
-const DISPATCH: ProxyHandler<Real> = {
-  apply(real, self, args) {
-    const [run, type] = [runs.getStore(), args[0]?.type];
-    const isHeard = run !== undefined && /unload$/.test(type) && emitSignal(run, type, args);
-    return isHeard || Reflect.apply(real, self, args);
-  },
-};
-
 export function routeSignals(): void {
-  if ("Deno" in globalThis) wrap(globalThis, "dispatchEvent", DISPATCH);
   for (const owner of [globalThis.process, nodeProcess, globalThis.Deno]) {
     wrap(owner, "kill", routed(kill, callingRun));
   }

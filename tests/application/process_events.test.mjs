@@ -165,11 +165,32 @@ test("a run can remove a listener that was added outside it", async () => {
   }
 });
 
+test("the function can take all listeners away, and put one back", async () => {
+  let calls = 0;
+  const count = () => calls++;
+  process.on("SIGHUP", count);
+  await run((cluster) => {
+    cluster.process("web", () => process.on("SIGHUP", assert.fail));
+    process.removeAllListeners("SIGHUP").on("SIGHUP", count).emit("SIGHUP");
+  }).finally(() => process.off("SIGHUP", count));
+  assert.equal(calls, 1);
+});
+
 if ("Deno" in globalThis) {
-  test("an unload that the function dispatches reaches its processes", () =>
-    run((cluster) => {
-      const job = cluster.process("job", () => addEventListener("unload", () => Deno.exit(0)));
-      dispatchEvent(new Event("unload"));
-      assert.equal(job.exitCode, 0);
-    }));
+  test("Deno's own listeners hear a signal and a dispatched unload, also those of a module", async () => {
+    const seen = [];
+    const ofModule = () => seen.push("module");
+    Deno.addSignalListener("SIGHUP", ofModule);
+    addEventListener("unload", ofModule, { once: true });
+    await run(async (cluster) => {
+      cluster.process(
+        "job",
+        () => addEventListener("unload", () => seen.push("job"), { once: true }),
+      );
+      for (let i = 0; i < 2; i++) dispatchEvent(new Event("unload"));
+      Deno.kill(Deno.pid, "SIGHUP");
+      await cluster.sleep(1);
+    }).finally(() => Deno.removeSignalListener("SIGHUP", ofModule));
+    assert.deepEqual(seen, ["module", "job", "module"]);
+  });
 }
