@@ -17,21 +17,29 @@ const underWay = new Set<Call>();
 const nodeProcess: NodeJS.Process = runInThisContext("process");
 const IS_DENO = "Deno" in globalThis;
 
+/** Code of a run may dispatch Deno's `unload` to try a shutdown. Only the stack tells that from an exit. */
+function isRehearsal(): boolean {
+  return IS_DENO && routerOf()?.current() !== undefined &&
+    !/exit \(ext:/.test(`${new Error().stack}`);
+}
+
 function onExit(): void {
-  // Code of a run cannot end the runner, but may dispatch `unload` to try a shutdown.
-  if (IS_DENO && routerOf()?.current() !== undefined) return;
-  if (Number((IS_DENO ? Deno : nodeProcess).exitCode)) return;
+  if (Number((IS_DENO ? Deno : nodeProcess).exitCode) || isRehearsal()) return;
   const calls = [...underWay];
-  const isStrict = calls.some((call) => call.isStrict);
-  const text =
-    `This program exits before ${calls[0]?.name} has ended, so that test has not passed. ` +
-    'Await it. If your application calls exit, import "dynamo-simulator/globals" first, ' +
-    "and create the application in cluster.process";
-  // `deno test` ignores a code that is set so late.
-  if (isStrict && IS_DENO) throw new Error(text);
-  writeSync(2, `dynamo-simulator: ${text}\n`);
-  // At once, as a later listener of Jest would exit with 0 again.
-  if (isStrict) nodeProcess.exit(1);
+  writeSync(
+    2,
+    `dynamo-simulator: This program exits before ${
+      calls[0]?.name
+    } has ended, so that test has not ` +
+      'passed. Await it. If your application calls exit, import "dynamo-simulator/globals" first, ' +
+      "and create the application in cluster.process\n",
+  );
+  if (!calls.some(({ isStrict }) => isStrict)) return;
+  nodeProcess.exitCode = 1;
+  // `deno test` ignores a code that is set so late, and a later listener of Jest would exit with 0 again.
+  if (IS_DENO) throw new Error("A strict test has not ended");
+  // Not `exit`, which would only be simulated if the real one was called in a run.
+  Reflect.get(nodeProcess, "reallyExit").call(nodeProcess, 1);
 }
 
 function listenForExit(isOn: boolean): void {

@@ -49,6 +49,10 @@ test("a runner that exits amid a test is told so, and fails if the test is stric
     );
   assert.match(exiting("simulate", false), /^0 .*exits before simulate has ended/);
   assert.match(exiting("fuzz", true), /^1 .*exits before fuzz has ended/);
+  const unwrapped = endOf(`const { exit } = globalThis.Deno ?? process;
+    await import("dynamo-simulator/globals");
+    await simulate({ nodes: 1, strict: true }, () => exit(0));`);
+  assert.match(unwrapped, /^1 .*exits before simulate has ended/);
   assert.equal(
     endOf("await simulate({ nodes: 1, strict: true }, () => {}); process.exit();"),
     "0 ",
