@@ -11,7 +11,7 @@ type Code = NodeJS.Process["exitCode"];
 const RUNNER = {};
 /** Whose code is in `process.exitCode`. */
 let owner: object = RUNNER;
-/** Those of all others. */
+/** The codes of all owners that are not running. */
 const codes = new WeakMap<object, Code>();
 /** The owners before the callbacks that are running, as one may call another. */
 const outer: object[] = [];

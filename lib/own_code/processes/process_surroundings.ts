@@ -37,6 +37,7 @@ export class ProcessSurroundings extends Surroundings {
   }
 
   override deliver(act: () => void): void {
+    // A fault that is due may end this start. None may begin while the listeners for its exit run.
     if (!this.hasEnded) this.owner.faults.beginDue();
     if (this.hasEnded) return;
     if (this.owner.faults.isPaused || this.backlog.length > 0) this.backlog.push(act);

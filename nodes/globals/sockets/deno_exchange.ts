@@ -46,7 +46,7 @@ function serverError(error: unknown): Response {
   const run = runs.getStore();
   // A real process would not have lived to print it.
   if (!run?.hasExited) console.error(error);
-  // A right handler may throw when the store fails, but not these.
+  // A right handler may throw when the store fails, but a failed assertion or an unknown name is a bug.
   if (
     run?.hasEnded === false && ["AssertionError", "ReferenceError"].includes(Object(error).name)
   ) {

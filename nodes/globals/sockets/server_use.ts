@@ -9,7 +9,7 @@ const SERVER_ERROR = 500;
 /** By connection to an HTTP server, what records a good answer on it. */
 const recorders = new WeakMap<Socket, () => void>();
 
-/** A restart forgets nothing. */
+/** Adds to what the server at `place` has done, over all starts of its process. */
 export function noteServer(run: Surroundings, place: string, use: ServerUse): void {
   if (run.processName === undefined) return;
   const { servers } = run.main;
