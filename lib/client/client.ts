@@ -22,6 +22,7 @@ import {
   badAnswer,
   baseOfChange,
   type ContextToken,
+  type DeleteResult,
   failure,
   type GetResult,
   markedLike,
@@ -37,6 +38,7 @@ import { encoded, type NewValue, readable, type Sibling, type StoredValue } from
 
 export type {
   ContextToken,
+  DeleteResult,
   GetResult,
   PutResult,
   RangeLost,
@@ -164,10 +166,11 @@ export class DynamoClient<Given extends "resolve" = never> {
   }
 
   /**
-   * Deletes a key. Without a context, the node deletes the versions that it reads with R. In a range that
-   * is lost or in doubt, that fails with the code `range-lost`.
+   * Deletes a key. Without a context, the node deletes the versions that it reads with R. With sloppy
+   * quorums, a partition can hide a value from that read, and the value is back once it heals. In a
+   * range that is lost or in doubt, such a delete fails with the code `range-lost`.
    */
-  async delete(key: string, options: DeleteOptions = {}): Promise<PutResult> {
+  async delete(key: string, options: DeleteOptions = {}): Promise<DeleteResult> {
     return await this.write("DELETE", key, null, options, this.begin(options));
   }
 

@@ -7,6 +7,7 @@ export type {
   ClientOptions,
   ContextToken,
   DeleteOptions,
+  DeleteResult,
   GetOptions,
   GetResult,
   KeysError,

@@ -71,6 +71,11 @@ export type PutResult =
   }
   | { readonly outcome: "failed" | "indeterminate"; readonly error: RequestError };
 
+export type DeleteResult = PutResult & {
+  /** Only if it is `ok` and sent no context: whether the node read a value. Older nodes leave it out. */
+  readonly found?: boolean;
+};
+
 /** Part of the result of a change that reads first. */
 export interface RangeLost {
   /** The read found no value in a lost range. A disk that returns may bring one back, as a sibling. */
@@ -169,7 +174,7 @@ export function readGetAnswer(
 /** Reads the 200 of a PUT or DELETE. Throws on a malformed body. */
 export function readPutAnswer(
   reply: Reply,
-): Omit<Extract<PutResult, { outcome: "ok" }>, "outcome" | "node"> {
+): Omit<Extract<DeleteResult, { outcome: "ok" }>, "outcome" | "node"> {
   const body = jsonOf(reply);
   const context = textOr(body["context"], reply.headers.get(CONTEXT_HEADER));
   if (context === null) throw new TypeError("an acknowledged write without a context");
@@ -178,6 +183,7 @@ export function readPutAnswer(
     coordinator: textOr(body["coordinator"], null) ?? "",
     acks: Array.isArray(body["acks"]) ? body["acks"].map(String) : [],
     hints: Array.isArray(body["hints"]) ? body["hints"].map(hintOf) : [],
+    ...(typeof body["found"] === "boolean" ? { found: body["found"] } : {}),
   };
 }
 

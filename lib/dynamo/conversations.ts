@@ -18,7 +18,15 @@ export interface Coordinator {
 }
 
 /** Who is answered when a conversation has its outcome. */
-export type Origin =
+export type Origin = Requester & {
+  /**
+   * For the reply to a delete without a context: whether its read met a value. The origin carries
+   * this because the write may be passed on to another node, as a delete with a context.
+   */
+  readonly found?: boolean;
+};
+
+type Requester =
   /** `isLastResort`: the request was to be forwarded, and no other node has taken it. */
   | { readonly kind: "client"; readonly request: number; readonly isLastResort?: true }
   /** A peer that forwarded a read. */

@@ -71,6 +71,9 @@ export const Written = z.object({
   acks: nodeIds("The nodes that had stored it before this answer"),
   hints: z.array(z.object({ holder: nodeId, for: nodeId }))
     .describe("The nodes among them that keep it as a hint for another node"),
+  found: flag(
+    "Only for a delete without a context: whether its read met a value. Older nodes leave it out",
+  ).exactOptional(),
   replicas: z.array(ReplicaTrace)
     .describe("Only with Accept: application/json: what each replica did").exactOptional(),
   seen: z.object({ clock, dots: z.array(dot).describe("Beyond the clock").optional() }).describe(

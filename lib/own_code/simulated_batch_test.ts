@@ -44,3 +44,21 @@ Deno.test("sets and counters refuse lww in a batch too", async () => {
     for (const { error } of await Promise.all(changes)) assert.match(error.message, /lww/);
   });
 });
+
+Deno.test("only a delete without a context says `found`, at any node and in a batch", async () => {
+  await simulate({ nodes: 5 }, async (cluster) => {
+    for (const multiplex of [false, true]) {
+      const client = cluster.client({ multiplex, nodes: ["n1"] });
+      const coordinators = await Promise.all([..."abcdefgh"].map(async (letter) => {
+        const key = `${letter}-${multiplex}`;
+        const unknown = await client.delete(key);
+        const put = await client.put(key, "v");
+        const [first, again] = [await client.delete(key), await client.delete(key)];
+        assert.deepEqual([unknown.found, first.found, again.found], [false, true, false]);
+        for (const other of [put, await client.delete(key, put)]) assert.ok(!("found" in other));
+        return first.coordinator;
+      }));
+      assert.ok(new Set(coordinators).size > 1, "some deletes were forwarded");
+    }
+  });
+});

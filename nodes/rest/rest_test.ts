@@ -84,7 +84,11 @@ onNode.test("a deleted key is 404 and keeps its context", async ({ put, send }) 
   const again = await put("/kv/k", "y", { "x-dynamo-context": contextOf(gone) });
   equal(again.status, 200);
   equal(await (await send("/kv/k")).text(), "y");
-  equal((await send("/kv/k", { method: "DELETE" })).status, 200);
+  for (const found of [true, false]) {
+    const deleted = await send("/kv/k", { method: "DELETE" });
+    equal(deleted.status, 200);
+    equal((await deleted.json()).found, found);
+  }
   equal((await send("/kv/k")).status, 404);
 });
 

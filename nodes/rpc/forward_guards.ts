@@ -74,6 +74,7 @@ export const CLIENT_REPLY: g.Guard<ClientReply> = g.variants<ClientReply, "statu
     context: CONTEXT,
     acks: g.list(ID),
     hints: g.list(g.object({ holder: ID, for: ID })),
+    found: g.optional(g.BOOLEAN),
   }),
   error: ERROR_DATA,
 });

@@ -55,7 +55,10 @@ export class Requests {
       "no reply comes after its conversation has ended",
       id,
     );
-    const reply = this.node.removal.outcomeOf(outcome);
+    const { found } = origin;
+    const reply = this.node.removal.outcomeOf(
+      found !== undefined && outcome.status === "written" ? { ...outcome, found } : outcome,
+    );
     switch (origin.kind) {
       case "client":
         this.answerClient(origin.request, reply);

@@ -11,7 +11,7 @@ import type { DynamoError } from "../types/errors.ts";
 import type { NodeId } from "../types/ids.ts";
 import type { PeerReply } from "../types/peer_messages.ts";
 import type { Caveat, StoredRecord } from "../types/records.ts";
-import { contextOf, type Siblings } from "../versions/versions.ts";
+import { contextOf, type Siblings, valuesOf } from "../versions/versions.ts";
 import { isFullOwner, mayAnswerAlone, whyNoBlindDelete } from "./disk_limits.ts";
 import { GetCoordinator, type ReadPurpose } from "./get_coordinator.ts";
 import { readFailure, reasonOf } from "./quorum_failures.ts";
@@ -181,7 +181,8 @@ export class Reads {
     else {
       const request = get.request as DeleteRequest;
       const context = contextOf(get.merged);
-      this.writes.start(request, context, get.options, get.startedAt, conversation.origin);
+      const origin = { ...conversation.origin, found: valuesOf(get.merged).length > 0 };
+      this.writes.start(request, context, get.options, get.startedAt, origin);
     }
   }
 

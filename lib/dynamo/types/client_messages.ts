@@ -96,6 +96,8 @@ export interface WriteReply {
   /** Those of them that hold a hint, and for whom. */
   readonly hints: readonly { readonly holder: NodeId; readonly for: NodeId }[];
   readonly replicas: readonly ReplicaTrace[];
+  /** Only for a delete without a context: whether its read met a value. Older nodes leave it out. */
+  readonly found?: boolean;
 }
 
 export interface ErrorReply {

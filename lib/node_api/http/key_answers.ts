@@ -64,12 +64,12 @@ export function keyAnswer(
 }
 
 function answerWritten(request: Asker, reply: WriteReply, { tokens }: Wording): HttpAnswer {
-  const { key, coordinator, acks, hints, replicas } = reply;
+  const { key, coordinator, acks, hints, replicas, found } = reply;
   const context = tokens.seal(key, reply.context).token;
   const body: Shape<"Written"> = request !== "line" && wantsJson(request)
     ? { key, context, coordinator, acks, hints, replicas, seen: seenIn(reply.context) }
     : { key, context, coordinator, acks, hints };
-  return jsonAnswer(body, { [CONTEXT_HEADER]: context });
+  return jsonAnswer(found === undefined ? body : { ...body, found }, { [CONTEXT_HEADER]: context });
 }
 
 function answerRead(request: Asker, reply: ReadReply, wording: Wording): HttpAnswer {
