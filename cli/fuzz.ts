@@ -31,6 +31,7 @@ interface Flags extends Sweep, ShardFlags {
   readonly workers: number;
   readonly out: string;
   readonly shrinkTries: number;
+  readonly failFast?: boolean;
   readonly json?: boolean;
   /** The arguments of `fuzz merge`. */
   readonly merge?: readonly string[];
@@ -65,6 +66,7 @@ function readFlags(): Flags {
       )
         .choices(READ_FANOUTS),
     )
+    .option("--fail-fast", "end at the first failing seed; each shard ends at its own")
     .option("--out <dir>", "directory for failing scenarios", "out/fuzz")
     .addOption(number("--shrink-tries <count>", "most runs for shrinking", 1, 100_000, 600))
     .option("--json", "one JSON object on stdout");
@@ -107,6 +109,7 @@ async function fuzz(flags: Flags, limits: SwarmLimits): Promise<FuzzSummary> {
       seeds: flags.seeds,
       workers: flags.workers,
       limits,
+      failFast: flags.failFast === true,
       signal: stop.signal,
       onOutcome: (outcome) => {
         summary = addOutcome(summary, outcome);
@@ -160,8 +163,9 @@ async function run(flags: Flags): Promise<void> {
   const done = { sweep: flags, summary, realMs: performance.now() - begun };
   if (shard !== undefined) writeShard(flags.out, shard, done);
   report(done, flags);
-  if (summary.seeds < part.seeds && summary.failures.length === 0) {
-    fail(`Stopped after ${summary.seeds} of ${part.seeds} seeds`, 130);
+  if (summary.seeds < part.seeds) {
+    const code = summary.failures.length === 0 ? 130 : 1;
+    fail(`Stopped after ${summary.seeds} of ${part.seeds} seeds`, code);
   }
   // A shard may have few seeds or none, so only the merge can tell that nothing was examined.
   if (shard === undefined) requireOperations(summary);

@@ -11,17 +11,31 @@ interface PoolOptions {
   readonly seeds: number;
   readonly workers: number;
   readonly limits: SwarmLimits;
+  /** Ends at the lowest failing seed. `onOutcome` gets the seeds up to that one, in order. */
+  readonly failFast?: boolean;
   readonly signal?: AbortSignal;
   readonly onOutcome: (outcome: SeedOutcome) => void;
 }
 
 /** Runs every seed, or only those begun before the signal is aborted. */
 export async function fuzzOnWorkers(options: PoolOptions): Promise<void> {
-  const end = options.from + options.seeds;
+  let end = options.from + options.seeds;
   let next = options.from;
   const take = () => next < end && options.signal?.aborted !== true ? next++ : null;
   const count = Math.min(options.workers, options.seeds);
-  await Promise.all(Array.from({ length: count }, () => serve(take, options)));
+  // An outcome waits for all lower seeds, because one of them may still fail on a slower worker.
+  const waiting = new Map<number, SeedOutcome>();
+  let due = options.from;
+  const untilFailure = (outcome: SeedOutcome): void => {
+    if (outcome.violations.length > 0) end = Math.min(end, outcome.seed + 1);
+    waiting.set(outcome.seed, outcome);
+    for (; due < end && waiting.has(due); due++) {
+      options.onOutcome(waiting.get(due) as SeedOutcome);
+      waiting.delete(due);
+    }
+  };
+  const onOutcome = options.failFast === true ? untilFailure : options.onOutcome;
+  await Promise.all(Array.from({ length: count }, () => serve(take, { ...options, onOutcome })));
 }
 
 function serve(take: () => number | null, { limits, onOutcome }: PoolOptions): Promise<void> {
