@@ -4,6 +4,8 @@
  * At the end, no owner has a value that an acknowledged delete had seen. A delete without a context
  * counts as having seen what its read quorum must have returned. A concurrent put may survive. A
  * delete is a write, so the budget excuses its loss if W of its copies were destroyed.
+ * Without strict quorums that overlap, the read of a delete may miss any value (hole 1). That breaks no rule,
+ * but the client sees its key return, so the note counts those deletes.
  *
  * And no node ever stores a value again whose tombstone was reaped. This rule reads the log of
  * copies, because the final replicas can hide the bug:
@@ -12,13 +14,14 @@
  * 2. n4 hands v to n1, so v is back.
  * 3. A client deletes the key again, and at the end nothing looks wrong.
  */
+import { plural } from "../../text/format.ts";
 import type { Scenario } from "../scenario/scenario.ts";
 import { type Operation, precedes } from "../workload/history.ts";
 import { type Checker, type Finding, isExact, labelOf, ownersCount, writesIn } from "./checker.ts";
 
 export const deletedStaysDeleted: Checker = {
   name: "deleted-stays-deleted",
-  about: "values removed by an acknowledged delete do not return",
+  about: "values that an acknowledged delete has seen do not return",
   asserted: isExact,
   check(evidence) {
     const { history, causality, writes, final, record } = evidence;
@@ -29,16 +32,20 @@ export const deletedStaysDeleted: Checker = {
       rule: "reaped",
     }));
     let examined = 0;
+    const undone = new Set<Operation>();
     for (const [key, { deletes }] of writes) {
       const acknowledged = deletes.filter((each) => each.outcome === "ok");
       if (acknowledged.length === 0) continue;
-      examined += acknowledged.length;
+      examined += acknowledged.filter((each) => !(each.blind && each.options.sloppy)).length;
       const present = new Set((final.get(key) ?? []).flatMap((each) => writesIn(each, history)));
       for (const id of present) {
         const put = history.get(id);
         for (const by of acknowledged) {
           const hasSeen = causality.covers(by.id, id);
-          if (!hasSeen && !(by.blind && mustHaveRead(by, put, evidence.scenario))) continue;
+          if (!hasSeen && !(by.blind && mustHaveRead(by, put, evidence.scenario))) {
+            if (by.blind && put.outcome === "ok" && precedes(put, by)) undone.add(by);
+            continue;
+          }
           const message = `${labelOf(put)} is still there at the end, although ${labelOf(by)} ` +
             "had seen it and was acknowledged";
           const about = hasSeen ? [by.id] : [by.id, id];
@@ -46,7 +53,11 @@ export const deletedStaysDeleted: Checker = {
         }
       }
     }
-    return { examined, findings };
+    if (undone.size === 0) return { examined, findings };
+    const note = `${plural(undone.size, "acknowledged delete")} without a context missed an ` +
+      "earlier value, which is still there: that is allowed unless put and delete are strict, " +
+      "with R + W > N (hole 1 in docs/guarantees.md)";
+    return { examined, findings, note };
   },
 };
 
