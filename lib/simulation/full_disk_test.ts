@@ -1,6 +1,7 @@
 /** A node whose disk is full or fails steps aside, and returns to its work when the disk does. */
 import assert from "node:assert/strict";
 import { each, play, scenarioOf } from "../../tests/simulator/scripted_run.ts";
+import { SimulatedSite } from "../../tests/simulator/simulated_site.ts";
 import type { Fault } from "../faults/faults.ts";
 import { fullAndFrozen, oneFullDisk } from "./mutants/availability_mutants.ts";
 import { runScenario } from "./run.ts";
@@ -52,6 +53,15 @@ Deno.test("writes that need the full disk fail honestly, until it has room again
 const failing = (node: string, operations: "loads" | "stores" | "both", forMs = 60_000): Fault => (
   { kind: "disk-failing", atMs: 500, forMs, node, operations, probability: 1 }
 );
+
+Deno.test("a delete says what it found, also if its node leaves the write to another", () => {
+  const site = new SimulatedSite(1, 3);
+  site.ask("put", ["k"], "n1");
+  site.fault(failing("n1", "loads"));
+  const [{ coordinator, found }] = site.ask("delete", ["k"], "n1");
+  assert.notEqual(coordinator, "n1");
+  assert.equal(found, true);
+});
 
 for (const operations of ["stores", "loads", "both"] as const) {
   Deno.test(`one disk that fails ${operations} fails no write, not even the first`, () => {
