@@ -369,6 +369,7 @@ test("a second cluster without keys goes back to one of the same size that has s
   await Promise.all(["n1", "n2"].map((id) => nodes.wipe(id)));
   await nodes.startAll();
   await nodes.requireOneCluster();
+  equal(await nodes.status("n1", "/kv/old?r=3&pr=3"), 404, "hole 11 of docs/guarantees.md");
 
   await nodes.wipe("n3");
   await Deno.rename(`${nodes.directory}/volume`, `${nodes.directory}/n3`);

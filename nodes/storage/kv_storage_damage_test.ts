@@ -5,7 +5,13 @@ import { openStorage } from "./open_storage.ts";
 import { damagedFrameAddress, kvKey, objectAddress } from "./format/record_address.ts";
 import type { StorageReport } from "./storage.ts";
 import { FailingDisk } from "./testing/failing_disk.ts";
-import { damageRecord, inDatabase, onFile } from "./testing/kv_files_under_test.ts";
+import {
+  copyOf,
+  damageRecord,
+  inDatabase,
+  onFile,
+  restore,
+} from "./testing/kv_files_under_test.ts";
 import { get, put, recordFor, withCode, withStore } from "./testing/storage_under_test.ts";
 
 onFile.test("storage: a damaged record is reported once, and its frame is kept for inspection", async (location) => {
@@ -26,6 +32,26 @@ onFile.test("storage: a damaged record is reported once, and its frame is kept f
     location,
     async (kv) => assert.equal((await Array.fromAsync(kv.list({ prefix: ["a"] }))).length, 1),
   );
+});
+
+onFile.test("storage: a flipped bit in the write-ahead log ends it without a warning (hole 12)", async (location) => {
+  const keys = ["early", "damaged", "late"];
+  const running = await openStorage({ location });
+  for (const key of keys) await put(running, recordFor(key, "v"));
+  const crashed = await copyOf(location);
+  await running.close();
+  const log = crashed.get("-wal")!;
+  log[new TextDecoder("latin1").decode(log).indexOf("damaged")] ^= 1;
+  await restore(`${location}.copy`, crashed);
+  const reports: StorageReport[] = [];
+  const store = await openStorage({
+    location: `${location}.copy`,
+    report: (each) => reports.push(each),
+  });
+  const records = await Promise.all(keys.map((key) => get(store, key)));
+  await store.close();
+  assert.deepEqual(records.map((record) => record?.key), ["early", undefined, undefined]);
+  assert.deepEqual(reports, []);
 });
 
 onFile.test("storage: a scan of the disk says which damaged records a cache still has", async (location) => {
