@@ -15,8 +15,8 @@ import {
   FAULT_KINDS,
   FAULTS,
   isLinkFault,
-  readFault,
 } from "./faults.ts";
+import { readFault } from "./read_fault.ts";
 import { US_PER_MS, usOf } from "./link_rules.ts";
 
 /** The part of a scenario that determines its faults. */

@@ -5,7 +5,8 @@
 import { routerOf } from "../client/ambient.ts";
 import { Fields } from "../config/fields.ts";
 import { EventQueue } from "../dynamo/util/event_queue.ts";
-import { type Fault, FAULTS_MAX, readFault } from "../faults/faults.ts";
+import { type Fault, FAULTS_MAX } from "../faults/faults.ts";
+import { readFault } from "../faults/read_fault.ts";
 import { US_PER_MS, usOf } from "../faults/link_rules.ts";
 import { Run, type RunResult } from "../simulation/run.ts";
 import type { Scenario } from "../simulation/scenario/scenario.ts";

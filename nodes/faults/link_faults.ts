@@ -6,7 +6,8 @@
  * faults, each message between them is judged exactly once.
  */
 import { Fields, ScenarioError } from "../../lib/config/fields.ts";
-import { LINK_KINDS, type LinkFault, readFault } from "../../lib/faults/faults.ts";
+import { LINK_KINDS, type LinkFault } from "../../lib/faults/faults.ts";
+import { readFault } from "../../lib/faults/read_fault.ts";
 import { type InTransit, ruleOf } from "../../lib/faults/link_rules.ts";
 import { Network, type NetworkCounters } from "../../lib/faults/network.ts";
 import type { LastingLinkFault } from "../../lib/node_api/faults.ts";

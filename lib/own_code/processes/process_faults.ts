@@ -4,7 +4,8 @@
  * repeats the requests without the application.
  */
 import { Fields } from "../../config/fields.ts";
-import { type Fault, readFault } from "../../faults/faults.ts";
+import type { Fault } from "../../faults/faults.ts";
+import { readFault } from "../../faults/read_fault.ts";
 import { faultSentence } from "../../simulation/time_machine/fault_sentence.ts";
 import { formatSpan, listed } from "../../text/format.ts";
 

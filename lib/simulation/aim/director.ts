@@ -4,7 +4,8 @@
  */
 import { pick, shuffled } from "../../dynamo/types/random.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
-import { type Fault, readFault } from "../../faults/faults.ts";
+import type { Fault } from "../../faults/faults.ts";
+import { readFault } from "../../faults/read_fault.ts";
 import { US_PER_MS } from "../../faults/link_rules.ts";
 import { Run, type RunOptions } from "../run.ts";
 import { Fields } from "../../config/fields.ts";

@@ -1,6 +1,6 @@
 /** Reads the deviations of an ordered run. `world/event_order.ts` says what they do. */
 import type { Fields } from "../../config/fields.ts";
-import { readFault } from "../../faults/faults.ts";
+import { readFault } from "../../faults/read_fault.ts";
 import { type Deviation, DEVIATION_KINDS } from "../world/event_order.ts";
 
 export const DEVIATIONS_MAX = 1_000;

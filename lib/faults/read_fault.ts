@@ -1,0 +1,174 @@
+/** Reads a fault from the fields that a scenario or a request gives. */
+import { Fields, ScenarioError } from "../config/fields.ts";
+import { NAME_PATTERN, NAME_RULE } from "../dynamo/types/config.ts";
+import { MESSAGE_LEGS } from "../random/latency.ts";
+import {
+  ANY_NODE,
+  BYTES_PER_SECOND_MAX,
+  CLIENTS,
+  CLOCK_OFFSET_MS_MAX,
+  CUT_MODES,
+  type CutMode,
+  DURATION_MS_MAX,
+  type Fault,
+  FAULT_KINDS,
+  type FaultKind,
+  type Links,
+  PRIORITY_CHANGES_MAX,
+} from "./faults.ts";
+
+/** Reads one fault. Throws `ScenarioError` that names the field, its value and what is allowed. */
+export function readFault(fields: Fields, nodes: readonly string[], recurs = false): Fault {
+  const kind = fields.oneOf("kind", FAULT_KINDS);
+  const atMs = fields.number("atMs", 0, DURATION_MS_MAX, recurs ? 0 : undefined);
+  const fault = readBody(kind, atMs, fields, nodes, recurs);
+  fields.refuseOthers();
+  return fault;
+}
+
+function readBody(
+  kind: FaultKind,
+  atMs: number,
+  fields: Fields,
+  nodes: readonly string[],
+  recurs: boolean,
+): Fault {
+  const lasts = () => ({ atMs, forMs: fields.number("forMs", 0, DURATION_MS_MAX) });
+  const node = () => ({
+    node: recurs
+      ? fields.oneOf("node", [...nodes, ANY_NODE], ANY_NODE)
+      : fields.oneOf("node", nodes),
+  });
+  const down = () => ({ downMs: fields.number("downMs", 0, DURATION_MS_MAX) });
+  const ends = [...nodes, CLIENTS];
+  const flag = <Name extends string>(name: Name): Partial<Record<Name, true>> =>
+    fields.boolean(name, false) ? { [name]: true } as Record<Name, true> : {};
+  switch (kind) {
+    case "loss":
+      return {
+        kind,
+        ...lasts(),
+        ...links(fields, ends),
+        probability: fields.probability("probability"),
+      };
+    case "duplicate": {
+      const probability = fields.probability("probability");
+      const withinMs = fields.number("withinMs", 0, DURATION_MS_MAX);
+      return { kind, ...lasts(), ...links(fields, ends), probability, withinMs };
+    }
+    case "reorder": {
+      const probability = fields.probability("probability");
+      const byMs = fields.number("byMs", 0, DURATION_MS_MAX);
+      return { kind, ...lasts(), ...links(fields, ends), probability, byMs };
+    }
+    case "delay":
+      return { kind, ...lasts(), ...links(fields, ends), latency: fields.latency("latency") };
+    case "priorities": {
+      const stepMs = fields.number("stepMs", 0, 1_000);
+      return { kind, ...lasts(), ...links(fields, ends), stepMs, changes: readChanges(fields) };
+    }
+    case "bandwidth": {
+      const bytesPerSecond = fields.integer("bytesPerSecond", 1, BYTES_PER_SECOND_MAX);
+      return { kind, ...lasts(), ...links(fields, ends), bytesPerSecond };
+    }
+    case "clog":
+      return { kind, ...lasts(), ...links(fields, ends) };
+    case "partition":
+      return { kind, ...lasts(), groups: readGroups(fields, ends), how: readCut(fields) };
+    case "partition-oneway": {
+      const from = fields.listOf("from", ends, 1);
+      const to = fields.listOf("to", ends, 1);
+      return { kind, ...lasts(), from, to, how: readCut(fields) };
+    }
+    case "flapping": {
+      const periodMs = fields.number("periodMs", 1, DURATION_MS_MAX);
+      const downMs = fields.number("downMs", 0, periodMs);
+      return { kind, ...lasts(), ...links(fields, ends), periodMs, downMs, how: readCut(fields) };
+    }
+    case "crash":
+    case "wipe":
+      return { kind, atMs, ...node(), ...down() };
+    case "restore": {
+      const name = fields.has("name") && { name: fields.text("name", NAME_PATTERN, NAME_RULE) };
+      return { kind, atMs, ...node(), agoMs: fields.number("agoMs", 0, atMs), ...down(), ...name };
+    }
+    case "kill":
+      return { kind, atMs, ...node(), ...down(), torn: fields.probability("torn", 0) };
+    case "restart":
+      return { kind, atMs, ...node() };
+    case "pause":
+    case "disk-full":
+    case "unmount":
+    case "key-limit":
+      return { kind, ...lasts(), ...node() };
+    case "slow-node":
+      return { kind, ...lasts(), ...node(), stepMs: fields.number("stepMs", 0, 60_000) };
+    case "disk-slow":
+      return { kind, ...lasts(), ...node(), factor: fields.number("factor", 1, 100_000) };
+    case "disk-failing": {
+      const operations = fields.oneOf("operations", ["loads", "stores", "both"], "both");
+      return {
+        kind,
+        ...lasts(),
+        ...node(),
+        probability: fields.probability("probability"),
+        operations,
+      };
+    }
+    case "disk-corrupt": {
+      const records = fields.integer("records", 1, 1_000_000);
+      return { kind, atMs, ...node(), records, ...flag("cached") };
+    }
+    case "clock-skew":
+      return { kind, ...lasts(), ...node(), byMs: readOffset(fields) };
+    case "clock-jump":
+      return { kind, atMs, ...node(), byMs: readOffset(fields) };
+    case "leave":
+      return { kind, atMs, ...node(), ...flag("ends") };
+    case "remove":
+      return { kind, atMs, ...node(), ...flag("alive"), ...flag("force") };
+    case "return":
+      return { kind, atMs, ...node(), ...flag("rebuilt") };
+    case "accept-loss":
+      return { kind, atMs };
+    case "join":
+      return { kind, atMs, ...node() };
+    case "replace":
+      return { kind, atMs, ...node(), by: fields.oneOf("by", nodes) };
+  }
+}
+
+function readOffset(fields: Fields): number {
+  return fields.number("byMs", -CLOCK_OFFSET_MS_MAX, CLOCK_OFFSET_MS_MAX);
+}
+
+function readChanges(fields: Fields): number {
+  return fields.integer("changes", 0, PRIORITY_CHANGES_MAX);
+}
+
+function readCut(fields: Fields): CutMode {
+  return fields.oneOf("how", CUT_MODES, "drop");
+}
+
+function links(fields: Fields, ends: readonly string[]): Links {
+  return {
+    ...(fields.has("from") ? { from: fields.listOf("from", ends, 1) } : {}),
+    ...(fields.has("to") ? { to: fields.listOf("to", ends, 1) } : {}),
+    ...(fields.has("legs") ? { legs: fields.listOf("legs", MESSAGE_LEGS, 1) } : {}),
+  };
+}
+
+function readGroups(fields: Fields, ends: readonly string[]): string[][] {
+  const given = fields.raw("groups");
+  if (!Array.isArray(given) || given.length < 2) {
+    return fields.fail("groups", "a list of at least 2 lists of nodes");
+  }
+  const groups = given.map((group: unknown, i) =>
+    new Fields(fields.path, { [`groups[${i}]`]: group }).listOf(`groups[${i}]`, ends, 1)
+  );
+  const all = groups.flat();
+  if (new Set(all).size !== all.length) {
+    throw new ScenarioError(fields.at("groups"), "groups that have no node in common", given);
+  }
+  return groups;
+}
