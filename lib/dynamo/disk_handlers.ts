@@ -76,8 +76,8 @@ const HANDLERS: Readonly<Record<DiskUser, DiskHandler>> = {
     "storage-failed": ({ reaping }, { id }) => reaping.onScanFailed(id),
   },
   "range-receiver": {
-    "scanned": afterDamageCheck(({ rangeReceiver }, { id, records, next }, damage) => {
-      if (!damage.areKeysKnown) rangeReceiver.refuseListing(id);
+    "scanned": afterDamageCheck(({ node, rangeReceiver }, { id, records, next }, damage) => {
+      if (node.out.guard("key-unknown", !damage.areKeysKnown)) rangeReceiver.refuseListing(id);
       rangeReceiver.onScanned(id, records, damage.keys, next);
     }),
     "storage-failed": ({ rangeReceiver }, { id }) => rangeReceiver.onScanFailed(id),

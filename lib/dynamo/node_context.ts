@@ -77,9 +77,9 @@ export class NodeContext {
     const knobs = this.knobs = boot.knobs ?? KNOBS;
     this.self = boot.self;
     this.calls = new Calls(this);
-    this.forwards = new KnownForwards(knobs.forwardsMax);
     this.membership = new Membership(initialConfig, boot.self, boot.membership);
     this.out = new Outbox(this.membership);
+    this.forwards = new KnownForwards(knobs.forwardsMax, this.out);
     this.conversations = new Conversations(this.membership, knobs.backgroundBytesMax);
     this.lives = new PeerLives(boot.membership?.peers);
     this.recovery = new Recovery(boot, initialConfig, this.membership);

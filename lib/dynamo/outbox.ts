@@ -5,6 +5,7 @@ import type { DiskState } from "./types/boot.ts";
 import type { RequestProgress } from "./types/client_messages.ts";
 import type { DynamoError } from "./types/errors.ts";
 import type { EffectSink, Reply } from "./types/events.ts";
+import type { Guard } from "./types/guards.ts";
 import type { Micros, NodeId } from "./types/ids.ts";
 import type { Observation } from "./types/observations.ts";
 import { namesTimeline, type PeerRequest } from "./types/peer_messages.ts";
@@ -70,6 +71,12 @@ export class Outbox {
   /** `progress` is called only if the host wants to know. */
   concluded(progress: () => RequestProgress): void {
     this.effects.concluded?.(progress());
+  }
+
+  /** Returns `refuses`, the verdict of a guard, and lets the host count it: see `guards.ts`. */
+  guard(name: Guard, refuses: boolean): boolean {
+    if (refuses) this.effects.guarded?.(name);
+    return refuses;
   }
 
   nextId(): number {

@@ -135,7 +135,7 @@ export function answerPeer(parts: Parts, id: number, from: NodeId, request: Peer
     ? request.request.method === "get"
     : method.showsDisk === true;
   if (error !== null) node.out.refuse(id, error);
-  else if (showsDisk && node.recovery.withholdsFrom(from)) {
+  else if (showsDisk && node.out.guard("disk-withheld", node.recovery.withholdsFrom(from))) {
     const why =
       `${node.self} has just started: it does not know yet whether its disk is up to date`;
     node.out.refuse(id, refusal("recovering", why));
@@ -146,14 +146,19 @@ function onReplicaGet({ node }: Parts, id: number, request: RequestOf<"replica.g
   const { key, purpose, standIn, listedBy = node.boot.bootNumber } = request;
   const inDoubt = request.forDelete === true ? whyNoBlindDelete(node, key) : null;
   if (inDoubt !== null) node.out.refuse(id, inDoubt);
-  else if (listedBy !== node.boot.bootNumber) {
+  else if (node.out.guard("source-restarted", listedBy !== node.boot.bootNumber)) {
     node.out.refuse(
       id,
       refusal("too-late", `${node.self} has started again since it listed '${key}'`),
     );
-  } else if (purpose === undefined && standIn !== true && !node.ownership.isPrimaryOf(key)) {
+  } else if (
+    purpose === undefined && standIn !== true &&
+    node.out.guard("read-at-non-owner", !node.ownership.isPrimaryOf(key))
+  ) {
     node.ownership.refuseAsNoOwner(id, key);
-  } else if (purpose !== "repair" && !node.ownership.isCompleteFor(key)) {
+  } else if (
+    purpose !== "repair" && node.out.guard("disk-incomplete", !node.ownership.isCompleteFor(key))
+  ) {
     node.out.refuse(id, refusal("recovering", node.ownership.whyIncomplete(key)));
   } else {
     node.records.read(
@@ -173,11 +178,11 @@ function onReplicaPut(
   const mayKeep = request.hintFor === undefined
     ? node.ownership.isPrimaryOf(request.key)
     : node.isMember;
-  if (!mayKeep) {
+  if (node.out.guard("write-at-non-owner", !mayKeep)) {
     node.ownership.refuseAsNoOwner(id, request.key);
     return;
   }
-  if (node.conversations.isOutdated(request.era)) {
+  if (node.out.guard("copy-outdated", node.conversations.isOutdated(request.era))) {
     const message = `The copy of '${request.key}' is too old: it may have been deleted since`;
     node.out.refuse(id, refusal("too-late", message));
     return;

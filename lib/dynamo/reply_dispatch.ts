@@ -20,7 +20,7 @@ export class ReplyDispatch {
     if (taken === undefined) return;
     const { call, conversation } = taken;
     const handler = handlerOf(conversation);
-    if (node.membership.isGone(call.to)) {
+    if (node.out.guard("answer-of-removed", node.membership.isGone(call.to))) {
       // What a removed node has stored is lost, even if it is alive and has not heard of it.
       const reason = `${call.to} was removed from the cluster`;
       handler.onFailed(this.parts, conversation, { to: call.to, reason, undelivered: false });

@@ -92,10 +92,10 @@ export class LocalOwnership {
 
   /** True if this node serves the key as its own: an owner that has not fenced itself. */
   isPrimaryOf(key: string): boolean {
-    if (!this.node.recovery.knowsItsRanges) return false;
+    if (this.node.out.guard("ranges-unknown", !this.node.recovery.knowsItsRanges)) return false;
     const range = this.node.ring.rangeOfKey(key);
     return this.node.ring.primaries(range).includes(this.node.self) &&
-      !this.node.membership.isFenced(range);
+      !this.node.out.guard("fenced", this.node.membership.isFenced(range));
   }
 
   placement(key: string, sloppy: boolean): Placement {

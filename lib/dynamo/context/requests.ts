@@ -41,8 +41,9 @@ export class Requests {
 
   /** Returns the refusal of a further request if the node is at one of its limits, else null. */
   whyFull(inFlight: number): DynamoError | null {
+    const whyShared = this.transferShare.whyFull(inFlight);
     const why = whyFull(this.node.config, inFlight, this.node.conversations.bytes) ??
-      this.transferShare.whyFull(inFlight);
+      (this.node.out.guard("transfer-starved", whyShared !== null) ? whyShared : null);
     if (why === null) return null;
     this.node.counters.overloaded++;
     return refusal("overloaded", why);

@@ -61,7 +61,8 @@ export class SliceScans {
     const { ring, self, membership, ownership, recovery, removal } = this.node;
     const range = ring.rangeAt(start);
     const isOwner = ring.primaries(range).includes(self);
-    if (!recovery.knowsItsRanges || !ownership.isRangeComplete(range)) {
+    const isIncomplete = !recovery.knowsItsRanges || !ownership.isRangeComplete(range);
+    if (this.node.out.guard("listed-disk-incomplete", isIncomplete)) {
       return refusal("recovering", "its disk is not known to be complete yet");
     }
     if (owners.includes(self) && (!isOwner || membership.isFenced(range))) {

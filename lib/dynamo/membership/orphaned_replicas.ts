@@ -262,7 +262,7 @@ export class OrphanedReplicas {
     if (copy === undefined) return;
     const [key] = each;
     copy.waiting.delete(owner);
-    if (copy.waiting.size > 0) return;
+    if (node.out.guard("orphan-unconfirmed", copy.waiting.size > 0)) return;
     this.copies.delete(key);
     if (!this.mayGo(copy.record)) return;
     node.counters.orphansDropped++;

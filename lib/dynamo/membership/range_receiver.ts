@@ -171,11 +171,11 @@ export class RangeReceiver {
   ): string | null {
     const { node } = this;
     const { listedBy = node.boot.bootNumber } = asked;
-    if (listedBy !== node.boot.bootNumber) {
+    if (node.out.guard("source-restarted", listedBy !== node.boot.bootNumber)) {
       return `${node.self} has started again since the last page`;
     }
     if (!node.membership.isActive(from)) return `'${from}' is not a member as far as known`;
-    const range = exactRange(this.node.ring, asked);
+    const range = exactRange(this.node, asked);
     const owners = range === null ? [] : node.ring.primaries(range);
     if (range === null || !owners.includes(node.self)) {
       return `${node.self} does not hold it at this epoch`;
@@ -188,10 +188,12 @@ export class RangeReceiver {
     }
     // Whoever gives out what it holds knows of the move: then it agrees to the removal of no tombstone.
     const step = node.ring.steps.find((each) => each.range === range);
-    if (step?.receiver !== from) return `${node.self} has not heard that '${from}' takes over`;
-    return node.ownership.isRangeComplete(range)
-      ? null
-      : `the disk of ${node.self} may lack something`;
+    if (node.out.guard("source-unaware", step?.receiver !== from)) {
+      return `${node.self} has not heard that '${from}' takes over`;
+    }
+    return node.out.guard("source-incomplete", !node.ownership.isRangeComplete(range))
+      ? `the disk of ${node.self} may lack something`
+      : null;
   }
 
   /**
@@ -277,7 +279,7 @@ export class RangeReceiver {
     const { node } = this;
     const { start, end, epoch, sender, mergedFrom } = transfer;
     // What was merged under an earlier register says nothing about the present owners.
-    if (mergedFrom !== null) this.end(transfer, exactRange(this.node.ring, transfer) !== null);
+    if (mergedFrom !== null) this.end(transfer, exactRange(this.node, transfer) !== null);
     else if (transfer.phase === "copying" && transfer.isSenderAlive && sender !== null) {
       transfer.enter("fencing");
       this.node.calls.ask(conversation, sender, { method: "range.fence", start, end, epoch });
@@ -354,7 +356,10 @@ export class RangeReceiver {
   }
 
   onRecord(pull: KeyPull, reply: PeerReply): void {
-    if (reply.status !== "record" || this.node.conversations.hasOutdated(pull.id)) {
+    if (
+      reply.status !== "record" ||
+      this.node.out.guard("answer-outdated", this.node.conversations.hasOutdated(pull.id))
+    ) {
       this.finishPull(pull, false);
       return;
     }

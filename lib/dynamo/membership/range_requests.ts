@@ -1,7 +1,6 @@
 /** How a node finds the range that a peer's request names, and refuses a request that is outdated. */
 import type { NodeContext } from "../node_context.ts";
 import type { Position } from "../ring/position.ts";
-import type { Ring } from "../ring/ring.ts";
 import type { RangeRegister } from "../ring/ring_state.ts";
 import { refusal } from "../types/errors.ts";
 
@@ -9,10 +8,14 @@ import { refusal } from "../types/errors.ts";
 export type NamedRange = Pick<RangeRegister, "start" | "end" | "epoch">;
 
 /** Returns the number of the range with exactly these ends and this epoch, or null if there is none. */
-export function exactRange(ring: Ring, { start, end, epoch }: NamedRange): number | null {
+export function exactRange(
+  { ring, out }: NodeContext,
+  { start, end, epoch }: NamedRange,
+): number | null {
   const index = ring.rangeAt(start);
   const range = ring.range(index);
-  const isSame = range.start === start && range.end === end && ring.epochOf(index) === epoch;
+  const isSame = range.start === start && range.end === end &&
+    !out.guard("other-epoch", ring.epochOf(index) !== epoch);
   return isSame ? index : null;
 }
 

@@ -67,7 +67,7 @@ export class RangeSender {
   onFenceRequest(request: number, from: NodeId, asked: RequestOf<"range.fence">): void {
     const { node } = this;
     const { start, end } = asked;
-    const range = exactRange(node.ring, asked);
+    const range = exactRange(node, asked);
     const step = node.ring.steps.find((each) => each.range === range);
     if (step?.sender !== node.self || step.receiver !== from) {
       refuseMoved(
@@ -77,7 +77,7 @@ export class RangeSender {
         end,
         `${node.self} has not heard that '${from}' takes over`,
       );
-    } else if (!node.ownership.isRangeComplete(step.range)) {
+    } else if (node.out.guard("source-incomplete", !node.ownership.isRangeComplete(step.range))) {
       refuseMoved(node, request, start, end, `the disk of ${node.self} may lack something`);
     } else this.fence(step.range, request);
   }
@@ -125,7 +125,10 @@ export class RangeSender {
     const { node } = this;
     for (const fencing of this.fencing) {
       const { mark, isSaving } = fencing;
-      if (isSaving || node.records.isBusyWithin(mark.start, mark.end)) continue;
+      if (
+        isSaving ||
+        node.out.guard("fence-during-write", node.records.isBusyWithin(mark.start, mark.end))
+      ) continue;
       fencing.isSaving = true;
       node.registry.mark(mark, { kind: "fenced", mark });
     }
@@ -145,7 +148,7 @@ export class RangeSender {
       this.node.out.respond(request, { status: "stored" });
       return;
     }
-    const range = exactRange(this.node.ring, mark);
+    const range = exactRange(this.node, mark);
     if (range !== null) this.askRegisterWriter(range, this.node.self);
   }
 

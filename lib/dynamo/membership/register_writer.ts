@@ -86,9 +86,10 @@ export class RegisterWriter {
    * owners, because they list their keys only to a node that names the present epoch.
    */
   private mayAdvance(range: number): boolean {
-    return this.registerWriterOf(range) === this.node.self &&
-      this.node.ownership.isRangeComplete(range) &&
+    if (this.registerWriterOf(range) !== this.node.self) return false;
+    const isSure = this.node.ownership.isRangeComplete(range) &&
       this.isKnownTo(this.node.ring.primaries(range));
+    return !this.node.out.guard("writer-unsure", !isSure);
   }
 
   /**
@@ -110,7 +111,7 @@ export class RegisterWriter {
   advance(request: number | null, from: NodeId, asked: RequestOf<"range.advance">): void {
     const { node } = this;
     const { start, end, sender, receiver } = asked;
-    const range = exactRange(node.ring, asked);
+    const range = exactRange(node, asked);
     if (range === null || !this.mayAdvance(range)) {
       if (request !== null) refuseMoved(node, request, start, end, "its register has moved on");
       return;

@@ -79,7 +79,8 @@ export class Removal {
 
   /** Why a peer's call is refused: this node is out, or the peer was removed. Null if neither. */
   whyRefused(from: NodeId | null): DynamoError | null {
-    const isGone = from !== null && this.node.membership.isGone(from);
+    const isGone = from !== null &&
+      this.node.out.guard("call-of-removed", this.node.membership.isGone(from));
     const reason = this.reason ?? (isGone ? wasRemoved(from) : null);
     if (reason !== null) return refusal("removed", reason);
     const { suspicion } = this.node.recovery;

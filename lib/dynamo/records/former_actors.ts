@@ -5,6 +5,7 @@
  * An actor may go on only in a write whose client has seen all that it wrote before: the new
  * version's dot promises that. A write without such a context draws a new actor.
  */
+import type { Guarding } from "../types/guards.ts";
 import { type Actor, counterOf } from "../versions/clock.ts";
 import { type CausalContext, highestCounterIn, type Siblings } from "../versions/versions.ts";
 
@@ -18,7 +19,7 @@ export class FormerActors {
   private readonly byKey = new Map<string, Former>();
 
   /** Beyond `keysMax`, the key that was given away first is forgotten. */
-  constructor(private readonly keysMax: number) {}
+  constructor(private readonly keysMax: number, private readonly out: Guarding) {}
 
   /** The record with these siblings goes. */
   note(key: string, siblings: Siblings, actor: Actor | undefined): void {
@@ -39,6 +40,6 @@ export class FormerActors {
     this.byKey.delete(key);
     const { actor, counter } = former;
     const hasSeenAll = context !== null && counterOf(context.clock, actor) >= counter;
-    return counter > 0 && hasSeenAll ? actor : undefined;
+    return counter > 0 && !this.out.guard("actor-unseen", !hasSeenAll) ? actor : undefined;
   }
 }

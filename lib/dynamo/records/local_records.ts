@@ -159,13 +159,16 @@ export class LocalRecords {
       const { read, key, ahead, isLost } = waiting;
       const done = { kind: "read", read, key, record: this.withAhead(key, record, ahead) } as const;
       const caveat = caveatOf(record, isLost, full);
-      return [caveat === undefined ? done : { ...done, caveat }];
+      const hasCaveat = caveat !== undefined && out.guard(`absent-but-${caveat}`, true);
+      return [hasCaveat ? { ...done, caveat } : done];
     }
     const work = this.workOf.take(id);
     if (work === undefined) return [];
     if (record !== null) work.record = record;
     work.stored = work.record;
-    if (!needsProbe(work, this.storeFailure)) return this.advance(work, out, []);
+    if (!out.guard("store-unsure", needsProbe(work, this.storeFailure))) {
+      return this.advance(work, out, []);
+    }
     this.save(work, work.record, out);
     work.phase = "probing";
     return [];
@@ -268,13 +271,16 @@ export class LocalRecords {
         }
         return { change, context: null, refusal: null };
       case "drop":
-        if (isSame(work.record, change.digest)) {
+        if (!out.guard("drop-of-changed", !isSame(work.record, change.digest))) {
           const { key, siblings } = work.record;
           work.record = { key, siblings: isDeleted(work.record) ? [] : withoutPast(siblings) };
         }
         return { change, context: null, refusal: null };
       case "let-go":
-        if (this.mayLetGo(work.key) && isSame(work.record, change.digest)) {
+        if (
+          !out.guard("orphan-in-use", !this.mayLetGo(work.key)) &&
+          !out.guard("orphan-changed", !isSame(work.record, change.digest))
+        ) {
           work.record = { key: work.key, siblings: [] };
         }
         return { change, context: null, refusal: null };
@@ -283,7 +289,7 @@ export class LocalRecords {
         return { change, context: null, refusal: null };
       case "hint-done":
         // If the record has changed since it was sent, the target still lacks the rest.
-        if (sameSiblings(work.record.siblings, change.siblings)) {
+        if (!out.guard("hint-changed", !sameSiblings(work.record.siblings, change.siblings))) {
           work.record = withoutHint(work.record, change.target);
         }
         return { change, context: null, refusal: null };

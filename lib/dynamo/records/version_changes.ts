@@ -33,6 +33,7 @@ export interface RecordBounds extends SiblingBounds {
 /** What changing a record needs to know of the node. */
 export interface RecordOwner {
   readonly knobs: Knobs;
+  readonly out: Outbox;
   readonly actors: Actors;
   readonly ownership: {
     /** True if this node neither owns the key nor will own it by the plan. */
@@ -53,7 +54,7 @@ export class VersionChanges {
     private readonly bounds: RecordBounds,
     private readonly owner: RecordOwner,
   ) {
-    this.formerActors = new FormerActors(owner.knobs.formerActorsMax);
+    this.formerActors = new FormerActors(owner.knobs.formerActorsMax, owner.out);
   }
 
   merge(
@@ -77,7 +78,7 @@ export class VersionChanges {
 
   write(work: Work, change: Change & { kind: "write" }, out: Outbox): Applied {
     const { record } = work;
-    const actor = this.actorFor(record, change.context);
+    const actor = this.actorFor(record, change.context, out);
     const result = written(this.versioning, record.siblings, {
       actor,
       context: change.context ?? EMPTY_CONTEXT,
@@ -94,10 +95,15 @@ export class VersionChanges {
   }
 
   /** Who issues the dot of a write. */
-  private actorFor({ key, actor }: StoredRecord, context: CausalContext | null): Actor {
+  private actorFor(
+    { key, actor }: StoredRecord,
+    context: CausalContext | null,
+    out: Outbox,
+  ): Actor {
     const { owner, versioning } = this;
     const own = actor ?? (versioning.isExact ? this.formerActors.take(key, context) : undefined);
-    return own !== undefined && owner.actors.mayReuse(own) ? own : owner.actors.next();
+    const needsNew = own === undefined || out.guard("actor-retired", !owner.actors.mayReuse(own));
+    return needsNew ? owner.actors.next() : own;
   }
 
   /** A hint past the bound is refused, so that none is dropped: the next node is asked. */

@@ -103,7 +103,7 @@ export class Copying {
     // Count only while this node makes up for a missing disk itself. Otherwise a slow copy could
     // add up n2's disk, which was refilled in the morning, and n3's, which was lost at noon.
     if (recovery.makesUpFor(start).length > 0) this.count(ring.range(ring.rangeAt(start)), seen);
-    if (sources.length > 0) return;
+    if (out.guard("sources-left", sources.length > 0)) return;
     recovery.holdings.end(start);
     if (reason === "loss" && hasCompleteSource) recovery.returnedAt = out.now;
     if (reason !== "refill") registry.save();
@@ -113,7 +113,7 @@ export class Copying {
   count(range: Interval, seen: readonly MissingDisk[]): void {
     const { boot: { self, incarnation, bootNumber }, recovery, registry, peers } = this.node;
     const missing = [...this.missingIn(range.start), ...seen];
-    if (missing.length < W_MIN) return;
+    if (!this.node.out.guard("disks-missing", missing.length >= W_MIN)) return;
     const others = [...peers, ...missing.map(({ id }) => id).filter((id) => id !== self)];
     const finder = `${self} ${incarnation} ${bootNumber}`;
     const news = recovery.doubts.raise(finder, missing, range, recovery.doubts.smallestW(others));
@@ -147,7 +147,7 @@ export class Copying {
    */
   private handBack(): void {
     const { recovery, registry, out, peers } = this.node;
-    if (!this.acts.offerRecords()) return;
+    if (out.guard("not-handed-back", !this.acts.offerRecords())) return;
     recovery.doubts.onBack((disk) => this.isDisk(disk));
     recovery.returnedAt = out.now;
     registry.save();

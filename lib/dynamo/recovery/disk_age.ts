@@ -61,7 +61,7 @@ export class DiskAge {
    */
   accepts(era: number | undefined, status = this.statusAfter([])): boolean {
     const { membership, recovery, self } = this.node;
-    if (status !== "removed" && this.isBehind(era)) {
+    if (status !== "removed" && this.node.out.guard("disk-outdated", this.isBehind(era))) {
       const reason = `The disk of ${self} is older than the last reaping of tombstones (it is of ` +
         `era ${membership.era}, the cluster of era ${era}), and may hold keys that were deleted since`;
       this.driver.on({ kind: "behind", reason });
@@ -82,7 +82,7 @@ export class DiskAge {
     const status = this.statusAfter(news.members);
     if (!this.accepts(news.era, status)) return this.addressesIn(news);
     const isFormer = status === "left" || status === "removed";
-    return isFormer || this.node.recovery.isAgeUnchecked
+    return this.node.out.guard("era-unchecked", isFormer || this.node.recovery.isAgeUnchecked)
       ? { ...news, era: news.restored?.era ?? 0 }
       : news;
   }

@@ -21,7 +21,10 @@ export class DiskEvidence {
     const entry = membership.entry(self);
     if (removal.isRemoved || entry === undefined || !this.node.isMember) return;
     const { dataId } = entry.member;
-    if (dataId === undefined ? this.disk.saved.condition !== "whole" : dataId !== boot.dataId) {
+    const isOther = dataId === undefined
+      ? this.disk.saved.condition !== "whole"
+      : dataId !== boot.dataId;
+    if (this.node.out.guard("disk-replaced", isOther)) {
       const life = dataId === undefined ? null : lifeOfDirectory(dataId);
       this.driver.on({ kind: "other-disk", cause: "replaced", life });
     }
@@ -54,8 +57,9 @@ export class DiskEvidence {
     // A sole founder that restarts on an empty disk writes a new configuration, which names the new
     // directory. `judgeDirectory` sees no mismatch, so only a peer's memory shows the loss.
     const isFoundedAnew = boot.previous === undefined && entry?.version === 1;
-    if (verdict === "older") this.driver.on({ kind: "other-disk", cause: "restored", life });
-    else if (verdict === "unrelated" && (isFoundedAnew || recovery.cause === "replaced")) {
+    if (this.node.out.guard("disk-restored", verdict === "older")) {
+      this.driver.on({ kind: "other-disk", cause: "restored", life });
+    } else if (verdict === "unrelated" && (isFoundedAnew || recovery.cause === "replaced")) {
       this.driver.on({ kind: "other-disk", cause: "replaced", life });
     }
     return verdict === "same";

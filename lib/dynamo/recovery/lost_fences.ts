@@ -33,7 +33,9 @@ export class LostFences {
   /** Fences all owned ranges if any may have moved. Call this once peers have sent their views. */
   setAgain(): void {
     const { membership, ring, self } = this.node;
-    this.fences = membership.hadOtherPlans ? "set" : "not-needed";
+    this.fences = this.node.out.guard("fences-lost", membership.hadOtherPlans)
+      ? "set"
+      : "not-needed";
     if (this.fences === "set") { for (const range of ring.rangesOf(self)) this.fence(range); }
   }
 
@@ -52,7 +54,7 @@ export class LostFences {
         return mayLackFences && before.epochOf(former) !== epoch &&
           !this.isNew(epoch, owners[0] as NodeId);
       });
-      if (mayBeFenced) this.fence(range);
+      if (this.node.out.guard("fences-lost", mayBeFenced)) this.fence(range);
     }
   }
 

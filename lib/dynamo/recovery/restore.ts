@@ -153,11 +153,13 @@ export class Restore {
     const agreeing = answers.filter(({ askedWith, stage, digest }) =>
       askedWith === membership.version && (stage === "empty" || digest === membership.digest)
     );
-    if (agreeing.length < peers.length || hasEmptyDisk || !isMember || !registry.isDurable) return;
+    if (this.node.out.guard("snapshots-awaited", agreeing.length < peers.length)) return;
+    if (hasEmptyDisk || !isMember || !registry.isDurable) return;
     const others = answers.filter(({ stage }) => stage === "waits").map(({ state }) => state);
     const restored = this.eraFor(name, [membership.state(), ...others]);
-    if (restored.era > membership.timeline) this.take(restored, name);
-    else if (others.every((state) => timelineOf(state) === restored.era)) this.end();
+    if (restored.era > membership.timeline) return this.take(restored, name);
+    const isSaved = others.every((state) => timelineOf(state) === restored.era);
+    if (!this.node.out.guard("restore-unsaved", !isSaved)) this.end();
   }
 
   private eraFor(name: string, states: readonly MembershipState[]): Restored {

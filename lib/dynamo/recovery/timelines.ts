@@ -35,7 +35,7 @@ export class Timelines {
       this.judge(timeline);
       this.checks.ask([from]);
     }
-    if (timeline === membership.timeline && !recovery.isApart) return true;
+    if (this.isOwn(timeline)) return true;
     if (method === "boot.check" && recovery.restoring === null) {
       this.checks.answerOutsider(id, from, request);
     } else if (removal.isOut) removal.refuse(id);
@@ -49,7 +49,7 @@ export class Timelines {
     if (!namesTimeline(reply)) return reply;
     const { membership, recovery, self } = this.node;
     const { timeline = 0 } = reply;
-    if (timeline === membership.timeline && !recovery.isApart) return reply;
+    if (this.isOwn(timeline)) return reply;
     if (timeline > membership.timeline) {
       this.judge(timeline);
       this.checks.ask([from]);
@@ -70,10 +70,15 @@ export class Timelines {
     };
   }
 
+  private isOwn(timeline: number): boolean {
+    const { membership, out, recovery } = this.node;
+    return !recovery.isApart && !out.guard("other-timeline", timeline !== membership.timeline);
+  }
+
   /** Abandons this disk if it is not empty and a peer's timeline began after the disk's era. */
   judge(timeline: number): void {
-    const { hasEmptyDisk, membership, self } = this.node;
-    if (timeline <= membership.era || hasEmptyDisk) return;
+    const { hasEmptyDisk, membership, out, self } = this.node;
+    if (!out.guard("disk-abandoned", timeline > membership.era && !hasEmptyDisk)) return;
     const reason =
       `The cluster was restored from snapshots, and went on without this disk of ${self}`;
     this.driver.on({ kind: "abandoned", reason });

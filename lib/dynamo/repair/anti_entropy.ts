@@ -270,7 +270,10 @@ export class AntiEntropy {
       // The peer's copy is damaged, so there is nothing to fetch. If this counted as a failure, two
       // owners with damaged copies would wait for each other.
       this.finishRepair(repair, true);
-    } else if (reply.status !== "record" || node.conversations.hasOutdated(repair.id)) {
+    } else if (
+      reply.status !== "record" ||
+      node.out.guard("answer-outdated", node.conversations.hasOutdated(repair.id))
+    ) {
       this.finishRepair(repair, false);
     } else {
       const { siblings } = reply;

@@ -133,7 +133,7 @@ export class Handoff {
   }
 
   onReply(delivery: HintDelivery, reply: PeerReply): void {
-    if (reply.status !== "stored") {
+    if (this.node.out.guard("hint-unacknowledged", reply.status !== "stored")) {
       this.onFailed(delivery);
       return;
     }

@@ -55,7 +55,8 @@ export class ReapAnswers {
     const { tombstones, records, out } = node;
     // Free the room of old watches here too: peers may ask far more often than this node ticks.
     this.forget();
-    const isKnown = plan === node.membership.planVersion && tombstones.hasRoom(keys.length);
+    const isKnown = !out.guard("reap-other-plan", plan !== node.membership.planVersion) &&
+      tombstones.hasRoom(keys.length);
     const watched = isKnown ? keys.filter(([key]) => this.mayJudge(key)) : [];
     const id = out.nextId();
     const { incarnation, boot: { bootNumber } } = node;
@@ -69,18 +70,22 @@ export class ReapAnswers {
 
   onRead(id: number, key: string, record: StoredRecord | null): void {
     const look = this.looks.get(id) as Look;
-    const { tombstones } = this.node;
+    const { tombstones, out } = this.node;
     if (!this.node.ownership.isPrimaryOf(key)) {
-      if (record !== null) tombstones.end(look.round, key);
-    } else if (record === null || !isSame(record, look.keys.get(key))) {
+      if (out.guard("reap-other-copy", record !== null)) tombstones.end(look.round, key);
+    } else if (
+      out.guard("reap-owner-differs", record === null || !isSame(record, look.keys.get(key)))
+    ) {
       tombstones.end(look.round, key);
-    } else if (isDeleted(record)) tombstones.noteTombstone(look.round, key, record.siblings);
+    } else if (record !== null && isDeleted(record)) {
+      tombstones.noteTombstone(look.round, key, record.siblings);
+    }
     this.onLooked(id, look);
   }
 
   onReadFailed(id: number, key: string): void {
     const look = this.looks.get(id) as Look;
-    this.node.tombstones.end(look.round, key);
+    if (this.node.out.guard("reap-unread", true)) this.node.tombstones.end(look.round, key);
     this.onLooked(id, look);
   }
 
@@ -104,9 +109,9 @@ export class ReapAnswers {
     asker: Asker,
     { era, plan, rounds }: RequestOf<"reap.mark">,
   ): void {
-    const { registry, membership } = this.node;
+    const { registry, membership, recovery, out } = this.node;
     registry.learn({ members: [], tokens: [], registers: [], era });
-    const isKnown = plan === membership.planVersion;
+    const isKnown = !out.guard("reap-other-plan", plan !== membership.planVersion);
     if ("request" in asker && (!isKnown || membership.era < era)) {
       // The asker may not know all members. Without this refusal:
       // 1. n4 joins through n2, and n1 has not heard of that.
@@ -116,7 +121,7 @@ export class ReapAnswers {
       this.node.out.refuse(asker.request, refusal("ring-moved", why));
       return;
     }
-    if ("request" in asker && this.node.recovery.holdsErasBack(this.node.out.now)) {
+    if ("request" in asker && out.guard("disk-may-return", recovery.holdsErasBack(out.now))) {
       const why = `${this.node.self} cannot confirm era ${era}: a missing disk may return`;
       this.node.out.refuse(asker.request, refusal("recovering", why));
       return;
@@ -125,18 +130,20 @@ export class ReapAnswers {
     const reply = { status: "reap", era, rounds: answers } as const;
     // Confirm the era to a peer only once it is durable. Otherwise a crash could take this node
     // back to an era in which it accepts copies that the asker believes expired.
-    if ("call" in asker || (registry.durable.state.era ?? 0) >= era) this.answer(asker, reply);
+    const isSaved = (registry.durable.state.era ?? 0) >= era;
+    if ("call" in asker || !out.guard("era-unsaved", !isSaved)) this.answer(asker, reply);
     else registry.afterwards({ kind: "respond", request: asker.request, reply });
   }
 
   private mark(round: string): RoundAnswer[] {
-    const { tombstones, records } = this.node;
+    const { tombstones, records, out } = this.node;
     const keys = tombstones.keysOf(round);
-    if (keys === undefined) return [];
+    if (out.guard("reap-round-forgotten", keys === undefined)) return [];
     const refused: string[] = [];
-    for (const key of keys) {
-      const isUnchanged = tombstones.isUnchanged(round, key) && !records.isBusyWith(key);
-      if (isUnchanged && this.mayJudge(key)) tombstones.mark(key);
+    for (const key of keys ?? []) {
+      const isChanged = out.guard("reap-key-changed", !tombstones.isUnchanged(round, key)) ||
+        out.guard("reap-key-busy", records.isBusyWith(key));
+      if (!isChanged && this.mayJudge(key)) tombstones.mark(key);
       else refused.push(key);
     }
     return [[round, refused]];
@@ -183,7 +190,9 @@ export class ReapAnswers {
    * incomplete, because a transfer or a refill may still change what it holds.
    */
   private mayJudge(key: string): boolean {
-    const { ring } = this.node;
-    return !ring.isMoving(ring.rangeOfKey(key)) && this.node.ownership.isCompleteFor(key);
+    const { ring, out } = this.node;
+    const isSettled = !ring.isMoving(ring.rangeOfKey(key)) &&
+      this.node.ownership.isCompleteFor(key);
+    return !out.guard("reap-unsettled", !isSettled);
   }
 }

@@ -236,12 +236,15 @@ export class Reaping {
     const { node } = this;
     const { membership } = node;
     if (this.rounds.length === 0 || !this.canAskAll) return;
-    if (node.recovery.holdsErasBack(node.out.now)) return;
+    if (node.out.guard("disk-may-return", node.recovery.holdsErasBack(node.out.now))) return;
     const { era, plan } = this.reached;
-    if (era >= membership.era && plan === membership.planVersion) {
+    const isConfirmed = era >= membership.era && plan === membership.planVersion;
+    if (!node.out.guard("era-unconfirmed", !isConfirmed)) {
       node.registry.learn({ members: [], tokens: [], registers: [], era: membership.era + 1 });
     }
-    const due = this.rounds.filter((round) => membership.era >= round.era + ERAS_TO_WAIT);
+    const due = this.rounds.filter((round) =>
+      !node.out.guard("reap-too-early", membership.era < round.era + ERAS_TO_WAIT)
+    );
     const call = this.begin("mark", NO_KEYS, due);
     this.send(call, (member) => ({
       method: "reap.mark",
@@ -289,7 +292,7 @@ export class Reaping {
     if (reply.status === "reap") call.replies.set(from, reply);
     call.waiting.delete(from);
     if (call.waiting.size > 0) return;
-    if (call.plan !== this.node.membership.planVersion) {
+    if (this.node.out.guard("reap-other-plan", call.plan !== this.node.membership.planVersion)) {
       this.onFailed(call);
       return;
     }
@@ -333,7 +336,7 @@ export class Reaping {
     const { node } = this;
     // Peers answer only once the era is durable, but this node answers itself at once. If its own
     // disk does not have the era yet, the next tick repeats the call.
-    if ((node.registry.durable.state.era ?? 0) < era) return;
+    if (node.out.guard("era-unsaved", (node.registry.durable.state.era ?? 0) < era)) return;
     this.reached = { era, plan };
     for (const round of rounds) {
       const left = new Map(round.keys);

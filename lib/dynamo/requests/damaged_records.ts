@@ -31,7 +31,10 @@ export class DamagedRecords {
     const { node } = this;
     if (this.underWay.has(key)) return;
     // A write that was committed here counts this copy, and may not have reached the others yet.
-    if (node.conversations.some((each) => each instanceof PutCoordinator && each.key === key)) {
+    const isWritten = node.conversations.some((each) =>
+      each instanceof PutCoordinator && each.key === key
+    );
+    if (node.out.guard("rescue-during-put", isWritten)) {
       this.remember(key);
       return;
     }
@@ -94,9 +97,11 @@ export class DamagedRecords {
   }
 
   end({ id, key, merged }: RecordRescue, isWhole: boolean): void {
-    const { conversations } = this.node;
-    if (isWhole && !conversations.hasOutdated(id)) this.replace(key, merged);
-    else this.onNotRecovered(key);
+    const { conversations, out } = this.node;
+    const isUnfit = out.guard("rescue-incomplete", !isWhole) ||
+      out.guard("answer-outdated", conversations.hasOutdated(id));
+    if (isUnfit) this.onNotRecovered(key);
+    else this.replace(key, merged);
     conversations.end(id);
   }
 

@@ -27,8 +27,9 @@ export function isLastResort(origin: Origin): boolean {
  * takes time to spread, so every node on the way checks: the forwarder, the coordinator and each
  * replica.
  */
-export function whyNoBlindDelete({ recovery }: NodeContext, key: string): DynamoError | null {
-  if (!recovery.doubts.areOpen || !recovery.doubts.covers(positionOf(key))) return null;
+export function whyNoBlindDelete({ recovery, out }: NodeContext, key: string): DynamoError | null {
+  const isInDoubt = recovery.doubts.areOpen && recovery.doubts.covers(positionOf(key));
+  if (!out.guard("delete-in-doubt", isInDoubt)) return null;
   return refusal(
     "range-lost",
     `Only a delete with a context can remove values of '${key}', because its range is lost or in ` +

@@ -35,7 +35,10 @@ export class FailedDisk {
       put.replyContext = context;
       put.ownError = error;
       writes.onCallFailed(conversation, put, self, error.message);
-    } else if (error.definite && !isLastResort(origin) && this.node.peers.length > 0) {
+    } else if (
+      !isLastResort(origin) && this.node.peers.length > 0 &&
+      !this.node.out.guard("store-unsure", !error.definite)
+    ) {
       conversations.end(id);
       // After `overloaded`, nodes of every release ask the next owner.
       const why = refusal("overloaded", `The disk of ${self} is full or fails`);

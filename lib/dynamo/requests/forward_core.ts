@@ -2,6 +2,7 @@
  * Requests that reach a node outside the key's primaries are forwarded, once, to a node that can
  * coordinate (SOSP 2007, section 4.5). Also here: how a coordinator recognises a copy of a forward.
  */
+import type { Guarding } from "../types/guards.ts";
 import type { ClientReply, ClientRequest } from "../types/client_messages.ts";
 import type { CoordinatorChoice } from "../types/config.ts";
 import { type DynamoError, type ErrorCode, refusal } from "../types/errors.ts";
@@ -161,7 +162,7 @@ export class KnownForwards {
   private readonly floors = new Map<string, number>();
   private count = 0;
 
-  constructor(private readonly countMax: number) {}
+  constructor(private readonly countMax: number, private readonly out: Guarding) {}
 
   get size(): number {
     return this.count;
@@ -177,7 +178,10 @@ export class KnownForwards {
       known.waiting.push(peerRequest);
       return { kind: "waiting" };
     }
-    if (sender === undefined || sequence <= sender.forgottenTo || this.isOutdated(sender)) {
+    if (
+      sender === undefined ||
+      this.out.guard("forward-forgotten", sequence <= sender.forgottenTo || this.isOutdated(sender))
+    ) {
       // Whether it is a copy cannot be told any more.
       const why = `Request ${requestId} came too late: it may have been carried out already`;
       return refused("too-late", why);

@@ -3,6 +3,7 @@ import { inspect } from "node:util";
 import { SeededRandom } from "../../random/seeded.ts";
 import type { ClientRequest } from "../types/client_messages.ts";
 import { ForwardCore, KnownForwards, rankCoordinators } from "./forward_core.ts";
+import { Outbox } from "../outbox.ts";
 import { KNOBS } from "../types/knobs.ts";
 
 /** What becomes of a forwarded write: the kind of the decision, or the code of the refusal. */
@@ -13,7 +14,7 @@ function admitted(known: KnownForwards, requestId: string, peerRequest = 1): str
 }
 
 Deno.test("known forwards: forgotten request ids are refused, also those of an older incarnation", () => {
-  const known = new KnownForwards(KNOBS.forwardsMax);
+  const known = new KnownForwards(KNOBS.forwardsMax, new Outbox());
   assert.equal(admitted(known, "n1/2/5", 1), "new");
   assert.equal(admitted(known, "n1/2/3", 2), "new");
   assert.equal(admitted(known, "n1/2/5", 3), "waiting");
@@ -79,7 +80,7 @@ Deno.test("coordinator choice: of two that are equally loaded the first that was
 });
 
 Deno.test("known forwards: of a node that has restarted, nothing is kept of its earlier starts", () => {
-  const known = new KnownForwards(KNOBS.forwardsMax);
+  const known = new KnownForwards(KNOBS.forwardsMax, new Outbox());
   for (const start of [0, 1, 2]) {
     assert.equal(admitted(known, `n1/${start}/1`), "new");
     assert.equal(admitted(known, `m1/${start}/1`), "new", "another node");
@@ -96,7 +97,7 @@ Deno.test("known forwards: of a node that has restarted, nothing is kept of its 
 });
 
 Deno.test("known forwards: at the limit a write is refused for good", () => {
-  const known = new KnownForwards(KNOBS.forwardsMax);
+  const known = new KnownForwards(KNOBS.forwardsMax, new Outbox());
   for (let sequence = 1; sequence <= 65_536; sequence++) known.admit(`n1/1/${sequence}`, 1);
   assert.equal(known.size, 65_536);
   assert.equal(admitted(known, "n1/1/65537", 2), "overloaded");
@@ -109,7 +110,7 @@ Deno.test("known forwards: at the limit a write is refused for good", () => {
 });
 
 Deno.test("known forwards: all copies of a write get its answer", () => {
-  const known = new KnownForwards(KNOBS.forwardsMax);
+  const known = new KnownForwards(KNOBS.forwardsMax, new Outbox());
   const error = { code: "invalid", message: "", definite: true } as const;
   const reply = { status: "error", error } as const;
   known.admit("n1/1/1", 10);

@@ -136,7 +136,8 @@ export class ForwardDriver {
     reason: string,
   ): void {
     forward.reasons.push(reason);
-    if (undelivered || forward.request.method === "get") {
+    const mayRepeat = undelivered || forward.request.method === "get";
+    if (!this.node.out.guard("forward-unsure", !mayRepeat)) {
       forward.pending--;
       this.tryNext(conversation, forward);
     } else this.fail(conversation, forward);

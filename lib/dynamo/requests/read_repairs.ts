@@ -27,7 +27,7 @@ export class ReadRepairs {
   repair({ id, key, merged: siblings }: GetCoordinator, to: NodeId): void {
     const { node } = this;
     const { era } = node.conversations.get(id) as Conversation;
-    if (node.conversations.isOutdated(era)) return;
+    if (node.out.guard("answer-outdated", node.conversations.isOutdated(era))) return;
     if (to === node.self ? !this.mayRepairOwn(key) : !this.admit(key, to)) return;
     node.counters.readRepairs++;
     node.out.emit({ type: "read-repair", key, to });

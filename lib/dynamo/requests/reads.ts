@@ -156,7 +156,8 @@ export class Reads {
     caveat?: Caveat,
   ): void {
     const { node } = this;
-    if (node.ownership.isCompleteFor(get.key) || mayAnswerAlone(node, get)) {
+    const counts = node.ownership.isCompleteFor(get.key) || mayAnswerAlone(node, get);
+    if (!node.out.guard("own-disk-incomplete", !counts)) {
       this.onRecord(conversation, get, node.self, record?.siblings ?? [], caveat);
     } else this.onFailed(conversation, get, node.self, node.ownership.whyIncomplete(get.key), true);
     this.onProgress(conversation, get);

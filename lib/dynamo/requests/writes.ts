@@ -44,7 +44,7 @@ export class Writes {
   ): void {
     const { now } = this.node.out;
     const isPrimary = this.node.ownership.isPrimaryOf(request.key);
-    if (!this.mayCommit(isPrimary, options)) {
+    if (this.node.out.guard("commit-at-non-owner", !this.mayCommit(isPrimary, options))) {
       this.passOn(
         { ...request, context },
         startedAt,

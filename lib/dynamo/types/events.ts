@@ -13,6 +13,7 @@ import type { Position } from "../ring/position.ts";
 import type { AdminReply, AdminRequest } from "./admin.ts";
 import type { DiskState } from "./boot.ts";
 import type { ClientReply, ClientRequest, RequestProgress } from "./client_messages.ts";
+import type { Guard } from "./guards.ts";
 import type { Micros, NodeId } from "./ids.ts";
 import type { ListReply, ListRequest } from "./listing.ts";
 import type { Observation } from "./observations.ts";
@@ -148,4 +149,6 @@ export interface EffectSink {
   readonly isWatched?: boolean;
   /** Is told of each request at its end, by a host that ties requests to its own clients. */
   concluded?(request: RequestProgress): void;
+  /** Is told each time that a guard refuses something, by a host that counts that. */
+  guarded?(name: Guard): void;
 }

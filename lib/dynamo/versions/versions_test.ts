@@ -16,6 +16,7 @@ import {
   withDot,
   withoutPast,
 } from "./versions.ts";
+import { Outbox } from "../outbox.ts";
 import { KNOBS } from "../types/knobs.ts";
 
 /**
@@ -91,7 +92,7 @@ function play(mode: VersionMode, script: readonly Act[], check?: (world: World) 
     past: new Map(),
     agreed: Array(REPLICAS).fill(null),
     actors: Array(REPLICAS).fill(0),
-    former: new FormerActors(KNOBS.formerActorsMax),
+    former: new FormerActors(KNOBS.formerActorsMax, new Outbox()),
     isFresh: Array(REPLICAS).fill(false),
   };
   const contexts: (CausalContext | null)[] = Array(CLIENTS).fill(null);
