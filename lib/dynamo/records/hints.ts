@@ -14,6 +14,8 @@ export class HintBook {
   private held = 0;
   /** Accepted, and on their way to the disk. */
   private pending = 0;
+  /** Ended, and not yet counted off, as the disk has not answered. */
+  private ending = 0;
   /** Hints ever added: tells whether any came since. */
   added = 0;
   private removed = 0;
@@ -48,8 +50,9 @@ export class HintBook {
   }
 
   /** The change is on its way to the disk. */
-  expect({ add = [] }: HintChange): void {
+  expect({ add = [], remove = [] }: HintChange): void {
     this.pending += add.length;
+    this.ending += remove.length;
     assert(
       add.length === 0 || this.held + this.pending <= Math.max(this.most, this.heldAtStart),
       "hints held and promised stay within hintsMax",
@@ -64,6 +67,7 @@ export class HintBook {
    */
   settleChange({ add = [], remove = [] }: HintChange, certain: boolean): void {
     this.pending -= add.length;
+    this.ending -= remove.length;
     assert(this.pending >= 0, "hints on their way to the disk are never negative", this.pending);
     this.added += add.length;
     for (const node of add) this.change(node, 1);
@@ -79,8 +83,13 @@ export class HintBook {
     assert(this.held === kept, "hints held are those added less those removed", this.held, kept);
   }
 
-  /** A scan has found no hint for the node, whatever was counted. */
+  /**
+   * A scan has found no hint for the node, whatever was counted. But a scan may see the end of a hint
+   * before the disk has reported it. That hint would be counted off twice, the second time in place
+   * of a new one, which no run would then look for.
+   */
   settle(node: NodeId): void {
+    if (this.ending > 0) return;
     this.change(node, -this.countFor(node));
   }
 

@@ -58,3 +58,13 @@ Deno.test("hints: a record has one for each target, and those beyond another rec
   const beyond = [[null, bare], [null, two], [one, two], [two, two], [bare, one]] as const;
   assert.deepEqual(beyond.map(([stored, record]) => hintsBeyond(stored, record)), [0, 2, 1, 0, 1]);
 });
+
+Deno.test("hints: a scan that has seen a removal before its answer does not count it off twice", () => {
+  const book = new HintBook([["a", 1]], 5);
+  book.expect({ remove: ["a"] });
+  book.settle("a");
+  book.expect({ add: ["a"] });
+  book.settleChange({ add: ["a"] }, true);
+  book.settleChange({ remove: ["a"] }, true);
+  assert.equal(book.countFor("a"), 1);
+});
