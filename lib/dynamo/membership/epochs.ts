@@ -16,6 +16,7 @@
  */
 import { withSlots } from "../ring/ownership.ts";
 import type { RangeRegister } from "../ring/ring_state.ts";
+import type { Guarding } from "../types/guards.ts";
 import type { NodeId } from "../types/ids.ts";
 import type { Membership } from "./membership.ts";
 
@@ -29,14 +30,20 @@ const UNHEARD_MAX = 100;
 export const STRIDE_MAX = UNHEARD_MAX / 2;
 
 /** The epoch that the register writer `self` gives the range next. */
-export function nextEpoch(membership: Membership, range: number, self: NodeId): number {
+export function nextEpoch(
+  membership: Membership,
+  range: number,
+  self: NodeId,
+  out: Guarding,
+): number {
   const { ring } = membership;
   const first = (id: NodeId) => membership.entry(id)?.epochsFrom ?? 1;
   const owners = ring.primaries(range);
   const place = owners.findIndex((id) => !membership.isGone(id));
   const removed = place < 0 ? owners : owners.slice(0, place);
   const heard = Math.max(ring.epochOf(range), ...removed.map(first));
-  return Math.max(heard + (removed.length * UNHEARD_MAX || 1), first(self));
+  const step = out.guard("writer-removed", removed.length > 0) ? removed.length * UNHEARD_MAX : 1;
+  return Math.max(heard + step, first(self));
 }
 
 /**

@@ -1,5 +1,6 @@
 /** No two register writers, and no two lives of one, begin the same epoch of a range. */
 import assert from "node:assert/strict";
+import { Outbox } from "../outbox.ts";
 import {
   afterLeave,
   changeBy,
@@ -133,7 +134,7 @@ Deno.test("epochs: each successor of a removed register writer begins others", (
   const remove = (node: NodeId) => membership.merge(changeBy({ kind: "remove", node }, membership));
   const epochs = [FIRST, SECOND, THIRD].map((writer, place) => {
     if (place > 0) remove([FIRST, SECOND][place - 1] as string);
-    return nextEpoch(membership, RANGE, writer);
+    return nextEpoch(membership, RANGE, writer, new Outbox());
   });
   assert.deepEqual(epochs, [2, 101, 201]);
 });
@@ -146,7 +147,7 @@ Deno.test("epochs: a node that was a member before begins none that it may have 
   const member = { id: FIRST, url: "http://again", weight: 1 };
   membership.merge(changeBy({ kind: "join", member, dataId: "d9" }, membership));
   assert.equal(ring.primaries(RANGE)[0], FIRST);
-  assert.ok(nextEpoch(membership, RANGE, FIRST) > 5_201);
+  assert.ok(nextEpoch(membership, RANGE, FIRST, new Outbox()) > 5_201);
   const other = { id: "n6", url: "http://n6", weight: 1 };
   membership.merge(changeBy({ kind: "join", member: other }, membership));
   assert.equal(membership.entry("n6")?.epochsFrom, undefined);

@@ -156,8 +156,9 @@ export class RangeReceiver {
     }
     const { records, recovery } = this.node;
     const missing = recovery.makesUpFor(start);
+    const isEmpty = this.node.out.guard("source-empty", recovery.holdings.wasNeverComplete(start));
     const lacks = {
-      ...(recovery.holdings.wasNeverComplete(start) ? { incomplete: true } as const : {}),
+      ...(isEmpty ? { incomplete: true } as const : {}),
       ...(missing.length === 0 ? {} : { missing }),
     };
     this.recovery?.copying.onListed(asked, from, asked.missing ?? []);
@@ -180,7 +181,9 @@ export class RangeReceiver {
     if (range === null || !owners.includes(node.self)) {
       return `${node.self} does not hold it at this epoch`;
     }
-    if (!node.recovery.isReady) return `${node.self} has yet to hear whether this is its last disk`;
+    if (node.out.guard("source-unconfirmed", !node.recovery.isReady)) {
+      return `${node.self} has yet to hear whether this is its last disk`;
+    }
     if (asked.purpose === "recovery") {
       // Another recovering owner takes what is here, complete or not: two of them must not wait for
       // each other.

@@ -138,7 +138,7 @@ export class RegisterWriter {
   }
 
   private nextEpoch(range: number): number {
-    return nextEpoch(this.node.membership, range, this.node.self);
+    return nextEpoch(this.node.membership, range, this.node.self, this.node.out);
   }
 
   /** Registers from peers are accepted as they come. Only this node's changes to them are checked. */

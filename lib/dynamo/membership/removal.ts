@@ -50,7 +50,10 @@ export class Removal {
   /** Looks at what the membership says of this node and its directory. */
   private judge(): void {
     const { membership, self, boot: { dataId } } = this.node;
-    const isOldDirectory = membership.entry(self)?.removedData?.includes(dataId) === true;
+    const isOldDirectory = this.node.out.guard(
+      "directory-removed",
+      membership.entry(self)?.removedData?.includes(dataId) === true,
+    );
     this.reason = isOldDirectory
       ? `The data directory of ${self} was removed from the cluster with an earlier ${self}: ` +
         "start it with an empty one"

@@ -64,7 +64,8 @@ export class VersionChanges {
   ): Applied {
     const hintFor = change.kind === "merge" ? change.hintFor : null;
     const refusal = this.hintRefusal(work, hintFor);
-    const isGone = hintFor === null && this.owner.tombstones.isReaped(work.key, change.siblings);
+    const isGone = hintFor === null &&
+      out.guard("tombstone-dropped", this.owner.tombstones.isReaped(work.key, change.siblings));
     if (refusal === null && !isGone) {
       const siblings = merged(this.versioning, work.record.siblings, change.siblings);
       const record = sameSiblings(siblings, work.record.siblings)

@@ -138,7 +138,7 @@ export class Copying {
   private isDisk(missing: MissingDisk): boolean {
     const { boot, recovery: { trust } } = this.node;
     return missing.id === boot.self && verdictOf(missing, boot) === "same" &&
-      !trust.olderThan.includes(missing.bootNumber);
+      !this.node.out.guard("not-the-missing-disk", trust.olderThan.includes(missing.bootNumber));
   }
 
   /**

@@ -3,6 +3,7 @@
  * the membership, which names each member's directory, and from the lives that peers remember.
  */
 import type { NodeContext } from "../node_context.ts";
+import type { RecoveryCause } from "../types/boot.ts";
 import type { Life } from "../types/life.ts";
 import type { DiskStateKeeper } from "./disk_state.ts";
 import { INCARNATION_MAX, lifeOfDirectory, STARTS_UNHEARD_MAX, verdictOf } from "./lives.ts";
@@ -21,18 +22,15 @@ export class DiskEvidence {
     const entry = membership.entry(self);
     if (removal.isRemoved || entry === undefined || !this.node.isMember) return;
     const { dataId } = entry.member;
-    const isOther = dataId === undefined
-      ? this.disk.saved.condition !== "whole"
-      : dataId !== boot.dataId;
-    if (this.node.out.guard("disk-replaced", isOther)) {
+    if (dataId === undefined ? this.disk.saved.condition !== "whole" : dataId !== boot.dataId) {
       const life = dataId === undefined ? null : lifeOfDirectory(dataId);
-      this.driver.on({ kind: "other-disk", cause: "replaced", life });
+      this.report("replaced", life);
     }
     // A new disk normally owns nothing. But a removed node that is admitted again before its ranges
     // have moved still owns them, and must refill them.
     if (this.disk.wanted.condition === undefined && holdings.neverComplete.length > 0) {
       const life = lifeOfDirectory(entry.removedData?.at(-1));
-      this.driver.on({ kind: "other-disk", cause: "replaced", life });
+      this.report("replaced", life);
     }
   }
 
@@ -57,11 +55,16 @@ export class DiskEvidence {
     // A sole founder that restarts on an empty disk writes a new configuration, which names the new
     // directory. `judgeDirectory` sees no mismatch, so only a peer's memory shows the loss.
     const isFoundedAnew = boot.previous === undefined && entry?.version === 1;
-    if (this.node.out.guard("disk-restored", verdict === "older")) {
-      this.driver.on({ kind: "other-disk", cause: "restored", life });
-    } else if (verdict === "unrelated" && (isFoundedAnew || recovery.cause === "replaced")) {
-      this.driver.on({ kind: "other-disk", cause: "replaced", life });
+    if (verdict === "older") this.report("restored", life);
+    else if (verdict === "unrelated" && (isFoundedAnew || recovery.cause === "replaced")) {
+      this.report("replaced", life);
     }
     return verdict === "same";
+  }
+
+  private report(cause: RecoveryCause, life: Life | null): void {
+    if (this.node.out.guard(`disk-${cause}`, true)) {
+      this.driver.on({ kind: "other-disk", cause, life });
+    }
   }
 }

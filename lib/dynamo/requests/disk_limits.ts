@@ -53,11 +53,12 @@ export function isFullOwner(get: GetCoordinator, from: NodeId, caveat?: Caveat):
  * gives R + W > N, so the read must return the latest acknowledged write.
  */
 export function mayAnswerAlone(
-  { config, recovery, ring }: NodeContext,
+  { config, out, recovery, ring }: NodeContext,
   { key, options }: GetCoordinator,
 ): boolean {
   const range = ring.rangeOfKey(key);
   const owners = ring.primaries(range).length;
   const promisesLatest = !options.sloppy && owners > 1 && config.w >= owners;
-  return options.r === 1 && !promisesLatest && recovery.mayAnswerAlone(ring.range(range).start);
+  return options.r === 1 && recovery.mayAnswerAlone(ring.range(range).start) &&
+    !out.guard("strict-read-alone", promisesLatest);
 }

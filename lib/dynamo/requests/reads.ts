@@ -56,9 +56,8 @@ export class Reads {
   protected ask(conversation: Conversation, get: GetCoordinator, place: Place): void {
     const { node } = this;
     get.responses.add(place, node.out.now);
-    if (place.node === node.self) {
-      node.records.read(get.key, { kind: "conversation", conversation: get.id }, node.out);
-    } else {
+    if (place.node === node.self) this.readOwn(get);
+    else {
       if (!node.liveness.isUp(place.node)) get.suspects.push(place.node);
       const call = place.primary
         ? { method: "replica.get", key: get.key } as const
@@ -148,6 +147,18 @@ export class Reads {
     this.replace(conversation, get, node);
   }
 
+  private readOwn(get: GetCoordinator): void {
+    const { node } = this;
+    get.didOwnDiskCount = this.ownDiskCounts(get);
+    node.records.read(get.key, { kind: "conversation", conversation: get.id }, node.out);
+  }
+
+  private ownDiskCounts(get: GetCoordinator): boolean {
+    const { node } = this;
+    const counts = node.ownership.isCompleteFor(get.key) || mayAnswerAlone(node, get);
+    return !node.out.guard("own-disk-incomplete", !counts);
+  }
+
   /** This node's own record has been read. */
   onOwnRead(
     conversation: Conversation,
@@ -156,10 +167,10 @@ export class Reads {
     caveat?: Caveat,
   ): void {
     const { node } = this;
-    const counts = node.ownership.isCompleteFor(get.key) || mayAnswerAlone(node, get);
-    if (!node.out.guard("own-disk-incomplete", !counts)) {
-      this.onRecord(conversation, get, node.self, record?.siblings ?? [], caveat);
-    } else this.onFailed(conversation, get, node.self, node.ownership.whyIncomplete(get.key), true);
+    if (!this.ownDiskCounts(get)) {
+      this.onFailed(conversation, get, node.self, node.ownership.whyIncomplete(get.key), true);
+    } else if (node.out.guard("read-before-refill", !get.didOwnDiskCount)) this.readOwn(get);
+    else this.onRecord(conversation, get, node.self, record?.siblings ?? [], caveat);
     this.onProgress(conversation, get);
   }
 

@@ -63,10 +63,14 @@ export const GUARDS = [
   "source-unaware",
   /** A register writer with another disk begins an epoch that it has begun before. */
   "writer-unsure",
+  /** The successor of a removed register writer begins an epoch that the removed one has begun. */
+  "writer-removed",
   /** A quorum counts the copy of a removed node. */
   "answer-of-removed",
   /** A removed node completes a write behind its successor's back, or spreads a deleted value. */
   "call-of-removed",
+  /** A member serves from the directory with which it was once removed. */
+  "directory-removed",
   /** Clients' requests keep the calls of a transfer from ever arriving in time. */
   "transfer-starved",
 
@@ -81,10 +85,18 @@ export const GUARDS = [
   "own-disk-incomplete",
   /** A listing counts such a disk. */
   "listed-disk-incomplete",
+  /** A read counts what a disk held before its refill, because the refill ended during the load. */
+  "read-before-refill",
+  /** A backup that reaches no peer answers a read with R = 1 that promises the latest write. */
+  "strict-read-alone",
   /** A restarted node serves a range that it gave away while it ran on another disk. */
   "ranges-unknown",
   /** A refill ends without the one owner that has a write. */
   "sources-left",
+  /** A refill copies from a backup that is about to be exposed, and does not count it as missing. */
+  "source-unconfirmed",
+  /** Empty disks that copy from each other call the range complete. */
+  "source-empty",
   /** A node serves a range whose fence it has lost with its disk. */
   "fences-lost",
   /** Refills succeed without a write that was on W missing disks, and nobody says so. */
@@ -93,6 +105,8 @@ export const GUARDS = [
   "delete-in-doubt",
   /** A doubt ends while the returned disk still has the only copy of a write. */
   "not-handed-back",
+  /** A refilled backup passes for the missing disk, and ends the doubt. */
+  "not-the-missing-disk",
   /** A missing disk with the only copy of a write becomes outdated. */
   "disk-may-return",
 
@@ -117,6 +131,8 @@ export const GUARDS = [
   "reap-round-forgotten",
   /** A drop takes a later tombstone, or the past of a later value, about which nobody was asked. */
   "drop-of-changed",
+  /** Owners that drop a tombstone at different moments bring it back to each other. */
+  "tombstone-dropped",
   /** A member falls two eras behind, so its good disk is taken for a backup. */
   "era-unconfirmed",
   /** A crash takes a member back to an era that it has confirmed to be over. */
