@@ -16,6 +16,8 @@ export const UNSUPPORTED = {
   "clock-jump": ONE_CLOCK,
   "return": "the disk of a removed node is not kept, and none is rebuilt from a member's view",
   "key-limit": "the limit of keys is fixed when a node starts",
+  "hold": "a node cannot hold back one chosen message or disk access",
+  "repair": "only the simulator knows what the disks held when the repair began",
 } as const satisfies { [kind in FaultKind]?: string };
 
 export type UnsupportedKind = keyof typeof UNSUPPORTED;

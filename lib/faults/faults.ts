@@ -5,6 +5,7 @@
  * simulator (clogging, pauses, faulty sectors). A fault has a start time, and many have a duration. Every
  * number has a bound.
  */
+import type { PeerMethod } from "../dynamo/types/peer_messages.ts";
 import type { MessageLeg } from "../random/latency.ts";
 
 /** What happens to a message that meets a partition. */
@@ -171,7 +172,33 @@ export type MembershipFault =
 /** An operator accepts the loss of the ranges that are lost or in doubt at this time. */
 type AcceptLoss = TimedFault & { readonly kind: "accept-loss" };
 
-export type Fault = LinkFault | MachineFault | MembershipFault | AcceptLoss;
+/** An operator has the node compare its trees with all its co-owners, as `admin repair` does. */
+type Repair = TimedFault & { readonly kind: "repair"; readonly node: string };
+
+export const DISK_ACCESSES = [
+  "load",
+  "store",
+  "remove",
+  "scan",
+  "scan-hints",
+  "save",
+  "save-disk-state",
+] as const;
+
+/** A call that `node` makes, or an access to its disk. Without `peer` or `key`, any will do. */
+export interface Held {
+  readonly node: string;
+  readonly what: PeerMethod | typeof DISK_ACCESSES[number];
+  /** The call or access is carried out in time, and its answer is late. */
+  readonly answer?: true;
+  readonly peer?: string;
+  readonly key?: string;
+}
+
+/** The first such message or access that arrives from `atMs` on waits until the fault ends. */
+export type HoldFault = LastingFault & Held & { readonly kind: "hold" };
+
+export type Fault = LinkFault | MachineFault | MembershipFault | AcceptLoss | HoldFault | Repair;
 export type FaultKind = Fault["kind"];
 export type RestoreFault = Extract<Fault, { kind: "restore" }>;
 
@@ -225,6 +252,8 @@ export const FAULTS: Readonly<Record<FaultKind, FaultAbout>> = {
   "unmount": about("disk", "a node runs on an empty directory until its disk is back", true),
   "key-limit": about("disk", "a node stores no further key"),
   "accept-loss": about("membership", "an operator gives up the ranges that are lost or in doubt"),
+  "hold": about("process", "one message or disk access of a node is late"),
+  "repair": about("process", "an operator has a node compare its data with the other owners"),
 };
 
 export const FAULT_KINDS = Object.keys(FAULTS) as FaultKind[];

@@ -1,5 +1,6 @@
 /** Reads a fault from the fields that a scenario or a request gives. */
 import { Fields, ScenarioError } from "../config/fields.ts";
+import { PEER_METHODS } from "../dynamo/peer_methods.ts";
 import { NAME_PATTERN, NAME_RULE } from "../dynamo/types/config.ts";
 import { MESSAGE_LEGS } from "../random/latency.ts";
 import {
@@ -9,10 +10,12 @@ import {
   CLOCK_OFFSET_MS_MAX,
   CUT_MODES,
   type CutMode,
+  DISK_ACCESSES,
   DURATION_MS_MAX,
   type Fault,
   FAULT_KINDS,
   type FaultKind,
+  type Held,
   type Links,
   PRIORITY_CHANGES_MAX,
 } from "./faults.ts";
@@ -94,7 +97,10 @@ function readBody(
     }
     case "kill":
       return { kind, atMs, ...node(), ...down(), torn: fields.probability("torn", 0) };
+    case "hold":
+      return { kind, ...lasts(), ...node(), ...readHeld(fields, nodes), ...flag("answer") };
     case "restart":
+    case "repair":
       return { kind, atMs, ...node() };
     case "pause":
     case "disk-full":
@@ -136,6 +142,31 @@ function readBody(
     case "replace":
       return { kind, atMs, ...node(), by: fields.oneOf("by", nodes) };
   }
+}
+
+const HOLDABLE = [...Object.keys(PEER_METHODS), ...DISK_ACCESSES] as Held["what"][];
+const WITH_KEY: readonly Held["what"][] = [
+  "replica.get",
+  "replica.put",
+  "forward",
+  "load",
+  "store",
+  "remove",
+];
+
+function readHeld(fields: Fields, nodes: readonly string[]): Omit<Held, "node" | "answer"> {
+  const what = fields.oneOf("what", HOLDABLE);
+  if (fields.has("peer") && !(what in PEER_METHODS)) {
+    fields.fail("peer", `left out, as '${what}' is an access to the node's own disk`);
+  }
+  if (fields.has("key") && !WITH_KEY.includes(what)) {
+    fields.fail("key", `left out, as '${what}' is not about one key`);
+  }
+  return {
+    what,
+    ...fields.has("peer") && { peer: fields.oneOf("peer", nodes) },
+    ...fields.has("key") && { key: fields.text("key", /./s, "a key") },
+  };
 }
 
 function readOffset(fields: Fields): number {

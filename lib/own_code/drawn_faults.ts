@@ -45,7 +45,8 @@ export type Draw<At = Scene | ProcessScene> = (scene: At) => Hung[];
 
 /** The faults that destroy no copy and that `heal()` can end. The program decides on the members. */
 export const HARMLESS_KINDS: readonly FaultKind[] = FAULT_KINDS.filter((kind) =>
-  !FAULTS[kind].destroys && FAULTS[kind].group !== "membership" && kind !== "priorities"
+  !FAULTS[kind].destroys && FAULTS[kind].group !== "membership" &&
+  !["priorities", "hold", "repair"].includes(kind)
 );
 export const DRAWABLE_KINDS: readonly FaultKind[] = [...HARMLESS_KINDS, "wipe"];
 

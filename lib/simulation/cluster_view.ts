@@ -1,4 +1,4 @@
-/** What `admin` would see of a simulated cluster, and how its operator accepts a loss. */
+/** What `admin` would see of a simulated cluster, and the orders of its operator. */
 import {
   type ClusterView,
   doubtOf,
@@ -86,5 +86,16 @@ export function acceptLoss(world: World): boolean {
     const route = { kind: "discarded" } as const;
     world.schedule(world.now, { kind: "arrival", node, boot, event, route, ready: false });
   }
+  return true;
+}
+
+/** Does what `admin repair` does at one node; false if the node is down or keeps no trees. */
+export function orderRepair(world: World, id: NodeId): boolean {
+  const { index: node, boot, replica } = world.machine(world.indexOf(id));
+  if (replica === null || replica.config.antiEntropyIntervalMs === 0) return false;
+  const request = { method: "anti-entropy", exchange: {} } as const;
+  const event = { kind: "admin", id: world.router.nextId(), request } as const;
+  const route = { kind: "repair", at: world.now } as const;
+  world.schedule(world.now, { kind: "arrival", node, boot, event, route, ready: false });
   return true;
 }

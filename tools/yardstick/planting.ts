@@ -4,7 +4,7 @@ import { switched } from "../mutate/mutations.ts";
 import { Sandbox } from "../mutate/sandbox.ts";
 import { SandboxProcess } from "../mutate/sandbox_process.ts";
 import { PROJECT } from "../set_up.ts";
-import type { Bug } from "./proofs.ts";
+import type { Mistake } from "./proofs.ts";
 import type { Order, Outcome, Subject } from "./runner.ts";
 
 const RUNNER = "tools/yardstick/runner.ts";
@@ -16,14 +16,17 @@ export class UnfitCheckout extends Error {}
 /** Simulates with one bug or with none. Null if the process breaks down or exceeds `limitMs`. */
 export type Simulate = (
   subject: Subject,
-  bug: Bug | null,
+  bug: Mistake | null,
   limitMs: number,
 ) => Promise<Outcome | null>;
 
 export class Planting {
-  private constructor(private readonly sandbox: Sandbox, private readonly bugs: readonly Bug[]) {}
+  private constructor(
+    private readonly sandbox: Sandbox,
+    private readonly bugs: readonly Mistake[],
+  ) {}
 
-  static async create(checkout: string, bugs: readonly Bug[]): Promise<Planting> {
+  static async create(checkout: string, bugs: readonly Mistake[]): Promise<Planting> {
     const sources = await switchedSources(checkout, bugs);
     const sandbox = await Sandbox.create(checkout);
     for (const [path, source] of sources) await sandbox.write(path, source);
@@ -57,7 +60,7 @@ export class Planting {
 /** The files that have bugs: path → text. The switch of a bug is its index. */
 async function switchedSources(
   checkout: string,
-  bugs: readonly Bug[],
+  bugs: readonly Mistake[],
 ): Promise<Map<string, string>> {
   const sources = new Map<string, string>();
   for (const [path, inFile] of Map.groupBy(bugs, ({ file }) => join("lib/dynamo", file))) {

@@ -18,14 +18,19 @@ interface Proof {
   readonly faults: readonly Fault[];
 }
 
-export interface Bug extends Proof {
+export interface Mistake {
   readonly name: string;
-  readonly about: string;
   /** Below `lib/dynamo`. */
   readonly file: string;
   /** A whole expression, or a statement with its semicolon. It stands in the file once. */
   readonly text: string;
   readonly replacement: string;
+  /** What a failing seed must pass with, to count. Default: the sound core. */
+  readonly baseline?: Mistake;
+}
+
+export interface Bug extends Mistake, Proof {
+  readonly about: string;
 }
 
 const KEYS = Array.from({ length: 24 }, (_, i) => `k${i}`);

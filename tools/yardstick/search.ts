@@ -1,5 +1,5 @@
 /** One measurement: consecutive seeds of the fuzzer, until one shows a bug or the budget is used. */
-import type { Bug } from "./proofs.ts";
+import type { Mistake } from "./proofs.ts";
 import type { Simulate } from "./planting.ts";
 
 /** Room for a busy machine, beyond the budget. A run that takes longer hangs. */
@@ -19,7 +19,7 @@ export interface Search {
 
 export async function search(
   simulate: Simulate,
-  bug: Bug,
+  bug: Mistake,
   firstSeed: number,
   budgetSeconds: number,
 ): Promise<Search> {
@@ -31,7 +31,7 @@ export async function search(
     cpuSeconds += outcome.cpuSeconds;
     if (cpuSeconds > budgetSeconds) return { seed, cpuSeconds, checker: null, hangs: false };
     if (outcome.checkers.length === 0) continue;
-    const baseline = await simulate({ seed }, null, limitMs);
+    const baseline = await simulate({ seed }, bug.baseline ?? null, limitMs);
     if (baseline === null) return { seed, cpuSeconds, checker: null, hangs: true };
     const checker = outcome.checkers.find((name) => !baseline.checkers.includes(name));
     if (checker !== undefined) return { seed, cpuSeconds, checker, hangs: false };

@@ -84,6 +84,9 @@ export function listsAt(
   });
 }
 
+/** For this long, an ousted node cannot hear of its removal. */
+const DEAF_MS = 3_000;
+
 /** The harm at this node, and at full strength more often than not. */
 export function faultsAt(
   node: string,
@@ -117,6 +120,16 @@ export function faultsAt(
   }
   const spares = scenario.spares.map(({ id }) => id).filter((id) => id !== node);
   const others = [...scenario.nodes.map(({ id }) => id).filter((id) => id !== node), ...spares];
+  if (harm === "ousted") {
+    const deaf = { kind: "loss", atMs, forMs: DEAF_MS, legs: ["other"], probability: 1 } as const;
+    return [
+      // Only a node that is believed down can be removed.
+      { kind: "partition", atMs, forMs, groups: [[node], others], how: "refuse" },
+      { ...deaf, to: [node] },
+      { ...deaf, from: [node] },
+      { kind: "remove", atMs, node, alive: true },
+    ];
+  }
   const dice = {
     ...plainDice(random, [node], 2 * forMs),
     ends: [node, ...others],

@@ -18,6 +18,7 @@ import type { Act } from "../workload/workload_plan.ts";
 import type { Habits } from "./acts.ts";
 import { Director } from "./director.ts";
 import { Grammar } from "./grammar.ts";
+import { THEMES } from "./themes.ts";
 
 interface Aim {
   readonly kinds: readonly FaultKind[];
@@ -41,6 +42,8 @@ export const QUORUMS = [
 
 /** With the last one transfers and repairs are slow, so that more happens while they last. */
 const LATENCIES = ["all=1", "all=uniform(0,5)", "all=exp(0.3)", "uniform(0,5);other=uniform(5,25)"];
+/** The share of the plots that hold messages and disk accesses back. */
+const LATE_SHARE = 0.55;
 const TIMEOUT_MS = 200;
 /** A request with this timeout can outlast two eras. */
 const LONG_TIMEOUT_MS = 1_000;
@@ -49,12 +52,18 @@ const LONG_TIMEOUT_MS = 1_000;
 export function aimedRun(seed: number, random: SeededRandom, aim: Aim, options?: RunOptions): Run {
   const { isCalm, isChurn } = aim;
   const kinds = aim.kinds.filter((kind) => !isCalm || WRITEABLE_FAULTS.includes(kind));
-  const plot = new Grammar(random.child("plot"), kinds, isChurn).plot();
-  const quorums = pick(random, QUORUMS);
+  const grammar = new Grammar(random.child("plot"), kinds, isChurn);
+  const isLate = kinds.includes("hold") && !isChurn && chance(random.child("late"), LATE_SHARE);
+  const theme = isLate ? pick(random, Object.values(THEMES)) : null;
+  const plot = theme === null ? grammar.plot() : grammar.latePlot(theme);
+  const quorums = { ...pick(random, QUORUMS), ...theme?.config };
   const sloppy = isCalm || chance(random, 0.45);
   // Stand-ins, and the successors of an owner that goes, need more than N nodes.
-  const needsRoom = sloppy || plot.flat().some(({ does }) => does === "remove" || does === "leave");
-  const room = chance(random, 0.22)
+  const needsRoom = sloppy ||
+    plot.flat().some(({ does }) => does === "remove" || does === "leave");
+  const room = isLate
+    ? 1
+    : chance(random, 0.22)
     ? -1
     : pick(random, needsRoom ? [1, 1, 1, 1, 0, 0, 2] : [0, 0, 0, 1]);
   const standIns = isCalm ? integer(random, 0, 2) : 0;
@@ -63,7 +72,13 @@ export function aimedRun(seed: number, random: SeededRandom, aim: Aim, options?:
     seed,
     nodes: Math.max(2, quorums.w, quorums.r, quorums.n + room + standIns),
     spares: [{ id: "s1" }, { id: "s2" }],
-    config: { ...quorums, sloppy, ...drawSettings(random, isCalm), ...aim.config },
+    config: {
+      ...quorums,
+      sloppy,
+      ...drawSettings(random, isCalm),
+      ...theme?.config,
+      ...aim.config,
+    },
     knobs: drawKnobs(random.child("knobs"), isCalm),
     network: { latency: isCalm ? "all=uniform(0,3)" : pick(random, LATENCIES) },
     disk: isCalm ? { store: "uniform(0,2)" } : drawDisk(random),
@@ -76,14 +91,18 @@ export function aimedRun(seed: number, random: SeededRandom, aim: Aim, options?:
     plot.flat().some(({ does }) => does.startsWith("clock"));
   const isPatient = chance(random, isTimed ? 0.6 : 0.05) &&
     timeoutMsMax(scenario.config) >= LONG_TIMEOUT_MS;
-  const habits = drawHabits(random, scenario.config, isCalm, isPatient);
+  const habits = drawHabits(random, scenario.config, { isCalm, isPatient, isLate });
   const director = new Director(scenario, habits, random.child("cast"), options);
   for (const round of plot) director.play(round);
+  director.finish();
   return director.run;
 }
 
 /** In many runs a repair is slow or off, or it would mend a missing copy before that is read. */
-export function drawSettings(random: SeededRandom, isCalm: boolean): Partial<ClusterConfig> {
+export function drawSettings(
+  random: SeededRandom,
+  isCalm: boolean,
+): Partial<ClusterConfig> {
   return {
     partitioning: pick(random, PARTITIONINGS),
     partitions: 8,
@@ -109,8 +128,7 @@ export function drawSettings(random: SeededRandom, isCalm: boolean): Partial<Clu
 function drawHabits(
   random: SeededRandom,
   config: ClusterConfig,
-  isCalm: boolean,
-  isPatient: boolean,
+  { isCalm, isPatient, isLate }: Record<"isCalm" | "isPatient" | "isLate", boolean>,
 ): Habits {
   const { n, sloppy, reapIntervalMs } = config;
   const drawOptions = (): RequestOptions => {
@@ -126,11 +144,11 @@ function drawHabits(
     "put",
     ...(["put-with-context", "update", "delete"] as const).filter(() => chance(random, 0.6)),
     // The checkers cannot know all that a blind delete covers, so most keys get none.
-    ...chance(random, reapIntervalMs > 0 ? 0.5 : 0.1)
+    ...chance(random, reapIntervalMs > 0 ? 0.5 : isLate ? 0.25 : 0.1)
       ? ["delete-blind", "delete-blind"] as const
       : [],
   ];
-  const keys = Array.from({ length: pick(random, [6, 12, 24]) }, (_, i) => {
+  const keys = Array.from({ length: isLate ? 16 : pick(random, [6, 12, 24]) }, (_, i) => {
     const heat = { reads: pick(random, [0.3, 0.7, 1]), writes: pick(random, [0.3, 0.7, 1]) };
     return [`k${i}`, { options: drawOptions(), writes: drawWrites(), heat }] as const;
   });

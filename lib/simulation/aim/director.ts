@@ -4,18 +4,20 @@
  */
 import { pick, shuffled } from "../../dynamo/types/random.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
-import type { Fault } from "../../faults/faults.ts";
+import type { Fault, FaultKind, HoldFault } from "../../faults/faults.ts";
 import { readFault } from "../../faults/read_fault.ts";
-import { US_PER_MS } from "../../faults/link_rules.ts";
+import { US_PER_MS, usOf } from "../../faults/link_rules.ts";
 import { Run, type RunOptions } from "../run.ts";
 import { Fields } from "../../config/fields.ts";
 import type { Scenario } from "../scenario/scenario.ts";
-import type { ScriptedOperation } from "../workload/workload_plan.ts";
+import type { Act, ScriptedOperation } from "../workload/workload_plan.ts";
 import { faultsAt, type Habits, listsAt, requestsAt, type Span } from "./acts.ts";
+import { Holder } from "./holder.ts";
 import { signOf } from "./moments.ts";
 import type { Harm, Step } from "./plot.ts";
 import { nodesIn, type Scene } from "./roles.ts";
 import { chance, integer } from "../scenario/swarm_faults.ts";
+import type { Tracer } from "../world/tracer.ts";
 import { isWrite } from "../workload/history.ts";
 
 type Moment = Pick<Scene, "sender" | "receiver">;
@@ -25,6 +27,7 @@ const LISTING_SHARE = 0.25;
 
 export class Director {
   readonly run: Run;
+  private readonly holder: Holder;
   private readonly faults: Fault[] = [];
   private readonly operations: ScriptedOperation[] = [];
   /** Draws the listings; null in a run without any. */
@@ -44,6 +47,12 @@ export class Director {
     const { clients } = habits;
     const workload = { kind: "script", clients, valueBytes, graceMs, operations } as const;
     this.run = Run.start({ ...given, workload, faults, endWhenIdle: false }, options);
+    this.holder = new Holder(
+      this.run.simulation,
+      [...habits.keys.keys()],
+      this,
+      random.child("holds"),
+    );
   }
 
   play(round: readonly Step[]): void {
@@ -61,7 +70,8 @@ export class Director {
       const forUs = Math.max(0, Math.min(step.forMs * US_PER_MS, step.endMs * US_PER_MS - atUs));
       if (step.does === "reads" || step.does === "writes") {
         this.request(step.does, cast.slice(0, step.nodes), { atUs, forUs });
-      } else {
+      } else if (step.holds !== undefined) this.holder.open({ atUs, forUs }, step.holds);
+      else {
         // Nodes that were spared so far come first: faults on one node mostly hide each other.
         const nodes = cast.toSorted((a, b) => Number(hit.includes(a)) - Number(hit.includes(b)))
           .slice(0, step.nodes);
@@ -71,38 +81,47 @@ export class Director {
         }
         hit.push(...nodes);
       }
-      this.runUntil(atUs + 1, () => false);
+      this.runUntil(atUs + 1);
     }
+  }
+
+  /** Lets the last holds reach their milestones. The scenario is complete afterwards. */
+  finish(): void {
+    this.runUntil(usOf(this.run.scenario.durationMs), () => !this.holder.isWatching);
   }
 
   /** Runs up to the step's moment. Null if the step becomes due first. */
   private waitFor({ cue, dueMs }: Step): Moment | null {
-    const { simulation } = this.run;
     const signs = new Set<string>(cue?.signs);
     const moments: Moment[] = [];
-    simulation.tracer = cue === undefined ? null : {
-      stepped: (sender, _event, effects) => {
-        const sign = effects.find((effect) => signs.has(signOf(effect)));
-        if (sign === undefined) return;
-        moments.push({ sender, receiver: sign.kind === "call" ? sign.to : undefined });
-      },
+    const watch: Tracer["stepped"] = (sender, _event, effects) => {
+      const sign = effects.find((effect) => signs.has(signOf(effect)));
+      if (sign === undefined) return;
+      moments.push({ sender, receiver: sign.kind === "call" ? sign.to : undefined });
     };
     const awaited = (): Moment | null => moments[(cue?.nth ?? 1) - 1] ?? null;
-    this.runUntil(dueMs * US_PER_MS, () => awaited() !== null);
-    simulation.tracer = null;
+    this.runUntil(dueMs * US_PER_MS, () => awaited() !== null, cue && watch);
     return awaited();
   }
 
-  private runUntil(atUs: number, isTime: () => boolean): void {
-    const { run } = this;
+  private runUntil(atUs: number, isTime = () => false, watch?: Tracer["stepped"]): void {
+    const { run, holder } = this;
+    // A tracer makes every step slower, so it is set only while somebody watches.
+    run.simulation.tracer = watch === undefined && !holder.isWatching ? null : {
+      stepped: (node, event, effects, at) => {
+        watch?.(node, event, effects, at);
+        holder.stepped(node, event, effects);
+      },
+    };
     while (!run.isDone && !isTime() && (run.simulation.nextAt ?? Infinity) < atUs) run.step();
+    run.simulation.tracer = null;
   }
 
   private request(does: "reads" | "writes", nodes: readonly string[], span: Span): void {
     const { habits, random, listing } = this;
     const lists = listing === null ? [] : listsAt(nodes, span, habits, listing);
     for (const operation of [...lists, ...requestsAt(nodes, does, span, habits, random)]) {
-      this.run.simulation.scheduleRequest(operation.atUs, this.operations.push(operation) - 1);
+      if (does === "reads" || !this.holder.awaitsReaping(operation.key)) this.schedule(operation);
     }
   }
 
@@ -115,12 +134,50 @@ export class Director {
   }
 
   private harm(does: Harm, node: string, span: Span): void {
-    const { simulation, scenario } = this.run;
-    const ids = simulation.machines.map(({ id }) => id);
-    for (const drawn of faultsAt(node, does, span, scenario, this.random)) {
-      // As a file would give it: the trace hash depends on the order of the fields.
-      const fault = readFault(new Fields(drawn.kind, drawn), ids);
-      simulation.scheduleFault(fault, this.faults.push(fault) - 1);
-    }
+    for (const drawn of faultsAt(node, does, span, this.run.scenario, this.random)) this.add(drawn);
+  }
+
+  add<F extends Fault>(drawn: F): F {
+    const { simulation } = this.run;
+    // As a file would give it: the trace hash depends on the order of the fields.
+    const fault = readFault(new Fields(drawn.kind, drawn), simulation.machines.map(({ id }) => id));
+    simulation.scheduleFault(fault, this.faults.push(fault) - 1);
+    return fault as F;
+  }
+
+  /** Ends an active hold sooner than planned, in the run and in its scenario. */
+  release(fault: HoldFault, atUs: number): void {
+    const { simulation } = this.run;
+    const [act] = [...simulation.faults.active].find(([, each]) => each === fault) ?? [];
+    if (act === undefined) return;
+    simulation.releaseAt(atUs, act);
+    const forMs = (atUs - usOf(fault.atMs)) / US_PER_MS;
+    this.faults[this.faults.indexOf(fault)] = { ...fault, forMs };
+  }
+
+  /** One request, at any member. */
+  ask(act: Act, key: string, atUs: number): void {
+    const node = pick(this.random, this.members);
+    const { options = {} } = this.habits.keys.get(key) ?? {};
+    this.schedule({ atUs, client: 0, act, key, node, options });
+  }
+
+  /** Requests for many keys, at any members. */
+  burst(does: "reads" | "writes", span: Span): void {
+    this.request(does, this.members, span);
+  }
+
+  /** A brief harm to the node, or the join of a spare. */
+  provoke(harm: FaultKind, node: string, atUs: number): void {
+    const { id: spare } = pick(this.random, this.run.scenario.spares);
+    this.harm(harm, harm === "join" ? spare : node, { atUs, forUs: 0 });
+  }
+
+  private get members(): readonly string[] {
+    return nodesIn("member", { world: this.run.simulation, key: "", write: undefined, hit: [] });
+  }
+
+  private schedule(operation: ScriptedOperation): void {
+    this.run.simulation.scheduleRequest(operation.atUs, this.operations.push(operation) - 1);
   }
 }

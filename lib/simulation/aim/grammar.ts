@@ -8,12 +8,12 @@
  * A step between the first writes and the reads may wait for a moment, and so may further requests.
  * Where a list has an entry twice, that is drawn twice as often.
  */
-import { pick } from "../../dynamo/types/random.ts";
+import { pick, shuffled } from "../../dynamo/types/random.ts";
 import type { FaultKind } from "../../faults/faults.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
 import { chance, integer } from "../scenario/swarm_faults.ts";
 import { MOMENTS, type Sign } from "./moments.ts";
-import { type Draft, FORMS, type Harm, type Plot, timed } from "./plot.ts";
+import { type Draft, FORMS, type Harm, type Plot, type Theme, timed } from "./plot.ts";
 import type { Role } from "./roles.ts";
 
 type Family = readonly Harm[];
@@ -104,6 +104,89 @@ export class Grammar {
     return timed(this.random, [weather, ...rounds, this.ending()]);
   }
 
+  /** A plot with few harms, so that what is held reaches its milestones. */
+  latePlot(theme: Theme): Plot {
+    if (!theme.until.includes("reaped")) {
+      const weather = this.weather(0.8, FAMILIES.lags, "owner", 1);
+      const rounds = this.some([1, 2, 2], () => [this.lateRound(theme)]);
+      return timed(this.random, [weather, ...rounds]);
+    }
+    const weather = this.weather(0.2, WEATHER, "member", Infinity);
+    const rounds = this.some([1, 1, 2], () => [[...this.lateRound(theme), ...this.calm()]]);
+    return timed(this.random, [weather, ...rounds]);
+  }
+
+  private lateRound(theme: Theme): Draft[] {
+    const { random } = this;
+    const burst = (does: "reads" | "writes", gap: Draft["gap"] = "brief"): Draft => ({
+      ...this.requests(does),
+      gap,
+      lasts: gap === "brief" ? 0 : 1,
+    });
+    const isLong = !theme.until.includes("reaped");
+    const harms = this.oneOf([theme.harms]).map((does): Draft => ({
+      does,
+      role: does === "join" ? "spare" : does === "unmount" ? "holder" : "owner",
+      nodes: does === "unmount" ? 2 : 1,
+      gap: "short",
+      lasts: does === "wipe" ? 0 : isLong ? pick(random, [3, 3, 5]) : 3,
+    }));
+    const watched = [
+      ...harms,
+      ...shuffled(random, [burst("writes"), burst("reads")]),
+      ...isLong ? [burst("writes", "change"), burst("reads", "medium")] : [],
+    ];
+    const weakenings = this.some([0, 0, 1], () => this.weakening());
+    return [
+      ...weakenings.map((step) => ({ ...step, lasts: 2 })),
+      burst("writes"),
+      this.hold(theme, 1 + watched.length, harms.some((harm) => isIn(FAMILIES.losses, harm))),
+      ...watched,
+    ];
+  }
+
+  /** The time for a reaping. A harm may meet one of its steps, and a backup may be older than it. */
+  private calm(): Draft[] {
+    const { random } = this;
+    const reads = (gap: Draft["gap"]): Draft => ({ ...this.requests("reads"), gap, lasts: 1 });
+    const cue = { signs: [pick(random, MOMENTS.reaping)], nth: integer(random, 1, 8) };
+    return [
+      reads("change"),
+      ...this.some([0, 0, 1], () => this.harm(HARMS)).map((
+        harm,
+      ) => ({ ...harm, cue, gap: "brief", lasts: 1 } as const)),
+      reads("long"),
+      ...chance(random, 0.4) ? this.oldBackup() : [],
+    ];
+  }
+
+  /** Peers ask a node on a backup for its records, while the answers that would expose it are late. */
+  private oldBackup(): Draft[] {
+    const atAll = { role: "member", nodes: Infinity, gap: "brief", lasts: 0 } as const;
+    return [
+      this.hold({ favours: /^boot/, until: ["refilled"] }, 4, true),
+      ...this.oneOf([["restore"]]).map((does): Draft => ({
+        ...atAll,
+        does,
+        nodes: 1,
+        gap: "short",
+      })),
+      ...this.oneOf([["repair"]]).map((does): Draft => ({ ...atAll, does })),
+      { ...atAll, does: "reads", gap: "medium", lasts: 1 },
+    ];
+  }
+
+  private hold(
+    { favours, until }: Pick<Theme, "favours" | "until">,
+    lasts: number,
+    hasLoss: boolean,
+  ): Draft {
+    // A second lost disk mostly overruns the fault budget.
+    const harmsMax = pick(this.random, hasLoss ? [0, 0, 1] : [1, 1, 2]);
+    const holds = { favours, until, harmsMax, kinds: this.kinds };
+    return { does: "hold", role: "member", nodes: 1, gap: "short", lasts, holds };
+  }
+
   private ending(): Draft[] {
     if (!chance(this.random, 0.25)) {
       // A loss must still be known after restarts, until it is accepted.
@@ -139,7 +222,8 @@ export class Grammar {
           : [],
       ];
     });
-    return [...weakenings, ...steps, { ...this.requests("reads"), lasts: 1 }];
+    const repairs = chance(random, 0.12) ? this.harm([["repair"]], "owner") : [];
+    return [...weakenings, ...steps, ...repairs, { ...this.requests("reads"), lasts: 1 }];
   }
 
   private requests(does: "reads" | "writes"): Draft {

@@ -1,8 +1,10 @@
 /** A plot says what happens in an aimed run, without naming a node. `grammar.ts` draws one. */
+import type { ClusterConfig } from "../../dynamo/types/config.ts";
 import { pick } from "../../dynamo/types/random.ts";
 import type { FaultKind } from "../../faults/faults.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
 import { integer } from "../scenario/swarm_faults.ts";
+import type { Milestone } from "./milestones.ts";
 import type { Sign } from "./moments.ts";
 import type { Role } from "./roles.ts";
 
@@ -18,9 +20,27 @@ export const FORMS = {
   "late": "reorder",
   /** A node restarts again and again. */
   "crash-loop": "restart",
+  /** A running node is removed. It goes on exchanging copies, but hears no gossip. */
+  "ousted": "remove",
 } as const;
 
 export type Harm = FaultKind | keyof typeof FORMS;
+
+/** What a late plot is about: see `themes.ts`. */
+export interface Theme {
+  /** The harms that set its mechanism going. */
+  readonly harms: readonly Harm[];
+  /** Matches the kinds that are held most often, as `Holder` names them. */
+  readonly favours: RegExp;
+  readonly until: readonly Milestone[];
+  /** The settings that its mechanism needs. The others are drawn. */
+  readonly config: Partial<ClusterConfig>;
+}
+
+export interface Holding extends Pick<Theme, "favours" | "until"> {
+  readonly kinds: readonly FaultKind[];
+  readonly harmsMax: number;
+}
 
 interface Deed {
   readonly does: Harm | "writes" | "reads";
@@ -31,6 +51,8 @@ interface Deed {
   readonly cue?: { readonly signs: readonly Sign[]; readonly nth: number };
   /** Further harms that its nodes meet as it ends, such as a partition after a wipe. */
   readonly welcome?: readonly Harm[];
+  /** For a `hold`: what is held while the step lasts, and the faults that may come with it. */
+  readonly holds?: Holding;
 }
 
 /** A step before it has its times. */
@@ -53,9 +75,10 @@ export interface Step extends Deed {
 /** The steps of a round are about one key. */
 export type Plot = readonly (readonly Step[])[];
 
-/** Within a request; past a timeout; past a change of members; past every timer. */
+/** Within a request; past one; past a timeout; past a change of members; past every timer. */
 const GAPS_MS = {
   short: [2, 40],
+  brief: [40, 120],
   medium: [150, 700],
   change: [600, 1_000],
   long: [1_500, 3_000],

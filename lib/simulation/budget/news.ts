@@ -300,6 +300,7 @@ function ailmentsOf({ config, disk, faults }: Scenario): NodePeriod[] {
       ? 5 * fault.factor * parseDistribution(disk.store).mean()
       : 0;
     const fails = fault.kind === "disk-full" ||
+      (fault.kind === "hold" && fault.what.startsWith("save")) ||
       (fault.kind === "disk-failing" && fault.probability > 0.2);
     if (!("node" in fault) || (!fails && storeMs < config.patienceMs)) return [];
     const to = usOf(endOf(fault)) + Math.min(OPERATION_US_MAX, usOf(storeMs)) + 1;

@@ -38,6 +38,7 @@ function affects(fault: Fault, operation: Operation): boolean {
   const ends = usOf(endOf(fault));
   if (begins > operation.endedAt || ends < operation.startedAt) return false;
   if (fault.kind === "accept-loss" || fault.kind === "key-limit") return false;
+  if (fault.kind === "hold" || fault.kind === "repair") return false;
   if (!isLinkFault(fault)) return fault.node === operation.node && !fault.kind.startsWith("disk-");
   const isNamed = (names: readonly string[] | undefined) => names?.includes(CLIENTS) ?? false;
   if (fault.kind === "partition") return fault.groups.some(isNamed);

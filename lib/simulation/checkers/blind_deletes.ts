@@ -10,7 +10,11 @@
  * 3. A later get returns v, which is a finding.
  *
  * A put that overlaps the delete in time may survive, because the delete's read need not see it.
+ *
+ * In a range in doubt no quorum is enough, so a node that knows of the doubt must refuse the delete.
  */
+import { isWithin } from "../../dynamo/ring/ownership.ts";
+import { positionOf } from "../../dynamo/ring/position.ts";
 import { type Operation, precedes } from "../workload/history.ts";
 import {
   type Checker,
@@ -27,7 +31,7 @@ export const blindDeletes: Checker = {
     "with strict quorums, a delete without a context removes all writes acknowledged before it",
   asserted: isExact,
   check(evidence) {
-    const findings: Finding[] = [];
+    const findings = deletesInDoubt(evidence);
     const deletes = Map.groupBy(
       evidence.history.operations.filter((each) =>
         each.kind === "delete" && each.blind && each.outcome === "ok" && !each.options.sloppy
@@ -55,6 +59,24 @@ export const blindDeletes: Checker = {
     return { examined, findings };
   },
 };
+
+function deletesInDoubt({ history, news, record }: Evidence): Finding[] {
+  // No doubt ends before an operator accepts a loss, or some disk comes back.
+  const openUntil = Math.min(...record.acceptances, ...news.restores.map(({ at }) => at));
+  return [...record.doubts.values()].flatMap(({ node, at, ranges }) => {
+    const knownUntil = Math.min(openUntil, news.next("swap", node, at));
+    return history.operations.filter((each) =>
+      each.kind === "delete" && each.blind && each.outcome === "ok" &&
+      each.node === node && each.startedAt > at && each.endedAt < knownUntil &&
+      ranges.some(({ start, end }) => isWithin(positionOf(each.key), start, end))
+    ).map((deletion) => ({
+      message: `${labelOf(deletion)} succeeded, although ${node} knew that its range was in doubt`,
+      key: deletion.key,
+      operations: [deletion.id],
+      rule: "doubt",
+    }));
+  });
+}
 
 /**
  * Whether the write had ended when the read began, and their quorums overlap. A delete reads too.

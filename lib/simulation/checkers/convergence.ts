@@ -5,15 +5,21 @@
  * For example, n3 misses a put during a partition. If its disk still lacks the put
  * `convergeWithinMs` after healing, that is a finding. Owners that agree on a wrong value pass
  * here: `no_lost_write.ts` and `exact_siblings.ts` judge the contents.
+ *
+ * An operator's repair promises the same for two nodes, without healing: if n1 reports a complete
+ * comparison with n3, each has the puts that the other had when the repair was ordered.
  */
-import { always, type Checker } from "./checker.ts";
+import type { OrderedRepair } from "../world/world.ts";
+import { always, type Checker, type Evidence, type Finding, isExact, labelOf } from "./checker.ts";
+import { hasCommitted, steadyOwners } from "./copies.ts";
 
 export const convergence: Checker = {
   name: "convergence",
   about:
     "within a time limit after healing, the owners of every key agree and all nodes come to rest",
   asserted: always,
-  check({ final, converged, divergentKeys, hintsLeft, unsettled = [], scenario }) {
+  check(evidence) {
+    const { final, converged, divergentKeys, hintsLeft, unsettled = [], scenario } = evidence;
     const undelivered = hintsLeft.map(({ node, target, count }) => ({
       message: `${node} still holds ${count} hints for ${target}`,
     }));
@@ -34,6 +40,29 @@ export const convergence: Checker = {
     const restless = converged ? [] : unsettled.map((what) => ({
       message: `${what}, ${scenario.convergeWithinMs} ms after healing`,
     }));
-    return { examined: final.size, findings: [...findings, ...undelivered, ...restless] };
+    const missed = evidence.record.repairs.flatMap((repair) => missedBy(repair, evidence));
+    return {
+      examined: final.size,
+      findings: [...findings, ...undelivered, ...restless, ...missed],
+    };
   },
 };
+
+function missedBy({ node, from, to, report }: OrderedRepair, evidence: Evidence): Finding[] {
+  const { history, record, scenario } = evidence;
+  if (!report.completed || report.keysFailed > 0 || !isExact(scenario)) return [];
+  const pair = [node, report.peer];
+  return history.operations.flatMap((put) => {
+    const { id, key, kind, acks, outcome, endedAt } = put;
+    if (kind !== "put" || outcome !== "ok" || endedAt >= from) return [];
+    const lacking = pair.find((each) => !hasCommitted(put, each, to, evidence));
+    if (lacking === undefined || !pair.some((each) => acks.includes(each))) return [];
+    // Nodes hear of a move at different times, and a destroyed copy is no source.
+    const owners = steadyOwners(key, 0, Infinity, evidence);
+    const isDestroyed = record.copies.woundsOf(put).some((wound) => wound.from <= to);
+    if (isDestroyed || !pair.every((each) => owners.includes(each))) return [];
+    const message = `${node} reported a complete repair with ${report.peer} at ${to} µs, ` +
+      `although ${lacking} still lacked ${labelOf(put)}`;
+    return [{ message, key, operations: [id], at: to }];
+  });
+}

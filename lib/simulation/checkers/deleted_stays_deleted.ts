@@ -1,5 +1,5 @@
 /**
- * Checker: deleted values do not return. There are two rules.
+ * Checker: deleted values do not return. There are three rules.
  *
  * At the end, no owner has a value that an acknowledged delete had seen. A delete without a context
  * counts as having seen what its read quorum must have returned. A concurrent put may survive. A
@@ -13,11 +13,22 @@
  * 1. v is deleted, and the owners reap the tombstone while the stand-in n4 still has v.
  * 2. n4 hands v to n1, so v is back.
  * 3. A client deletes the key again, and at the end nothing looks wrong.
+ *
+ * Nor is a tombstone reaped while a late copy of its value would still be accepted, whether or not
+ * the run has such a copy under way.
  */
 import { plural } from "../../text/format.ts";
 import type { Scenario } from "../scenario/scenario.ts";
 import { type Operation, precedes } from "../workload/history.ts";
-import { type Checker, type Finding, isExact, labelOf, ownersCount, writesIn } from "./checker.ts";
+import {
+  type Checker,
+  type Evidence,
+  type Finding,
+  isExact,
+  labelOf,
+  ownersCount,
+  writesIn,
+} from "./checker.ts";
 
 export const deletedStaysDeleted: Checker = {
   name: "deleted-stays-deleted",
@@ -31,6 +42,7 @@ export const deletedStaysDeleted: Checker = {
       operations: [id],
       rule: "reaped",
     }));
+    findings.push(...earlyReapings(evidence));
     let examined = 0;
     const undone = new Set<Operation>();
     for (const [key, { deletes }] of writes) {
@@ -60,6 +72,19 @@ export const deletedStaysDeleted: Checker = {
     return { examined, findings, note };
   },
 };
+
+function earlyReapings({ history, news, record }: Evidence): Finding[] {
+  // An earlier disk brings its own era, and values that nobody was asked about.
+  const until = news.restores[0]?.at ?? Infinity;
+  return record.endings.earlyReapings.filter(({ at }) => at < until).map(({ node, write, at }) => ({
+    message: `${node} reaped what had replaced ${labelOf(history.get(write))} at ${at} µs, ` +
+      "although it would still have accepted a late copy of that put",
+    key: history.get(write).key,
+    operations: [write],
+    at,
+    rule: "reaped",
+  }));
+}
 
 /** Whether the write's quorum and the quorum of the delete's read share a node. */
 export function mustHaveRead(deletion: Operation, put: Operation, scenario: Scenario): boolean {

@@ -10,12 +10,13 @@
  * Between these cases either answer passes. The log of copies shows when a key reached n2's disk,
  * but not when n2 knew that its refill was complete.
  */
+import { isWithin } from "../../dynamo/ring/ownership.ts";
 import { positionOf } from "../../dynamo/ring/position.ts";
 import { covers } from "../budget/news.ts";
 import type { Verdict } from "../cluster_view.ts";
 import type { Shortage } from "../record/copy_log.ts";
-import type { Evidence, Finding } from "./checker.ts";
-import { mayBeDeleted, steadyOwners, wasRemoved } from "./copies.ts";
+import { type Evidence, type Finding, labelOf } from "./checker.ts";
+import { hasCommitted, mayBeDeleted, steadyOwners, wasRemoved } from "./copies.ts";
 
 /**
  * The periods in which a range must be in doubt, judged by the disks alone. There are two kinds of
@@ -122,4 +123,38 @@ export function falseDoubts(evidence: Evidence): Finding[] {
         'although no disk had gone missing between the loss of another and "Healthy"';
       return { message, nodes, at, rule: "false-doubt" };
     });
+}
+
+/**
+ * Doubts that a returned disk has ended before every owner had its writes. The disk could then go
+ * missing again with the only copy. The log does not say which disk has returned, so only puts are
+ * judged that all the missing nodes had acknowledged on their first disks.
+ */
+export function doubtsEndedEarly(evidence: Evidence): Finding[] {
+  const { history, news, record: { acceptances, copies, doubts, endings } } = evidence;
+  return [...doubts].flatMap(([id, { at: raisedAt, missing, ranges }]) => {
+    const at = endings.doubts.get(id) ?? Infinity;
+    const lostAt = missing.map((node) => news.next("swap", node, 0));
+    const hasOtherDisks = missing.some((node, i) =>
+      news.all("swap", node).slice(1).some((swap) =>
+        swap.at <= raisedAt || (swap.at <= at && swap.diskAt !== lostAt[i])
+      )
+    );
+    if (hasOtherDisks || Math.min(...acceptances) <= at) return [];
+    return history.operations.flatMap((put): Finding[] => {
+      const { kind, key, outcome, acks, endedAt } = put;
+      const wasOnAll = kind === "put" && outcome === "ok" && endedAt < Math.min(...lostAt) &&
+        missing.every((node) => acks.includes(node)) &&
+        copies.woundsOf(put).every(({ how }) => how === "wiped");
+      if (!wasOnAll || !ranges.some(({ start, end }) => isWithin(positionOf(key), start, end))) {
+        return [];
+      }
+      const lacking = steadyOwners(key, 0, Infinity, evidence).find((owner) =>
+        !hasCommitted(put, owner, at, evidence)
+      );
+      if (lacking === undefined) return [];
+      const message = `a doubt ended at ${at} µs, although ${lacking} still lacked ${labelOf(put)}`;
+      return [{ message, key, at, rule: "doubt", about: [put.id], nodes: missing }];
+    });
+  });
 }

@@ -17,7 +17,13 @@ import type { Shortage } from "../record/copy_log.ts";
 import type { Operation } from "../workload/history.ts";
 import { type Checker, type Evidence, type Finding, isExact, labelOf } from "./checker.ts";
 import { gapsDuring, hasCommitted, steadyOwners } from "./copies.ts";
-import { dueDoubts, falseDoubts, hasSteadyOwners, missedDoubts } from "./honest_doubt.ts";
+import {
+  doubtsEndedEarly,
+  dueDoubts,
+  falseDoubts,
+  hasSteadyOwners,
+  missedDoubts,
+} from "./honest_doubt.ts";
 
 export const honestHealth: Checker = {
   name: "honest-health",
@@ -38,7 +44,13 @@ export const honestHealth: Checker = {
     const thin = evidence.history.operations.flatMap((each) => notMadeUpFor(each, evidence));
     return {
       examined: verdicts.length,
-      findings: [...findings, ...thin, ...falseDoubts(evidence), ...erasBegun(awaited, evidence)],
+      findings: [
+        ...findings,
+        ...thin,
+        ...falseDoubts(evidence),
+        ...doubtsEndedEarly(evidence),
+        ...erasBegun(awaited, evidence),
+      ],
     };
   },
 };

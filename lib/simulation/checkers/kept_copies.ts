@@ -11,12 +11,16 @@
  *
  * A drop passes if the put may have been deleted, or if a fault took the copy that an owner lacks.
  * That owner may have lost its copy just after confirming it.
+ *
+ * A hint is a promise of a further copy, so it ends only when its target has the record.
  */
 import { positionOf } from "../../dynamo/ring/position.ts";
+import { clocksMs } from "../../faults/faults.ts";
+import { usOf } from "../../faults/link_rules.ts";
 import { plural } from "../../text/format.ts";
 import type { Operation } from "../workload/history.ts";
 import { type Checker, type Evidence, type Finding, isExact, labelOf } from "./checker.ts";
-import { hasCommitted, mayBeDeleted, wasRemoved } from "./copies.ts";
+import { hasCommitted, mayBeDeleted, steadyOwners, wasRemoved } from "./copies.ts";
 
 export const keptCopies: Checker = {
   name: "kept-copies",
@@ -30,6 +34,7 @@ export const keptCopies: Checker = {
       );
     const findings = [
       ...earlyDrops(evidence),
+      ...undeliveredHints(evidence),
       // Other checkers count a disk that is set aside as destroyed by a fault. So a node that sets
       // a good disk aside would excuse its own loss, unless that is reported here.
       ...record.setAsideInVain.map(({ node, at }) => ({
@@ -50,6 +55,19 @@ function earlyDrops(evidence: Evidence): Finding[] {
     if (hasMoved && !isThin) return [];
     const message = `${node} dropped its copy of ${labelOf(put)} at ${at} µs, although an owner ` +
       `lacked it, which left ${plural(left, "copy", "copies")}`;
+    return [{ message, key: put.key, operations: [write], about: [], at }];
+  });
+}
+
+function undeliveredHints(evidence: Evidence): Finding[] {
+  const { history, record, scenario: { config, faults } } = evidence;
+  // A hint goes to another owner once it has expired, or if its target does not own the key.
+  const expiresAt = usOf(config.hintTtlMs - clocksMs(faults));
+  return record.endings.hints.flatMap(({ node, target, write, at }) => {
+    const put = history.get(write);
+    if (at >= expiresAt || hasCommitted(put, target, at, evidence)) return [];
+    if (!steadyOwners(put.key, 0, Infinity, evidence).includes(target)) return [];
+    const message = `${node} ended its hint at ${at} µs, although ${target} lacked ${labelOf(put)}`;
     return [{ message, key: put.key, operations: [write], about: [], at }];
   });
 }

@@ -4,16 +4,19 @@
  */
 import type { MembershipAct } from "../../dynamo/types/membership_plan.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
-import { acceptLoss } from "../cluster_view.ts";
+import { acceptLoss, orderRepair } from "../cluster_view.ts";
 import type { SimulatedDisk } from "../world/disk.ts";
 import { HEALTHY } from "../world/disk_operations.ts";
 import { CLOCK_START_US, type Machine } from "../world/machine.ts";
 import { isKnownAsRemoved, isKnownDirectory } from "../world/membership_orders.ts";
 import type { Requested, World } from "../world/world.ts";
+import type { Task } from "../world/tasks.ts";
+import { Holds } from "./holds.ts";
 import { FaultTally } from "./fault_tally.ts";
 import {
   type Fault,
   type FaultKind,
+  type Held,
   isLinkFault,
   isMembershipFault,
   type MachineFault,
@@ -37,6 +40,7 @@ type Newcomer = Omit<Extract<MembershipAct, { kind: "join" }>, "kind">;
 export class FaultDriver {
   /** How often the operator's slips have led to each situation: see `sometimes.ts`. */
   readonly reached = { diskReturned: 0, halfFilledReturned: 0, ownerReadmitted: 0 };
+  readonly holds = new Holds();
   /** Active faults by number. */
   private readonly faults = new Map<number, Fault>();
   /** Copies of disks that faults will restore. */
@@ -76,6 +80,12 @@ export class FaultDriver {
     if (isLinkFault(fault)) {
       this.faults.set(act, fault);
       world.router.network.addRule(act, ruleOf(fault, world.now, this.random.child(`act ${act}`)));
+    } else if (fault.kind === "hold") {
+      this.faults.set(act, fault);
+      this.holds.begin(act, fault);
+      return world.releaseAt(world.now + usOf(fault.forMs), act);
+    } else if (fault.kind === "repair") {
+      if (orderRepair(world, fault.node)) this.tally.tookEffect(act);
     } else if (fault.kind === "accept-loss") {
       if (acceptLoss(world)) this.tally.tookEffect(act);
     } else if (isMembershipFault(fault)) this.changeMembership(world, act, fault);
@@ -96,6 +106,12 @@ export class FaultDriver {
         this.tally.tookEffect(act);
       }
     }
+  }
+
+  holdsBack(task: Task, arrived: Held): boolean {
+    const act = this.holds.take(task, arrived);
+    if (act !== null) this.tally.tookEffect(act);
+    return act !== null;
   }
 
   /** Ends a fault. Does nothing if healing has ended it before. */
@@ -125,6 +141,11 @@ export class FaultDriver {
       case "unmount":
         this.mount(world, act, machine);
         break;
+      case "hold": {
+        const task = this.holds.end(act);
+        if (task !== undefined) world.schedule(world.now, task);
+        break;
+      }
       case "pause":
         machine.pauses--;
         if (!machine.isPaused) world.processes.resume(machine);

@@ -1,4 +1,5 @@
 /** What a node's record says about the writes of a run. */
+import type { StoredRecord } from "../../dynamo/types/records.ts";
 import type { Dot } from "../../dynamo/versions/clock.ts";
 import { pastOf, sameDot, type Siblings, type Version } from "../../dynamo/versions/versions.ts";
 import { withPast } from "../checkers/causality.ts";
@@ -8,6 +9,7 @@ import type { History } from "../workload/history.ts";
 /** The record that a node has on its disk. */
 export interface Holding {
   readonly siblings: Siblings;
+  readonly hintFor: StoredRecord["hintFor"];
   readonly descent: Descent;
 }
 

@@ -4,6 +4,7 @@
  *
  * Dots are used only to distinguish versions, never to order them.
  */
+import type { Interval } from "../../dynamo/ring/ownership.ts";
 import type { MembershipDocument } from "../../dynamo/membership/membership_state.ts";
 import { positionOf } from "../../dynamo/ring/position.ts";
 import type { Ring } from "../../dynamo/ring/ring.ts";
@@ -15,13 +16,14 @@ import { sameDot, type Siblings, type Version } from "../../dynamo/versions/vers
 import type { Verdict } from "../cluster_view.ts";
 import { type CopyChange, CopyLog } from "./copy_log.ts";
 import { DotMap } from "./dot_map.ts";
+import { EndingLog } from "./ending_log.ts";
 import type { Descent, Holding } from "./holding.ts";
 import { effectsOf, hasLostPast, haveSameDots, meaningOf, textOf, versionsOf } from "./holding.ts";
 import { type Fence, RegisterLog } from "./register_log.ts";
 import { FaultLog } from "./fault_log.ts";
 import type { History, Operation } from "../workload/history.ts";
 import type { Destroyed } from "../world/disk_operations.ts";
-import type { Forwarding, Snapshot, Suspicion, Witness } from "../world/world.ts";
+import type { Forwarding, OrderedRepair, Snapshot, Suspicion, Witness } from "../world/world.ts";
 import { copyFields } from "../../copy_fields.ts";
 
 /** One dot with two different values. */
@@ -88,11 +90,16 @@ export class RunRecord implements Witness {
   readonly forwardings: Forwarding[] = [];
   registers = new RegisterLog();
   faults = new FaultLog();
+  endings = new EndingLog();
   /** The data directories that nodes were removed with, as `node/dataId`. */
   readonly removedData = new Set<string>();
   /** Each doubt by its id: the first node that saved it, and the nodes whose disks it names. */
-  readonly doubts = new Map<string, { node: NodeId; at: number; missing: NodeId[] }>();
+  readonly doubts = new Map<
+    string,
+    { node: NodeId; at: number; missing: NodeId[]; ranges: readonly Interval[] }
+  >();
   readonly snapshots: Snapshot[] = [];
+  readonly repairs: OrderedRepair[] = [];
   readonly acceptances: number[] = [];
   /** A node has got another disk, or was removed with its own. */
   readonly swaps: { node: NodeId; at: number }[] = [];
@@ -136,14 +143,14 @@ export class RunRecord implements Witness {
     }
   }
 
-  committed(node: number, key: string, { siblings }: StoredRecord, at: number): void {
+  committed(node: number, key: string, { siblings, hintFor }: StoredRecord, at: number): void {
     // The mark of a lost record is no copy of anything.
     if (siblings.length === 0) return this.removed(node, key, at);
     this.faults.committedAt.set(this.idOf(node), at);
     this.siblingsPeak = Math.max(this.siblingsPeak, siblings.length);
     const known = this.knownOf(key, siblings);
     const descent = this.descentOf(node, key, siblings, known);
-    const holding = { siblings, descent };
+    const holding = { siblings, hintFor, descent };
     for (let i = 0; i < siblings.length; i++) {
       const version = siblings[i] as Version;
       const writer = descent.writes[i];
@@ -158,7 +165,15 @@ export class RunRecord implements Witness {
       this.noteDot(node, key, version, descent, writer);
     }
     const nodes = this.holdings.get(key);
-    if (hasLostPast(holding, nodes?.get(node))) this.copies.onReaped(this.idOf(node), key, at);
+    const before = nodes?.get(node);
+    if (before !== undefined) this.endings.onChanged(this.idOf(node), before, holding, at);
+    if (hasLostPast(holding, before)) {
+      this.copies.onReaped(this.idOf(node), key, at);
+      const replaced = [...effectsOf(holding, this.history)].filter((id) =>
+        !descent.writes.includes(id)
+      );
+      this.endings.onReaped(this.idOf(node), replaced, at);
+    }
     if (nodes === undefined) this.holdings.set(key, new Map([[node, holding]]));
     else nodes.set(node, holding);
     if (this.copies.isWatched(key)) {
@@ -197,6 +212,7 @@ export class RunRecord implements Witness {
     const lost = this.take(node, key);
     if (lost === undefined) return;
     this.copiesRemoved++;
+    this.endings.onChanged(this.idOf(node), lost, undefined, at);
     const { writes } = lost.descent;
     // Mostly N others have the same values, and then the key's long history need not be read.
     const equal = [...this.holdings.get(key)?.values() ?? []].filter(({ descent }) =>
@@ -208,6 +224,7 @@ export class RunRecord implements Witness {
     if (change?.owners.includes(change.node) && writes.every((id) => id === undefined)) {
       for (const write of change.writes.keys()) this.copies.reaped.add(write);
       this.copies.onReaped(change.node, key, at);
+      this.endings.onReaped(change.node, change.writes.keys(), at);
     }
   }
 
@@ -252,11 +269,12 @@ export class RunRecord implements Witness {
 
   saved(node: NodeId, document: MembershipDocument, at: number): void {
     this.registers.note(node, document, at);
+    this.endings.onSaved(node, document, at);
     const { doubts, state: { era = 0 } } = document;
     this.eraPeak = Math.max(this.eraPeak, era);
-    for (const { id, disks } of doubts?.open ?? []) {
+    for (const { id, disks, ranges } of doubts?.open ?? []) {
       if (!this.doubts.has(id)) {
-        this.doubts.set(id, { node, at, missing: disks.map((disk) => disk.id) });
+        this.doubts.set(id, { node, at, ranges, missing: disks.map((disk) => disk.id) });
       }
     }
   }

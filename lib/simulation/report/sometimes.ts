@@ -1,7 +1,9 @@
 /**
  * "Sometimes" checks: over a set of seeds, each interesting situation must occur. A checker that never
- * saw two siblings has not tested them.
+ * saw two siblings has not tested them. Likewise each guard of the core must refuse something. A guard
+ * counts once in a run, so its sum is the number of runs that needed it.
  */
+import { type Guard, GUARDS } from "../../dynamo/types/guards.ts";
 import type { CheckResult } from "../checkers/mod.ts";
 import { overloadEnds } from "../checkers/overload_ends.ts";
 import type { RunDriver } from "../run_driver.ts";
@@ -51,11 +53,15 @@ const SOMETIMES = {
   "read at the limit of keys": "a read ended while one of the nodes took no further key",
   "outage beyond all timers": "a node was down for longer than hints and tombstones last",
   "overload ended": "requests were examined after a load above the capacity had fallen again",
+  "repair completed": "a node compared all its data with a co-owner, on an operator's order",
 } as const;
 
-type Sometimes = keyof typeof SOMETIMES;
+type Sometimes = keyof typeof SOMETIMES | `guard ${Guard}`;
 export type SometimesCounts = Readonly<Record<Sometimes, number>>;
-export const SOMETIMES_NAMES = Object.keys(SOMETIMES) as Sometimes[];
+export const SOMETIMES_NAMES = [
+  ...Object.keys(SOMETIMES),
+  ...GUARDS.map((name) => `guard ${name}`),
+] as Sometimes[];
 
 interface FinishedRun {
   readonly scenario: Scenario;
@@ -80,6 +86,9 @@ export function sometimesOf(
   const limits = scenario.faults.filter((fault) => fault.kind === "key-limit");
   // A spare that never joined was never started.
   const restarts = simulation.machines.reduce((sum, { boot }) => sum + Math.max(0, boot - 1), 0);
+  const guards = GUARDS.map((
+    name,
+  ) => [`guard ${name}`, Number(simulation.processes.guards.has(name))]);
   return {
     "read with siblings": count((each) => each.returned.length > 1),
     "read of nothing": count((each) =>
@@ -147,6 +156,8 @@ export function sometimesOf(
       ).length,
     "overload ended":
       checks.some(({ name, examined }) => name === overloadEnds.name && examined > 0) ? 1 : 0,
+    "repair completed": record.repairs.filter(({ report }) => report.completed).length,
+    ...Object.fromEntries(guards) as Record<`guard ${Guard}`, number>,
   };
 }
 

@@ -176,6 +176,7 @@ function shrinkNodes(search: Search): void {
 
 /** The fault without a node; nothing if it then has no effect. */
 function withoutNode(fault: Fault, id: string): Fault[] {
+  if ("peer" in fault && fault.peer === id) return [];
   if ("node" in fault) return fault.node === id ? [] : [fault];
   if (fault.kind === "accept-loss") return [fault];
   const without = (names: readonly string[] | undefined) => names?.filter((name) => name !== id);

@@ -36,7 +36,7 @@ import { drawStory, STORY_NAMES, type StoryName } from "./swarm_stories.ts";
 type Style = "aimed" | "scattered" | "overload" | "snapshots" | StoryName;
 
 /** Of the seeds; the rest are scattered. An overload costs eight aimed runs, and a story four. */
-const SHARES = { aimed: 0.8, overload: 0.008, snapshots: 0.02, story: 0.012 };
+const SHARES = { aimed: 0.8, overload: 0.012, snapshots: 0.05, story: 0.012 };
 
 /** Restrictions on the random scenarios. */
 export interface SwarmLimits {
@@ -56,7 +56,7 @@ export interface SwarmLimits {
 
 /** The kinds that are drawn one by one. The others come in aimed runs, unless they are asked for. */
 const SCATTERED_KINDS = FAULT_KINDS
-  .filter((kind) => !["unmount", "key-limit", "accept-loss"].includes(kind));
+  .filter((kind) => !["unmount", "key-limit", "accept-loss", "hold", "repair"].includes(kind));
 
 /** The maximum number of operations of a run, so that a run takes some milliseconds. */
 const OPERATIONS_MAX = 240;

@@ -130,7 +130,12 @@ export function drawFault(
         ...down,
         torn: fragile.includes(node) ? probability(random, 1) : 0,
       }];
+    case "hold": {
+      const what = pick(random, ["replica.put", "replica.get", "load", "store"] as const);
+      return [{ kind, ...lasts, node, what, ...chance(random, 0.5) && { answer: true } }];
+    }
     case "restart":
+    case "repair":
       return [{ kind, atMs, node }];
     case "pause":
     case "disk-full":

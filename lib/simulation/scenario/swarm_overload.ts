@@ -1,6 +1,7 @@
 /**
  * A random overload: nodes with a capacity, and an open loop of requests with one spike. The load after
- * the spike is just under what `overload-ends` examines, where recovery is hardest.
+ * the spike is just under what `overload-ends` examines, where recovery is hardest. In most runs, ranges
+ * move during the spike.
  */
 import type { ClusterConfig } from "../../dynamo/types/config.ts";
 import { pick } from "../../dynamo/types/random.ts";
@@ -32,10 +33,15 @@ export function drawOverload(
   const [from, to] = [integer(random, 1, 2), SPAN_TIMEOUTS - 1];
   const end = SPAN_TIMEOUTS + RECOVERY_TIMEOUTS + SPAN_TIMEOUTS;
   const clients = 4;
+  const change = pick(random, [null, { kind: "join", node: "s1" }, { kind: "join", node: "s1" }, {
+    kind: "leave",
+    node: "n1",
+  }]);
   return parseScenario({
     name: `swarm ${seed}, overload`,
     seed,
     nodes,
+    spares: [{ id: "s1" }],
     config: {
       ...given,
       n,
@@ -62,5 +68,6 @@ export function drawOverload(
       routing,
     },
     durationMs: end * TIMEOUT_MS,
+    faults: change === null ? [] : [{ ...change, atMs: integer(random, 0, to * TIMEOUT_MS) }],
   });
 }

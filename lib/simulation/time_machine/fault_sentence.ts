@@ -2,8 +2,10 @@
 import {
   CLIENTS,
   type CutMode,
+  DISK_ACCESSES,
   DURATION_MS_MAX,
   type Fault,
+  type Held,
   type Links,
 } from "../../faults/faults.ts";
 import type { MessageLeg } from "../../random/latency.ts";
@@ -56,6 +58,8 @@ function whatEnds(fault: Fault): string {
     case "priorities":
     case "bandwidth":
       return `new ${messages(fault)} travel at their usual speed again`;
+    case "hold":
+      return `${heldThing(fault)} is no longer held back`;
     case "partition":
       return "the network is no longer split";
     case "pause":
@@ -138,6 +142,10 @@ function whatHappens(fault: Fault): string {
       return `${fault.node} is at its limit of keys`;
     case "unmount":
       return `${fault.node} runs on an empty directory, as its disk is not mounted`;
+    case "hold":
+      return `${heldThing(fault)} is held back`;
+    case "repair":
+      return `An operator asks ${fault.node} to compare its data with the other owners`;
     case "accept-loss":
       return "An operator accepts the loss of the ranges that are lost or in doubt";
     case "disk-corrupt":
@@ -164,6 +172,13 @@ function whatHappens(fault: Fault): string {
     case "return":
       return `${fault.node} asks to join again after its removal`;
   }
+}
+
+function heldThing({ node, what, answer, peer, key }: Held): string {
+  const isAccess = DISK_ACCESSES.some((access) => access === what);
+  const where = isAccess ? `on the disk of ${node}` : `from ${node} to ${peer ?? "a peer"}`;
+  const about = key === undefined ? "" : ` of ${key}`;
+  return `${answer ? "the answer to " : ""}one "${what}"${about} ${where}`;
 }
 
 function messages({ from, to, legs }: Links, probability = 1): string {

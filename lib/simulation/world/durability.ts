@@ -39,6 +39,10 @@ export function notYetDurable(
     );
     return isFenced || isOver ? null : `the fence of the range at ${start}`;
   }
+  if (asked?.method === "reap.mark" && message.kind === "respond") {
+    const { reply } = message;
+    if (reply.status === "reap") return unknownOf({ ...NO_STATE, era: reply.era }, disk);
+  }
   const { state, life } = contentOf(node, message);
   if (state === null && life === null) return undefined;
   return (state === null ? null : unknownOf(state, disk)) ??

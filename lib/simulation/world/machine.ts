@@ -31,6 +31,8 @@ export type Route =
   }
   /** The operator who changes the membership. */
   | { readonly kind: "order"; readonly order: number; readonly attempt: number }
+  /** The operator who has ordered a repair at this time. */
+  | { readonly kind: "repair"; readonly at: number }
   /** The request was a duplicate, so its answer is discarded. */
   | { readonly kind: "discarded" };
 

@@ -11,6 +11,7 @@ import type { MessageLeg } from "../../random/latency.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
 import { CLIENTS } from "../../faults/faults.ts";
 import type { InTransit } from "../../faults/link_rules.ts";
+import { heldCall } from "../faults/holds.ts";
 import type { Machine, Route } from "./machine.ts";
 import type { Network } from "../../faults/network.ts";
 import { ANY_BOOT, type ClientOutcome, type Delivery, type Packet } from "./tasks.ts";
@@ -95,6 +96,13 @@ export class MessageRouter {
         this.sendToCaller(machine, route, route.leg, event, reply);
         break;
       }
+      case "repair":
+        if (reply.status !== "anti-entropy") break;
+        for (const report of reply.exchanges) {
+          const repair = { node: machine.id, from: route.at, to: this.world.now, report };
+          this.world.driver.witness?.repairs?.push(repair);
+        }
+        break;
       case "discarded":
         break;
     }
@@ -104,6 +112,7 @@ export class MessageRouter {
   deliver(delivery: Delivery): void {
     const { world } = this;
     const machine = world.machine(delivery.node);
+    if (world.faults.holds.areOpen && this.isHeld(delivery, machine.id)) return;
     const isSameBoot =
       (delivery.boot === ANY_BOOT ? machine.listeningBoot : delivery.boot) === machine.boot;
     if (!machine.isUp || !isSameBoot) {
@@ -117,6 +126,19 @@ export class MessageRouter {
     world.tracer?.arrived?.(delivery.message, world.now, delivery.event);
     if (delivery.copyAfterUs >= 0) this.sendCopy(delivery, machine.boot);
     world.processes.arrive(machine, machine.boot, delivery.event, delivery.route, false);
+  }
+
+  private isHeld(delivery: Delivery, receiver: string): boolean {
+    const { event, answers } = delivery;
+    const { faults } = this.world;
+    if (event.kind === "peer") {
+      return faults.holdsBack(delivery, heldCall(event.from, receiver, event.request));
+    }
+    return answers !== null &&
+      faults.holdsBack(delivery, {
+        ...heldCall(receiver, answers.by, answers.request),
+        answer: true,
+      });
   }
 
   /** Reports over the network, to the sender of a request, that the request failed. */
@@ -156,7 +178,8 @@ export class MessageRouter {
   ): void {
     const caller = this.world.machine(node);
     const delayUs = this.network.delayUs(leg, callee.zone, caller.zone, caller.networkRandom);
-    const delivery = deliveryTo(caller, boot, event, null, ++this.exchanges);
+    const answers = event.kind === "reply" ? { by: callee.id, request } : null;
+    const delivery = deliveryTo(caller, boot, event, null, ++this.exchanges, answers);
     this.send(callee.id, caller.id, leg, content, delayUs, delivery, request);
   }
 
@@ -237,6 +260,7 @@ export class MessageRouter {
       route: isRequest ? { kind: "discarded" } : null,
       message: 0,
       copyAfterUs: -1,
+      answers: null,
     });
   }
 }
@@ -247,6 +271,7 @@ function deliveryTo(
   event: Event,
   route: Route | null,
   message: number,
+  answers: Delivery["answers"] = null,
 ): Delivery {
-  return { kind: "delivery", node, boot, event, route, message, copyAfterUs: -1 };
+  return { kind: "delivery", node, boot, event, route, message, copyAfterUs: -1, answers };
 }

@@ -3,9 +3,11 @@
  * executes their replicas' effects.
  */
 import type { Effect, EffectSink, Event } from "../../dynamo/types/events.ts";
+import type { Guard } from "../../dynamo/types/guards.ts";
 import type { Observation } from "../../dynamo/types/observations.ts";
 import type { Versioning } from "../../dynamo/versions/versions.ts";
 import type { FaultKind } from "../../faults/faults.ts";
+import { heldAccess } from "../faults/holds.ts";
 import { stepUsOf, whyQueueFull } from "./capacity.ts";
 import { type DiskOperation, type DiskWatcher, HEALTHY, NO_SPACE } from "./disk_operations.ts";
 import { fencePromised, keyAcknowledged, notYetDurable } from "./durability.ts";
@@ -22,6 +24,8 @@ export class Processes {
   steps = 0;
   /** The number of replicas' observations, by type. */
   readonly observations = new Map<Observation["type"], number>();
+  /** The guards that have refused something. */
+  readonly guards = new Set<Guard>();
   private readonly rules: Versioning | undefined;
   private readonly executors: readonly EffectSink[];
   private readonly diskWatchers: readonly DiskWatcher[];
@@ -42,6 +46,7 @@ export class Processes {
     const copy = new Processes(world, this.hook?.clone() ?? null);
     copy.steps = this.steps;
     for (const [type, count] of this.observations) copy.observations.set(type, count);
+    for (const name of this.guards) copy.guards.add(name);
     return copy;
   }
 
@@ -90,7 +95,7 @@ export class Processes {
 
   /** The disk operations that the process has in progress, in the order of their start. */
   private diskWorkOf({ index, boot }: Machine): DiskOperation[] {
-    return this.world.waiting.flatMap((task) =>
+    return [...this.world.waiting, ...this.world.faults.holds.taken.values()].flatMap((task) =>
       task.kind === "disk" && task.node === index && task.boot === boot ? [task.operation] : []
     ).sort((a, b) => a.request.id - b.request.id);
   }
@@ -170,11 +175,19 @@ export class Processes {
     world.schedule(Math.ceil(turn), { kind: "arrival", node, boot, event, route, ready: true });
   }
 
-  finishDisk({ node, boot, operation }: DiskWork): void {
+  finishDisk(work: DiskWork): void {
+    const { node, boot, operation } = work;
+    const { faults, wire } = this.world;
     const machine = this.world.machine(node);
     if (machine.boot !== boot || !machine.isUp) return;
-    const answer = machine.disk.finish(operation, this.diskWatcher(machine));
-    this.arrive(machine, boot, this.world.wire.diskAnswer(answer), null, false);
+    const access = faults.holds.areOpen ? heldAccess(machine.id, operation.request) : null;
+    if (access !== null && faults.holdsBack(work, access)) return;
+    const event = wire.diskAnswer(machine.disk.finish(operation, this.diskWatcher(machine)));
+    if (access !== null) {
+      const answer = { kind: "arrival", node, boot, event, route: null, ready: false } as const;
+      if (faults.holdsBack(answer, { ...access, answer: true })) return;
+    }
+    this.arrive(machine, boot, event, null, false);
   }
 
   /** Only the earliest time is in the queue. A timer that was moved to later is scheduled again here. */
@@ -210,6 +223,7 @@ export class Processes {
     const effects: Effect[] = [];
     machine.replica.step(now, given, {
       push: (effect) => effects.push(effect),
+      guarded: (name) => this.guards.add(name),
       concluded: (request) => world.tracer?.concluded?.(machine.id, request, world.now),
     });
     const more = hook?.effects?.(machine, effects) ?? [];
@@ -343,6 +357,10 @@ class EffectExecutor implements EffectSink {
 
   get isWatched(): boolean {
     return this.world.tracer?.observed !== undefined;
+  }
+
+  guarded(name: Guard): void {
+    this.processes.guards.add(name);
   }
 
   push(effect: Effect): void {

@@ -176,7 +176,8 @@ export class Simulation implements World {
 
   /** No message and no disk access is in progress: only timers and wake-ups are left. */
   get isQuiet(): boolean {
-    return this.router.network.heldCount === 0 && !this.queue.waiting().some(isMoving);
+    return this.router.network.heldCount + this.faults.holds.taken.size === 0 &&
+      !this.queue.waiting().some(isMoving);
   }
 
   /** The number of steps that replicas have taken, also called protocol events. */
@@ -339,6 +340,15 @@ export class Simulation implements World {
 
   scheduleRequest(atUs: number, index: number): void {
     this.queue.pushEarly(atUs, 2 * FAULTS_MAX + index, { kind: "request", index });
+  }
+
+  /**
+   * The end of a hold comes first in its moment. So the run is the same whether that time was known
+   * from the beginning, or was decided while the hold lasted.
+   */
+  releaseAt(at: number, act: number): void {
+    this.queue.keep((task) => task.kind !== "lift" || task.act !== act);
+    this.queue.pushEarly(at, -act, { kind: "lift", act });
   }
 
   /** Drops every act that has not begun. */

@@ -4,6 +4,7 @@
  */
 import type { ClientReply } from "../../dynamo/types/client_messages.ts";
 import type { Event } from "../../dynamo/types/events.ts";
+import type { PeerRequest } from "../../dynamo/types/peer_messages.ts";
 import type { Fault, RestoreFault } from "../../faults/faults.ts";
 import type { DiskOperation } from "./disk_operations.ts";
 import type { Arrival, Route } from "./machine.ts";
@@ -23,6 +24,8 @@ export interface Delivery {
   readonly message: number;
   /** How long after the arrival a copy follows, µs; -1: no copy. */
   readonly copyAfterUs: number;
+  /** For a reply: who sends it, and the request that it answers. */
+  readonly answers: { readonly by: string; readonly request: PeerRequest } | null;
 }
 
 /** A node's answer on its way to a client. */

@@ -5,7 +5,7 @@
 import type { DownCause } from "../../dynamo/gossip/down_cause.ts";
 import type { MembershipDocument } from "../../dynamo/membership/membership_state.ts";
 import type { Ring } from "../../dynamo/ring/ring.ts";
-import type { AdminReply } from "../../dynamo/types/admin.ts";
+import type { AdminReply, ExchangeReport } from "../../dynamo/types/admin.ts";
 import type { ClientRequest } from "../../dynamo/types/client_messages.ts";
 import type { Effect, Event } from "../../dynamo/types/events.ts";
 import type { Member, NodeId } from "../../dynamo/types/ids.ts";
@@ -16,8 +16,9 @@ import type { Observation } from "../../dynamo/types/observations.ts";
 import type { FaultLog } from "../record/fault_log.ts";
 import type { Fence } from "../record/register_log.ts";
 import type { StoredRecord } from "../../dynamo/types/records.ts";
+import type { Holds } from "../faults/holds.ts";
 import type { FaultTally } from "../faults/fault_tally.ts";
-import type { Fault, FaultKind, RestoreFault } from "../../faults/faults.ts";
+import type { Fault, FaultKind, Held, RestoreFault } from "../../faults/faults.ts";
 import type { Capacity } from "./capacity.ts";
 import type { SimulatedDisk } from "./disk.ts";
 import type { Destroyed, DiskWatcher } from "./disk_operations.ts";
@@ -57,6 +58,8 @@ export interface World {
   /** No message and no disk access is in progress: only timers and wake-ups are left. */
   readonly isQuiet: boolean;
   schedule(at: number, task: Task): void;
+  /** Sets or moves the end of the `hold` with this number. */
+  releaseAt(at: number, act: number): void;
   /**
    * Must come before any change of a machine that does not take a step itself: another copy of this
    * world may share it.
@@ -127,10 +130,19 @@ export interface Snapshot {
   readonly at: number;
 }
 
+/** What a node has reported of one co-owner, with the times of the operator's order and the answer. */
+export interface OrderedRepair {
+  readonly node: NodeId;
+  readonly from: number;
+  readonly to: number;
+  readonly report: ExchangeReport;
+}
+
 /** Gets what checkers need to know about nodes and their disks. `node`: its id or index. */
 export interface Witness {
   readonly faults?: FaultLog;
   readonly snapshots?: Snapshot[];
+  readonly repairs?: OrderedRepair[];
   /** A node begins to store a record. It may send it at the same time. */
   storing?(node: number, record: StoredRecord): void;
   /** A record became durable on a node. */
@@ -219,6 +231,9 @@ interface MembershipOrdering {
 interface FaultControl {
   readonly isClosed: boolean;
   readonly tally: FaultTally;
+  readonly holds: Holds;
+  /** True if a `hold` has taken the task, which brings this message or access. */
+  holdsBack(task: Task, arrived: Held): boolean;
   /** The machine's active faults of these kinds have taken effect. */
   onFelt(machine: Machine, kinds: readonly FaultKind[]): void;
   heal(world: World): void;

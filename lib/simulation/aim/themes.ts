@@ -1,0 +1,87 @@
+/**
+ * A late plot has one theme. Any message or disk access may be held in it, but there are hundreds of
+ * pairs of a kind and a milestone, so those that belong to one mechanism are drawn more often.
+ */
+import type { Theme } from "./plot.ts";
+
+const REAPED = ["asked", "asked", "marked", "reaped"] as const;
+const REAPING = { reapIntervalMs: 100, tombstoneGraceMs: 200 };
+/** Calls wait long enough for an answer that is held during a whole move or refill. */
+const PATIENT = { timeoutMs: 1_000, patienceMs: 100, reapIntervalMs: 0 };
+/** Reads promise the most, and only they repair. */
+const STRICT = { ...PATIENT, sloppy: false, antiEntropyIntervalMs: 0 };
+
+export const THEMES: Readonly<Record<string, Theme>> = {
+  "copies and reaping": {
+    harms: ["lag", "restart", "repair", "disk-corrupt", "join", "leave", "wipe"],
+    favours: /^replica.(put|get)|foreign/,
+    until: REAPED,
+    config: REAPING,
+  },
+  "hints and reaping": {
+    harms: ["lag", "disk-full"],
+    favours: /^replica.put.*foreign|^store foreign/,
+    until: REAPED,
+    config: { ...REAPING, sloppy: true, handoffIntervalMs: 4_000 },
+  },
+  "reads and reaping": {
+    harms: ["lag"],
+    favours: /^replica.get/,
+    until: ["marked", "reaped"],
+    config: { ...REAPING, sloppy: false },
+  },
+  "steps of reaping": {
+    harms: ["disk-failing", "disk-failing", "restart", "join", "leave"],
+    favours: /^reap.(ask|drop)|^membership|^remove/,
+    until: ["written", "deleted"],
+    config: { ...REAPING, timeoutMs: 100 },
+  },
+  "hints": {
+    harms: ["crash", "disk-failing", "disk-full"],
+    favours: /handoff|^orphan|^(store|remove) foreign/,
+    until: ["written", "deleted", "handed off"],
+    config: {
+      ...PATIENT,
+      sloppy: true,
+      handoffIntervalMs: 200,
+      hintTtlMs: 60_000,
+      antiEntropyIntervalMs: 0,
+    },
+  },
+  "damage": {
+    harms: ["leave", "crash"],
+    favours: /^replica.put|^range.keys|^key/,
+    until: ["rescued"],
+    config: STRICT,
+  },
+  "requests and moves": {
+    harms: [],
+    favours: /^replica.(put|get)|^load|^store/,
+    until: ["fenced", "moved", "dropped"],
+    config: STRICT,
+  },
+  "steps of a move": {
+    harms: ["join", "join", "leave"],
+    favours: /^range|^membership/,
+    until: ["restarted", "restarted", "refilled", "moved", "written"],
+    config: STRICT,
+  },
+  "a lone owner": {
+    harms: ["join", "leave"],
+    favours: /^load|^range|^forward/,
+    until: ["dropped", "dropped", "moved", "restarted"],
+    config: { ...STRICT, n: 1, r: 1, w: 1 },
+  },
+  "removal": {
+    harms: ["ousted"],
+    favours: /^range|^membership/,
+    until: ["written"],
+    config: STRICT,
+  },
+  "refill": {
+    harms: ["wipe", "restore", "unmount", "unmount"],
+    favours: /^range.keys|^boot|^load|^replica.get|^save/,
+    until: ["refilled", "refilled", "restarted", "moved"],
+    config: STRICT,
+  },
+};
