@@ -99,6 +99,9 @@ export class RangeTransfer {
       "a transfer has every key before it advances",
       left,
     );
+    // The sender may have taken writes since the first pass, and then lost its disk. So only the pass
+    // behind the fence can show that the range is complete.
+    if (phase === "closing") this.hasCompleteSource = false;
     this.current = phase;
   }
 

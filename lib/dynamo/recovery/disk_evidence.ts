@@ -43,23 +43,27 @@ export class DiskEvidence {
     const life = { dataId, incarnation, bootNumber, writes };
     const verdict = verdictOf(life, boot);
     if (verdict === "current" || incarnation >= INCARNATION_MAX) return false;
+    const entry = membership.entry(self);
+    // An old backup of a peer may remember a directory that was removed before this one was
+    // admitted.
+    const counts = !entry?.removedData?.includes(dataId) || recovery.cause === "replaced";
+    // A sole founder that restarts on an empty disk writes a new configuration, which names the new
+    // directory. `judgeDirectory` sees no mismatch, so only a peer's memory shows the loss.
+    const isFoundedAnew = boot.previous === undefined && entry?.version === 1;
+    if (counts && verdict === "older") this.report("restored", life);
+    else if (
+      counts && verdict === "unrelated" && (isFoundedAnew || recovery.cause === "replaced")
+    ) {
+      this.report("replaced", life);
+    }
+    // The incarnation is saved after the finding, because it destroys the evidence. If the node
+    // crashed with only the higher incarnation on its disk, the backup would pass at the next start.
     if (incarnation >= this.disk.wanted.incarnation) {
       this.disk.save({
         incarnation: incarnation + (dataId === boot.dataId ? 1 : STARTS_UNHEARD_MAX),
       });
     }
-    const entry = membership.entry(self);
-    // An old backup of a peer may remember a directory that was removed before this one was
-    // admitted.
-    if (entry?.removedData?.includes(dataId) && recovery.cause !== "replaced") return false;
-    // A sole founder that restarts on an empty disk writes a new configuration, which names the new
-    // directory. `judgeDirectory` sees no mismatch, so only a peer's memory shows the loss.
-    const isFoundedAnew = boot.previous === undefined && entry?.version === 1;
-    if (verdict === "older") this.report("restored", life);
-    else if (verdict === "unrelated" && (isFoundedAnew || recovery.cause === "replaced")) {
-      this.report("replaced", life);
-    }
-    return verdict === "same";
+    return counts && verdict === "same";
   }
 
   private report(cause: RecoveryCause, life: Life | null): void {
