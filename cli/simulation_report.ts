@@ -1,4 +1,5 @@
 /** The text that `simulate` and `fuzz` print. */
+import { GUARDS } from "../lib/dynamo/types/guards.ts";
 import type { CheckResult } from "../lib/simulation/checkers/mod.ts";
 import type { RunResult } from "../lib/simulation/run.ts";
 import type { FuzzSummary } from "../lib/simulation/scenario/fuzz.ts";
@@ -106,6 +107,10 @@ function isUnused({ found, examined }: CheckResult): boolean {
 export function describeFuzz(summary: FuzzSummary, realMs: number): string {
   const { ok, failed, indeterminate } = summary.operations;
   const seconds = realMs / 1_000;
+  const situations = Object.entries(summary.sometimes).filter(([name]) =>
+    !name.startsWith("guard ")
+  );
+  const guards = GUARDS.map((name) => [name, summary.sometimes[`guard ${name}`]]);
   return [
     `${summary.seeds} seeds in ${formatSeconds(realMs)} (${
       (summary.seeds / seconds).toFixed(1)
@@ -116,7 +121,8 @@ export function describeFuzz(summary: FuzzSummary, realMs: number): string {
     `${ok + failed + indeterminate} operations: ${ok} ok, ${failed} failed, ` +
     `${indeterminate} indeterminate`,
     `faults: ${counts(summary.faults) || "none"}`,
-    `sometimes: ${counts(summary.sometimes)}`,
+    `sometimes: ${counts(Object.fromEntries(situations))}`,
+    `runs that needed each guard: ${counts(Object.fromEntries(guards))}`,
     `never: ${summary.never.join(", ") || "-"}`,
     `reported in modes with weaker guarantees: ${counts(summary.reported) || "-"}`,
     ...describeBudget(summary),

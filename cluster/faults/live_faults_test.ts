@@ -47,6 +47,8 @@ Deno.test("scenario: most kinds of faults are possible on real processes", () =>
     "clock-jump",
     "return",
     "key-limit",
+    "hold",
+    "repair",
   ]);
 });
 

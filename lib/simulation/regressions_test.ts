@@ -162,6 +162,12 @@ const MENDED = {
     "an empty disk ends its wait for a restore when a former member says that it is over",
   removal_by_earlier_disks:
     "a removal cannot name a directory that only its member's lost disk knew",
+  sender_wiped_behind_its_fence:
+    "a range is lost if its only owner loses its disk between the two passes of a transfer",
+  restart_just_after_a_backup_is_exposed:
+    "a backup saves no higher incarnation before it has saved that it is a backup",
+  last_copy_under_way_to_a_tombstone:
+    "a range is not lost if a refill has its last copy under way, though no disk ever shows it",
 };
 
 /** Shrinking has left these without a successful request, so their runs are not called ok. */

@@ -10,7 +10,7 @@ import { KEY_PATTERNS } from "../../lib/random/keys.ts";
 const PARSERS = [
   "simulation/scenario/scenario.ts",
   "simulation/scenario/deviations.ts",
-  "faults/faults.ts",
+  "faults/read_fault.ts",
   "simulation/workload/workload_plan.ts",
   "simulation/workload/key_plan.ts",
 ];

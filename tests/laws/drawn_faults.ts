@@ -29,6 +29,9 @@ export function drawFaults(dice: Dice, nodes: readonly string[], lastsMs: number
     ...fault.kind === "remove" && dice.someOf(0.4, { force: [true] }),
     ...fault.kind === "return" && dice.someOf(0.4, { rebuilt: [true] }),
     ...fault.kind === "restore" && dice.someOf(0.4, { name: ["monday"] }),
+    ...fault.kind === "hold" && dice.someOf(0.4, { key: ["k1"] }),
+    ...fault.kind === "hold" && fault.what.startsWith("replica") &&
+      dice.someOf(0.5, { peer: nodes }),
   }));
 }
 

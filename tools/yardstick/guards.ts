@@ -6,7 +6,12 @@ import { type Guard, GUARDS } from "../../lib/dynamo/types/guards.ts";
 import type { Mistake } from "./proofs.ts";
 
 /** The guards that mostly prevent the same harm, and are therefore switched off with it. */
-const COVERS: Partial<Record<Guard, readonly Guard[]>> = {};
+const COVERS: Partial<Record<Guard, readonly Guard[]>> = {
+  "answer-outdated": ["copy-outdated"],
+  "source-restarted": ["source-incomplete"],
+  "reap-unsettled": ["reap-other-copy"],
+  "disk-withheld": ["disk-incomplete"],
+};
 
 function without(guards: readonly Guard[]): Mistake {
   return {

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { PLANTED } from "./bugs.ts";
+import { WITHOUT_GUARDS } from "./guards.ts";
 import { search } from "./search.ts";
 
 /** Each run takes a second. The lists have the checkers of each seed; null is a run that hangs. */
@@ -20,4 +21,13 @@ Deno.test("yardstick: a run that ends beyond the budget, or never, misses the bu
   assert.equal((await searched([[], ["a"]], [[], []], 1)).checker, null);
   const result = await searched([[], null], [], 9);
   assert.deepEqual(result, { seed: 1, cpuSeconds: 1, checker: null, hangs: true });
+});
+
+Deno.test("yardstick: a seed that fails without a guard's cover alone does not count", async () => {
+  const bug = WITHOUT_GUARDS.find(({ baseline }) => baseline !== undefined);
+  const simulate = ({ seed }, planted) => {
+    const fails = planted === bug || (planted === bug.baseline && seed === 0);
+    return Promise.resolve({ checkers: fails ? ["a"] : [], cpuSeconds: 1 });
+  };
+  assert.equal((await search(simulate, bug, 0, 9)).seed, 1);
 });

@@ -102,9 +102,6 @@ export function faultsAt(
   const rare = { atMs, forMs, probability: pick(random, [0.03, 0.1, 0.2]) };
   if (harm === "flaky-link") return [{ kind: "loss", ...rare, to: [node] }];
   if (harm === "flaky-disk") return [{ kind: "disk-failing", ...rare, node, operations: "both" }];
-  if (harm === "late") {
-    return [{ kind: "reorder", ...rare, to: [node], byMs: integer(random, 150, 1_500) }];
-  }
   if (harm === "crash-loop") {
     const restart = (): Fault => ({
       kind: "restart",

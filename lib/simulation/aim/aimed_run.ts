@@ -18,6 +18,7 @@ import type { Act } from "../workload/workload_plan.ts";
 import type { Habits } from "./acts.ts";
 import { Director } from "./director.ts";
 import { Grammar } from "./grammar.ts";
+import { LateGrammar } from "./late_grammar.ts";
 import { THEMES } from "./themes.ts";
 
 interface Aim {
@@ -52,25 +53,23 @@ const LONG_TIMEOUT_MS = 1_000;
 export function aimedRun(seed: number, random: SeededRandom, aim: Aim, options?: RunOptions): Run {
   const { isCalm, isChurn } = aim;
   const kinds = aim.kinds.filter((kind) => !isCalm || WRITEABLE_FAULTS.includes(kind));
-  const grammar = new Grammar(random.child("plot"), kinds, isChurn);
   const isLate = kinds.includes("hold") && !isChurn && chance(random.child("late"), LATE_SHARE);
-  const theme = isLate ? pick(random, Object.values(THEMES)) : null;
-  const plot = theme === null ? grammar.plot() : grammar.latePlot(theme);
+  const [about, theme] = isLate ? pick(random, Object.entries(THEMES)) : [];
+  const plot = theme === undefined
+    ? new Grammar(random.child("plot"), kinds, isChurn).plot()
+    : new LateGrammar(random.child("plot"), kinds, isChurn).plotAbout(theme);
   const quorums = { ...pick(random, QUORUMS), ...theme?.config };
   const sloppy = isCalm || chance(random, 0.45);
   // Stand-ins, and the successors of an owner that goes, need more than N nodes.
-  const needsRoom = sloppy ||
-    plot.flat().some(({ does }) => does === "remove" || does === "leave");
-  const room = isLate
-    ? 1
-    : chance(random, 0.22)
+  const needsRoom = sloppy || plot.flat().some(({ does }) => does === "remove" || does === "leave");
+  const room = chance(random, 0.22)
     ? -1
     : pick(random, needsRoom ? [1, 1, 1, 1, 0, 0, 2] : [0, 0, 0, 1]);
   const standIns = isCalm ? integer(random, 0, 2) : 0;
   const scenario = parseScenario({
-    name: `swarm ${seed}, aimed`,
+    name: `swarm ${seed}, ${about ?? "aimed"}`,
     seed,
-    nodes: Math.max(2, quorums.w, quorums.r, quorums.n + room + standIns),
+    nodes: Math.max(2, quorums.w, quorums.r, quorums.n + (isLate ? 1 : room) + standIns),
     spares: [{ id: "s1" }, { id: "s2" }],
     config: {
       ...quorums,
@@ -99,10 +98,7 @@ export function aimedRun(seed: number, random: SeededRandom, aim: Aim, options?:
 }
 
 /** In many runs a repair is slow or off, or it would mend a missing copy before that is read. */
-export function drawSettings(
-  random: SeededRandom,
-  isCalm: boolean,
-): Partial<ClusterConfig> {
+export function drawSettings(random: SeededRandom, isCalm: boolean): Partial<ClusterConfig> {
   return {
     partitioning: pick(random, PARTITIONINGS),
     partitions: 8,

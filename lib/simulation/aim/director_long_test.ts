@@ -72,10 +72,26 @@ Deno.test("aim: a step whose moment never comes is taken when it is due", () => 
   assert.deepEqual(faults.map(({ kind, atMs }) => [kind, atMs]), [["wipe", 900]]);
 });
 
+Deno.test("aim: a copy is held until its key is reaped, and is then refused for its era", () => {
+  const config = { partitions: 8, timeoutMs: 200, reapIntervalMs: 100, tombstoneGraceMs: 200 };
+  const scenario = parseScenario({ nodes: 3, config, durationMs: 6_000 });
+  const habits = { clients: 1, keys: new Map([["k", { options: {}, writes: ["put"] }]]) };
+  const holds = { favours: /^replica.put/, until: ["reaped"], kinds: [], harmsMax: 0 };
+  const director = new Director(scenario, habits, SeededRandom.from(1));
+  director.play([step("hold", "member", 50, 900, { holds }), ...[100, 150, 200].map(writes)]);
+  director.finish();
+  const { run } = director;
+  assert.equal(run.finish().sometimes["guard copy-outdated"], 1);
+  const [{ at: reapedAt }] = run.driver.record.copies.reapings.get("k");
+  const { atMs, forMs } = run.scenario.faults.find(({ what }) => what === "replica.put");
+  const lateMs = atMs + forMs - reapedAt / 1_000;
+  assert.ok(lateMs > 0 && lateMs <= 200, `${lateMs}`);
+});
+
 Deno.test("aim: the saved file of a run repeats its whole result, also with a bug", () => {
   const { createHook } = mutantNamed("quorum-ignored");
   let failures = 0;
-  for (let seed = 1; seed <= 12; seed++) {
+  for (let seed = 1; seed <= 30; seed++) {
     const options = () => seed % 2 === 0 ? { hook: createHook() } : {};
     const run = swarmRun(seed, { style: "aimed" }, options());
     const result = run.finish();

@@ -3,17 +3,17 @@
  * with few copies, something happens to those, and a read follows:
  *
  *     plot  = weather*  round+  [ending]
- *     round = weakening*  writes  [writes]  [hiding]  (harm [sequel])*  [restarts]  reads
+ *     round = weakening*  writes  [writes]  [hiding]  (harm [sequel])*  [restarts]  [repair]  reads
  *
  * A step between the first writes and the reads may wait for a moment, and so may further requests.
  * Where a list has an entry twice, that is drawn twice as often.
  */
-import { pick, shuffled } from "../../dynamo/types/random.ts";
+import { pick } from "../../dynamo/types/random.ts";
 import type { FaultKind } from "../../faults/faults.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
 import { chance, integer } from "../scenario/swarm_faults.ts";
 import { MOMENTS, type Sign } from "./moments.ts";
-import { type Draft, FORMS, type Harm, type Plot, type Theme, timed } from "./plot.ts";
+import { type Draft, FORMS, type Harm, type Plot, timed } from "./plot.ts";
 import type { Role } from "./roles.ts";
 
 type Family = readonly Harm[];
@@ -25,7 +25,7 @@ function weighted<T extends string>(weights: Partial<Record<T, number>>): T[] {
   );
 }
 
-const FAMILIES = {
+export const FAMILIES = {
   lags: weighted<Harm>({ lag: 1, thin: 1 }),
   stops: weighted<Harm>({ crash: 2, kill: 1, pause: 1, partition: 1, restart: 1 }),
   ailments: weighted<Harm>({ "disk-failing": 2, "disk-full": 2, "key-limit": 1, "disk-slow": 1 }),
@@ -43,12 +43,15 @@ function families(weights: Partial<Record<keyof typeof FAMILIES, number>>): Fami
 }
 
 const WEAKENINGS = families({ lags: 4, stops: 2, ailments: 2, noise: 1 });
-const HARMS = families({ stops: 2, losses: 4, changes: 3, ailments: 1, noise: 1 });
+export const HARMS = families({ stops: 2, losses: 4, changes: 3, ailments: 1, noise: 1 });
 /** Requests succeed in spite of these, even on all links. */
-const WEATHER = [
-  ...weighted<Harm>({ duplicate: 2, reorder: 2, priorities: 1, "clock-skew": 1 }),
-  ...weighted<Harm>({ "flaky-link": 1, late: 2 }),
-];
+export const WEATHER = weighted<Harm>({
+  duplicate: 2,
+  reorder: 2,
+  priorities: 1,
+  "clock-skew": 1,
+  "flaky-link": 1,
+});
 
 /** What may happen next to the same node. */
 const SEQUELS: Partial<Record<Harm, Family>> = {
@@ -79,8 +82,8 @@ export class Grammar {
 
   /** `kinds`: the faults that may occur. `isChurn`: every round changes the members. */
   constructor(
-    private readonly random: SeededRandom,
-    private readonly kinds: readonly FaultKind[],
+    protected readonly random: SeededRandom,
+    protected readonly kinds: readonly FaultKind[],
     private readonly isChurn: boolean,
   ) {
     this.isWild = chance(random, 0.3);
@@ -104,89 +107,6 @@ export class Grammar {
     return timed(this.random, [weather, ...rounds, this.ending()]);
   }
 
-  /** A plot with few harms, so that what is held reaches its milestones. */
-  latePlot(theme: Theme): Plot {
-    if (!theme.until.includes("reaped")) {
-      const weather = this.weather(0.8, FAMILIES.lags, "owner", 1);
-      const rounds = this.some([1, 2, 2], () => [this.lateRound(theme)]);
-      return timed(this.random, [weather, ...rounds]);
-    }
-    const weather = this.weather(0.2, WEATHER, "member", Infinity);
-    const rounds = this.some([1, 1, 2], () => [[...this.lateRound(theme), ...this.calm()]]);
-    return timed(this.random, [weather, ...rounds]);
-  }
-
-  private lateRound(theme: Theme): Draft[] {
-    const { random } = this;
-    const burst = (does: "reads" | "writes", gap: Draft["gap"] = "brief"): Draft => ({
-      ...this.requests(does),
-      gap,
-      lasts: gap === "brief" ? 0 : 1,
-    });
-    const isLong = !theme.until.includes("reaped");
-    const harms = this.oneOf([theme.harms]).map((does): Draft => ({
-      does,
-      role: does === "join" ? "spare" : does === "unmount" ? "holder" : "owner",
-      nodes: does === "unmount" ? 2 : 1,
-      gap: "short",
-      lasts: does === "wipe" ? 0 : isLong ? pick(random, [3, 3, 5]) : 3,
-    }));
-    const watched = [
-      ...harms,
-      ...shuffled(random, [burst("writes"), burst("reads")]),
-      ...isLong ? [burst("writes", "change"), burst("reads", "medium")] : [],
-    ];
-    const weakenings = this.some([0, 0, 1], () => this.weakening());
-    return [
-      ...weakenings.map((step) => ({ ...step, lasts: 2 })),
-      burst("writes"),
-      this.hold(theme, 1 + watched.length, harms.some((harm) => isIn(FAMILIES.losses, harm))),
-      ...watched,
-    ];
-  }
-
-  /** The time for a reaping. A harm may meet one of its steps, and a backup may be older than it. */
-  private calm(): Draft[] {
-    const { random } = this;
-    const reads = (gap: Draft["gap"]): Draft => ({ ...this.requests("reads"), gap, lasts: 1 });
-    const cue = { signs: [pick(random, MOMENTS.reaping)], nth: integer(random, 1, 8) };
-    return [
-      reads("change"),
-      ...this.some([0, 0, 1], () => this.harm(HARMS)).map((
-        harm,
-      ) => ({ ...harm, cue, gap: "brief", lasts: 1 } as const)),
-      reads("long"),
-      ...chance(random, 0.4) ? this.oldBackup() : [],
-    ];
-  }
-
-  /** Peers ask a node on a backup for its records, while the answers that would expose it are late. */
-  private oldBackup(): Draft[] {
-    const atAll = { role: "member", nodes: Infinity, gap: "brief", lasts: 0 } as const;
-    return [
-      this.hold({ favours: /^boot/, until: ["refilled"] }, 4, true),
-      ...this.oneOf([["restore"]]).map((does): Draft => ({
-        ...atAll,
-        does,
-        nodes: 1,
-        gap: "short",
-      })),
-      ...this.oneOf([["repair"]]).map((does): Draft => ({ ...atAll, does })),
-      { ...atAll, does: "reads", gap: "medium", lasts: 1 },
-    ];
-  }
-
-  private hold(
-    { favours, until }: Pick<Theme, "favours" | "until">,
-    lasts: number,
-    hasLoss: boolean,
-  ): Draft {
-    // A second lost disk mostly overruns the fault budget.
-    const harmsMax = pick(this.random, hasLoss ? [0, 0, 1] : [1, 1, 2]);
-    const holds = { favours, until, harmsMax, kinds: this.kinds };
-    return { does: "hold", role: "member", nodes: 1, gap: "short", lasts, holds };
-  }
-
   private ending(): Draft[] {
     if (!chance(this.random, 0.25)) {
       // A loss must still be known after restarts, until it is accepted.
@@ -198,7 +118,7 @@ export class Grammar {
   }
 
   /** With this probability, a harm that lasts for the whole run. */
-  private weather(probability: number, family: Family, role: Role, nodes: number): Draft[] {
+  protected weather(probability: number, family: Family, role: Role, nodes: number): Draft[] {
     return (chance(this.random, probability) ? this.oneOf([family]) : [])
       .map((does) => ({ does, role, nodes, gap: "short", lasts: Infinity }));
   }
@@ -226,7 +146,7 @@ export class Grammar {
     return [...weakenings, ...steps, ...repairs, { ...this.requests("reads"), lasts: 1 }];
   }
 
-  private requests(does: "reads" | "writes"): Draft {
+  protected requests(does: "reads" | "writes"): Draft {
     const { random } = this;
     return {
       does,
@@ -238,7 +158,7 @@ export class Grammar {
   }
 
   /** Keeps the next writes from an owner. */
-  private weakening(): Draft[] {
+  protected weakening(): Draft[] {
     const { random } = this;
     return this.oneOf(WEAKENINGS).map((does) => ({
       does,
@@ -273,7 +193,7 @@ export class Grammar {
     }));
   }
 
-  private harm(families: readonly Family[], role = pick(this.random, TARGETS)): Draft[] {
+  protected harm(families: readonly Family[], role = pick(this.random, TARGETS)): Draft[] {
     const { random } = this;
     return this.oneOf(families).flatMap((does) => {
       const isBrief = chance(random, does === "wipe" ? 0.8 : 0.2);
@@ -313,7 +233,7 @@ export class Grammar {
   }
 
   /** A family, then one of its harms; none if the run may have none of them. */
-  private oneOf(families: readonly Family[]): Harm[] {
+  protected oneOf(families: readonly Family[]): Harm[] {
     const isAllowed = (harm: Harm): boolean =>
       this.kinds.includes(FORMS[harm as keyof typeof FORMS] ?? harm);
     const allowed = families.map((family) => family.filter(isAllowed))
@@ -321,11 +241,11 @@ export class Grammar {
     return allowed.length === 0 ? [] : [pick(this.random, pick(this.random, allowed))];
   }
 
-  private some<T>(counts: readonly number[], draw: () => T[]): T[] {
+  protected some<T>(counts: readonly number[], draw: () => T[]): T[] {
     return Array.from({ length: pick(this.random, counts) }, draw).flat();
   }
 }
 
-function isIn(family: Family, { does }: Draft): boolean {
+export function isIn(family: Family, { does }: Draft): boolean {
   return family.some((harm) => harm === does);
 }

@@ -21,7 +21,7 @@ import { chance, integer } from "../scenario/swarm_faults.ts";
 import type { Act } from "../workload/workload_plan.ts";
 import type { World } from "../world/world.ts";
 import type { Span } from "./acts.ts";
-import { type Milestone, MILESTONES, type Reached, reachedBy } from "./milestones.ts";
+import { isOfReaping, type Milestone, MILESTONES, type Reached, reachedBy } from "./milestones.ts";
 import { signOf } from "./moments.ts";
 import type { Holding } from "./plot.ts";
 
@@ -38,6 +38,8 @@ interface Script {
 interface Quota {
   left: number;
   readonly probability: number;
+  /** The probability that a hold gets one of the few harms of the span. */
+  readonly harms: number;
 }
 
 /**
@@ -61,8 +63,9 @@ interface Hold {
   readonly endUs: number;
 }
 
-/** Within a request; past a timeout; past a reaping. */
-const LONGEST_MS = { short: 150, medium: 800, long: 4_000 };
+/** How long a hold waits for a reaping, and for other milestones: within one of the two timeouts. */
+const REAPING_MS = 4_000;
+const OTHER_MS = [150, 800];
 
 export class Holder {
   private readonly quotas = new Map<string, Quota>();
@@ -107,18 +110,15 @@ export class Holder {
       if (reached !== null) this.onReached(node, reached);
     }
     if (now < atUs || now >= atUs + forUs) return;
-    for (const effect of effects) this.consider(node, effect);
+    for (const effect of effects) this.consider(node, event, effect);
   }
 
-  private consider(node: string, effect: Effect): void {
+  private consider(node: string, event: Event, effect: Effect): void {
     if (effect.kind === "respond" || effect.kind === "timer" || effect.kind === "emit") return;
     const held = effect.kind === "call"
       ? heldCall(node, effect.to, effect.request)
       : heldAccess(node, effect);
-    // What a stand-in or a former owner is asked or stores is a kind of its own.
-    const isForeign = held.key !== undefined &&
-      !this.world.ring.primariesOfKey(held.key).includes(held.peer ?? node);
-    const kind = signOf(effect) + (isForeign ? " foreign" : "");
+    const kind = this.kindOf(held, event, effect);
     const quota = this.quotas.get(kind) ?? this.drawQuota(kind);
     this.quotas.set(kind, quota);
     if (quota.left === 0) return;
@@ -133,7 +133,22 @@ export class Holder {
     quota.left--;
     const plan = earlier ?? this.drawPlan(kind);
     if (held.key !== undefined) this.plans.set(held.key, plan);
-    this.hold(plan.isAnswer ? { ...held, answer: true } : held, key, plan.until);
+    const late: Held = plan.isAnswer ? { ...held, answer: true } : held;
+    if (this.harmsLeft > 0 && chance(this.random, quota.harms)) this.harm(late, plan.until);
+    if (key !== undefined) this.write(key, plan.until);
+    this.hold(late, key, plan.until);
+  }
+
+  /**
+   * For example `replica.put handoff`, or `load for get`. A kind ends with `foreign` if a stand-in or a
+   * former owner is asked, or uses its disk.
+   */
+  private kindOf({ key, node, peer = node }: Held, event: Event, effect: Effect): string {
+    const cause = effect.kind !== "call" && "request" in event
+      ? ` for ${event.request.method}`
+      : "";
+    const isForeign = key !== undefined && !this.world.ring.primariesOfKey(key).includes(peer);
+    return signOf(effect) + cause + (isForeign ? " foreign" : "");
   }
 
   private drawPlan(kind: string): Plan {
@@ -165,57 +180,63 @@ export class Holder {
     if (this.holding.favours.test(kind)) {
       return {
         left: 24,
+        harms: pick(random, [0.15, 0.6]),
         probability: pick(random, kind.endsWith("foreign") ? [0.5, 1] : [0.15, 0.4, 0.7]),
       };
     }
-    return { left: chance(random, 0.1) ? 2 : 0, probability: 0.3 };
+    return { left: chance(random, 0.1) ? 1 : 0, probability: 0.3, harms: 0.03 };
   }
 
   private hold(held: Held, key: string | undefined, until: Milestone): void {
     const { random, script } = this;
     const atUs = this.world.now + 1;
-    const causes = MILESTONES[until];
-    const isLong = held.key !== undefined && isOfReaping(until);
-    if ("harms" in causes) this.harm(held, pick(random, causes.harms), atUs + this.lagUs());
-    else if (isLong) this.reap(held, atUs + this.lagUs());
-    else if (key !== undefined) {
-      script.ask(pick(random, causes.acts), key, atUs + this.lagUs());
-    }
-    const { short, medium, long } = LONGEST_MS;
-    const forMs = isLong ? long : pick(random, [short, medium]);
+    const forMs = held.key !== undefined && isOfReaping(until)
+      ? REAPING_MS
+      : pick(random, OTHER_MS);
     const fault = script.add<HoldFault>({ kind: "hold", atMs: atUs / US_PER_MS, forMs, ...held });
     this.holds.push({ fault, key, until, endUs: atUs + usOf(forMs) });
   }
 
-  private reap({ node, what, key = "" }: Held, atUs: number): void {
-    const { script, span } = this;
-    // A tombstone must reach every owner, so the delete waits until nothing more is held.
-    if (!this.awaitsReaping(key)) {
-      script.ask("delete-blind", key, span.atUs + span.forUs + 1);
+  /** Has the key written, if that brings the milestone about. */
+  private write(key: string, until: Milestone): void {
+    const causes = MILESTONES[until];
+    if (!("acts" in causes) || this.awaitsReaping(key)) return;
+    // A tombstone must reach every owner to be reaped, so it waits until nothing more is held.
+    const atUs = isOfReaping(until)
+      ? this.span.atUs + this.span.forUs
+      : this.soonAfter(this.world.now);
+    this.script.ask(pick(this.random, causes.acts), key, atUs);
+  }
+
+  /** Harms a node, if that brings the milestone about. */
+  private harm({ what, key, node, peer = node, answer }: Held, until: Milestone): void {
+    const { random, script, world: { machines, now, ring } } = this;
+    const causes = MILESTONES[until];
+    const atUs = this.soonAfter(now);
+    if ("harms" in causes) {
+      const kind = pick(random, causes.harms);
+      if (!this.holding.kinds.includes(kind)) return;
+      const sender = answer ? peer : node;
+      const third = ring.steps[0]?.sender ?? pick(random, machines).id;
+      script.provoke(kind, pick(random, [sender, sender, peer, third]), atUs);
+      // Writes show whether the node keeps its promises. Damage needs a read to be found.
+      const span = { atUs, forUs: this.soonAfter(0) };
+      if (kind !== "disk-corrupt") script.burst("writes", span);
+      else if (key !== undefined) script.burst("reads", span);
+      this.harmsLeft--;
+    } else if (
+      isOfReaping(until) && what === "replica.get" && this.holding.kinds.includes("clock-skew")
+    ) {
+      // A read outlasts a reaping only if its node's clock is set back, which puts its timeout off.
+      script.add({
+        kind: "clock-skew",
+        atMs: atUs / US_PER_MS,
+        forMs: REAPING_MS,
+        node,
+        byMs: -REAPING_MS,
+      });
+      this.harmsLeft--;
     }
-    // No read outlasts a reaping, unless its node's clock is set back, which puts its timeout off.
-    if (what !== "replica.get" || !this.mayHarm("clock-skew")) return;
-    const { long } = LONGEST_MS;
-    script.add({ kind: "clock-skew", atMs: atUs / US_PER_MS, forMs: long, node, byMs: -long });
-  }
-
-  private harm({ key, node, peer = node, answer }: Held, kind: FaultKind, atUs: number): void {
-    const { random, script, world: { machines, ring } } = this;
-    if (!this.mayHarm(kind)) return;
-    const sender = answer ? peer : node;
-    const third = ring.steps[0]?.sender ?? pick(random, machines).id;
-    script.provoke(kind, pick(random, [sender, sender, peer, third]), atUs);
-    // A write shows a broken promise, but only a read finds damage.
-    const does = kind === "disk-corrupt" ? "reads" : "writes";
-    if (key !== undefined || does === "writes") script.burst(does, { atUs, forUs: this.lagUs() });
-  }
-
-  /** A span has few harms, as more would leave little to check. They fall on any of its holds. */
-  private mayHarm(kind: FaultKind): boolean {
-    const isDue = this.harmsLeft > 0 && this.holding.kinds.includes(kind) &&
-      chance(this.random, 0.2);
-    if (isDue) this.harmsLeft--;
-    return isDue;
   }
 
   private onReached(by: string, { milestone, keys, range }: Reached): void {
@@ -227,18 +248,14 @@ export class Holder {
           (keys?.includes(key) ?? (range ?? ring.rangeOfKey(key)) === ring.rangeOfKey(key));
     this.holds = this.holds.filter(({ fault, key, until, endUs }) => {
       if (until !== milestone || now < usOf(fault.atMs) || !isMeant(fault, key)) return now < endUs;
-      const atUs = now + 1 + this.lagUs();
+      const atUs = this.soonAfter(now);
       if (atUs < endUs) this.script.release(fault, atUs);
-      if (key !== undefined) this.script.ask("get", key, atUs + this.lagUs());
+      if (key !== undefined) this.script.ask("get", key, this.soonAfter(atUs));
       return false;
     });
   }
 
-  private lagUs(): number {
-    return integer(this.random, 0, pick(this.random, [1, 20, 20, 200]) * US_PER_MS);
+  private soonAfter(atUs: number): number {
+    return atUs + integer(this.random, 1, pick(this.random, [1, 20, 20, 200]) * US_PER_MS);
   }
-}
-
-function isOfReaping(milestone: Milestone): boolean {
-  return MILESTONES[milestone] === MILESTONES.reaped;
 }

@@ -23,12 +23,17 @@ export const MILESTONES = {
   "fenced": CHANGE,
   "moved": CHANGE,
   "dropped": CHANGE,
+  "removed": { harms: ["remove"] },
   "rescued": { harms: ["disk-corrupt"] },
   "refilled": { harms: ["wipe"] },
   "restarted": { harms: ["restart", "wipe", "wipe"] },
 } as const satisfies Record<string, Causes>;
 
 export type Milestone = keyof typeof MILESTONES;
+
+export function isOfReaping(milestone: Milestone): boolean {
+  return MILESTONES[milestone] === DELETE;
+}
 
 /** A milestone that a node has reached. Without keys or a range, it counts for every key. */
 export interface Reached {
@@ -65,6 +70,8 @@ export function reachedBy(sign: Event | Effect): Reached | null {
       return { milestone: "rescued", keys: [observation.key] };
     case "range-moved":
       return { milestone: "moved", range: observation.range };
+    case "member":
+      return observation.memberStatus === "removed" ? { milestone: "removed" } : null;
     case "caught-up":
       return { milestone: "refilled" };
     default:

@@ -14,10 +14,9 @@ export const FORMS = {
   "lag": "loss",
   /** Every node misses some. */
   "thin": "loss",
-  /** These three hit few messages or accesses, so that long work fails in the middle. */
+  /** These two hit few messages or accesses, so that long work fails in the middle. */
   "flaky-link": "loss",
   "flaky-disk": "disk-failing",
-  "late": "reorder",
   /** A node restarts again and again. */
   "crash-loop": "restart",
   /** A running node is removed. It goes on exchanging copies, but hears no gossip. */

@@ -6,6 +6,8 @@ import type { Theme } from "./plot.ts";
 
 const REAPED = ["asked", "asked", "marked", "reaped"] as const;
 const REAPING = { reapIntervalMs: 100, tombstoneGraceMs: 200 };
+/** A hint can outlast a reaping. */
+const SLOW_HINTS = { ...REAPING, sloppy: true, handoffIntervalMs: 4_000 };
 /** Calls wait long enough for an answer that is held during a whole move or refill. */
 const PATIENT = { timeoutMs: 1_000, patienceMs: 100, reapIntervalMs: 0 };
 /** Reads promise the most, and only they repair. */
@@ -20,9 +22,15 @@ export const THEMES: Readonly<Record<string, Theme>> = {
   },
   "hints and reaping": {
     harms: ["lag", "disk-full"],
-    favours: /^replica.put.*foreign|^store foreign/,
+    favours: /^replica.put.*foreign/,
+    until: ["asked"],
+    config: SLOW_HINTS,
+  },
+  "stand-ins and reaping": {
+    harms: ["lag", "disk-full"],
+    favours: /foreign/,
     until: REAPED,
-    config: { ...REAPING, sloppy: true, handoffIntervalMs: 4_000 },
+    config: SLOW_HINTS,
   },
   "reads and reaping": {
     harms: ["lag"],
@@ -38,7 +46,7 @@ export const THEMES: Readonly<Record<string, Theme>> = {
   },
   "hints": {
     harms: ["crash", "disk-failing", "disk-full"],
-    favours: /handoff|^orphan|^(store|remove) foreign/,
+    favours: /handoff|^orphan|^(store|remove).*foreign/,
     until: ["written", "deleted", "handed off"],
     config: {
       ...PATIENT,
@@ -66,6 +74,12 @@ export const THEMES: Readonly<Record<string, Theme>> = {
     until: ["restarted", "restarted", "refilled", "moved", "written"],
     config: STRICT,
   },
+  "unheard registers": {
+    harms: ["join", "leave"],
+    favours: /^save for range.advance/,
+    until: ["removed", "refilled"],
+    config: STRICT,
+  },
   "a lone owner": {
     harms: ["join", "leave"],
     favours: /^load|^range|^forward/,
@@ -80,7 +94,7 @@ export const THEMES: Readonly<Record<string, Theme>> = {
   },
   "refill": {
     harms: ["wipe", "restore", "unmount", "unmount"],
-    favours: /^range.keys|^boot|^load|^replica.get|^save/,
+    favours: /^range.keys|^boot|^load for get|^replica.get$|^save/,
     until: ["refilled", "refilled", "restarted", "moved"],
     config: STRICT,
   },

@@ -193,7 +193,9 @@ export class News {
       // ignorance is its own fault, and is not excused.
       const isIdle = founders.includes(node) &&
         founders.some((id) => id !== node && !asked.some(({ peer }) => peer === id));
-      const from = isIdle ? Infinity : ready(waited, this.next("answer", node, at));
+      // A backup in which the node is the only member has nobody to wait for (hole 9).
+      const isSole = swap.diskAt !== undefined && asked.length === 0 && founders.join() === node;
+      const from = isIdle ? Infinity : ready(isSole ? at : waited, this.next("answer", node, at));
       return { from, to: Math.min(fact(node, from), to, this.next("swap", node, swap.at + 1)) };
     }).filter(({ from, to }) => from < to);
   }

@@ -13,7 +13,7 @@ import type { NodeId } from "../../dynamo/types/ids.ts";
 import { parseDistribution, parseLegs } from "../../random/latency.ts";
 import { clocksMs, endOf, type Fault } from "../../faults/faults.ts";
 import { usOf } from "../../faults/link_rules.ts";
-import type { Gap } from "../record/copy_log.ts";
+import type { CopyLog, Gap } from "../record/copy_log.ts";
 import type { Operation } from "../workload/history.ts";
 import { Deleted } from "./causality.ts";
 import type { Evidence } from "./checker.ts";
@@ -46,6 +46,20 @@ export function mayBeDeleted(put: Operation, at: number, { causality, writes }: 
   const deletes = (writes.get(put.key)?.deletes ?? [])
     .filter(({ outcome, startedAt }) => outcome !== "failed" && startedAt < at);
   return new Deleted(causality, deletes).has(put);
+}
+
+/**
+ * The periods in which a range was lost. A refill may have had the last copy of a write under way when
+ * that disk went. The log sees such a copy arrive, and ends the loss, unless it meets a tombstone.
+ */
+export function lostRanges(evidence: Evidence): CopyLog["losses"] {
+  const { history, news, record, scenario: { config } } = evidence;
+  const timeoutUs = usOf(config.timeoutMs);
+  return record.copies.losses.filter(({ write, from }) => {
+    const wasBeingCopied = news.all("listing", undefined, from - timeoutUs)
+      .some(({ node, peer = node, at }) => at <= from && news.next("swap", peer, at) === from);
+    return !wasBeingCopied || !mayBeDeleted(history.get(write), from + timeoutUs, evidence);
+  });
 }
 
 export function wasRemoved(node: NodeId, { news }: Evidence): boolean {

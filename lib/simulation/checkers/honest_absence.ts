@@ -17,7 +17,7 @@ import { endOf } from "../../faults/faults.ts";
 import { usOf } from "../../faults/link_rules.ts";
 import { type Operation, precedes } from "../workload/history.ts";
 import { type Checker, type Evidence, type Finding, isExact, labelOf } from "./checker.ts";
-import { gapsDuring, steadyOwners } from "./copies.ts";
+import { gapsDuring, lostRanges, steadyOwners } from "./copies.ts";
 
 export const honestAbsence: Checker = {
   name: "honest-absence",
@@ -42,7 +42,7 @@ export function unearnedAnswer(
   evidence: Evidence,
 ): (Finding & { readonly isForRoom?: true }) | null {
   const { key, acks, startedAt, endedAt, returned, options: { r } } = read;
-  const { copies, registers, tombstones } = evidence.record;
+  const { registers, tombstones } = evidence.record;
   // A node that became an owner through a move forgets that move with its disk. Until it hears of
   // the move again, it answers sloppy reads as a stand-in.
   const standsIn = (id: string): boolean => {
@@ -73,7 +73,7 @@ export function unearnedAnswer(
   if (acks.length - damaged.length < r) {
     return { message: `was absent at R=${r} by ${damaged.join(", ")}, whose record was damaged` };
   }
-  const isLost = copies.losses
+  const isLost = lostRanges(evidence)
     .some((loss) => loss.key === key && loss.from < startedAt && loss.to > endedAt);
   // Only owners know that a range is lost. So a sloppy read of a deleted key may say "absent" if
   // only stand-ins have answered.
@@ -94,7 +94,7 @@ export function unearnedAnswer(
  * know of the loss.
  */
 function blindInLostRanges(evidence: Evidence): Finding[] {
-  return evidence.record.copies.losses.flatMap(({ key, from, to }) =>
+  return lostRanges(evidence).flatMap(({ key, from, to }) =>
     (evidence.writes.get(key)?.deletes ?? [])
       .filter(({ blind, outcome, options, startedAt, endedAt }) =>
         blind && outcome === "ok" && !options.sloppy && from < startedAt && to > endedAt

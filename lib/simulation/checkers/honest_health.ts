@@ -16,7 +16,7 @@ import type { Verdict } from "../cluster_view.ts";
 import type { Shortage } from "../record/copy_log.ts";
 import type { Operation } from "../workload/history.ts";
 import { type Checker, type Evidence, type Finding, isExact, labelOf } from "./checker.ts";
-import { gapsDuring, hasCommitted, steadyOwners } from "./copies.ts";
+import { gapsDuring, hasCommitted, lostRanges, steadyOwners } from "./copies.ts";
 import {
   doubtsEndedEarly,
   dueDoubts,
@@ -38,7 +38,7 @@ export const honestHealth: Checker = {
     );
     // No era waits for a removed node's disk, or for a backup that nobody knows of.
     const awaited = [
-      ...evidence.record.copies.losses,
+      ...lostRanges(evidence),
       ...due.filter((each) => !each.isLast && hasSteadyOwners(each, each.to, evidence)),
     ];
     const thin = evidence.history.operations.flatMap((each) => notMadeUpFor(each, evidence));
@@ -63,7 +63,7 @@ function contradictions(verdict: Verdict, evidence: Evidence): Finding[] {
     isHealthy ? "the cluster was healthy" : `it was safe to stop ${safeToStop}`
   }`;
   const rule = "lost-range" as const;
-  const lost = copies.losses.filter(({ from, to }) => from < at && to > at)
+  const lost = lostRanges(evidence).filter(({ from, to }) => from < at && to > at)
     .map(({ key }) => ({ message: `${said}, but the range of ${key} was lost`, key, rule }));
   const lacking = [...copies.gaps.keys()].flatMap((key): Finding[] => {
     const unfit = gapsDuring(key, at, at, evidence)

@@ -1,5 +1,7 @@
 /** All operations of these histories have one time, so only the order of events can judge them. */
 import assert from "node:assert/strict";
+import { News } from "../budget/news.ts";
+import { RunRecord } from "../record/run_record.ts";
 import { parseScenario } from "../scenario/scenario.ts";
 import { History } from "../workload/history.ts";
 import { blindDeletes } from "./blind_deletes.ts";
@@ -29,7 +31,8 @@ function evidenceOf(events, returned = []) {
     causality,
     writes: causality.byKey,
     final: new Map([["k", [{ node: "n1", siblings }]]]),
-    record: { copies: { revived: [] } },
+    record: new RunRecord(history, []),
+    news: new News([], parseScenario({})),
   };
 }
 

@@ -159,6 +159,6 @@ Deno.test("scattered faults are of nearly every kind, and destroy copies on fewe
       `seed ${seed}`,
     );
   }
-  const onlyAimed = ["unmount", "key-limit", "accept-loss"];
+  const onlyAimed = ["unmount", "key-limit", "accept-loss", "hold", "repair"];
   assert.deepEqual([...drawn, ...onlyAimed].sort(), [...FAULT_KINDS].sort());
 });

@@ -36,7 +36,7 @@ import { drawStory, STORY_NAMES, type StoryName } from "./swarm_stories.ts";
 type Style = "aimed" | "scattered" | "overload" | "snapshots" | StoryName;
 
 /** Of the seeds; the rest are scattered. An overload costs eight aimed runs, and a story four. */
-const SHARES = { aimed: 0.8, overload: 0.012, snapshots: 0.05, story: 0.012 };
+const SHARES = { aimed: 0.8, overload: 0.008, snapshots: 0.05, story: 0.012 };
 
 /** Restrictions on the random scenarios. */
 export interface SwarmLimits {

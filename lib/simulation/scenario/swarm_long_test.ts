@@ -6,9 +6,9 @@ import { FAULT_KINDS } from "../../faults/faults.ts";
 import { SOMETIMES_NAMES } from "../report/sometimes.ts";
 import { addOutcome, emptySummary, fuzzSeed } from "./fuzz.ts";
 
-const SEEDS = 150;
+const SEEDS = 400;
 
-Deno.test(`seeds 1 to ${SEEDS}: no violations, and every interesting situation occurs`, () => {
+Deno.test(`seeds 1 to ${SEEDS}: no violations, every situation occurs, and every guard is needed`, () => {
   let summary = emptySummary();
   for (let seed = 1; seed <= SEEDS; seed++) {
     const outcome = fuzzSeed(seed);

@@ -178,7 +178,7 @@ function heldThing({ node, what, answer, peer, key }: Held): string {
   const isAccess = DISK_ACCESSES.some((access) => access === what);
   const where = isAccess ? `on the disk of ${node}` : `from ${node} to ${peer ?? "a peer"}`;
   const about = key === undefined ? "" : ` of ${key}`;
-  return `${answer ? "the answer to " : ""}one "${what}"${about} ${where}`;
+  return `${answer ? "the answer to " : ""}one ${what}${about} ${where}`;
 }
 
 function messages({ from, to, legs }: Links, probability = 1): string {

@@ -1,0 +1,103 @@
+/**
+ * The grammar of late plots, in which `holder.ts` holds messages and disk accesses back. They have few
+ * other faults, so that what is held reaches its milestone. The steps in braces are watched:
+ *
+ *     plot  = [weather]  round+
+ *     round = [weakening]  writes  { [harm]  requests  writes  reads }
+ *           | [weakening]  writes  { [harm]  requests }  calm  [{ backup }]     for a reaping
+ */
+import { pick, shuffled } from "../../dynamo/types/random.ts";
+import { chance, integer } from "../scenario/swarm_faults.ts";
+import { FAMILIES, Grammar, HARMS, isIn, WEATHER } from "./grammar.ts";
+import { isOfReaping } from "./milestones.ts";
+import { MOMENTS } from "./moments.ts";
+import { type Draft, type Harm, type Plot, type Theme, timed } from "./plot.ts";
+
+/** How the harm of a theme differs from one that hits one owner for some steps. */
+const SHAPES: Partial<Record<Harm, Partial<Draft>>> = {
+  join: { role: "spare" },
+  wipe: { lasts: 0 },
+  // It takes two missing disks to raise a doubt.
+  unmount: { role: "holder", nodes: 2 },
+};
+
+export class LateGrammar extends Grammar {
+  plotAbout(theme: Theme): Plot {
+    const rounds = theme.until.some(isOfReaping)
+      ? [
+        this.weather(0.2, WEATHER, "member", Infinity),
+        ...this.some([1, 1, 2], () => [this.reapingRound(theme)]),
+      ]
+      : [
+        this.weather(0.8, FAMILIES.lags, "owner", 1),
+        ...this.some([1, 2, 2], () => [this.busyRound(theme)]),
+      ];
+    return timed(this.random, rounds);
+  }
+
+  private busyRound(theme: Theme): Draft[] {
+    const steps = [
+      ...this.trouble(theme, pick(this.random, [3, 3, 5])),
+      this.spread("writes", "change"),
+      this.spread("reads", "medium"),
+    ];
+    return [...this.opening(), ...this.watched(theme, steps)];
+  }
+
+  /** The calm gives the reaping its time. A brief harm may meet one of its steps. */
+  private reapingRound(theme: Theme): Draft[] {
+    const { random } = this;
+    const cue = { signs: [pick(random, MOMENTS.reaping)], nth: integer(random, 1, 8) };
+    const harms = this.some([0, 0, 1], () => this.harm(HARMS));
+    return [
+      ...this.opening(),
+      ...this.watched(theme, this.trouble(theme, 3)),
+      this.spread("reads", "change"),
+      ...harms.map((harm): Draft => ({ ...harm, cue, gap: "brief", lasts: 1 })),
+      this.spread("reads", "long"),
+      ...chance(random, 0.4) ? this.backup() : [],
+    ];
+  }
+
+  private opening(): Draft[] {
+    const weakenings = this.some([0, 0, 1], () => this.weakening());
+    return [...weakenings.map((step) => ({ ...step, lasts: 2 })), this.burst("writes")];
+  }
+
+  /** One of the theme's harms, and the requests that meet it. */
+  private trouble({ harms }: Theme, lasts: number): Draft[] {
+    const usual = { role: "owner", nodes: 1, gap: "short", lasts } as const;
+    return [
+      ...this.oneOf([harms]).map((does) => ({ ...usual, does, ...SHAPES[does] })),
+      ...shuffled(this.random, [this.burst("writes"), this.burst("reads")]),
+    ];
+  }
+
+  /** Peers ask a node on a backup for its records, while the answers that would expose it are late. */
+  private backup(): Draft[] {
+    const brief = { role: "member", gap: "short", lasts: 0 } as const;
+    return this.watched({ favours: /^boot/, until: ["refilled"] }, [
+      ...this.oneOf([["restore"]]).map((does) => ({ ...brief, does, nodes: 1 })),
+      ...this.oneOf([["repair"]]).map((does) => ({ ...brief, does, nodes: Infinity })),
+      this.spread("reads", "medium"),
+    ]);
+  }
+
+  /** The steps, and a `hold` that lasts as long as they do. */
+  private watched({ favours, until }: Pick<Theme, "favours" | "until">, steps: Draft[]): Draft[] {
+    // A second lost disk mostly overruns the fault budget, and leaves little to check.
+    const hasLoss = steps.some((step) => isIn(FAMILIES.losses, step));
+    const harmsMax = pick(this.random, hasLoss ? [0, 0, 1] : [1, 1, 2]);
+    const holds = { favours, until, harmsMax, kinds: this.kinds };
+    const lasts = 1 + steps.length;
+    return [{ does: "hold", role: "member", nodes: 1, gap: "short", lasts, holds }, ...steps];
+  }
+
+  private burst(does: "reads" | "writes"): Draft {
+    return { ...this.requests(does), gap: "brief", lasts: 0 };
+  }
+
+  private spread(does: "reads" | "writes", gap: Draft["gap"]): Draft {
+    return { ...this.requests(does), gap, lasts: 1 };
+  }
+}

@@ -1,0 +1,106 @@
+/** The rules that judge a step of the protocol itself. Each passes, and fails without one guard. */
+import assert from "node:assert/strict";
+import { each, scenarioOf } from "../../../tests/simulator/scripted_run.ts";
+import { runScenario } from "../run.ts";
+import { parseScenario } from "../scenario/scenario.ts";
+import { stateless } from "../world/fault_hook.ts";
+
+const REAPING = { timeoutMs: 200, reapIntervalMs: 100, tombstoneGraceMs: 200 };
+const lags = (node, forMs) => ({
+  kind: "loss",
+  atMs: 0,
+  forMs,
+  to: [node],
+  legs: ["W"],
+  probability: 1,
+});
+const unmounted = ["n1", "n2"].map((node) => ({
+  kind: "unmount",
+  node,
+  atMs: 1_000,
+  forMs: 2_000,
+}));
+
+const without = (guard) => ({
+  replica: ({ node: { out } }) => out.guard = (name, refuses) => refuses && name !== guard,
+});
+
+function assertFound(bug, message, nodes, config, faults, ...operations) {
+  const given = scenarioOf(
+    nodes,
+    { antiEntropyIntervalMs: 60_000, ...config },
+    faults,
+    ...operations,
+  );
+  const scenario = parseScenario({ ...given, durationMs: 8_000, endWhenIdle: false });
+  assert.deepEqual(runScenario(scenario).violations, []);
+  const { violations } = runScenario(scenario, { hook: stateless(bug) });
+  assert.match(violations.map(({ message }) => message).join("\n"), message);
+}
+
+Deno.test("a hint does not end before its target has the write", () => {
+  const full = { kind: "disk-full", node: "n2", atMs: 400, forMs: 3_000 };
+  const config = { sloppy: true, hintedHandoff: true, handoffIntervalMs: 200 };
+  const message = /ended its hint .* although n2 lacked put/;
+  assertFound(without("hint-unacknowledged"), message, 4, config, [full], each("put", 500));
+});
+
+Deno.test("a tombstone does not go while a late copy would be accepted", () => {
+  const acts = [0, 4_000].flatMap((ms) => [each("put", ms + 100), each("delete", ms + 300)]);
+  assertFound(
+    without("reap-too-early"),
+    /still have accepted a late copy/,
+    3,
+    REAPING,
+    [],
+    ...acts,
+  );
+});
+
+Deno.test("an era is not confirmed before it is on the disk", () => {
+  const acts = [each("put", 100), each("delete", 300)];
+  assertFound(
+    without("era-unsaved"),
+    /sent era 1 .* before it was on its disk/,
+    3,
+    REAPING,
+    [],
+    ...acts,
+  );
+});
+
+Deno.test("a doubt does not end before every owner has the writes of the returned disk", () => {
+  const message = /a doubt ended .* although n3 still lacked put/;
+  assertFound(
+    without("not-handed-back"),
+    message,
+    3,
+    {},
+    [lags("n3", 900), ...unmounted],
+    each("put", 500),
+  );
+});
+
+Deno.test("a node that knows of a doubt takes no delete without a context", () => {
+  const acts = [each("put", 500), each("delete-blind", 2_500)];
+  assertFound(
+    without("delete-in-doubt"),
+    /knew that its range was in doubt/,
+    3,
+    {},
+    unmounted,
+    ...acts,
+  );
+});
+
+Deno.test("a repair is not called complete while one of the two nodes lacks a write", () => {
+  const seesNoDifference = {
+    event: (_world, _machine, event) =>
+      event.reply?.status === "roots"
+        ? { ...event, reply: { ...event.reply, differing: [] } }
+        : event,
+  };
+  const faults = [lags("n3", 900), { kind: "repair", node: "n1", atMs: 2_000 }];
+  const acts = [each("put", 500), each("get", 3_000)];
+  assertFound(seesNoDifference, /n1 reported a complete repair with n3/, 3, {}, faults, ...acts);
+});
