@@ -222,8 +222,12 @@ Deno.test("hole 14: a new owner calls a key absent if the damage took its name",
 });
 
 Deno.test("hole 9: a backup in which its node is the only member answers at once, and misses writes", () => {
-  const faults = [fault("join", "s1", 2_000), restore("n1", 5_000, 4_500)];
-  const played = story(1, ONE_COPY, faults, each("put", 1_000), each("get", 5_001));
+  const faults = [
+    fault("leave", "n2", 100),
+    fault("join", "n2", 3_000),
+    restore("n1", 5_000, 3_000),
+  ];
+  const played = play(scenarioOf(2, ONE_COPY, faults, each("put", 2_500), each("get", 5_001)));
   assert.deepEqual(played.end().violations, []);
   assert.ok(played.answers(5_001).includes(0));
 });

@@ -142,7 +142,8 @@ export class Grammar {
           : [],
       ];
     });
-    const repairs = chance(random, 0.12) ? this.harm([["repair"]], "owner") : [];
+    const isRepaired = this.kinds.includes("repair") && chance(random, 0.12);
+    const repairs = isRepaired ? this.harm([["repair"]], "owner") : [];
     return [...weakenings, ...steps, ...repairs, { ...this.requests("reads"), lasts: 1 }];
   }
 

@@ -1,4 +1,4 @@
-/** The rules that judge a step of the protocol itself. Each passes, and fails without one guard. */
+/** The rules against work that ends too soon. Each scenario passes, and fails with one bug. */
 import assert from "node:assert/strict";
 import { each, scenarioOf } from "../../../tests/simulator/scripted_run.ts";
 import { runScenario } from "../run.ts";
@@ -103,4 +103,17 @@ Deno.test("a repair is not called complete while one of the two nodes lacks a wr
   const faults = [lags("n3", 900), { kind: "repair", node: "n1", atMs: 2_000 }];
   const acts = [each("put", 500), each("get", 3_000)];
   assertFound(seesNoDifference, /n1 reported a complete repair with n3/, 3, {}, faults, ...acts);
+});
+
+Deno.test("the mark of a lost record does not end when its range moves", () => {
+  const leavesMarks = {
+    event: (_world, _machine, event) =>
+      event.reply?.doubt ? { ...event, reply: { status: "record", siblings: [] } } : event,
+  };
+  const faults = [
+    { kind: "disk-corrupt", node: "n2", atMs: 1_000, records: 20 },
+    { kind: "leave", node: "n2", atMs: 2_000 },
+  ];
+  const acts = [each("put", 500), each("get", 1_500), each("get", 5_000)];
+  assertFound(leavesMarks, /absent at R=1 by n1/, 2, { n: 1, r: 1, w: 1 }, faults, ...acts);
 });

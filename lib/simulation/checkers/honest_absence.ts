@@ -16,6 +16,7 @@ import { positionOf } from "../../dynamo/ring/position.ts";
 import { endOf } from "../../faults/faults.ts";
 import { usOf } from "../../faults/link_rules.ts";
 import { type Operation, precedes } from "../workload/history.ts";
+import { isLostWithRecord } from "../world/disk_damage.ts";
 import { type Checker, type Evidence, type Finding, isExact, labelOf } from "./checker.ts";
 import { gapsDuring, lostRanges, steadyOwners } from "./copies.ts";
 
@@ -129,12 +130,16 @@ function wasRefusing(node: string, read: Operation, evidence: Evidence): boolean
   return !isSole && owners.includes(node) && !writes.get(key)?.puts.some(hasStored);
 }
 
-/** Whether a value that nobody has deleted was damaged on the disk that this owner still has. */
+/**
+ * Whether a value that nobody has deleted was damaged on the disk that this owner still has, or on
+ * that of the owner whose place it took.
+ */
 function hasLostRecord(node: string, read: Operation, evidence: Evidence): boolean {
   const { record: { copies }, news, writes } = evidence;
   const { key, startedAt, endedAt } = read;
   const { puts = [], deletes = [] } = writes.get(key) ?? {};
   if (deletes.some((each) => each.outcome !== "failed" && !precedes(read, each))) return false;
+  if (puts.some((put) => hasInheritedDamage(node, put, read, evidence))) return true;
   const isDamaged = puts.flatMap((put) => copies.woundsOf(put)).some((wound) =>
     wound.node === node && wound.how === "damaged" && wound.from < startedAt &&
     news.next("swap", node, wound.from) > endedAt
@@ -142,6 +147,24 @@ function hasLostRecord(node: string, read: Operation, evidence: Evidence): boole
   // A coordinator with an earlier ring asks a new owner as a stand-in.
   return isDamaged && steadyOwners(key, 0, endedAt, evidence).includes(node) &&
     !mayStandIn(node, read, evidence);
+}
+
+/** A transfer brings the record or the mark of its loss, unless the key is lost too (hole 14). */
+function hasInheritedDamage(
+  node: string,
+  put: Operation,
+  read: Operation,
+  evidence: Evidence,
+): boolean {
+  const { record: { copies, registers, swaps } } = evidence;
+  if (read.options.sloppy || put.options.sloppy || swaps.length > 0) return false;
+  return copies.woundsOf(put).some(({ node: sender, how, from }) =>
+    how === "damaged" && put.acks.includes(sender) && !isLostWithRecord(put.key) &&
+    registers.changesAfter(positionOf(put.key), from)
+      .some(({ senders, receiver, at }) =>
+        receiver === node && senders.join() === sender && at < read.startedAt
+      )
+  );
 }
 
 /** An owner that is giving the range up may be asked as a stand-in. */
