@@ -5,13 +5,12 @@
 import type { MembershipAct } from "../../dynamo/types/membership_plan.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
 import { acceptLoss, orderRepair } from "../cluster_view.ts";
-import type { SimulatedDisk } from "../world/disk.ts";
-import { HEALTHY } from "../world/disk_operations.ts";
 import { CLOCK_START_US, type Machine } from "../world/machine.ts";
 import { isKnownAsRemoved, isKnownDirectory } from "../world/membership_orders.ts";
 import type { Requested, World } from "../world/world.ts";
 import type { Task } from "../world/tasks.ts";
 import { Holds } from "./holds.ts";
+import { applyFaults, type Backup, putBack, restartAround } from "./machine_changes.ts";
 import { FaultTally } from "./fault_tally.ts";
 import {
   type Fault,
@@ -28,12 +27,6 @@ import { copyFields } from "../../copy_fields.ts";
 
 /** How often a machine is looked at that is to be switched off when its node has left. */
 const LEFT_CHECK_MS = 20;
-
-/** A copy of a disk, and when it was made. */
-interface Backup {
-  readonly disk: SimulatedDisk;
-  readonly at: number;
-}
 
 type Newcomer = Omit<Extract<MembershipAct, { kind: "join" }>, "kind">;
 
@@ -154,7 +147,7 @@ export class FaultDriver {
         machine.clockOffsetUs -= usOf(fault.byMs);
         break;
       default:
-        this.apply(machine);
+        applyFaults(machine, this.faults.values());
     }
     world.tracer?.acted?.(world.now, `${fault.kind} of ${machine.id} ends`, fault);
   }
@@ -222,7 +215,7 @@ export class FaultDriver {
       case "disk-failing":
       case "disk-full":
       case "key-limit":
-        this.apply(machine);
+        applyFaults(machine, this.faults.values());
         return false;
     }
   }
@@ -377,45 +370,6 @@ export class FaultDriver {
     }
     return false;
   }
-
-  /** Sets the state of a node's disk and its speed from all active faults. */
-  private apply(machine: Machine): void {
-    const condition = { ...HEALTHY };
-    let stepUs = 0;
-    for (const fault of this.faults.values()) {
-      if (!("node" in fault) || fault.node !== machine.id) continue;
-      if (fault.kind === "slow-node") stepUs += usOf(fault.stepMs);
-      else if (fault.kind === "disk-slow") condition.slowness *= fault.factor;
-      else if (fault.kind === "disk-full") condition.full = true;
-      else if (fault.kind === "key-limit") condition.isAtKeyLimit = true;
-      else if (fault.kind === "disk-failing") {
-        const { operations, probability } = fault;
-        if (operations !== "stores") {
-          condition.loadFailures = Math.max(condition.loadFailures, probability);
-        }
-        if (operations !== "loads") {
-          condition.storeFailures = Math.max(condition.storeFailures, probability);
-        }
-      }
-    }
-    machine.stepUs = stepUs;
-    machine.disk.condition = condition;
-  }
-}
-
-/** Gives the machine an earlier disk. One from before the node's first start is an empty disk. */
-function putBack(world: World, machine: Machine, { disk, at }: Backup): void {
-  const watcher = world.processes.diskWatcher(machine);
-  if (disk.lastBoot === null) machine.wipe(watcher);
-  else machine.disk.restore(disk, at, watcher);
-}
-
-/** Changes the machine while its process, if it has one, is stopped. */
-function restartAround(world: World, machine: Machine, change: () => void): void {
-  const { isUp } = machine;
-  if (isUp) world.processes.stop(machine, 0);
-  change();
-  if (isUp) world.processes.start(machine);
 }
 
 function liftAfter(world: World, ms: number, act: number): void {
