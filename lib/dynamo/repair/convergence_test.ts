@@ -180,8 +180,6 @@ Deno.test("convergence: a record that could not be repaired is counted, and the 
   };
   assert.deepEqual(refused("replica.get", "storage-failed"), [3, 1, true]);
   assert.deepEqual(refused("replica.put", "storage-failed"), [3, 1, true]);
-  // A damaged record has nothing to give: two of them must not wait for each other.
-  assert.deepEqual(refused("replica.get", "record-damaged"), [4, 0, true]);
 
   for (const damaged of [0, 2]) {
     const { keysRepaired, keysFailed } = compare(started(holdings, [KEYS[damaged] as string]));

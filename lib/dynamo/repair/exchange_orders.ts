@@ -96,6 +96,11 @@ export class ExchangeOrders {
     return node.peers.filter((peer) => antiEntropy.turns.shared(peer, ranges).length > 0);
   }
 
+  /** Whether an operator has ordered the exchange. */
+  has(exchange: number): boolean {
+    return this.orders[0]?.exchange === exchange;
+  }
+
   /** An exchange is over, an ordered one or any other. */
   onOver(exchange: number, report: ExchangeReport): void {
     const [order] = this.orders;
