@@ -168,13 +168,22 @@ const MENDED = {
     "a backup saves no higher incarnation before it has saved that it is a backup",
   last_copy_under_way_to_a_tombstone:
     "a range is not lost if a refill has its last copy under way, though no disk ever shows it",
+  register_heard_before_the_own_entry:
+    "a node on an empty disk begins no epoch before it knows that it is a member",
+  empty_backup_that_nobody_remembers:
+    "an empty backup that is eras behind is refilled, whatever its peers remember",
+  repair_beside_a_damaged_record:
+    "a repair is not complete while the peer has not replaced its damaged record",
+  left_in_its_own_snapshot_only:
+    "a node that has left by its own snapshot owns no range after the restore",
+  outdated_disk_beside_a_short_clock:
+    "the order of merges may matter for the record of an outdated disk",
 };
 
 /** Shrinking has left these without a successful request, so their runs are not called ok. */
 const UNPROVEN = [
   "mark_left_behind",
   "full_sole_survivor",
-  "leave_between_snapshots",
   "leave_heard_late_beside_a_refill",
   "get_begins_at_a_sweep",
   "killed_in_the_last_microsecond",

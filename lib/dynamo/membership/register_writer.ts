@@ -98,7 +98,9 @@ export class RegisterWriter {
    */
   isKnownTo(nodes: readonly NodeId[]): boolean {
     const { membership, recovery, self } = this.node;
-    if (recovery.isUnregistered) return false;
+    // A node on an empty disk can hear of a register before it hears that it is a member. Until then,
+    // it cannot know that it had another disk.
+    if (recovery.isUnregistered || membership.entry(self) === undefined) return false;
     if (membership.entry(self)?.epochsFrom === undefined) return true;
     return nodes.every((id) =>
       id === self || !membership.isActive(id) || recovery.rollCall.knownBy.has(id)

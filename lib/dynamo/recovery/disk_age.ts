@@ -142,7 +142,7 @@ export class DiskAge {
 
   private decide(): void {
     if (this.inquiry === null) return;
-    const { recovery, registry, out, boot: { self, dataId } } = this.node;
+    const { isMember: wasMember, recovery, registry, out, boot: { self, dataId } } = this.node;
     const { view, answers, hasRecords } = this.inquiry;
     // Only an answer brings the whole view of a member that is ahead.
     const isShown = [...answers.values()].some((answer) => this.isBehind(eraOf(answer)));
@@ -159,6 +159,10 @@ export class DiskAge {
       // A cleared disk may still be a backup, such as an empty one. Judge the remembered lives at
       // once, or the disk would seem unchallenged until the peers answer again.
       for (const { remembered } of answers.values()) if (remembered) this.driver.judge(remembered);
+      // A member's disk that is so far behind is a backup, even if no peer remembers a later life.
+      if (isShown && wasMember && !isRemoved && this.node.isMember) {
+        this.driver.on({ kind: "other-disk", cause: "restored", life: null });
+      }
       return;
     }
     const refillable = isRefillable(self, this.inquiry);

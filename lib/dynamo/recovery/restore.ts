@@ -72,9 +72,14 @@ export class Restore {
   /** Asks the members again. Sends this node's entry, as their snapshots may lack its address. */
   poll(name: string): void {
     const { calls, conversations, out, peers, registry, self } = this.node;
-    const { digest, version, state: { members, restored } } = registry.durable;
+    const { digest, version, state: { members, tokens, registers, restored } } = registry.durable;
     const own = members.filter(({ member }) => member.id === self);
-    const state = { ...NO_ENTRIES, members: own, ...restored && { restored } };
+    // Once the members know that this node has left, they ask it nothing more. So that news comes with
+    // the registers, or the node would stay an owner of ranges for which every refill waits.
+    const entries = own[0]?.memberStatus === "left"
+      ? { members, tokens, registers }
+      : { ...NO_ENTRIES, members: own };
+    const state = { ...entries, ...restored && { restored } };
     for (const peer of peers.filter((each) => !this.asked.has(each))) {
       this.asked.add(peer);
       const check = new RestoreCheck(out.nextId(), peer, version);
@@ -100,7 +105,9 @@ export class Restore {
     const stage = serves ? "serves" : hasEmptyDisk ? "empty" : "waits";
     const state = digest === asked.digest ? { ...known, ...NO_ENTRIES } : known;
     out.respond(request, { status: "restore", stage, dataId, digest, state });
-    if (waits && membership.isActive(from)) registry.learn(asked.state);
+    const fits = asked.state.registers.length === 0 ||
+      this.fits({ stage: "waits", state: asked.state }, asked.name);
+    if (waits && fits && membership.isActive(from)) registry.learn(asked.state);
   }
 
   /** `reply` is null if the call has failed. */
@@ -129,7 +136,7 @@ export class Restore {
    * restore between them, so they are not one backup. Timelines may differ only if a disk is empty,
    * one side has already taken this restore's era, or the peer serves on a later timeline.
    */
-  private fits({ stage, state }: Answer, name: string): boolean {
+  private fits({ stage, state }: Pick<Answer, "stage" | "state">, name: string): boolean {
     const { hasEmptyDisk, membership } = this.node;
     const timeline = timelineOf(state);
     if (stage === "serves") return timeline >= membership.timeline;

@@ -10,9 +10,10 @@
  */
 import {
   DETACHED_DOTS_MAX,
+  pastOf,
+  sameDot,
   sameSiblings,
   type Siblings,
-  type Versioning,
 } from "../../dynamo/versions/versions.ts";
 import type { Holding } from "../healing.ts";
 import { describeValue } from "../report/describe.ts";
@@ -29,7 +30,7 @@ export const uniqueDots: Checker = {
       ...clashes(evidence),
       ...appliedTwice(evidence),
       ...foreignValues(evidence),
-      ...evidence.holdingsAtHealing.flatMap((holdings) => brokenMerges(holdings, evidence.rules)),
+      ...evidence.holdingsAtHealing.flatMap((holdings) => brokenMerges(holdings, evidence)),
     ];
     return { examined: evidence.history.size, findings };
   },
@@ -79,14 +80,21 @@ function described(content: string): string {
   return content.startsWith("a tombstone") ? content : `'${describeValue(content)}'`;
 }
 
-function brokenMerges(holdings: readonly Holding[], rules: Versioning): Finding[] {
+function brokenMerges(holdings: readonly Holding[], { rules, news }: Evidence): Finding[] {
   const held = holdings.map((each) => each.siblings ?? []);
   const [a = [], b = [], c = []] = held;
   const same = (x: Siblings, y: Siblings) => sameSiblings(x, y);
   const { merge } = rules;
   // A version at the limit of detached dots may have dropped one. It then supersedes its parent,
   // but not all that the parent superseded, so the order of merges can matter (hole 10).
-  const isTransitive = [...a, ...b, ...c].every(({ dots = [] }) => dots.length < DETACHED_DOTS_MAX);
+  // So can that of a version whose clock reaping has shortened, and of an outdated disk's (hole 6).
+  const all = [...a, ...b, ...c];
+  const hasOutdated = news.restores.length > 0 &&
+    all.some((one) =>
+      all.some((other) => sameDot(one.dot, other.dot) && pastOf(one) < pastOf(other))
+    );
+  const isTransitive = !hasOutdated &&
+    all.every(({ dots = [] }) => dots.length < DETACHED_DOTS_MAX);
   const broken = !same(merge(a, b), merge(b, a))
     ? "commutative"
     : isTransitive && !same(merge(merge(a, b), c), merge(a, merge(b, c)))
