@@ -83,13 +83,15 @@ export class BootChecks {
     const { state } = registry.durable;
     const { record } = doubts;
     const parts = differingParts(partDigestsOf(state), asked.membership);
+    // Only the durable era is told. If that is still 0, the caller must not take it for the cluster's.
+    const isBlank = (trust.age === "blank" || node.membership.era > 0) && (state.era ?? 0) === 0;
     return {
       status: "boot",
       remembered: node.lives.toTell(from, asked.life),
       life: disk.life,
       lifeStatus: suspicion === null ? disk.status : "recovering",
       ...(neverComplete.length === 0 ? {} : { neverComplete }),
-      ...(trust.age === "blank" && (state.era ?? 0) === 0 ? { blank: true } : {}),
+      ...(isBlank ? { blank: true } : {}),
       ...(parts.length === 0 ? {} : { membership: { parts, state: entriesIn(state, parts) } }),
       ...(record === undefined ? {} : { doubts: record }),
       ...doubts.toldW,
