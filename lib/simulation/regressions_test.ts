@@ -169,8 +169,6 @@ const MENDED = {
   last_copy_under_way_to_a_tombstone:
     "a range is not lost if a refill has its last copy under way, though no disk ever shows it",
   era_known_but_not_saved: "a new disk is not dated by a peer that has saved no era yet",
-  register_lost_with_its_only_disk:
-    "a refill need not ask an owner whose register was only on the lost disk",
   register_heard_before_the_own_entry:
     "a node on an empty disk begins no epoch before it knows that it is a member",
   empty_backup_that_nobody_remembers:

@@ -101,14 +101,7 @@ export function gapsDuring(key: string, from: number, until: number, evidence: E
     // Nobody copies from a removed node.
     const owners = steadyOwners(key, gap.from, until, evidence);
     const keepers = owners.filter((id) => (gap.keepers.get(id) ?? 0) > until);
-    // Nor from a node that is an owner only by a register which has gone with this very disk.
-    const isUnheard = (id: NodeId): boolean =>
-      moves.some((each) =>
-        each.receiver === id && each.node === gap.node &&
-        evidence.news.of([each])(id, each.at) > gap.from
-      );
-    return owners.includes(gap.node) &&
-      keepers.some((id) => !wasRemoved(id, evidence) && !isUnheard(id));
+    return owners.includes(gap.node) && keepers.some((id) => !wasRemoved(id, evidence));
   });
 }
 
