@@ -81,7 +81,7 @@ export class NodeContext {
     this.out = new Outbox(this.membership);
     this.forwards = new KnownForwards(knobs.forwardsMax, this.out);
     this.conversations = new Conversations(this.membership, knobs.backgroundBytesMax);
-    this.lives = new PeerLives(boot.membership?.peers);
+    this.lives = new PeerLives(this.out, boot.membership?.peers);
     this.recovery = new Recovery(boot, initialConfig, this.membership);
     this.registry = new Registry(this, this.membership);
     this.writes = boot.writes;

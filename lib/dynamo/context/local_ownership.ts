@@ -122,8 +122,11 @@ export class LocalOwnership {
     isOver: boolean,
     mayAsk: Health = () => true,
   ): Place | undefined {
-    const { ring } = this.node;
-    const successor = isOver ? placement.successorOf(node, ring, ring.rangeOfKey(key)) : undefined;
+    const { out, ring } = this.node;
+    const range = ring.rangeOfKey(key);
+    const isSucceeded = !ring.primaries(range).includes(node) &&
+      !out.guard("slot-counted", !isOver);
+    const successor = isSucceeded ? placement.successorOf(node, ring, range) : undefined;
     return successor ??
       placement.replacementOf(node, (other) => this.node.liveness.isUp(other) && mayAsk(other));
   }

@@ -162,7 +162,9 @@ export class RangeReceiver {
       ...(missing.length === 0 ? {} : { missing }),
     };
     this.recovery?.copying.onListed(asked, from, asked.missing ?? []);
-    const listing = { request, start, end, sent: records.keysSentWithin(start, end), lacks };
+    const unstored = records.keysSentWithin(start, end);
+    const sent = this.node.out.guard("source-storing", unstored.length > 0) ? unstored : [];
+    const listing = { request, start, end, sent, lacks };
     this.listings.set(this.scanRange({ start, end }, after), listing);
   }
 

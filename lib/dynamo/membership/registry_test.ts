@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { Outbox } from "../outbox.ts";
 import { SeededRandom } from "../../random/seeded.ts";
 import type { NodeContext } from "../node_context.ts";
 import { PeerLives } from "../recovery/lives.ts";
@@ -21,7 +22,7 @@ function world() {
   const node = {
     self: "n1",
     config,
-    lives: new PeerLives(),
+    lives: new PeerLives(new Outbox()),
     knobs: KNOBS,
     recovery: { document: () => ({}) },
     out: {

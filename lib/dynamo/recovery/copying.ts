@@ -53,7 +53,9 @@ export class Copying {
 
   /** Begins a refill, because the disk has turned out not to be its node's latest. */
   refill(): void {
-    this.node.recovery.holdings.refill((owner) => this.copiers.get(owner) ?? []);
+    const { out, recovery } = this.node;
+    const wasCopied = out.guard("backup-copied", this.copiers.size > 0);
+    recovery.holdings.refill((owner) => wasCopied ? this.copiers.get(owner) ?? [] : []);
     this.copiers.clear();
   }
 

@@ -18,6 +18,7 @@
  */
 import type { Membership } from "../membership/membership.ts";
 import type { Boot } from "../types/boot.ts";
+import type { Guarding } from "../types/guards.ts";
 import type { NodeId } from "../types/ids.ts";
 import { type Life, type LifeStatus, type PeerLife, UNKNOWN_DIRECTORY } from "../types/life.ts";
 
@@ -111,7 +112,7 @@ export class PeerLives {
   /** True if a peer's higher count of changes is unsaved. That can wait for a periodic save. */
   isBehind = false;
 
-  constructor(remembered: readonly PeerLife[] = []) {
+  constructor(private readonly out: Guarding, remembered: readonly PeerLife[] = []) {
     for (const life of remembered) this.lives.set(life.id, copyOf(life));
   }
 
@@ -150,7 +151,8 @@ export class PeerLives {
       }
       return false;
     }
-    if (status === "unconfirmed" || life.incarnation <= (known?.incarnation ?? -1)) return false;
+    if (life.incarnation <= (known?.incarnation ?? -1)) return false;
+    if (this.out.guard("life-unconfirmed", status === "unconfirmed")) return false;
     if (known !== undefined) this.earlier.set(id, known);
     this.lives.set(id, copyOf(life));
     return this.isChanged = true;

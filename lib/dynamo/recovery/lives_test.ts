@@ -1,5 +1,6 @@
 /** What a remembered life says about the disk of a new start, and which lives peers remember. */
 import assert from "node:assert/strict";
+import { Outbox } from "../outbox.ts";
 import type { Boot } from "../types/boot.ts";
 import type { Life } from "../types/life.ts";
 import { PeerLives, verdictOf, witnessesOf } from "./lives.ts";
@@ -67,7 +68,7 @@ Deno.test("lives: another directory is older or unrelated, depending on its inca
 });
 
 Deno.test("lives: an unconfirmed life does not replace a remembered one", () => {
-  const lives = new PeerLives([{ id: "n1", ...life({}) }]);
+  const lives = new PeerLives(new Outbox(), [{ id: "n1", ...life({}) }]);
   const next = life({ incarnation: 2, bootNumber: 22 });
   lives.note("n1", next, "unconfirmed");
   assert.deepEqual(lives.of("n1"), life({}));
@@ -80,7 +81,7 @@ Deno.test("lives: an unconfirmed life does not replace a remembered one", () => 
 });
 
 Deno.test("lives: an unconfirmed life of a refused directory does not hide the current one", () => {
-  const lives = new PeerLives();
+  const lives = new PeerLives(new Outbox());
   lives.note("n1", life({ dataId: "d0", incarnation: 2 }), "unconfirmed");
   assert.equal(lives.of("n1"), null);
   lives.note("n1", life({ incarnation: 1 }), "settled");
@@ -88,7 +89,7 @@ Deno.test("lives: an unconfirmed life of a refused directory does not hide the c
 });
 
 Deno.test("lives: the highest reported number of changes is remembered", () => {
-  const lives = new PeerLives([{ id: "n1", ...life({}) }]);
+  const lives = new PeerLives(new Outbox(), [{ id: "n1", ...life({}) }]);
   lives.note("n1", life({ writes: 60 }), "settled");
   assert.deepEqual(
     [lives.isBehind, lives.isChanged],
@@ -102,7 +103,7 @@ Deno.test("lives: the highest reported number of changes is remembered", () => {
 });
 
 Deno.test("lives: that a node has raised its incarnation is saved at once", () => {
-  const lives = new PeerLives([{ id: "n1", ...life({}) }]);
+  const lives = new PeerLives(new Outbox(), [{ id: "n1", ...life({}) }]);
   lives.note("n1", life({}), "settled");
   assert.equal(lives.isChanged, false);
   lives.note("n1", life({ incarnation: life({}).incarnation + 1 }), "settled");
@@ -116,7 +117,7 @@ Deno.test("lives: without gossip, the next 16 peers by id are told of a start", 
 });
 
 Deno.test("lives: what was given, told or saved stays as it was when the counts rise", () => {
-  const [lives, given] = [new PeerLives(), life({ writes: 1 })];
+  const [lives, given] = [new PeerLives(new Outbox()), life({ writes: 1 })];
   lives.note("n1", given, "settled");
   const handed = [given, lives.of("n1"), lives.toTell("n1", given), ...lives.listToSave(["n1"])];
   lives.note("n1", life({ writes: 2 }), "settled");

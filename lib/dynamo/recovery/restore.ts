@@ -137,11 +137,13 @@ export class Restore {
    * one side has already taken this restore's era, or the peer serves on a later timeline.
    */
   private fits({ stage, state }: Pick<Answer, "stage" | "state">, name: string): boolean {
-    const { hasEmptyDisk, membership } = this.node;
+    const { hasEmptyDisk, membership, out } = this.node;
     const timeline = timelineOf(state);
-    if (stage === "serves") return timeline >= membership.timeline;
-    return timeline === membership.timeline || stage === "empty" || hasEmptyDisk ||
-      hasName(state, name) || hasName(membership, name);
+    const fits = stage === "serves"
+      ? timeline >= membership.timeline
+      : timeline === membership.timeline || stage === "empty" || hasEmptyDisk ||
+        hasName(state, name) || hasName(membership, name);
+    return !out.guard("snapshot-unfit", !fits);
   }
 
   private goOn(name: string): void {

@@ -110,7 +110,8 @@ export class LostKeys {
     // 1. n1 asks, and n4 answers that it has nothing.
     // 2. n3 hands the range to n4, and drops its copy.
     // 3. The question reaches n3, which has nothing either.
-    if (keys.length === 0 && question.ringVersion !== node.ring.version) {
+    const isOtherRing = question.ringVersion !== node.ring.version;
+    if (keys.length === 0 && node.out.guard("lookup-other-ring", isOtherRing)) {
       node.out.refuse(question.request, refusal("wrong-owner", `${node.self} knows another ring`));
     } else node.out.respond(question.request, { status: "found", keys });
   }

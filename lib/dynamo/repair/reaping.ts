@@ -193,14 +193,14 @@ export class Reaping {
 
   /** Whether this node should reap the record: an old tombstone, or a value with a long clock. */
   private isDue(record: StoredRecord): boolean {
-    const { knobs, ring, self } = this.node;
+    const { knobs, out, ring, self } = this.node;
     const { key, siblings, hintFor } = record;
     const isWorthwhile = isDeleted(record)
       ? this.isOld(siblings)
       : hintFor === undefined && siblings.some((version) => pastOf(version) >= knobs.pastMax);
     if (!isWorthwhile || this.underWay.has(key)) return false;
     const range = ring.rangeOfKey(key);
-    return ring.primaries(range)[0] === self && !ring.isMoving(range);
+    return ring.primaries(range)[0] === self && !out.guard("reap-unsettled", ring.isMoving(range));
   }
 
   /** Whether the grace time of the tombstones is over. */

@@ -6,6 +6,7 @@
  */
 import type { Place, Placement } from "../ring/placement.ts";
 import type { ClientRequest, ReadReply } from "../types/client_messages.ts";
+import type { Guarding } from "../types/guards.ts";
 import type { Micros, NodeId } from "../types/ids.ts";
 import type { Caveat } from "../types/records.ts";
 import { assert } from "../util/assert.ts";
@@ -42,8 +43,9 @@ export class GetCoordinator {
     readonly startedAt: Micros,
     readonly placement: Placement,
     private readonly versioning: Versioning,
+    out: Guarding,
   ) {
-    this.responses = new ReplicaResponses(startedAt);
+    this.responses = new ReplicaResponses(startedAt, out);
   }
 
   get key(): string {

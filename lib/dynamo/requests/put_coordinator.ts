@@ -12,6 +12,7 @@
 import type { Placement } from "../ring/placement.ts";
 import type { DeleteRequest, PutRequest, WriteReply } from "../types/client_messages.ts";
 import type { DynamoError } from "../types/errors.ts";
+import type { Guarding } from "../types/guards.ts";
 import type { Micros, NodeId } from "../types/ids.ts";
 import { assert } from "../util/assert.ts";
 import type { CausalContext, Siblings } from "../versions/versions.ts";
@@ -38,8 +39,9 @@ export class PutCoordinator {
     readonly options: ResolvedOptions,
     readonly startedAt: Micros,
     readonly placement: Placement,
+    out: Guarding,
   ) {
-    this.responses = new ReplicaResponses(startedAt, placement.self);
+    this.responses = new ReplicaResponses(startedAt, out, placement.self);
   }
 
   get key(): string {

@@ -1,5 +1,6 @@
 /** The error of a failed request names what was missing: replies, or replies of primaries. */
 import assert from "node:assert/strict";
+import { Outbox } from "../outbox.ts";
 import { IDS, ReplicaHarness } from "../../../tests/core/replica_harness.ts";
 import { SeededRandom } from "../../random/seeded.ts";
 import { makeInitialRing } from "../ring/initial_ring.ts";
@@ -22,7 +23,15 @@ const HELD: Siblings = [{ value: "eA==", contentType: "", dot: ["w", 1], clock: 
 /** `isCommitted`: at its coordinator. */
 function put(pw: number, isCommitted = true): PutCoordinator {
   const request = { method: "put", key: "k", value: "", contentType: "", context: null } as const;
-  const made = new PutCoordinator(1, request, null, resolveOptions({ pw }, config), 0, placement);
+  const made = new PutCoordinator(
+    1,
+    request,
+    null,
+    resolveOptions({ pw }, config),
+    0,
+    placement,
+    new Outbox(),
+  );
   if (isCommitted) made.replyContext = EMPTY_CONTEXT;
   return made;
 }
@@ -30,7 +39,16 @@ function put(pw: number, isCommitted = true): PutCoordinator {
 function get(pr: number): GetCoordinator {
   const options = resolveOptions({ pr }, config);
   const request = { method: "get", key: "k" } as const;
-  return new GetCoordinator(1, request, "get", options, 0, placement, versioning("dvv"));
+  return new GetCoordinator(
+    1,
+    request,
+    "get",
+    options,
+    0,
+    placement,
+    versioning("dvv"),
+    new Outbox(),
+  );
 }
 
 function failureOf(coordinator: GetCoordinator | PutCoordinator) {

@@ -37,7 +37,16 @@ export class Reads {
     const { now } = node.out;
     const placement = node.ownership.placement(request.key, options.sloppy);
     const id = node.out.nextId();
-    const get = new GetCoordinator(id, request, purpose, options, now, placement, node.versioning);
+    const get = new GetCoordinator(
+      id,
+      request,
+      purpose,
+      options,
+      now,
+      placement,
+      node.versioning,
+      node.out,
+    );
     node.calls.watch(id, now, options.timeoutMs);
     const conversation = node.conversations.add(get, origin);
     const error = purpose === "delete" ? whyNoBlindDelete(node, request.key) : null;

@@ -4,6 +4,7 @@
  */
 import type { Place } from "../ring/placement.ts";
 import type { ReplicaTrace } from "../types/client_messages.ts";
+import type { Guarding } from "../types/guards.ts";
 import type { Micros, NodeId } from "../types/ids.ts";
 import type { Caveat } from "../types/records.ts";
 import { assert } from "../util/assert.ts";
@@ -51,7 +52,11 @@ export class ReplicaResponses {
   passedOverPrimaries = 0;
 
   /** `needed`: a node without which there is no success, however many others answer. */
-  constructor(startedAt: Micros, private readonly needed: NodeId | null = null) {
+  constructor(
+    startedAt: Micros,
+    private readonly out: Guarding,
+    private readonly needed: NodeId | null = null,
+  ) {
     this.startedAt = startedAt;
   }
 
@@ -79,7 +84,8 @@ export class ReplicaResponses {
   answer(node: NodeId, siblings: Siblings | null, now: Micros, caveat?: Caveat): void {
     const response = this.pendingAt(node);
     if (response === undefined) return;
-    const isNewCopy = response.slot === null || !this.hasAnswered(response.slot);
+    const isNewCopy = response.slot === null ||
+      !this.out.guard("slot-counted", this.hasAnswered(response.slot));
     this.settle(response, "answered", now);
     response.siblings = siblings;
     assert(!this.answerers.includes(node), "a replica's answer counts once", node);

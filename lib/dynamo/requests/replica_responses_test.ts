@@ -1,11 +1,12 @@
 import assert from "node:assert/strict";
+import { Outbox } from "../outbox.ts";
 import type { Version } from "../versions/versions.ts";
 import { ReplicaResponses } from "./replica_responses.ts";
 
 const HELD: Version = { value: "eA==", contentType: "", dot: ["w", 7], clock: [], stampUs: 0 };
 
 Deno.test("responses: whom a request has asked, who answered, and when", () => {
-  const responses = new ReplicaResponses(1_000);
+  const responses = new ReplicaResponses(1_000, new Outbox());
   responses.add({ node: "a", primary: true, slot: 0 }, 1_010);
   responses.add({ node: "b", primary: true, slot: 1 }, 1_020);
   responses.add({ node: "c", primary: true, slot: 2 }, 1_020);

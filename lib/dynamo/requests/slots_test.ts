@@ -1,5 +1,6 @@
 /** A quorum counts distinct copies: an owner and its successor, which copied it, are one. */
 import assert from "node:assert/strict";
+import { Outbox } from "../outbox.ts";
 import { IDS, KEY, ReplicaHarness } from "../../../tests/core/replica_harness.ts";
 import { positionOf } from "../ring/position.ts";
 import type { RangeRegister } from "../ring/ring_state.ts";
@@ -50,7 +51,7 @@ Deno.test("slots: they tell successors apart, not the order of the owners", () =
 });
 
 Deno.test("slots: an owner and its successor are one acknowledgement, a stand-in is one more", () => {
-  const responses = new ReplicaResponses(0);
+  const responses = new ReplicaResponses(0, new Outbox());
   responses.add({ node: "a", primary: true, slot: 0 }, 0);
   responses.add({ node: "successor of a", primary: true, slot: 0 }, 0);
   responses.add({ node: "stand-in", primary: false, slot: null }, 0);

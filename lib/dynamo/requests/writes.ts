@@ -55,7 +55,15 @@ export class Writes {
     }
     const id = this.node.out.nextId();
     const placement = this.node.ownership.placement(request.key, options.sloppy);
-    const put = new PutCoordinator(id, request, context, options, startedAt, placement);
+    const put = new PutCoordinator(
+      id,
+      request,
+      context,
+      options,
+      startedAt,
+      placement,
+      this.node.out,
+    );
     const conversation = this.node.conversations.add(put, origin);
     const own = isPrimary
       ? placement.coordinatorInside()

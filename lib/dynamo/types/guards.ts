@@ -29,6 +29,8 @@ export const GUARDS = [
   "rescue-during-put",
   /** A range is handed over without a damaged record whose key is unreadable. */
   "key-unknown",
+  /** The search for such a key misses a copy that moves, and the record is given up. */
+  "lookup-other-ring",
 
   // Hints, and copies on nodes that do not own them -----------------------------------------------
   /** A hint ends although its target has refused the record. */
@@ -47,6 +49,8 @@ export const GUARDS = [
   "fenced",
   /** The receiver's last copy misses a write that the sender was still storing. */
   "fence-during-write",
+  /** A quorum counts an owner and its successor, which leave one copy. */
+  "slot-counted",
   /** A read counts a former owner, which has missed writes or dropped its copy. */
   "read-at-non-owner",
   /** A write counts a former owner, which no read asks. */
@@ -79,6 +83,8 @@ export const GUARDS = [
   "disk-replaced",
   /** A backup passes for the node's latest disk. */
   "disk-restored",
+  /** The life of a backup overwrites the later one, which alone could have exposed it. */
+  "life-unconfirmed",
   /** A peer's read counts a disk that is unconfirmed or not yet refilled. */
   "disk-incomplete",
   /** A coordinator counts such a disk of its own. */
@@ -95,6 +101,10 @@ export const GUARDS = [
   "sources-left",
   /** A refill copies from a backup that is about to be exposed, and does not count it as missing. */
   "source-unconfirmed",
+  /** A backup that is exposed late forgets the missing disk of a peer that has refilled from it. */
+  "backup-copied",
+  /** A refill misses a write that its source is still storing, and that its lost disk had acknowledged. */
+  "source-storing",
   /** Empty disks that copy from each other call the range complete. */
   "source-empty",
   /** A node serves a range whose fence it has lost with its disk. */
@@ -151,6 +161,8 @@ export const GUARDS = [
   // Restoring all disks ---------------------------------------------------------------------------
   /** A restore begins without a member's snapshot, or with different ideas of the members. */
   "snapshots-awaited",
+  /** Snapshots with another restore between them are merged as one backup. */
+  "snapshot-unfit",
   /** A node serves before all snapshots have the new era, and so makes the others outdated. */
   "restore-unsaved",
   /** A node learns members or registers of the run that a restore has abandoned. */
