@@ -8,7 +8,7 @@ import type { Mistake } from "./proofs.ts";
 /** The guards that mostly prevent the same harm, and are therefore switched off with it. */
 const COVERS: Partial<Record<Guard, readonly Guard[]>> = {
   "answer-outdated": ["copy-outdated"],
-  "source-restarted": ["source-incomplete"],
+  "lookup-other-ring": ["orphan-unconfirmed"],
   "reap-unsettled": ["reap-other-copy"],
   "disk-withheld": ["disk-incomplete"],
 };

@@ -1,7 +1,7 @@
 /**
  * Checker: a restore of all nodes keeps its promises (docs/guarantees.md).
  *
- * - No request succeeds until every member has started again.
+ * - No request succeeds until every member has started again, with snapshots of one timeline.
  * - Puts and deletes from before the first snapshot hold, as does what an owner's snapshot has.
  * - Nothing is left of the *abandoned run*: what happened between the snapshots and the restore.
  * - No snapshot is set aside, or taken for a missing disk.
@@ -175,6 +175,14 @@ function wrongValues(
   ];
 }
 
+/** Whether the snapshots are of different timelines, none of which this very restore has begun. */
+function areMixed(snapshots: readonly Snapshot[]): boolean {
+  const name = snapshots[0]?.fault.name ?? "";
+  const timelines = snapshots.map(({ disk }) => disk.document?.state.restored);
+  return new Set(timelines.map((each) => each?.era)).size > 1 &&
+    !timelines.some((each) => each?.names.includes(name));
+}
+
 /**
  * Judges the restore itself: service that began early, snapshots set aside, and needless doubts.
  */
@@ -187,10 +195,14 @@ function wrongCourse(rollback: Rollback, harmed: Set<NodeId>, evidence: Evidence
   const left = news.absences.filter(({ from }) => from < rollback.last).map(({ node }) => node);
   const missing = new Set([...harmed, ...left]);
   const allCameAt = Math.max(...staying.map((id) => news.next("start", id, rollback.at)));
+  const served = operationsAfter(rollback, evidence)
+    .filter(({ acks }) => acks.some((id) => staying.includes(id)));
+  const isMixed = areMixed(rollback.snapshots.filter(({ fault }) => staying.includes(fault.node)));
   return [
-    ...operationsAfter(rollback, evidence)
-      .filter(({ endedAt, acks }) => endedAt < allCameAt && acks.some((id) => staying.includes(id)))
+    ...served.filter(({ endedAt }) => endedAt < allCameAt)
       .map((each) => `${labelOf(each)} succeeded before every member had come`),
+    ...(isMixed ? served : [])
+      .map((each) => `${labelOf(each)} succeeded, although a restore lies between the snapshots`),
     ...swaps.filter((each) => isAfter(each) && staying.includes(each.node))
       .map(({ node }) => `${node} has set its snapshot aside`),
     ...[...doubts.values()].filter((each) => isAfter(each) && missing.size < W_MIN)

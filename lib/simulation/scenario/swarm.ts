@@ -27,15 +27,18 @@ import {
   integer,
   plainDice,
 } from "./swarm_faults.ts";
+import { drawRace, RACE_NAMES, type RaceName } from "../races/races.ts";
 import { drawKnobs } from "./swarm_knobs.ts";
 import { drawOverload } from "./swarm_overload.ts";
 import { drawSnapshots } from "./swarm_snapshots.ts";
 import { drawStory, STORY_NAMES, type StoryName } from "./swarm_stories.ts";
 
 /** `overload`: nodes with a capacity, and a spike of load above it. `snapshots`: all nodes are restored. */
-type Style = "aimed" | "scattered" | "overload" | "snapshots" | StoryName;
+type Style = "aimed" | "scattered" | "overload" | "snapshots" | StoryName | RaceName;
 
-/** Of the seeds; the rest are scattered. An overload costs eight aimed runs, and a story four. */
+/** Of all seeds. A race costs a third of an aimed run. */
+const RACE_SHARE = 0.2;
+/** Of the other seeds; the rest are scattered. An overload costs eight aimed runs, and a story four. */
 const SHARES = { aimed: 0.8, overload: 0.008, snapshots: 0.05, story: 0.012 };
 
 /** Restrictions on the random scenarios. */
@@ -75,7 +78,10 @@ export function swarmRun(seed: number, limits: SwarmLimits = {}, options?: RunOp
     const aim = { kinds: limits.kinds ?? FAULT_KINDS, isCalm: calm, isChurn, config };
     return aimedRun(seed, random.child("aimed"), aim, options);
   }
-  const scenario = style === "overload"
+  const race = RACE_NAMES.find((name) => name === style);
+  const scenario = race !== undefined
+    ? drawRace(race, seed, random.child("race"), config)
+    : style === "overload"
     ? drawOverload(seed, random.child("overload"), config)
     : style === "snapshots"
     ? drawSnapshots(seed, random.child("snapshots"), config)
@@ -88,9 +94,11 @@ export function swarmScenario(seed: number, limits?: SwarmLimits): Scenario {
 }
 
 function drawStyle(random: SeededRandom, { kinds, calm, churn }: SwarmLimits): Style {
+  const isLimited = kinds !== undefined || calm === true || churn === true;
+  if (!isLimited && chance(random.child("race"), RACE_SHARE)) return pick(random, RACE_NAMES);
   const draw = random.float();
   if (draw < SHARES.aimed) return "aimed";
-  if (kinds !== undefined || calm === true || churn === true) return "scattered";
+  if (isLimited) return "scattered";
   if (draw < SHARES.aimed + SHARES.overload) return "overload";
   if (draw < SHARES.aimed + SHARES.overload + SHARES.snapshots) return "snapshots";
   return draw >= 1 - SHARES.story ? pick(random, STORY_NAMES) : "scattered";

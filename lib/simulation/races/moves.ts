@@ -1,0 +1,164 @@
+/** The races around the move of a range. Each comment ends with the harm that its guard prevents. */
+import type { Guard } from "../../dynamo/types/guards.ts";
+import { ONE_COPY, type Race } from "./stage.ts";
+
+export const MOVE_RACES = {
+  /** n1 still looks for the keys of its damaged records as s1 takes over. s1 would lack them. */
+  "key-unknown": {
+    nodes: 3,
+    play(stage) {
+      stage.putWithout(100, "n3");
+      stage.damage(200, "n1");
+      stage.hold(200, 1_500, { node: "n1", what: "key.lookup", peer: "n2" }, 1);
+      stage.order(200, "join", "s1");
+      stage.order(200, "leave", "n1");
+      stage.crash(1_200, 1_400, "n2");
+      stage.ask(1_250, "get", "n3");
+    },
+  },
+
+  /** Loads of n1 wait until n1 has handed its ranges over. They would find the copies dropped. */
+  "orphan-in-use": {
+    nodes: 2,
+    config: ONE_COPY,
+    play(stage) {
+      stage.ask(100, "put", "n1");
+      for (const key of stage.keys) stage.hold(200, 1_800, { node: "n1", what: "load", key }, 1);
+      stage.ask(200, "get", "n1");
+      stage.order(250, "leave", "n1");
+    },
+  },
+
+  /** s1 joins, leaves and joins. An advance of its first join would move a range without a copy. */
+  "other-epoch": {
+    nodes: 1,
+    config: { ...ONE_COPY, timeoutMs: 200 },
+    play(stage) {
+      stage.order(100, "join", "s1");
+      stage.hold(100, 2_150, { node: "s1", what: "range.advance" }, 2);
+      stage.order(900, "leave", "s1");
+      stage.ask(1_800, "put", "n1");
+      stage.order(2_000, "join", "s1");
+      stage.hold(2_000, 2_300, { node: "s1", what: "range.keys" });
+      stage.ask(2_400, "get", "n1");
+    },
+  },
+
+  /** n1 lists its keys, and is wiped before s1 fetches them. s1 would take "nothing" for each record. */
+  "source-restarted": {
+    nodes: 2,
+    config: { n: 2, r: 1 },
+    play(stage) {
+      stage.ask(100, "put", "n1");
+      stage.order(200, "join", "s1");
+      stage.hold(200, 650, { node: "s1", what: "range.keys", peer: "n1", answer: true });
+      stage.wipe(600, "n1");
+      stage.hold(600, 700, { node: "n1", what: "range.keys" });
+      stage.hold(600, 1_500, { node: "s1", what: "range.fence", peer: "n1" });
+      stage.ask(2_000, "get", "s1");
+    },
+  },
+
+  /** n1 is wiped, and reaches only n2, which has missed n1's registers. n1 would reuse their epochs. */
+  "writer-unsure": {
+    nodes: 3,
+    play(stage) {
+      stage.ask(100, "put", "n1");
+      stage.order(200, "join", "s1");
+      stage.hold(200, 550, { node: "s1", what: "range.advance" });
+      stage.cut(500, 1_000, ["n2"], ["n1", "n3", "s1"]);
+      stage.wipe(1_000, "n1");
+      stage.cut(1_000, 1_800, ["n1", "n2"], ["n3", "s1"]);
+    },
+  },
+
+  /** n3 runs on after its removal. Writes would count it after its successor has made its copy. */
+  "answer-of-removed": {
+    nodes: 4,
+    play(stage) {
+      stage.cut(100, 1_000, ["n3"], ["n1", "n2", "n4"]);
+      stage.faults.push({ kind: "remove", atMs: 500, node: "n3", alive: true });
+      for (const link of [{ to: ["n3"] }, { from: ["n3"] }]) {
+        const gossip = { legs: ["other"], probability: 1, ...link } as const;
+        stage.faults.push({ kind: "loss", atMs: 1_000, forMs: 1_000, ...gossip });
+      }
+      for (const node of ["n2", "n4"]) stage.hold(100, 1_400, { node, what: "range.advance" });
+      stage.faults.push({
+        kind: "loss",
+        atMs: 1_200,
+        forMs: 700,
+        to: ["n2", "n4"],
+        legs: ["W"],
+        probability: 1,
+      });
+      stage.ask(1_200, "put", "n1");
+      stage.crash(1_600, 1_800, "n1");
+      stage.ask(1_650, "get", "n2");
+    },
+  },
+
+  /** n3's acknowledgement is late, and s1 succeeds n3. The put would ask s1 too, and count both. */
+  "slot-counted": {
+    nodes: 3,
+    config: { sloppy: true, hintedHandoff: true, patienceMs: 1_000 },
+    play(stage) {
+      stage.hold(100, 1_300, { node: "n1", what: "replica.put", peer: "n3", answer: true });
+      stage.hold(100, 1_600, { node: "n1", what: "replica.put", peer: "n2" });
+      stage.ask(100, "put", "n1", { w: 3 });
+      stage.order(150, "join", "s1");
+      stage.order(200, "leave", "n3");
+      // If n2 goes without a successor, s1 is also asked as its stand-in.
+      if (stage.between(0, 1) === 1) stage.order(800, "leave", "n2");
+    },
+  },
+
+  /**
+   * n1 asks n3 for the key of a damaged record before n2 hands its copy to n3, and n2 afterwards.
+   * If n2 dropped its copy unconfirmed, n1 would give the key up, and its successor would lack it.
+   */
+  "lookup-other-ring": {
+    nodes: 3,
+    config: { n: 2, r: 1, reapIntervalMs: 100 },
+    play(stage) {
+      stage.ask(50, "put", "n1");
+      stage.damage(100, "n1");
+      stage.hold(100, 1_200, { node: "n1", what: "key.lookup", peer: "n2" }, 1);
+      stage.order(300, "leave", "n2");
+      stage.hold(300, 3_000, { node: "n2", what: "orphan.check", peer: "n1" });
+      stage.order(1_300, "join", "s1");
+      stage.order(1_400, "leave", "n1");
+      stage.ask(2_400, "get", "s1");
+    },
+  },
+
+  /** n3 lacks the puts, and its gets reach n2 after n2 has left. n2 would answer "absent" too. */
+  "read-at-non-owner": {
+    nodes: 3,
+    play(stage) {
+      stage.putWithout(100, "n3");
+      stage.hold(200, 1_600, { node: "n3", what: "replica.get", peer: "n1" });
+      stage.hold(200, 1_500, { node: "n3", what: "replica.get", peer: "n2" });
+      stage.ask(200, "get", "n3");
+      stage.order(400, "join", "s1");
+      stage.order(450, "leave", "n2");
+    },
+  },
+
+  /** n1 has not heard that n3 is removed. It would let n3's successor copy, and then write with n3. */
+  "source-unaware": {
+    nodes: 4,
+    config: { partitions: 8 },
+    play(stage) {
+      stage.cut(100, 2_000, ["n3"], ["n2", "n4"]);
+      stage.cut(100, 1_000, ["n3"], ["n1"]);
+      stage.faults.push({ kind: "remove", atMs: 700, node: "n3", alive: true });
+      stage.hold(100, 2_000, { node: "n1", what: "membership" });
+      for (const node of ["n2", "n4"]) {
+        stage.hold(100, 2_000, { node, what: "membership", peer: "n1" }, 16);
+      }
+      stage.cut(1_400, 2_000, ["n1"], ["n2", "n4"]);
+      stage.ask(1_500, "put", "n1");
+      stage.ask(1_700, "get", "n2");
+    },
+  },
+} satisfies Partial<Record<Guard, Race>>;

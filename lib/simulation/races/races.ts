@@ -1,0 +1,65 @@
+/**
+ * Some guards prevent a harm that takes three or four late things in one order. Aimed runs draw that
+ * too rarely, so each such *race* is written out, under the name of its guard. A seed draws its keys,
+ * ring, latencies and knobs. A race only arranges the faults: the usual checkers judge the run.
+ */
+import { PARTITIONINGS } from "../../dynamo/ring/ring_state.ts";
+import type { ClusterConfig } from "../../dynamo/types/config.ts";
+import { pick } from "../../dynamo/types/random.ts";
+import { endOf } from "../../faults/faults.ts";
+import { US_PER_MS } from "../../faults/link_rules.ts";
+import type { SeededRandom } from "../../random/seeded.ts";
+import { parseScenario, type Scenario } from "../scenario/scenario.ts";
+import { drawDisk } from "../scenario/swarm_faults.ts";
+import { drawKnobs } from "../scenario/swarm_knobs.ts";
+import { MOVE_RACES } from "./moves.ts";
+import { REAPING_RACES } from "./reaping.ts";
+import { RECOVERY_RACES } from "./recovery.ts";
+import { type Race, Stage } from "./stage.ts";
+
+const RACES = { ...MOVE_RACES, ...RECOVERY_RACES, ...REAPING_RACES };
+
+export type RaceName = keyof typeof RACES;
+export const RACE_NAMES = Object.keys(RACES) as RaceName[];
+
+/** Calls outlast what is held, and no repair hides a missing copy. */
+const PATIENT = {
+  sloppy: false,
+  partitions: 4,
+  tokensPerNode: 1,
+  timeoutMs: 2_000,
+  patienceMs: 100,
+  gossipIntervalMs: 200,
+  antiEntropyIntervalMs: 0,
+  reapIntervalMs: 0,
+} satisfies Partial<ClusterConfig>;
+
+/** The run goes on for this long after its last fault and request, so that their harm shows. */
+const AFTERMATH_MS = 1_000;
+
+export function drawRace(
+  name: RaceName,
+  seed: number,
+  random: SeededRandom,
+  given: Pick<ClusterConfig, "mode" | "readFanout">,
+): Scenario {
+  const race: Race = RACES[name];
+  const stage = new Stage(random.child("stage"));
+  race.play(stage);
+  const { faults, operations } = stage;
+  const endsMs = [...faults.map(endOf), ...operations.map(({ atUs }) => atUs / US_PER_MS)];
+  return parseScenario({
+    name: `swarm ${seed}, ${name}`,
+    seed,
+    nodes: race.nodes,
+    spares: [{ id: "s1" }],
+    config: { ...PATIENT, partitioning: pick(random, PARTITIONINGS), ...race.config, ...given },
+    knobs: drawKnobs(random.child("knobs"), true),
+    network: { latency: pick(random, ["all=1", "all=uniform(0,3)", "all=exp(1)"]) },
+    disk: drawDisk(random),
+    workload: { kind: "script", clients: 1, operations },
+    faults,
+    durationMs: Math.ceil(Math.max(...endsMs)) + AFTERMATH_MS,
+    endWhenIdle: false,
+  });
+}

@@ -1,0 +1,94 @@
+/** The words in which a race is written. All times are virtual ms from the start of the run. */
+import { ZERO } from "../../dynamo/ring/span.ts";
+import type { RequestOptions } from "../../dynamo/types/client_messages.ts";
+import type { ClusterConfig } from "../../dynamo/types/config.ts";
+import type { Fault, Held } from "../../faults/faults.ts";
+import { US_PER_MS } from "../../faults/link_rules.ts";
+import type { SeededRandom } from "../../random/seeded.ts";
+import { integer } from "../scenario/swarm_faults.ts";
+import type { Act, ScriptedOperation } from "../workload/workload_plan.ts";
+
+export interface Race {
+  /** The number of founders. They are n1, n2 and so on, and s1 is a spare. */
+  readonly nodes: number;
+  /** Where it differs from a patient cluster with strict quorums, N = 3 and R = W = 2. */
+  readonly config?: Partial<ClusterConfig>;
+  play(stage: Stage): void;
+}
+
+export const ONE_COPY = { n: 1, r: 1, w: 1 };
+
+const KEYS = 8;
+/** The requests of one step begin within this time. */
+const SPREAD_MS = 10;
+
+export class Stage {
+  readonly faults: Fault[] = [];
+  readonly operations: ScriptedOperation[] = [];
+  /** They are drawn, so a node has other places among the owners in each run. */
+  readonly keys: readonly string[];
+
+  constructor(private readonly random: SeededRandom) {
+    const first = integer(random, 0, 1_000);
+    this.keys = Array.from({ length: KEYS }, (_, i) => `k${first + i}`);
+  }
+
+  between(least: number, most: number): number {
+    return integer(this.random, least, most);
+  }
+
+  /** One request for each key. */
+  ask(atMs: number, act: Act, node: string, options: RequestOptions = {}): void {
+    for (const key of this.keys) {
+      const atUs = atMs * US_PER_MS + this.between(0, SPREAD_MS * US_PER_MS);
+      this.operations.push({ atUs, client: 0, act, key, node, options });
+    }
+  }
+
+  list(atMs: number, node: string): void {
+    const all = { act: "list", key: "", page: { start: ZERO, limit: KEYS } } as const;
+    this.operations.push({ atUs: atMs * US_PER_MS, client: 0, node, options: {}, ...all });
+  }
+
+  /** Puts at n1 that the lagging node misses, so that each has no more than W copies. */
+  putWithout(atMs: number, lagging: string): void {
+    this.faults.push({ kind: "loss", atMs, forMs: 80, to: [lagging], legs: ["W"], probability: 1 });
+    this.ask(atMs, "put", "n1");
+  }
+
+  /** Holds the first `count` such things; by default, as many as there are keys. */
+  hold(atMs: number, untilMs: number, held: Held, count = KEYS): void {
+    const fault = { kind: "hold", atMs, forMs: untilMs - atMs, ...held } as const;
+    this.faults.push(...Array<Fault>(count).fill(fault));
+  }
+
+  order(atMs: number, kind: "join" | "leave" | "remove" | "restart", node: string): void {
+    this.faults.push({ kind, atMs, node });
+  }
+
+  crash(atMs: number, untilMs: number, node: string): void {
+    this.faults.push({ kind: "crash", atMs, node, downMs: untilMs - atMs });
+  }
+
+  cut(atMs: number, untilMs: number, ...groups: string[][]): void {
+    this.faults.push({ kind: "partition", atMs, forMs: untilMs - atMs, groups, how: "refuse" });
+  }
+
+  wipe(atMs: number, node: string): void {
+    this.faults.push({ kind: "wipe", atMs, node, downMs: 0 });
+  }
+
+  restore(atMs: number, node: string, backupAtMs: number): void {
+    this.faults.push({ kind: "restore", atMs, node, agoMs: atMs - backupAtMs, downMs: 0 });
+  }
+
+  restoreAll(atMs: number, name: string, snapshotsAtMs: Record<string, number>): void {
+    for (const [node, takenMs] of Object.entries(snapshotsAtMs)) {
+      this.faults.push({ kind: "restore", atMs, node, agoMs: atMs - takenMs, downMs: 1, name });
+    }
+  }
+
+  damage(atMs: number, node: string): void {
+    this.faults.push({ kind: "disk-corrupt", atMs, node, records: KEYS });
+  }
+}
