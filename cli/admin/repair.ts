@@ -29,8 +29,7 @@ interface Outcome {
 }
 
 export async function repair(access: Access): Promise<number> {
-  const surveyed = await survey(access, await access.members());
-  const { cluster: { members }, losses } = surveyed;
+  const { members } = await access.members();
   const startedAtMs = performance.now();
   const nodes: Outcome[] = [];
   const failures: ClusterError[] = [];
@@ -38,13 +37,16 @@ export async function repair(access: Access): Promise<number> {
     showProgress(printable(`Repairing ${member.id} (${nodes.length + 1} of ${members.length})`));
     const answer = "failure" in member
       ? member.failure
-      : await compare(access, member.url, member.status).catch(asFailure);
+      : await repairAt(access, member.url, member.status).catch(asFailure);
     if (answer instanceof ClusterError) failures.push(answer);
     nodes.push(outcomeOf(member.id, answer));
   }
   // For example, the secret is wrong, or anti-entropy is switched off.
   const refusal = failures.find(({ kind }) => kind === "refused");
   if (refusal !== undefined && failures.length === members.length) throw refusal;
+  // A comparison can bring damage to light, so the findings are those at its end.
+  const surveyed = await survey(access, await access.members());
+  const { losses } = surveyed;
   const complete = nodes.every(({ problems }) => problems.length === 0);
   const keysRepaired = nodes.reduce((sum, node) => sum + node.keysRepaired, 0);
   const numeric = ["RANGES COMPARED", "DIFFERING", "KEYS REPAIRED"];
@@ -60,9 +62,26 @@ export async function repair(access: Access): Promise<number> {
     "",
     ...nodes.flatMap(({ id, problems }) => problems.map((problem) => `${id}: ${problem}`)),
     `${complete ? "Done in" : "Incomplete after"} ${took}: ${found}.`,
-    ...findingLines(graveFindings(access, surveyed)),
+    ...findingLines(graveFindings(access, surveyed, ["record-unreadable", "record-lost"])),
   ]);
   return complete && losses.lost.starts.length === 0 ? 0 : EXIT_UNWELL;
+}
+
+/** A key fails while a node replaces its damaged record, so only a second failure counts. */
+async function repairAt(access: Access, url: string, status: NodeStatus): Promise<Comparison> {
+  const first = await compare(access, url, status);
+  if (first.exchanges.every(({ keysFailed }) => keysFailed === 0)) return first;
+  await sleep(POLL_MS);
+  const second = await compare(access, url, status);
+  const exchanges = first.exchanges.map((exchange) => {
+    const again = second.exchanges.find(({ peer, completed }) =>
+      completed && peer === exchange.peer
+    );
+    const keysFailed = again?.keysFailed ?? exchange.keysFailed;
+    const keysRepaired = exchange.keysRepaired + Math.max(0, exchange.keysFailed - keysFailed);
+    return { ...exchange, keysRepaired, keysFailed };
+  });
+  return { ...first, exchanges };
 }
 
 async function compare(access: Access, url: string, status: NodeStatus): Promise<Comparison> {

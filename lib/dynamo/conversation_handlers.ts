@@ -194,11 +194,6 @@ const HANDLERS: {
       ({ antiEntropy }, { coordinator }, reply) => antiEntropy.onPeerRecord(coordinator, reply),
       ({ antiEntropy }, repair) => antiEntropy.finishRepair(repair, false),
     ),
-    onPatienceOver: ({ antiEntropy }, conversation) => {
-      const { coordinator: repair } = conversation;
-      if (repair.wasDamaged) antiEntropy.fetch(conversation, repair);
-      return { nodes: [], key: null, nextAt: null };
-    },
     onRecord: ({ antiEntropy }, conversation, record) =>
       antiEntropy.onOwnRecord(conversation, conversation.coordinator, record),
     onRecordFailed: ({ antiEntropy }, { coordinator }) =>

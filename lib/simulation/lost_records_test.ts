@@ -59,26 +59,23 @@ Deno.test("lost record: it follows its range to a new owner, and onto new disks"
   }
 });
 
-Deno.test("an operator's repair counts a peer's damaged record only once it is replaced", () => {
-  const reportWith = (...more) => {
+Deno.test("an operator's repair fails for a peer's damaged record until that is replaced", () => {
+  const failedKeysWith = (...more) => {
     const faults = [
       { kind: "loss", atMs: 400, forMs: 400, to: ["n2"], legs: ["W"], probability: 1 },
       { kind: "disk-corrupt", atMs: 1_000, node: "n2", records: 1 },
       { kind: "repair", atMs: 2_000, node: "n1" },
+      { kind: "repair", atMs: 3_000, node: "n1" },
       ...more,
     ];
     const acts = [100, 500].map((atMs) => each("put", atMs, {}, ["k"]));
     const config = { antiEntropyIntervalMs: 60_000 };
     const played = play(scenarioOf(3, config, faults, ...acts, each("get", 5_000)));
     played.until(4_900);
-    const { report } = played.run.driver.record.repairs.find(({ report }) => report.peer === "n2");
-    return [report.keysRepaired, report.keysFailed, report.completed];
+    return played.run.driver.record.repairs
+      .flatMap(({ report }) => report.peer === "n2" ? report.keysFailed : []);
   };
-  assert.deepEqual(reportWith(), [1, 0, true]);
+  assert.deepEqual(failedKeysWith(), [1, 0]);
   // A record is replaced only with the answers of all other owners.
-  assert.deepEqual(reportWith({ kind: "crash", atMs: 900, node: "n3", downMs: 9_000 }), [
-    0,
-    1,
-    true,
-  ]);
+  assert.deepEqual(failedKeysWith({ kind: "crash", atMs: 900, node: "n3", downMs: 9_000 }), [1, 1]);
 });

@@ -250,19 +250,16 @@ export class AntiEntropy {
       const repair = new KeyRepair(id, exchange.id, exchange.peer, next.key, next.atPeer);
       const own = node.conversations.add(repair, { kind: "self" });
       node.calls.watch(id, node.out.now, node.config.timeoutMs);
-      this.fetch(own, repair);
+      if (next.atPeer) {
+        const get = { method: "replica.get", key: next.key, purpose: "repair" } as const;
+        node.calls.send(own, exchange.peer, get, node.config.timeoutMs);
+      } else {
+        node.records.read(next.key, { kind: "conversation", conversation: id }, node.out);
+      }
     }
     if (exchange.repairing === 0 && exchange.toRepair.length === 0) {
       this.advance(conversation, exchange);
     }
-  }
-
-  /** Reads the record at the peer, or here if the peer has not listed it. */
-  fetch(conversation: Conversation, { id, key, peer, atPeer }: KeyRepair): void {
-    const { calls, config, out, records } = this.node;
-    const get = { method: "replica.get", key, purpose: "repair" } as const;
-    if (atPeer) calls.send(conversation, peer, get, config.timeoutMs);
-    else records.read(key, { kind: "conversation", conversation: id }, out);
   }
 
   /** Handles the reply to a repair's get or put. A fetched record is merged into this node's. */
@@ -271,11 +268,9 @@ export class AntiEntropy {
     if (reply.status === "stored") this.finishRepair(repair, true);
     else if (reply.status === "error" && reply.error.code === "record-damaged") {
       // The peer's copy is damaged, so there is nothing to fetch. If this counted as a failure, two
-      // owners with damaged copies would wait for each other. But an operator is told the truth: the
-      // peer gets `patienceMs` to replace its copy, and is then asked once more.
-      if (!this.orders.has(repair.exchange)) this.finishRepair(repair, true);
-      else if (repair.wasDamaged) this.finishRepair(repair, false);
-      repair.wasDamaged = true;
+      // owners with damaged copies would wait for each other. But an operator must be told that the
+      // key is not repaired yet. The peer replaces its copy meanwhile, so `admin repair` looks again.
+      this.finishRepair(repair, !this.orders.has(repair.exchange));
     } else if (
       reply.status !== "record" ||
       node.out.guard("answer-outdated", node.conversations.hasOutdated(repair.id))

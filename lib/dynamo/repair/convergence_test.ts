@@ -180,6 +180,7 @@ Deno.test("convergence: a record that could not be repaired is counted, and the 
   };
   assert.deepEqual(refused("replica.get", "storage-failed"), [3, 1, true]);
   assert.deepEqual(refused("replica.put", "storage-failed"), [3, 1, true]);
+  assert.deepEqual(refused("replica.get", "record-damaged"), [3, 1, true]);
 
   for (const damaged of [0, 2]) {
     const { keysRepaired, keysFailed } = compare(started(holdings, [KEYS[damaged] as string]));

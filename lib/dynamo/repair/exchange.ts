@@ -180,8 +180,6 @@ export class Exchange {
 /** One record that differs: it is fetched, merged, and sent back where the peer has less. */
 export class KeyRepair {
   readonly kind = "key-repair";
-  /** The peer has answered that its record is damaged. */
-  wasDamaged = false;
 
   constructor(
     readonly id: number,
