@@ -174,7 +174,7 @@ async function run(flags: Flags): Promise<void> {
 
 function merge(paths: readonly string[], flags: Flags): void {
   const merged = mergeShards(paths);
-  const { version, summary, unfinished, n } = merged;
+  const { version, summary, unfinished, failed, n } = merged;
   if (version !== VERSION) {
     log(
       `warning: ${version} made these shards, and this is ${VERSION}. A seed repeats only within ` +
@@ -184,11 +184,13 @@ function merge(paths: readonly string[], flags: Flags): void {
   if (summary.failures.length > 0) requireFolder(flags.out);
   report(merged, flags);
   if (unfinished.length > 0) {
-    fail(
-      `Only ${summary.seeds} of ${merged.sweep.seeds} seeds are merged. Missing or incomplete: ` +
-        namedShards(unfinished, n),
-      1,
-    );
+    const others = unfinished.filter((i) => !failed.includes(i));
+    const sentences = [
+      `Only ${summary.seeds} of ${merged.sweep.seeds} seeds are merged`,
+      ...failed.length > 0 ? [`Ended at a failing seed: ${namedShards(failed, n)}`] : [],
+      ...others.length > 0 ? [`Missing or incomplete: ${namedShards(others, n)}`] : [],
+    ];
+    fail(sentences.join(". "), 1);
   }
   requireOperations(summary);
   Deno.exit(summary.failures.length === 0 ? 0 : 1);

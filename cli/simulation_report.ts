@@ -110,7 +110,8 @@ export function describeFuzz(summary: FuzzSummary, realMs: number): string {
   const situations = Object.entries(summary.sometimes).filter(([name]) =>
     !name.startsWith("guard ")
   );
-  const guards = GUARDS.map((name) => [name, summary.sometimes[`guard ${name}`]]);
+  const guards = GUARDS.map((name) => [name, summary.sometimes[`guard ${name}`]])
+    .filter(([, runs]) => runs !== undefined);
   return [
     `${summary.seeds} seeds in ${formatSeconds(realMs)} (${
       (summary.seeds / seconds).toFixed(1)
@@ -122,7 +123,7 @@ export function describeFuzz(summary: FuzzSummary, realMs: number): string {
     `${indeterminate} indeterminate`,
     `faults: ${counts(summary.faults) || "none"}`,
     `sometimes: ${counts(Object.fromEntries(situations))}`,
-    `runs that needed each guard: ${counts(Object.fromEntries(guards))}`,
+    `runs that needed each guard: ${counts(Object.fromEntries(guards)) || "not counted"}`,
     `never: ${summary.never.join(", ") || "-"}`,
     `reported in modes with weaker guarantees: ${counts(summary.reported) || "-"}`,
     ...describeBudget(summary),

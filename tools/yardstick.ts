@@ -59,6 +59,9 @@ function firstSeedsOf({ from }: Flags): readonly number[] {
 }
 
 function bugCalled(name: string, all: readonly Mistake[]): Mistake {
+  if (all === PLANTED && WITHOUT_GUARDS.some((guard) => guard.name === name)) {
+    fail(`'${name}' is a guard: add --guards`, EXIT_REFUSED);
+  }
   const names = all.map((bug) => bug.name).join(", ");
   return all.find((bug) => bug.name === name) ??
     fail(`--bugs must be among ${names}: '${name}' is not`, EXIT_REFUSED);

@@ -3,6 +3,7 @@
  * space-time diagrams of the shrunk run as text and as SVG.
  */
 import { join } from "node:path";
+import { endOf } from "../../lib/faults/faults.ts";
 import { diagramOf, renderText } from "../../lib/simulation/report/diagram.ts";
 import { renderSvg } from "../../lib/simulation/report/diagram_svg.ts";
 import { TraceMemory } from "../../lib/simulation/report/trace.ts";
@@ -85,12 +86,13 @@ export function explain(whole: Scenario, options: ExplainOptions): Explanation {
   return { text, scenario, files };
 }
 
-/** The virtual time of the last operation or fault, µs; Infinity when it is not known. */
-function endOfActs({ workload, faults }: Scenario): number {
+/** The virtual time of the last operation or end of a fault, µs; Infinity when it is not known. */
+function endOfActs({ workload, faults, durationMs }: Scenario): number {
   if (workload.kind !== "script") return Infinity;
   return Math.max(
     0,
     ...workload.operations.map((operation) => operation.atUs),
-    ...faults.map((fault) => fault.atMs * 1_000),
+    // A fault can do its harm as it ends: it releases a message, or brings a disk back.
+    ...faults.map((fault) => Math.min(endOf(fault), durationMs) * 1_000),
   );
 }

@@ -36,6 +36,6 @@ Deno.test("fuzz --fail-fast counts the seeds up to the lowest that fails, also i
     }
     await fuzz("--fail-fast --workers 2 --seeds 20 --shard 1/2", /after 3 of 10 seeds/);
     await fuzz("--fail-fast --workers 2 --seeds 20 --shard 2/2", /after 2 of 10 seeds/);
-    const merged = await fuzz("merge out/fuzz", /Only 5 of 20 seeds are merged/);
+    const merged = await fuzz("merge out/fuzz", /5 of 20 seeds .* failing seed: shards 1.2, 2.2/);
     assert.deepEqual(merged.failing, [3, 12]);
   }));

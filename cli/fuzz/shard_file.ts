@@ -41,8 +41,9 @@ const fileSchema = z.object({
     events: count,
     virtualUs: z.number().min(0),
     faults: z.partialRecord(z.enum(FAULT_KINDS), count),
-    // A file of an earlier release lacks the situations that it did not count.
-    sometimes: z.record(z.enum(SOMETIMES_NAMES), count.default(0)),
+    // A file of an earlier release lacks the situations that it did not count, and so does its merge.
+    sometimes: z.partialRecord(z.enum(SOMETIMES_NAMES), count)
+      .transform((counts) => counts as FuzzSummary["sometimes"]),
     never: z.array(z.string()),
     reported: z.record(z.string(), count),
     excused: count,
@@ -91,6 +92,8 @@ interface MergedRun extends FuzzRun {
   readonly n: number;
   /** The numbers of the shards that are absent or were stopped. */
   readonly unfinished: readonly number[];
+  /** Those of them that ended with a failing seed, as under `--fail-fast`. */
+  readonly failed: readonly number[];
 }
 
 /**
@@ -115,16 +118,20 @@ export function mergeShards(paths: readonly string[]): MergedRun {
   }
   const { version, sweep, shard: { n } } = first;
   const numbers = Array.from({ length: n }, (_, index) => index + 1);
+  const unfinished = numbers.filter((i) =>
+    byNumber.get(i)?.summary.seeds !== seedsOf(sweep, { i, n }).seeds
+  );
   return {
     version,
     sweep,
     n,
-    summary: numbers.flatMap((i) => byNumber.get(i)?.summary ?? [])
-      .reduce(addSummaries, emptySummary()),
+    summary: numbers.flatMap((i) => byNumber.get(i)?.summary ?? []).reduce(addSummaries),
     realMs: all.reduce((sum, { realMs }) => sum + realMs, 0),
-    unfinished: numbers.filter((i) =>
-      byNumber.get(i)?.summary.seeds !== seedsOf(sweep, { i, n }).seeds
-    ),
+    unfinished,
+    failed: unfinished.filter((i) => {
+      const { seeds, failures } = byNumber.get(i)?.summary ?? emptySummary();
+      return failures.at(-1)?.seed === seedsOf(sweep, { i, n }).from + seeds - 1;
+    }),
   };
 }
 

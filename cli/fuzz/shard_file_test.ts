@@ -38,6 +38,17 @@ Deno.test("fuzz merge keeps all failures, and names missing and stopped shards",
     return Promise.resolve();
   }));
 
+Deno.test("fuzz merge says nothing of a situation that its shards have not counted", () =>
+  withDirectory(async (dir) => {
+    for (const path of [write(dir, 1), write(dir, 2)]) {
+      const text = await Deno.readTextFile(path);
+      await Deno.writeTextFile(path, text.replaceAll(/"guard fenced"(:0)?,/g, ""));
+    }
+    const { sometimes, never } = mergeShards([dir]).summary;
+    assert.ok(!("guard fenced" in sometimes) && !never.includes("guard fenced"));
+    assert.ok(never.includes("guard other-epoch"));
+  }));
+
 Deno.test("fuzz merge names the files of another split, wherever they stand", () =>
   withDirectory((dir) => {
     const [first, last] = [write(dir, 1, { n: 1 }), write(dir, 3, { n: 3 })];

@@ -10,6 +10,7 @@
 import assert from "node:assert/strict";
 import { each, KEYS, play, scenarioOf } from "../../tests/simulator/scripted_run.ts";
 import { verdictOn } from "./cluster_view.ts";
+import { publicResultOf } from "./mod.ts";
 import { isLostWithRecord } from "./world/disk_damage.ts";
 
 const SLOPPY = { sloppy: true, hintedHandoff: true };
@@ -66,7 +67,8 @@ Deno.test("hole 1: a partition undoes a delete, unless it has a context or both 
     const back = [...Map.groupBy(done, ({ key }) => key).values()].filter(([put, deletion, get]) =>
       put.kind === "put" && deletion.kind === "delete" && get.returned.length > 0
     );
-    const { note } = run.result().checks.find(({ name }) => name === "deleted-stays-deleted");
+    const { note } = publicResultOf(run.result()).checks
+      .find(({ name }) => name === "deleted-stays-deleted");
     assert.equal(parseInt(note ?? "0"), back.length, "the report counts them");
     return back.length > 0;
   };

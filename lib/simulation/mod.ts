@@ -37,6 +37,8 @@ export interface ScenarioResult {
     readonly asserted: boolean;
     readonly examined: number;
     readonly found: number;
+    /** What the counts do not say, such as how many deletes a partition has undone. */
+    readonly note?: string;
   }[];
   /** How many acknowledged writes are lost because faults destroyed W of their copies. */
   readonly excused: number;
@@ -72,7 +74,13 @@ export function publicResultOf(result: RunResult): ScenarioResult {
   const { byKind: _byKind, ...operations } = result.operations;
   const violations = result.violations.map(({ checker, message }) => ({ checker, message }));
   const checks = result.checks
-    .map(({ name, asserted, examined, found }) => ({ name, asserted, examined, found }));
+    .map(({ name, asserted, examined, found, note }) => ({
+      name,
+      asserted,
+      examined,
+      found,
+      ...note !== undefined && { note },
+    }));
   const excuses = result.checks.flatMap((check) => check.asserted ? check.excuses : [])
     .map(({ checker, message }) => ({ checker, message }));
   return {

@@ -47,6 +47,7 @@ Deno.test("hold: a copy of the run has what is held, and releases it by itself",
   while (run.simulation.now < 150_000) run.step();
   const result = run.clone().finish();
   assert.deepEqual([result.faults, result.traceHash], [{ hold: 2 }, run.finish().traceHash]);
+  assert.equal(result.messages.held, 1);
 });
 
 Deno.test("hold: a field that could never match is refused", () => {

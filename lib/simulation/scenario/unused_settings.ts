@@ -46,6 +46,12 @@ export function ignoredSettings(scenario: Scenario): UnusedSetting[] {
     if (fault.atMs > durationMs) {
       return [{ field, reason: `it begins after durationMs, ${durationMs}` }];
     }
+    if (fault.kind === "repair" && config.antiEntropyIntervalMs === 0) {
+      return [{ field, reason: "antiEntropyIntervalMs is 0" }];
+    }
+    if (fault.kind === "hold" && fault.peer === fault.node) {
+      return [{ field, reason: `${fault.node} does not call itself` }];
+    }
     const isRefused = isMembershipFault(fault) && config.gossipIntervalMs === 0;
     return isRefused ? [{ field, on: "the members", reason: "gossipIntervalMs is 0" }] : [];
   });

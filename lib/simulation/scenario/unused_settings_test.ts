@@ -25,6 +25,15 @@ Deno.test("a change of members is named if gossip is off, which refuses it", () 
   assert.deepEqual(warnings({ faults, config: { gossipIntervalMs: 100 } }), []);
 });
 
+Deno.test("a repair without anti-entropy is named, and a hold of a node's call to itself", () => {
+  const hold = { kind: "hold", node: "n1", atMs: 5, forMs: 5, what: "replica.put" };
+  const faults = [{ kind: "repair", node: "n1", atMs: 5 }, { ...hold, peer: "n1" }, hold];
+  assert.deepEqual(warnings({ faults }), [
+    "faults[0] has no effect, because antiEntropyIntervalMs is 0",
+    "faults[1] has no effect, because n1 does not call itself",
+  ]);
+});
+
 Deno.test("the defaults in a saved scenario get no warning", () => {
   const saved = formatScenario(
     parseScenario({ nodes: 70, config: { partitioning: "random-tokens" } }),

@@ -112,7 +112,10 @@ export class MessageRouter {
   deliver(delivery: Delivery): void {
     const { world } = this;
     const machine = world.machine(delivery.node);
-    if (world.faults.holds.areOpen && this.isHeld(delivery, machine.id)) return;
+    if (world.faults.holds.areOpen && this.isHeld(delivery, machine.id)) {
+      this.network.counters.held++;
+      return;
+    }
     const isSameBoot =
       (delivery.boot === ANY_BOOT ? machine.listeningBoot : delivery.boot) === machine.boot;
     if (!machine.isUp || !isSameBoot) {
