@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { mutantNamed } from "../lib/simulation/mutants/mutants.ts";
 import { swarmScenario } from "../lib/simulation/scenario/swarm.ts";
+import { stateless } from "../lib/simulation/world/fault_hook.ts";
 import { VERSION } from "../nodes/system/version.ts";
 import { withDirectory } from "../tests/support/live_cluster.ts";
 import { runOwn } from "../tests/support/programs.ts";
@@ -175,6 +176,16 @@ Deno.test("fuzz: a failing seed is shrunk, drawn, and written with the command t
     assert.ok(operations >= 1 && operations <= 5, `${operations} operations are left`);
   });
 });
+
+Deno.test("fuzz: the diagram shows the release of what was held", () =>
+  withDirectory(async (out) => {
+    const replica = ({ node }) =>
+      node.out.guard = (name, refuses) => refuses && name !== "orphan-in-use";
+    const run = () => ({ hook: stateless({ replica }) });
+    const scenario = swarmScenario(1, { style: "orphan-in-use" });
+    const { files } = explain(scenario, { checker: "quorum-reads", out, triesMax: 1, run });
+    assert.match(await Deno.readTextFile(files.text), /hold of n1 ends/);
+  }));
 
 Deno.test("explore: says how far it came, and refuses an unknown scope", async () => {
   const { code, out } = await run("explore", "siblings", "--deviations", "0", "--json");

@@ -5,6 +5,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { asFailure, ClusterError } from "../../cluster/client/cluster_error.ts";
 import { survey } from "../../cluster/client/loss.ts";
+import { findAgain } from "../../cluster/client/members.ts";
 import type { NodeStatus, Shape } from "../../lib/node_api/routes.ts";
 import { formatAbout, plural } from "../../lib/text/format.ts";
 import { showProgress } from "../progress.ts";
@@ -29,7 +30,8 @@ interface Outcome {
 }
 
 export async function repair(access: Access): Promise<number> {
-  const { members } = await access.members();
+  const { cluster } = await survey(access, await access.members());
+  const { members } = cluster;
   const startedAtMs = performance.now();
   const nodes: Outcome[] = [];
   const failures: ClusterError[] = [];
@@ -45,7 +47,7 @@ export async function repair(access: Access): Promise<number> {
   const refusal = failures.find(({ kind }) => kind === "refused");
   if (refusal !== undefined && failures.length === members.length) throw refusal;
   // A comparison can bring damage to light, so the findings are those at its end.
-  const surveyed = await survey(access, await access.members());
+  const surveyed = await survey(access, await findAgain(access, cluster));
   const { losses } = surveyed;
   const complete = nodes.every(({ problems }) => problems.length === 0);
   const keysRepaired = nodes.reduce((sum, node) => sum + node.keysRepaired, 0);
