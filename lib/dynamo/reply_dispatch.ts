@@ -37,6 +37,7 @@ export class ReplyDispatch {
     if (reply.status === "error" && reply.error.code === "removed") {
       node.liveness.onFailure(call.to, true);
     } else node.liveness.onAnswer(call);
+    this.parts.recoveryDriver.onContact(call.to);
     if (reply.status === "error") this.learnFrom(reply.error);
     // Requests are forwarded to the primary whose last read was the fastest.
     if (conversation.coordinator.kind === "get") node.conversations.noteRead(call, node.out.now);

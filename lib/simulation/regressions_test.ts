@@ -177,6 +177,9 @@ const MENDED = {
     "a repair is not complete while the peer has not replaced its damaged record",
   left_in_its_own_snapshot_only:
     "a node that has left by its own snapshot owns no range after the restore",
+  informed_peer_answers_but_never_calls: "a backup asks a peer that is back as soon as it answers",
+  witness_restored_during_an_inquiry:
+    "a suspect keeps the life that a peer has reported, and has forgotten since",
   outdated_disk_beside_a_short_clock:
     "the order of merges may matter for the record of an outdated disk",
 };

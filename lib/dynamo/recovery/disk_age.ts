@@ -27,6 +27,7 @@ import type { Event } from "../types/events.ts";
 import type { MemberStatus, NodeId } from "../types/ids.ts";
 import type { Life } from "../types/life.ts";
 import type { BootAnswer } from "./boot_checks.ts";
+import { isLater } from "./lives.ts";
 import type { TrustEvent } from "./trust.ts";
 
 const ERAS_BEHIND_MIN = 2;
@@ -37,6 +38,11 @@ interface Inquiry {
   readonly view: Membership;
   /** What each peer last said. */
   readonly answers: Map<NodeId, BootAnswer>;
+  /**
+   * The lives of this node that peers have reported, by boot number. A peer's last answer may lack
+   * one, because that peer has got an older disk meanwhile.
+   */
+  readonly lives: Map<number, Life>;
   /** Null until the disk was looked at. */
   hasRecords: boolean | null;
   scan: number | null;
@@ -104,7 +110,7 @@ export class DiskAge {
     const { initialConfig, self, membership, recovery } = this.node;
     const own = recovery.isApart ? undefined : membership.document();
     const view = new Membership(initialConfig, self, own);
-    this.inquiry = { view, answers: new Map(), hasRecords: null, scan: null };
+    this.inquiry = { view, answers: new Map(), lives: new Map(), hasRecords: null, scan: null };
     this.goOn();
   }
 
@@ -119,6 +125,9 @@ export class DiskAge {
     const state = answer.membership?.state;
     if (state !== undefined) this.node.registry.learn(this.addressesIn(state));
     this.inquiry?.answers.set(peer, answer);
+    const life = answer.remembered;
+    const known = life && this.inquiry?.lives.get(life.bootNumber);
+    if (life && (!known || isLater(life, known))) this.inquiry?.lives.set(life.bootNumber, life);
     this.decide();
   }
 
@@ -143,7 +152,7 @@ export class DiskAge {
   private decide(): void {
     if (this.inquiry === null) return;
     const { isMember: wasMember, recovery, registry, out, boot: { self, dataId } } = this.node;
-    const { view, answers, hasRecords } = this.inquiry;
+    const { view, answers, lives, hasRecords } = this.inquiry;
     // Only an answer brings the whole view of a member that is ahead.
     const isShown = [...answers.values()].some((answer) => this.isBehind(eraOf(answer)));
     // If all peers have answered and none is ahead, the disks that were ahead are gone. The
@@ -158,7 +167,7 @@ export class DiskAge {
       registry.learn(isRefuted ? { ...view.state(), era: 0 } : view.state());
       // A cleared disk may still be a backup, such as an empty one. Judge the remembered lives at
       // once, or the disk would seem unchallenged until the peers answer again.
-      for (const { remembered } of answers.values()) if (remembered) this.driver.judge(remembered);
+      for (const life of lives.values()) this.driver.judge(life);
       // A member's disk that is so far behind is a backup, even if no peer remembers a later life.
       if (isShown && wasMember && !isRemoved && this.node.isMember) {
         this.driver.on({ kind: "other-disk", cause: "restored", life: null });

@@ -164,7 +164,7 @@ export class RecoveryDriver {
 
   // Boot checks -----------------------------------------------------------------------------------
 
-  /** A peer that makes contact can be asked. */
+  /** A peer that calls or answers can be asked, and may be the only one to know of a later disk. */
   onContact(peer: NodeId): void {
     const { peers, recovery: { rollCall } } = this.node;
     if (rollCall.progress === "open" && !rollCall.heard.has(peer) && peers.includes(peer)) {
