@@ -177,14 +177,14 @@ Deno.test("fuzz: a failing seed is shrunk, drawn, and written with the command t
   });
 });
 
-Deno.test("fuzz: the diagram shows the release of what was held", () =>
+Deno.test("fuzz: the diagram shows a spare that joins, and the release of what was held", () =>
   withDirectory(async (out) => {
     const replica = ({ node }) =>
-      node.out.guard = (name, refuses) => refuses && name !== "orphan-in-use";
+      node.out.guard = (name, refuses) => refuses && name !== "read-at-non-owner";
     const run = () => ({ hook: stateless({ replica }) });
-    const scenario = swarmScenario(1, { style: "orphan-in-use" });
+    const scenario = swarmScenario(1, { style: "read-at-non-owner" });
     const { files } = explain(scenario, { checker: "quorum-reads", out, triesMax: 1, run });
-    assert.match(await Deno.readTextFile(files.text), /hold of n1 ends/);
+    assert.match(await Deno.readTextFile(files.text), /n3 +s1 .*hold of n3 ends/s);
   }));
 
 Deno.test("explore: says how far it came, and refuses an unknown scope", async () => {

@@ -4,9 +4,9 @@
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { asFailure, ClusterError } from "../../cluster/client/cluster_error.ts";
-import { survey } from "../../cluster/client/loss.ts";
+import { type Survey, survey } from "../../cluster/client/loss.ts";
 import { findAgain } from "../../cluster/client/members.ts";
-import type { NodeStatus, Shape } from "../../lib/node_api/routes.ts";
+import type { Shape } from "../../lib/node_api/routes.ts";
 import { formatAbout, plural } from "../../lib/text/format.ts";
 import { showProgress } from "../progress.ts";
 import { type Access, EXIT_UNWELL } from "./access.ts";
@@ -30,8 +30,8 @@ interface Outcome {
 }
 
 export async function repair(access: Access): Promise<number> {
-  const { cluster } = await survey(access, await access.members());
-  const { members } = cluster;
+  const before = await survey(access, await access.members());
+  const { members } = before.cluster;
   const startedAtMs = performance.now();
   const nodes: Outcome[] = [];
   const failures: ClusterError[] = [];
@@ -39,7 +39,7 @@ export async function repair(access: Access): Promise<number> {
     showProgress(printable(`Repairing ${member.id} (${nodes.length + 1} of ${members.length})`));
     const answer = "failure" in member
       ? member.failure
-      : await repairAt(access, member.url, member.status).catch(asFailure);
+      : await repairAt(access, member.url).catch(asFailure);
     if (answer instanceof ClusterError) failures.push(answer);
     nodes.push(outcomeOf(member.id, answer));
   }
@@ -47,8 +47,12 @@ export async function repair(access: Access): Promise<number> {
   const refusal = failures.find(({ kind }) => kind === "refused");
   if (refusal !== undefined && failures.length === members.length) throw refusal;
   // A comparison can bring damage to light, so the findings are those at its end.
-  const surveyed = await survey(access, await findAgain(access, cluster));
+  const after = await findAgain(access, before.cluster).then((found) => survey(access, found))
+    .catch(asFailure);
+  const surveyed = after instanceof ClusterError ? before : after;
   const { losses } = surveyed;
+  const findings = graveFindings(access, surveyed, ["record-unreadable", "record-lost"]);
+  const recordsReplaced = replacedBetween(before, surveyed);
   const complete = nodes.every(({ problems }) => problems.length === 0);
   const keysRepaired = nodes.reduce((sum, node) => sum + node.keysRepaired, 0);
   const numeric = ["RANGES COMPARED", "DIFFERING", "KEYS REPAIRED"];
@@ -59,39 +63,62 @@ export async function repair(access: Access): Promise<number> {
   const found = complete && nodes.every(({ rangesDiffering }) => rangesDiffering === 0)
     ? "all replicas were equal"
     : `${plural(keysRepaired, "copy of a key", "copies of keys")} repaired`;
-  report(access.isJson, { complete, keysRepaired, ...lossFields(losses), nodes }, [
+  const result = {
+    complete,
+    keysRepaired,
+    recordsReplaced,
+    ...lossFields(losses),
+    findings,
+    nodes,
+  };
+  report(access.isJson, result, [
     ...table(["NODE", ...numeric], rows, numeric),
     "",
     ...nodes.flatMap(({ id, problems }) => problems.map((problem) => `${id}: ${problem}`)),
     `${complete ? "Done in" : "Incomplete after"} ${took}: ${found}.`,
-    ...findingLines(graveFindings(access, surveyed, ["record-unreadable", "record-lost"])),
+    ...recordsReplaced > 0
+      ? [`The nodes have replaced ${plural(recordsReplaced, "damaged record")}.`]
+      : [],
+    ...findingLines(findings),
   ]);
   return complete && losses.lost.starts.length === 0 ? 0 : EXIT_UNWELL;
 }
 
+/** A node replaces a damaged record by itself, so no comparison counts that. */
+function replacedBetween(before: Survey, after: Survey): number {
+  const earlier = new Map(
+    before.cluster.reached.map(({ id, status }) => [id, status.counters.recovered]),
+  );
+  return after.cluster.reached
+    .map(({ id, status }) => status.counters.recovered - (earlier.get(id) ?? Infinity))
+    .reduce((sum, replaced) => sum + Math.max(0, replaced), 0);
+}
+
 /** A key fails while a node replaces its damaged record, so only a second failure counts. */
-async function repairAt(access: Access, url: string, status: NodeStatus): Promise<Comparison> {
-  const first = await compare(access, url, status);
+async function repairAt(access: Access, url: string): Promise<Comparison> {
+  const first = await compare(access, url);
   if (first.exchanges.every(({ keysFailed }) => keysFailed === 0)) return first;
   await sleep(POLL_MS);
-  const second = await compare(access, url, status);
+  const second = await compare(access, url).catch(asFailure);
+  if (second instanceof ClusterError) return first;
   const exchanges = first.exchanges.map((exchange) => {
     const again = second.exchanges.find(({ peer, completed }) =>
       completed && peer === exchange.peer
     );
     const keysFailed = again?.keysFailed ?? exchange.keysFailed;
-    const keysRepaired = exchange.keysRepaired + Math.max(0, exchange.keysFailed - keysFailed);
+    const keysRepaired = exchange.keysRepaired + (again?.keysRepaired ?? 0);
     return { ...exchange, keysRepaired, keysFailed };
   });
   return { ...first, exchanges };
 }
 
-async function compare(access: Access, url: string, status: NodeStatus): Promise<Comparison> {
+async function compare(access: Access, url: string): Promise<Comparison> {
+  let status = await access.ask(url, "GET /status");
   const look = async (signal?: AbortSignal) => {
     await sleep(POLL_MS, null, { signal });
     return await access.ask(url, "GET /status", { signal });
   };
-  // A node builds its trees after each start, unless anti-entropy is switched off.
+  // A node builds its trees after each start and move, unless anti-entropy is switched off.
   const hasTrees = status.config.antiEntropyIntervalMs !== 0;
   while (hasTrees && status.ready && !status.antiEntropy.ready) status = await look();
   const over = new AbortController();
@@ -123,7 +150,9 @@ function outcomeOf(id: string, answer: Comparison | ClusterError): Outcome {
     keysRepaired: sum("keysRepaired"),
     problems: [
       ...missed.length > 0 ? [`it could not compare with ${missed.join(", ")}`] : [],
-      ...failed > 0 ? [`${plural(failed, "key")} could not be repaired`] : [],
+      ...failed > 0
+        ? [`${plural(failed, "copy of a key", "copies of keys")} could not be repaired`]
+        : [],
     ],
   };
 }

@@ -52,7 +52,7 @@ export function explain(whole: Scenario, options: ExplainOptions): Explanation {
   const tracer = new TraceMemory(TRACE_ENTRIES_MAX);
   runScenario(scenario, { ...run(), tracer });
   const title = `${name}, shrunk: ${checker}: ${violation?.message}`;
-  const nodes = scenario.nodes.map((node) => node.id);
+  const nodes = nodesOf(scenario);
   const diagram = diagramOf(title, nodes, tracer.entries, endOfActs(scenario) + TAIL_US);
   const folder = join(options.out, name.replaceAll(" ", "-"));
   Deno.mkdirSync(folder, { recursive: true });
@@ -80,10 +80,18 @@ export function explain(whole: Scenario, options: ExplainOptions): Explanation {
     `  drawn:  ${files.svg}`,
     `  watch:  open ${files.shrunk} in the time machine ` +
     `(${commandLine("start")}, page /simulate, tab Run)`,
+    "  The drawing leaves out background messages, and what follows the last request or fault.",
     "",
     renderText(diagram),
   ].join("\n");
   return { text, scenario, files };
+}
+
+/** The founders, and the spares that take part. */
+function nodesOf({ nodes, spares, faults, order = [] }: Scenario): string[] {
+  const named = [...faults, ...order.flatMap((each) => "fault" in each ? each.fault : [])]
+    .flatMap((fault) => "by" in fault ? fault.by : "node" in fault ? fault.node : []);
+  return [...nodes, ...spares.filter(({ id }) => named.includes(id))].map(({ id }) => id);
 }
 
 /** The virtual time of the last operation or end of a fault, µs; Infinity when it is not known. */

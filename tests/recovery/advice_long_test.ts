@@ -171,7 +171,7 @@ stories(
   ["a record is damaged", (it) => it.damage("k1", ["n3"]), [
     "record-unreadable n3",
     /^Run `.*repair/,
-    (it, next) => it.run(next, "repair"),
+    async (it, next) => match(await it.run(next, "repair"), /have replaced 1 damaged record/),
   ]],
   ["every copy of a record is damaged", async (it) => {
     await it.backUp();

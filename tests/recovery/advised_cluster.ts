@@ -127,12 +127,13 @@ export class AdvisedCluster {
   }
 
   /** Runs the first command in backticks that has these words. `file` is the operator's own export. */
-  async run(advice: string, words: string, file = "", more = ""): Promise<void> {
+  async run(advice: string, words: string, file = "", more = ""): Promise<string> {
     const line = advice.split("`").find((part, i) => i % 2 === 1 && part.includes(words));
     const { code, stdout, stderr } = await this.shell(
       `${line?.replace("--in FILE", `--in ${quoted(file)}`)} ${more}`,
     );
     equal(code, 0, `${line ?? words}\n${stdout}${stderr}`);
+    return stdout;
   }
 
   /** Runs a command for each path that the advice names, which it gets as it is printed. */
