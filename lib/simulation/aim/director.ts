@@ -23,7 +23,7 @@ import { isWrite } from "../workload/history.ts";
 type Moment = Pick<Scene, "sender" | "receiver">;
 
 /** The share of the runs whose clients also list keys. */
-const LISTING_SHARE = 0.25;
+const LISTING_SHARE = 0.4;
 
 export class Director {
   readonly run: Run;

@@ -66,7 +66,12 @@ const SEQUELS: Partial<Record<Harm, Family>> = {
 };
 
 /** What a node may meet as it comes back on another disk. */
-const WELCOMES = weighted<Harm>({ partition: 2, kill: 2, "flaky-disk": 1 });
+export const WELCOMES = weighted<Harm>({
+  partition: 2,
+  kill: 2,
+  "flaky-disk": 1,
+  "disk-failing": 2,
+});
 
 const TARGETS = [
   ...weighted<Role>({ owner: 4, "first owner": 1, holder: 2, coordinator: 1, "stand-in": 1 }),

@@ -3,12 +3,12 @@
  * other faults, so that what is held reaches its milestone. The steps in braces are watched:
  *
  *     plot  = [weather]  round+
- *     round = [weakening]  writes  { [harm]  requests  writes  reads }
+ *     round = [weakening]  writes  { harm*  requests  writes  reads }
  *           | [weakening]  writes  { [harm]  requests }  calm  [{ backup }]     for a reaping
  */
 import { pick, shuffled } from "../../dynamo/types/random.ts";
 import { chance, integer } from "../scenario/swarm_faults.ts";
-import { FAMILIES, Grammar, HARMS, isIn, WEATHER } from "./grammar.ts";
+import { FAMILIES, Grammar, HARMS, isIn, WEATHER, WELCOMES } from "./grammar.ts";
 import { isOfReaping } from "./milestones.ts";
 import { MOMENTS } from "./moments.ts";
 import { type Draft, type Harm, type Plot, type Theme, timed } from "./plot.ts";
@@ -20,6 +20,8 @@ const SHAPES: Partial<Record<Harm, Partial<Draft>>> = {
   // It takes two missing disks to raise a doubt.
   unmount: { role: "holder", nodes: 2 },
 };
+
+const ONE_HOLDER = { role: "holder", nodes: 1 } as const;
 
 export class LateGrammar extends Grammar {
   plotAbout(theme: Theme): Plot {
@@ -64,11 +66,12 @@ export class LateGrammar extends Grammar {
     return [...weakenings.map((step) => ({ ...step, lasts: 2 })), this.burst("writes")];
   }
 
-  /** One of the theme's harms, and the requests that meet it. */
-  private trouble({ harms }: Theme, lasts: number): Draft[] {
+  /** The theme's harms, and the requests that meet them. */
+  private trouble({ harms, atOnce }: Theme, lasts: number): Draft[] {
     const usual = { role: "owner", nodes: 1, gap: "short", lasts } as const;
     return [
-      ...this.oneOf([harms]).map((does) => ({ ...usual, does, ...SHAPES[does] })),
+      ...this.some([atOnce ?? 1], () => this.oneOf([harms]))
+        .map((does) => ({ ...usual, does, ...SHAPES[does], ...atOnce && ONE_HOLDER })),
       ...shuffled(this.random, [this.burst("writes"), this.burst("reads")]),
     ];
   }
@@ -76,8 +79,9 @@ export class LateGrammar extends Grammar {
   /** Peers ask a node on a backup for its records, while the answers that would expose it are late. */
   private backup(): Draft[] {
     const brief = { role: "member", gap: "short", lasts: 0 } as const;
+    const welcome = this.some([0, 1], () => this.oneOf([WELCOMES]));
     return this.watched({ favours: /^boot/, until: ["refilled"] }, [
-      ...this.oneOf([["restore"]]).map((does) => ({ ...brief, does, nodes: 1 })),
+      ...this.oneOf([["restore"]]).map((does) => ({ ...brief, does, nodes: 1, welcome })),
       ...this.oneOf([["repair"]]).map((does) => ({ ...brief, does, nodes: Infinity })),
       this.spread("reads", "medium"),
     ]);

@@ -29,6 +29,8 @@ export type Harm = FaultKind | keyof typeof FORMS;
 export interface Theme {
   /** The harms that set its mechanism going. */
   readonly harms: readonly Harm[];
+  /** So many of them hit the holders of one write. By default, one hits any owner. */
+  readonly atOnce?: number;
   /** Matches the kinds that are held most often, as `Holder` names them. */
   readonly favours: RegExp;
   readonly until: readonly Milestone[];

@@ -92,6 +92,20 @@ export const THEMES: Readonly<Record<string, Theme>> = {
     until: ["written"],
     config: STRICT,
   },
+  "two lost copies": {
+    harms: ["wipe", "wipe", "restore", "remove", "replace"],
+    atOnce: 2,
+    favours: /^range.keys|^boot/,
+    until: ["refilled", "moved"],
+    config: { ...STRICT, n: 3, r: 2, w: 2 },
+  },
+  "lost records": {
+    harms: ["disk-corrupt"],
+    atOnce: 2,
+    favours: /^replica.get|^key/,
+    until: ["rescued", "moved", "restarted"],
+    config: { ...STRICT, n: 2, r: 1, w: 2 },
+  },
   "refill": {
     harms: ["wipe", "restore", "unmount", "unmount"],
     favours: /^range.keys|^boot|^load for get|^replica.get$|^save/,
