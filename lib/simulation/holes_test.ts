@@ -95,6 +95,10 @@ const MET = {
   readmitted_unheard_and_not_asked: ["reaping-forgotten in exact-siblings"],
   delete_left_unreplaced: ["left-unreplaced in blind-deletes"],
   move_known_to_one_lost_disk: ["owners-forgotten in honest-absence"],
+  healthy_after_a_forgotten_move: [
+    "owners-forgotten in honest-absence",
+    "owners-forgotten in honest-health",
+  ],
   refilled_by_a_removed_founder: [
     "owners-forgotten in honest-absence",
     "owners-forgotten in honest-health",

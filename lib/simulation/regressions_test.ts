@@ -180,6 +180,10 @@ const MENDED = {
   informed_peer_answers_but_never_calls: "a backup asks a peer that is back as soon as it answers",
   witness_restored_during_an_inquiry:
     "a suspect keeps the life that a peer has reported, and has forgotten since",
+  new_owner_skips_the_epoch_of_a_removal:
+    "a receiver makes up for a removed owner, also if one register tells it of both changes",
+  copy_dropped_before_its_register_is_saved:
+    "a register writer keeps its copies until its disk has the move",
   outdated_disk_beside_a_short_clock:
     "the order of merges may matter for the record of an outdated disk",
 };

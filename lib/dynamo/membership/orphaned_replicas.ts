@@ -265,10 +265,17 @@ export class OrphanedReplicas {
     if (node.out.guard("orphan-unconfirmed", copy.waiting.size > 0)) return;
     this.copies.delete(key);
     if (!this.mayGo(copy.record)) return;
+    if (node.out.guard("orphan-in-use", this.isMoveUnsaved(key))) return this.onLeftBehind();
     node.counters.orphansDropped++;
     if (node.records.change(key, { kind: "let-go", digest: copy.digest }, node.out)) {
       this.leaving.add(key);
     } else this.isDirty = true;
+  }
+
+  /** True if this node is still the range's register writer on its disk: a crash would undo the move. */
+  private isMoveUnsaved(key: string): boolean {
+    const { membership, registry, self } = this.node;
+    return registry.durable.ring.primariesOfKey(key).find((id) => !membership.isGone(id)) === self;
   }
 
   /** The disk has dropped the copy, or has failed to. */

@@ -227,9 +227,10 @@ export class Holdings {
     const diskOf = (id: NodeId): MissingDisk =>
       removedDisks(membership, [id])[0] ??
         { id, ...lifeOfDirectory(membership.entry(id)?.member.dataId) };
-    const removedFrom = ({ had, copy }: Part): MissingDisk[] => [
+    // So does a receiver that hears of its own move and of that owner's end in one register.
+    const removedFrom = ({ had, isUncopied, copy }: Part): MissingDisk[] => [
       ...copy?.removed ?? [],
-      ...had.includes(self) && had.length > owners.length
+      ...!isUncopied && had.length > owners.length
         ? had.filter((id) => !owners.includes(id)).map(diskOf)
         : [],
     ];

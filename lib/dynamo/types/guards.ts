@@ -41,7 +41,7 @@ export const GUARDS = [
   "orphan-unconfirmed",
   /** A copy is dropped with a write that it has gained since the owners confirmed it. */
   "orphan-changed",
-  /** A copy is dropped under a read that counts it, or after its range has come back. */
+  /** A copy is dropped under a read that counts it, or while its range may be this node's again. */
   "orphan-in-use",
 
   // Moving a range --------------------------------------------------------------------------------

@@ -52,6 +52,7 @@ const VERDICTS = [
   "honest-absence",
   "honest-health",
   "lost-range",
+  "unfilled",
   "doubt",
   "false-doubt",
   "restored",
@@ -168,7 +169,7 @@ function ownersForgotten({ changes }: Point, { news, scenario }: Evidence): Over
         // The move is not forgotten, but this one node may not hear of it. If the peers that answer
         // the node know nothing of the move, it refills its disk from the earlier owners.
         const periods = loss.kind === "swap" ? news.unaware(loss, news.of([change]), Math.max) : [];
-        return periods.map((each) => ({ ...each, node, suspends: ["honest-absence"] }));
+        return periods.map((each) => ({ ...each, node, suspends: ["honest-absence", "unfilled"] }));
       }
       const to = changes.some(({ at }) => at > from && at < back) ? NEVER : back;
       const forked = { from, to, suspends: ["one-owner-list"] };

@@ -116,6 +116,7 @@ export interface Finding extends Omit<Violation, "checker"> {
     | "reaped"
     | "restored"
     | "lost-range"
+    | "unfilled"
     | "doubt"
     | "false-doubt"
     | "vacancy";

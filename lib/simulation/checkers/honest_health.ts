@@ -76,9 +76,11 @@ function contradictions(verdict: Verdict, evidence: Evidence): Finding[] {
     // Members that have lost the news of a removal count one owner too many. If one more owner
     // would explain the verdict, the finding gets a rule that `removed-unaware` suspends.
     const isMiscounted = !isHealthy && left.length + 1 >= Math.max(r, w);
-    return [{ message, key, ...isMiscounted && { rule } }];
+    return [
+      isMiscounted ? { message, key, rule } : { message, key, rule: "unfilled", nodes: unfit },
+    ];
   });
-  return [...lost, ...lacking].map((finding) => ({ ...finding, at, nodes: running }));
+  return [...lost, ...lacking].map((finding) => ({ at, nodes: running, ...finding }));
 }
 
 /**

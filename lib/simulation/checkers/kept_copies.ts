@@ -79,9 +79,12 @@ function undeliveredHints(evidence: Evidence): Finding[] {
 function leftBehind(put: Operation, evidence: Evidence): Finding[] {
   const { key, acks, startedAt, endedAt, options: { w } } = put;
   const changes = evidence.record.registers.changesAfter(positionOf(key), startedAt);
-  return changes.flatMap(({ senders, receiver: successor, owners, at }) => {
+  return changes.flatMap(({ senders, receiver: successor, before, owners, at }) => {
     const former = senders.find((id) => acks.includes(id));
     if (former === undefined || successor === undefined) return [];
+    // One save may hold a move and the end of another owner, who has no successor. If the put was on
+    // only one of the two, `honest-health` demands that the others copy it.
+    if (owners.length < before.length && !senders.every((id) => acks.includes(id))) return [];
     const holders = owners.filter((id) => hasCommitted(put, id, Math.max(at, endedAt), evidence));
     // In an ordinary move, the successor must have the put, whoever else has it. W copies on owners
     // are enough if the put ended after the move, the sender was removed, or several owners went.
