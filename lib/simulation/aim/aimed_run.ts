@@ -69,7 +69,8 @@ export function aimedRun(seed: number, random: SeededRandom, aim: Aim, options?:
   const scenario = parseScenario({
     name: `swarm ${seed}, ${about ?? "aimed"}`,
     seed,
-    nodes: Math.max(2, quorums.w, quorums.r, quorums.n + (isLate ? 1 : room) + standIns),
+    nodes: theme?.nodes ??
+      Math.max(2, quorums.w, quorums.r, quorums.n + (isLate ? 1 : room) + standIns),
     spares: [{ id: "s1" }, { id: "s2" }],
     config: {
       ...quorums,

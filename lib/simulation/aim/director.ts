@@ -12,6 +12,7 @@ import { Fields } from "../../config/fields.ts";
 import type { Scenario } from "../scenario/scenario.ts";
 import type { Act, ScriptedOperation } from "../workload/workload_plan.ts";
 import { faultsAt, type Habits, listsAt, requestsAt, type Span } from "./acts.ts";
+import { FAMILIES } from "./grammar.ts";
 import { Holder } from "./holder.ts";
 import { signOf } from "./moments.ts";
 import type { Harm, Step } from "./plot.ts";
@@ -30,6 +31,8 @@ export class Director {
   private readonly holder: Holder;
   private readonly faults: Fault[] = [];
   private readonly operations: ScriptedOperation[] = [];
+  /** The node that has lost data most recently. */
+  private lastLoser: string | undefined;
   /** Draws the listings; null in a run without any. */
   private readonly listing: SeededRandom | null;
 
@@ -72,9 +75,13 @@ export class Director {
         this.request(step.does, cast.slice(0, step.nodes), { atUs, forUs });
       } else if (step.holds !== undefined) this.holder.open({ atUs, forUs }, step.holds);
       else {
-        // Nodes that were spared so far come first: faults on one node mostly hide each other.
-        const nodes = cast.toSorted((a, b) => Number(hit.includes(a)) - Number(hit.includes(b)))
-          .slice(0, step.nodes);
+        // Nodes that this round has spared come first: faults on one node mostly hide each other. But
+        // a node that has recovered once keeps traces of that, so it often loses its disk again.
+        const isLoss = FAMILIES.losses.includes(step.does);
+        const favourite = isLoss && chance(random, 0.6) ? this.lastLoser : undefined;
+        const rank = (id: string): number => hit.includes(id) ? 2 : id === favourite ? 0 : 1;
+        const nodes = cast.toSorted((a, b) => rank(a) - rank(b)).slice(0, step.nodes);
+        if (isLoss) this.lastLoser = nodes[0];
         for (const node of nodes) {
           this.harm(step.does, node, { atUs, forUs });
           for (const does of step.welcome ?? []) this.welcome(does, node, atUs + forUs);

@@ -43,7 +43,9 @@ export class LateGrammar extends Grammar {
       this.spread("writes", "change"),
       this.spread("reads", "medium"),
     ];
-    return [...this.opening(), ...this.watched(theme, steps)];
+    // A backup is noticed only if gossip has had the time to spread the writes that it lacks.
+    const gap = steps.some(({ does }) => does === "restore") ? "change" : "brief";
+    return [...this.opening(gap), ...this.watched(theme, steps)];
   }
 
   /** The calm gives the reaping its time. A brief harm may meet one of its steps. */
@@ -52,18 +54,18 @@ export class LateGrammar extends Grammar {
     const cue = { signs: [pick(random, MOMENTS.reaping)], nth: integer(random, 1, 8) };
     const harms = this.some([0, 0, 1], () => this.harm(HARMS));
     return [
-      ...this.opening(),
+      ...this.opening("brief"),
       ...this.watched(theme, this.trouble(theme, 3)),
       this.spread("reads", "change"),
       ...harms.map((harm): Draft => ({ ...harm, cue, gap: "brief", lasts: 1 })),
       this.spread("reads", "long"),
-      ...chance(random, 0.4) ? this.backup() : [],
+      ...chance(random, 0.6) ? this.backup() : [],
     ];
   }
 
-  private opening(): Draft[] {
+  private opening(gap: Draft["gap"]): Draft[] {
     const weakenings = this.some([0, 0, 1], () => this.weakening());
-    return [...weakenings.map((step) => ({ ...step, lasts: 2 })), this.burst("writes")];
+    return [...weakenings.map((step) => ({ ...step, lasts: 2 })), { ...this.burst("writes"), gap }];
   }
 
   /** The theme's harms, and the requests that meet them. */
@@ -79,7 +81,7 @@ export class LateGrammar extends Grammar {
   /** Peers ask a node on a backup for its records, while the answers that would expose it are late. */
   private backup(): Draft[] {
     const brief = { role: "member", gap: "short", lasts: 0 } as const;
-    const welcome = this.some([0, 1], () => this.oneOf([WELCOMES]));
+    const welcome = this.some([0, 1, 1], () => this.oneOf([WELCOMES, ["disk-failing"]]));
     return this.watched({ favours: /^boot/, until: ["refilled"] }, [
       ...this.oneOf([["restore"]]).map((does) => ({ ...brief, does, nodes: 1, welcome })),
       ...this.oneOf([["repair"]]).map((does) => ({ ...brief, does, nodes: Infinity })),

@@ -26,7 +26,7 @@ export const MILESTONES = {
   "removed": { harms: ["remove"] },
   "rescued": { harms: ["disk-corrupt"] },
   "refilled": { harms: ["wipe"] },
-  "restarted": { harms: ["restart", "wipe", "wipe"] },
+  "restarted": { harms: ["restart", "restart", "wipe"] },
 } as const satisfies Record<string, Causes>;
 
 export type Milestone = keyof typeof MILESTONES;

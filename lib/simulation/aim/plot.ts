@@ -34,6 +34,8 @@ export interface Theme {
   /** Matches the kinds that are held most often, as `Holder` names them. */
   readonly favours: RegExp;
   readonly until: readonly Milestone[];
+  /** The number of founders. By default N + 1, which leaves a stand-in or a successor. */
+  readonly nodes?: number;
   /** The settings that its mechanism needs. The others are drawn. */
   readonly config: Partial<ClusterConfig>;
 }

@@ -81,7 +81,7 @@ export const THEMES: Readonly<Record<string, Theme>> = {
     config: STRICT,
   },
   "a lone owner": {
-    harms: ["join", "leave"],
+    harms: ["join", "leave", "disk-corrupt"],
     favours: /^load|^range|^forward/,
     until: ["dropped", "dropped", "moved", "restarted"],
     config: { ...STRICT, n: 1, r: 1, w: 1 },
@@ -105,6 +105,28 @@ export const THEMES: Readonly<Record<string, Theme>> = {
     favours: /^replica.get|^key/,
     until: ["rescued", "moved", "restarted"],
     config: { ...STRICT, n: 2, r: 1, w: 2 },
+  },
+  "a cluster that shrinks": {
+    harms: ["remove", "remove", "leave"],
+    favours: /^range.keys recovery|^orphan/,
+    until: ["restarted"],
+    nodes: 3,
+    config: { ...STRICT, n: 3, r: 2, w: 2 },
+  },
+  "backups": {
+    harms: ["restore", "restore", "wipe"],
+    favours: /^boot|^save/,
+    until: ["written", "restarted"],
+    nodes: 3,
+    config: { ...STRICT, n: 3, r: 2, w: 2, gossipIntervalMs: 100 },
+  },
+  "failing disks": {
+    harms: ["disk-failing"],
+    atOnce: 2,
+    favours: /^scan|^store/,
+    until: ["written"],
+    nodes: 2,
+    config: { n: 1, r: 1, w: 1, antiEntropyIntervalMs: 300 },
   },
   "refill": {
     harms: ["wipe", "restore", "unmount", "unmount"],
