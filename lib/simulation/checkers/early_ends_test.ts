@@ -105,6 +105,28 @@ Deno.test("a repair is not called complete while one of the two nodes lacks a wr
   assertFound(seesNoDifference, /n1 reported a complete repair with n3/, 3, {}, faults, ...acts);
 });
 
+Deno.test("a delete does not end before its tombstones are stored", () => {
+  const ignoresTombstones = {
+    replica: ({ node }) => node.tombstones.isReaped = (_key, [{ value }]) => value === null,
+  };
+  const message = /delete .* was not durable there/;
+  assertFound(ignoresTombstones, message, 3, {}, [], each("delete-blind", 500));
+});
+
+Deno.test("a get does not end with the empty answers of stand-ins alone", () => {
+  const needsNoOwner = {
+    replica: ({ node: { conversations } }) => {
+      const add = conversations.add.bind(conversations);
+      conversations.add = (get, origin) =>
+        add(Object.defineProperty(get, "primariesNeeded", { value: 0 }), origin);
+    },
+  };
+  const faults = [{ kind: "crash", node: "n2", atMs: 1_000, downMs: 3_000 }];
+  const config = { n: 1, r: 1, w: 1, sloppy: true };
+  const acts = [each("put", 500), each("get", 3_000)];
+  assertFound(needsNoOwner, /none of them an owner/, 2, config, faults, ...acts);
+});
+
 Deno.test("the mark of a lost record does not end when its range moves", () => {
   const leavesMarks = {
     event: (_world, _machine, event) =>

@@ -3,6 +3,7 @@
  *
  * - No get counts an owner that has yet to get its lost data back.
  * - "Absent" needs R answers besides those of owners that are full or whose record was damaged.
+ * - Unless the key was deleted, one of those answers is from an owner.
  * - In a lost range, no key is called absent, and no strict delete without a context succeeds.
  *
  * The checker compares the nodes that answered each get with the log of copies (`copies.ts`). For
@@ -36,6 +37,12 @@ export const honestAbsence: Checker = {
     return { examined: reads.length, findings: [...findings, ...blindInLostRanges(evidence)] };
   },
 };
+
+/** Any owner of the whole run will do, since nodes hear of a move at different times. */
+function hasAnyOwner({ key, acks }: Operation, { record: { registers } }: Evidence): boolean {
+  const owners = registers.ownersDuring(positionOf(key), 0, Infinity).flat();
+  return acks.some((id) => owners.includes(id));
+}
 
 /** Why the read should not have succeeded, or null. `isForRoom`: it relied on a full owner. */
 export function unearnedAnswer(
@@ -80,6 +87,9 @@ export function unearnedAnswer(
   // only stand-ins have answered.
   const owners = steadyOwners(key, startedAt, endedAt, evidence);
   const isDeleted = (tombstones.get(key) ?? Infinity) <= endedAt;
+  if (read.kind === "get" && !isDeleted && !hasAnyOwner(read, evidence)) {
+    return { message: `was absent by the word of ${acks.join(", ")}, none of them an owner` };
+  }
   // A stand-in may have become the owner, and not have heard of it.
   const holders = evidence.writes.get(key)?.deletes.flatMap(({ hints }) =>
     hints.map(({ holder }) => holder)

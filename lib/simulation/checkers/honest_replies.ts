@@ -33,9 +33,41 @@ export const honestReplies: Checker = {
       const message = `${labelOf(operation)} ${finding}`;
       findings.push({ message, key: operation.key, operations: [operation.id] });
     }
-    return { examined: evidence.history.size, findings };
+    return {
+      examined: evidence.history.size,
+      findings: findings.concat(unstoredDeletes(evidence)),
+    };
   },
 };
+
+/**
+ * The log cannot tell which delete a tombstone belongs to. But each delete has a new dot, so a node that
+ * acknowledges it must have stored some tombstone meanwhile, unless a later put has overtaken it.
+ */
+function unstoredDeletes({ record, scenario, writes }: Evidence): Finding[] {
+  if (!isExact(scenario)) return [];
+  const commits = Map.groupBy(record.tombstoneCommits, ({ key }) => key);
+  return [...writes].flatMap(([key, { puts, deletes }]) => {
+    const stored = commits.get(key) ?? [];
+    // Both lists are in the order of time, so no commit is passed over twice.
+    let first = 0;
+    return deletes.flatMap((deletion) => {
+      const { id, acks, outcome, startedAt, endedAt } = deletion;
+      if (outcome !== "ok") return [];
+      while ((stored[first]?.at ?? Infinity) < startedAt) first++;
+      const lacking = new Set<string | undefined>(acks);
+      for (let i = first; (stored[i]?.at ?? Infinity) <= endedAt; i++) {
+        lacking.delete(stored[i]?.node);
+      }
+      if (lacking.size === 0 || puts.some((put) => put.id > id && put.startedAt <= endedAt)) {
+        return [];
+      }
+      const message = `${labelOf(deletion)} was acknowledged by ${[...lacking].join(", ")}, ` +
+        "but was not durable there at that time";
+      return [{ message, key, operations: [id] }];
+    });
+  });
+}
 
 function problemWith(operation: Operation, evidence: Evidence): string | null {
   switch (operation.outcome) {
