@@ -23,11 +23,13 @@ export interface Habits {
   readonly keys: ReadonlyMap<string, KeyHabits>;
 }
 
-interface KeyHabits {
+export interface KeyHabits {
   readonly options: RequestOptions;
   readonly writes: readonly Act[];
   /** The share of the steps that use the key. Every request repairs, so only a cold key stays harmed. */
   readonly heat: Readonly<Record<"reads" | "writes", number>>;
+  /** True if only the first writes of a run use the key. */
+  readonly isArchived?: boolean;
 }
 
 /** Reads come together, as the first to end repairs what the others could have missed. One may follow. */

@@ -15,7 +15,7 @@ import { parseScenario } from "../scenario/scenario.ts";
 import { chance, drawDisk, integer } from "../scenario/swarm_faults.ts";
 import { drawKnobs } from "../scenario/swarm_knobs.ts";
 import type { Act } from "../workload/workload_plan.ts";
-import type { Habits } from "./acts.ts";
+import type { Habits, KeyHabits } from "./acts.ts";
 import { Director } from "./director.ts";
 import { Grammar } from "./grammar.ts";
 import { LateGrammar } from "./late_grammar.ts";
@@ -149,5 +149,13 @@ function drawHabits(
     const heat = { reads: pick(random, [0.3, 0.7, 1]), writes: pick(random, [0.3, 0.7, 1]) };
     return [`k${i}`, { options: drawOptions(), writes: drawWrites(), heat }] as const;
   });
-  return { clients: integer(random, 1, 3), keys: new Map(keys) };
+  // These cost few requests, and show every harm that later requests would have mended.
+  const archived = Array.from({ length: 6 }, (_, i) => {
+    const heat = { reads: pick(random, [0, 0.3]), writes: 1 };
+    return [`a${i}`, { options: {}, writes: ["put"], heat, isArchived: true }] as const;
+  });
+  return {
+    clients: integer(random, 1, 3),
+    keys: new Map<string, KeyHabits>([...keys, ...archived]),
+  };
 }

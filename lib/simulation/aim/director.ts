@@ -33,6 +33,7 @@ export class Director {
   private readonly operations: ScriptedOperation[] = [];
   /** The node that has lost data most recently. */
   private lastLoser: string | undefined;
+  private hasWritten = false;
   /** Draws the listings; null in a run without any. */
   private readonly listing: SeededRandom | null;
 
@@ -128,8 +129,13 @@ export class Director {
     const { habits, random, listing } = this;
     const lists = listing === null ? [] : listsAt(nodes, span, habits, listing);
     for (const operation of [...lists, ...requestsAt(nodes, does, span, habits, random)]) {
-      if (does === "reads" || !this.holder.awaitsReaping(operation.key)) this.schedule(operation);
+      const { key } = operation;
+      const isArchived = this.hasWritten && habits.keys.get(key)?.isArchived === true;
+      if (does === "reads" || !(isArchived || this.holder.awaitsReaping(key))) {
+        this.schedule(operation);
+      }
     }
+    if (does === "writes") this.hasWritten = true;
   }
 
   /** Clients ask the node while the harm lasts. A kill comes when the node has begun to recover. */
