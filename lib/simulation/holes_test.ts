@@ -99,6 +99,7 @@ const MET = {
     "owners-forgotten in honest-absence",
     "owners-forgotten in honest-health",
   ],
+  forgotten_move_makes_a_stop_safe: ["owners-forgotten in honest-health"],
   refilled_by_a_removed_founder: [
     "owners-forgotten in honest-absence",
     "owners-forgotten in honest-health",

@@ -53,6 +53,7 @@ const VERDICTS = [
   "honest-health",
   "lost-range",
   "unfilled",
+  "miscounted",
   "doubt",
   "false-doubt",
   "restored",
@@ -169,7 +170,8 @@ function ownersForgotten({ changes }: Point, { news, scenario }: Evidence): Over
         // The move is not forgotten, but this one node may not hear of it. If the peers that answer
         // the node know nothing of the move, it refills its disk from the earlier owners.
         const periods = loss.kind === "swap" ? news.unaware(loss, news.of([change]), Math.max) : [];
-        return periods.map((each) => ({ ...each, node, suspends: ["honest-absence", "unfilled"] }));
+        const suspends = ["honest-absence", "unfilled", "miscounted"];
+        return periods.map((each) => ({ ...each, node, suspends }));
       }
       const to = changes.some(({ at }) => at > from && at < back) ? NEVER : back;
       const forked = { from, to, suspends: ["one-owner-list"] };
@@ -287,7 +289,7 @@ function removedUnaware({ key }: Point, evidence: Evidence): Overrun[] {
       const period = { from: since, to: Math.min(to, life.to, told), node };
       return [
         { ...period, only: (each) => isAlone(each), suspends: COUNTED },
-        { ...period, suspends: ["kept-copies", "vacancy", "lost-range", "doubt"] },
+        { ...period, suspends: ["kept-copies", "vacancy", "lost-range", "miscounted", "doubt"] },
       ];
     });
     // Stand-ins and leaving owners may hand their copies to the removed node.

@@ -117,6 +117,7 @@ export interface Finding extends Omit<Violation, "checker"> {
     | "restored"
     | "lost-range"
     | "unfilled"
+    | "miscounted"
     | "doubt"
     | "false-doubt"
     | "vacancy";
