@@ -170,7 +170,9 @@ function ownersForgotten({ changes }: Point, { news, scenario }: Evidence): Over
         // The move is not forgotten, but this one node may not hear of it. If the peers that answer
         // the node know nothing of the move, it refills its disk from the earlier owners.
         const periods = loss.kind === "swap" ? news.unaware(loss, news.of([change]), Math.max) : [];
-        const suspends = ["honest-absence", "unfilled", "miscounted"];
+        const hasLeft = isShrink(change) &&
+          change.senders.every((id) => news.next("removal", id, 0) > from);
+        const suspends = ["honest-absence", "unfilled", ...hasLeft ? ["miscounted"] : []];
         return periods.map((each) => ({ ...each, node, suspends }));
       }
       const to = changes.some(({ at }) => at > from && at < back) ? NEVER : back;
