@@ -9,6 +9,7 @@ import { forgetsForwards, FORWARDS_FORGOTTEN } from "../../random/latency.ts";
 import { Ring } from "../../dynamo/ring/ring.ts";
 import { initialConfigOf } from "../world/cluster.ts";
 import { defaultsOf } from "../../random/keys.ts";
+import type { ScriptedOperation } from "../workload/workload_plan.ts";
 
 interface UnusedSetting {
   /** Its path in the scenario, such as `config.phiThreshold`. */
@@ -62,7 +63,7 @@ export function ignoredSettings(scenario: Scenario): UnusedSetting[] {
 }
 
 function ignoredOfWorkload({ workload }: Scenario): UnusedSetting[] {
-  if (workload.kind !== "mix") return [];
+  if (workload.kind === "script") return ignoredOfScript(workload.operations);
   const { trace, pattern = "uniform", keys } = workload;
   const options = ["skew", "hotKeys", "hotShare"];
   const names = trace === undefined
@@ -73,6 +74,17 @@ function ignoredOfWorkload({ workload }: Scenario): UnusedSetting[] {
     field: `workload.${name}`,
     reason,
   }));
+}
+
+function ignoredOfScript(operations: readonly ScriptedOperation[]): UnusedSetting[] {
+  const starts = new Set(operations.map(({ atUs, key }) => `${atUs} ${key}`));
+  return operations.flatMap(({ atUs, key, contextOf }, i) => {
+    if (contextOf === undefined || (contextOf < atUs && starts.has(`${contextOf} ${key}`))) {
+      return [];
+    }
+    const reason = `no earlier operation on that key begins at ${contextOf}: it sends no context`;
+    return [{ field: `workload.operations[${i}].contextOf`, reason }];
+  });
 }
 
 export function describeUnused({ field, on, reason }: UnusedSetting): string {

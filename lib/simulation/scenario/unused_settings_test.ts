@@ -34,6 +34,18 @@ Deno.test("a repair without anti-entropy is named, and a hold of a node's call t
   ]);
 });
 
+Deno.test("a contextOf is named if no earlier operation on its key begins then", () => {
+  const put = { atUs: 10, client: 0, act: "put", key: "k", node: "n1" };
+  const warningsOf = (more) => {
+    const operations = [put, { ...put, atUs: 9_000, act: "delete", ...more }];
+    return warnings({ workload: { kind: "script", operations } }).join();
+  };
+  assert.equal(warningsOf({ contextOf: 10 }), "");
+  for (const more of [{ contextOf: 11 }, { contextOf: 10, key: "j" }, { contextOf: 9_000 }]) {
+    assert.match(warningsOf(more), /^workload.operations\[1\].contextOf .* sends no context$/);
+  }
+});
+
 Deno.test("the defaults in a saved scenario get no warning", () => {
   const saved = formatScenario(
     parseScenario({ nodes: 70, config: { partitioning: "random-tokens" } }),

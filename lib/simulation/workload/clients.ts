@@ -35,8 +35,10 @@ interface Client {
 
 export class Clients {
   private clients: Client[] = [];
-  /** What recorded operations have returned, by their start. Any client may send it on. */
-  private returned = new Map<number, Knowledge & { readonly key: string }>();
+  /** What operations have returned, by `nameOf`. Any client may send it on, with `contextOf`. */
+  private returned = new Map<string, Knowledge>();
+  /** The operations that a `contextOf` of the script names. */
+  private readonly named: ReadonlySet<string>;
   /** Null for a script. */
   private demand: Demand | null;
   private toPreload: string[];
@@ -48,6 +50,10 @@ export class Clients {
     const { workload, seed, nodes } = scenario;
     this.demand = workload.kind === "mix" ? new Demand(workload) : null;
     this.toPreload = this.demand?.keysToPreload().reverse() ?? [];
+    const script = workload.kind === "script" ? workload.operations : [];
+    this.named = new Set(
+      script.flatMap(({ key, contextOf }) => contextOf === undefined ? [] : nameOf(key, contextOf)),
+    );
     this.recurrences = recurrencesOf(scenario);
     this.entries = this.demand?.workload.routing === "nearest" ? nearestNodes(scenario) : nodes;
     const root = SeededRandom.from(seed);
@@ -210,8 +216,7 @@ export class Clients {
     { key, contextOf }: Pick<PlannedOperation, "key" | "contextOf">,
   ): Knowledge | undefined {
     if (contextOf === undefined) return this.client(this.keeperOf(index)).knows.get(key);
-    const known = this.returned.get(contextOf);
-    return known?.key === key ? known : undefined;
+    return this.returned.get(nameOf(key, contextOf));
   }
 
   get allKnowledge(): readonly ReadonlyMap<string, Knowledge>[] {
@@ -219,8 +224,11 @@ export class Clients {
   }
 
   learn({ client, key, startedAt }: Operation, knowledge: Knowledge, isRecorded: boolean): void {
-    if (isRecorded) this.returned.set(startedAt, { ...knowledge, key });
-    else this.client(this.keeperOf(client)).knows.set(key, knowledge);
+    if (!isRecorded) this.client(this.keeperOf(client)).knows.set(key, knowledge);
+    // A program that is being recorded may still name any of its operations.
+    if (isRecorded || (this.named.size > 0 && this.named.has(nameOf(key, startedAt)))) {
+      this.returned.set(nameOf(key, startedAt), knowledge);
+    }
   }
 
   private get mix(): Demand {
@@ -231,6 +239,10 @@ export class Clients {
   private client(index: number): Client {
     return this.clients[index] as Client;
   }
+}
+
+function nameOf(key: string, startedAt: number): string {
+  return `${startedAt} ${key}`;
 }
 
 function nearestNodes({ nodes, network, workload }: Scenario): Scenario["nodes"] {

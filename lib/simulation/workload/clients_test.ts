@@ -51,3 +51,22 @@ Deno.test("a balancer sends nothing to a node while a fault stops it", () => {
     ["n1,n2,n3", "n2,n3", "n3", "n1,n3", "n1,n2", "n1,n2,n3"],
   );
 });
+
+Deno.test("a scripted write sends the context of the operation that it names", () => {
+  const op = (atUs, client, act, key, more) => ({ atUs, client, act, key, node: "n1", ...more });
+  const run = Run.start(parseScenario({
+    nodes: 3,
+    workload: {
+      kind: "script",
+      clients: 2,
+      operations: [
+        ...["a", "b"].map((key) => op(1_000, 0, "put", key)),
+        ...["a", "b"].map((key) => op(50_000, 1, "put-with-context", key, { contextOf: 1_000 })),
+        ...["a", "b"].map((key) => op(100_000, 1, "get", key)),
+      ],
+    },
+  }));
+  run.finish();
+  const gets = run.driver.history.operations.slice(4, 6);
+  assert.deepEqual(gets.map(({ returned }) => returned), [[3], [4]]);
+});

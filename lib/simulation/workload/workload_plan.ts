@@ -119,7 +119,7 @@ export interface ScriptedOperation {
   readonly valueBase64?: string;
   /** Marks an operation that was recorded from a program: its client gives up after this time. */
   readonly waitMs?: number;
-  /** The `atUs` of the recorded operation whose context is sent, in place of the client's last. */
+  /** The `atUs` of the operation on this key whose context is sent, in place of the client's last. */
   readonly contextOf?: number;
 }
 
