@@ -19,6 +19,8 @@ export interface ScenarioOutcome {
   /** The figures `convergeMs` and `recoverMs`. */
   readonly convergence: Timing;
   readonly recovery: Timing;
+  /** How many faults of the kind `hold` have kept something back. Only the simulator has them. */
+  readonly holdsFelt?: number;
 }
 
 /**

@@ -51,7 +51,9 @@ export async function outcomeOf(
   requireUnbroken(run);
   const recovery = watcher?.end() ?? NOT_TIMED.unasked;
   const checks = extent === "load" ? [] : checkLosses(run, context.signal);
-  return { scenario, history, checks, healedAtUs: driver.healedAt, work, convergence, recovery };
+  const { hold: holdsFelt = 0 } = run.simulation.faults.tally.counts(new Set());
+  const healedAtUs = driver.healedAt;
+  return { scenario, history, checks, healedAtUs, work, convergence, recovery, holdsFelt };
 }
 
 /**

@@ -91,6 +91,8 @@ function spansOf(
     const recoveredUs = fault.atMs === lastEndMs ? recovery.endUs : undefined;
     const endUs = isMembershipFault(fault) ? recoveredUs : usOf(endMsOf(fault));
     if (recurs(fault) || endUs === undefined || endUs === startUs) return null;
+    // A hold meets one message, however long it lasts.
+    if (fault.kind === "hold") return null;
     if (startUs <= measuredFrom && endUs >= lastStartUs) return null;
     return { fromUs: Math.max(startUs, measuredFrom), toUs: Math.min(endUs, untilUs) };
   });

@@ -80,3 +80,12 @@ Deno.test("exposure: a real process is down for longer than its fault", () => {
   assert.deepEqual(exposureOf(run, "simulated").leftOut, []);
   assert.match(`${exposureOf(run, "live").leftOut}`, /needs to start/);
 });
+
+Deno.test("exposure: a hold has no share of the load, and one that meets nothing is named", async () => {
+  const hold = { kind: "hold", atMs: 100, forMs: 300, node: "n1", what: "replica.get" };
+  const workload = { ...paced.workload, operations: 200 };
+  const met = await ask({ ...FILE, workload, faults: [hold] });
+  assert.deepEqual([met.series.exposure, met.warnings], [undefined, undefined]);
+  const idle = await ask({ ...FILE, workload, faults: [hold, { ...hold, key: "misspelt" }] });
+  assert.match(`${idle.warnings}`, /a hold kept nothing back/);
+});

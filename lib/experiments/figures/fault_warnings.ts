@@ -27,9 +27,18 @@ export function faultWarnings(
     ...preloadWarnings(run.outcome),
     ...cacheWarnings(run.outcome),
     ...changeWarnings(run.outcome),
+    ...holdWarnings(run.outcome),
     ...concerns.includes("recoverMs") ? earlierFaultWarnings(run.outcome) : [],
     ...roundWarnings(run.outcome, concerns),
   ];
+}
+
+function holdWarnings({ scenario, healedAtUs, holdsFelt = 0 }: ScenarioOutcome): string[] {
+  const begun = scenario.faults
+    .filter(({ kind, atMs }) => kind === "hold" && usOf(atMs) <= healedAtUs);
+  return holdsFelt < begun.length
+    ? ["a hold kept nothing back, as no such call or disk access came while it lasted"]
+    : [];
 }
 
 /** Repairs and losses can be measured on an idle cluster, but the clients' figures need requests. */
