@@ -31,14 +31,9 @@ export function askerOf(access: Access, { cluster }: Survey): Asker {
   };
 }
 
-/** For a command that has done its work, and tells what is still wrong. `also`: warnings about that work. */
-export function graveFindings(
-  access: Access,
-  found: Survey,
-  also: readonly Finding["code"][] = [],
-): Finding[] {
-  return findingsOf(found.view, askerOf(access, found))
-    .filter(({ code, grave }) => grave || also.includes(code));
+/** For a command that has done its work, and tells what is still wrong. */
+export function graveFindings(access: Access, found: Survey): Finding[] {
+  return findingsOf(found.view, askerOf(access, found)).filter(({ grave }) => grave);
 }
 
 /** A paragraph for each finding, after an empty line. */

@@ -6,11 +6,12 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { asFailure, ClusterError } from "../../cluster/client/cluster_error.ts";
 import { type Survey, survey } from "../../cluster/client/loss.ts";
 import { findAgain } from "../../cluster/client/members.ts";
+import { type Finding, findingsOf } from "../../lib/health/findings.ts";
 import type { Shape } from "../../lib/node_api/routes.ts";
 import { formatAbout, plural } from "../../lib/text/format.ts";
 import { showProgress } from "../progress.ts";
 import { type Access, EXIT_UNWELL } from "./access.ts";
-import { findingLines, graveFindings, lossFields } from "./findings.ts";
+import { askerOf, findingLines, lossFields } from "./findings.ts";
 import { printable, report, table } from "./output.ts";
 
 const POLL_MS = 1_000;
@@ -51,9 +52,10 @@ export async function repair(access: Access): Promise<number> {
     .catch(asFailure);
   const surveyed = after instanceof ClusterError ? before : after;
   const { losses } = surveyed;
-  const findings = graveFindings(access, surveyed, ["record-unreadable", "record-lost"]);
-  const recordsReplaced = replacedBetween(before, surveyed);
   const complete = nodes.every(({ problems }) => problems.length === 0);
+  const asker = { ...askerOf(access, surveyed), hasRepaired: complete };
+  const findings = findingsOf(surveyed.view, asker).filter((each) => each.grave || isDamage(each));
+  const recordsReplaced = replacedBetween(before, surveyed);
   const keysRepaired = nodes.reduce((sum, node) => sum + node.keysRepaired, 0);
   const numeric = ["RANGES COMPARED", "DIFFERING", "KEYS REPAIRED"];
   const rows = nodes.map(({ id, ranges, rangesDiffering, keysRepaired }) =>
@@ -61,7 +63,7 @@ export async function repair(access: Access): Promise<number> {
   );
   const took = formatAbout(performance.now() - startedAtMs);
   const found = complete && nodes.every(({ rangesDiffering }) => rangesDiffering === 0)
-    ? "all replicas were equal"
+    ? `all replicas were equal${findings.some(isDamage) ? ", except for damaged records" : ""}`
     : `${plural(keysRepaired, "copy of a key", "copies of keys")} repaired`;
   const result = {
     complete,
@@ -82,6 +84,10 @@ export async function repair(access: Access): Promise<number> {
     ...findingLines(findings),
   ]);
   return complete && losses.lost.starts.length === 0 ? 0 : EXIT_UNWELL;
+}
+
+function isDamage({ code }: Finding): boolean {
+  return code === "record-unreadable" || code === "record-lost";
 }
 
 /** A node replaces a damaged record by itself, so no comparison counts that. */

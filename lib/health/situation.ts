@@ -27,6 +27,8 @@ export interface Asker {
   readonly flags?: readonly string[];
   /** Why members do not answer. With a `code`, a node runs at that address. */
   readonly silences?: ReadonlyMap<NodeId, Silence>;
+  /** True if it has just completed a repair, so that another would change nothing. */
+  readonly hasRepaired?: boolean;
 }
 
 /** The texts that a finding quotes at most. */

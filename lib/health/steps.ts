@@ -195,8 +195,11 @@ function mendRecords(nodes: readonly NodeId[], it: Situation): string {
       "keep the old directory"
     : `run ${it.admin("export --partial --out rest.jsonl")}, start all nodes on empty ` +
       "directories, and import that file. Keep the old directories";
-  return `Run ${it.admin("repair")}: other owners that have a copy then replace the record.\n` +
-    `If the warning stays, none has a copy. Run ${it.admin("import --in FILE")} with your last ` +
+  const repair = it.asker.hasRepaired
+    ? "If the warning stays, no other owner has a copy."
+    : `Run ${it.admin("repair")}: other owners that have a copy then replace the record.\n` +
+      "If the warning stays, none has a copy.";
+  return `${repair} Run ${it.admin("import --in FILE")} with your last ` +
     "export, which lacks the key's later changes. If the warning names the key, add --key: an " +
     "old export brings other keys back that were deleted since.\n" +
     `If it still stays, the key is lost. To be rid of its record, ${discard}.`;

@@ -79,3 +79,18 @@ Deno.test("an operator's repair fails for a peer's damaged record until that is 
   // A record is replaced only with the answers of all other owners.
   assert.deepEqual(failedKeysWith({ kind: "crash", atMs: 900, node: "n3", downMs: 9_000 }), [1, 1]);
 });
+
+Deno.test("after a repair has replaced a damaged record, the trees are equal again", () => {
+  const repairs = [2_000, 3_000, 4_000]
+    .flatMap((atMs) => ["n1", "n2"].map((node) => ({ kind: "repair", atMs, node })));
+  const faults = [
+    { kind: "disk-corrupt", atMs: 1_000, node: "n2", records: 1 },
+    { kind: "restart", atMs: 1_100, node: "n2" },
+    ...repairs,
+  ];
+  const config = { antiEntropyIntervalMs: 600_000, scrubIntervalMs: 0 };
+  const played = play(scenarioOf(3, config, faults, each("put", 100), each("get", 5_000)));
+  played.until(4_900);
+  const last = played.run.driver.record.repairs.filter(({ from }) => from === 4_000_000);
+  assert.deepEqual(last.map(({ report }) => report.rangesDiffering), [0, 0, 0, 0]);
+});

@@ -55,6 +55,8 @@ export class ExchangeOrders {
       return;
     }
     if (pause !== undefined) antiEntropy.paused = pause;
+    // Dirty leaves would otherwise wait for the next tick, and differ in every repair until then.
+    if (exchange !== null) node.trees.resume(node.out);
     const peers = exchange === null ? [] : this.coOwners(ranges);
     this.orders.push({
       request,
