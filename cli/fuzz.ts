@@ -164,8 +164,9 @@ async function run(flags: Flags): Promise<void> {
   if (shard !== undefined) writeShard(flags.out, shard, done);
   report(done, flags);
   if (summary.seeds < part.seeds) {
-    const code = summary.failures.length === 0 ? 130 : 1;
-    fail(`Stopped after ${summary.seeds} of ${part.seeds} seeds`, code);
+    const hasFailed = summary.failures.length > 0;
+    const ended = hasFailed && flags.failFast ? "Ended at the first failing seed," : "Stopped";
+    fail(`${ended} after ${summary.seeds} of ${part.seeds} seeds`, hasFailed ? 1 : 130);
   }
   // A shard may have few seeds or none, so only the merge can tell that nothing was examined.
   if (shard === undefined) requireOperations(summary);

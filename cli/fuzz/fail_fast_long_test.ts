@@ -31,7 +31,7 @@ Deno.test("fuzz --fail-fast counts the seeds up to the lowest that fails, also i
       return { seeds, events, failing: failures.map(({ seed }) => seed) };
     };
     for (const workers of [1, 6]) {
-      const summary = await fuzz(`--fail-fast --workers ${workers}`, /after 3 of 1000 seeds/);
+      const summary = await fuzz(`--fail-fast --workers ${workers}`, /seed, after 3 of 1000 seeds/);
       assert.deepEqual(summary, { seeds: 3, events: 1 + 2 + 3, failing: [3] });
     }
     await fuzz("--fail-fast --workers 2 --seeds 20 --shard 1/2", /after 3 of 10 seeds/);
