@@ -233,3 +233,22 @@ Deno.test("hole 9: a backup in which its node is the only member answers at once
   assert.deepEqual(played.end().violations, []);
   assert.ok(played.answers(5_001).includes(0));
 });
+
+Deno.test("hole 9: a node that has lost a register refills without the new owner, and counts", () => {
+  const hold = (node, what, atMs, forMs, more) =>
+    fault("hold", node, atMs, { what, forMs, ...more });
+  const faults = [
+    { kind: "loss", atMs: 0, forMs: 900, to: ["n2"], legs: ["W"], probability: 1 },
+    fault("join", "s1", 1_000),
+    fault("remove", "n3", 1_000),
+    ...Array(40).fill(hold("s1", "range.advance", 1_000, 1_000, { peer: "n1" })),
+    ...Array(40).fill(hold("s1", "range.advance", 2_050, 70, { peer: "n1" })),
+    hold("n1", "save", 2_000, 200, { answer: true }),
+    wipe("n1", 2_100),
+  ];
+  const config = { partitions: 4, timeoutMs: 2_000, patienceMs: 100, antiEntropyIntervalMs: 0 };
+  const { holes, violations } = story(3, config, faults, each("put", 500)).end();
+  assert.deepEqual(violations, []);
+  const { message } = holes.find(({ checker }) => checker === "honest-health");
+  assert.match(message, /it was safe to stop .*, but n1 had not got its data/);
+});

@@ -57,7 +57,10 @@ export class Budget {
     const position = key === undefined ? finding.position : positionOf(key);
     // A finding about the whole cluster may come from any range that has moved.
     const points = position === undefined ? record.registers.starts : [position];
-    return points.flatMap((each) => this.overrunsAt(each, key)).filter(applies);
+    const excuses = points.flatMap((each) => this.overrunsAt(each, key)).filter(applies);
+    if (excuses.length > 0 || finding.otherwise === undefined) return excuses;
+    const { otherwise, ...same } = finding;
+    return this.excusesOf(checker, { ...same, ...otherwise });
   }
 
   /**

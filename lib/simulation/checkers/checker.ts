@@ -132,6 +132,8 @@ export interface Finding extends Omit<Violation, "checker"> {
   readonly nodes?: readonly string[];
   readonly since?: number;
   readonly at?: number;
+  /** Another rule that may have broken in its place, where the checker cannot tell which one has. */
+  readonly otherwise?: Pick<Finding, "rule" | "nodes">;
 }
 
 interface Examination {

@@ -73,14 +73,11 @@ function contradictions(verdict: Verdict, evidence: Evidence): Finding[] {
       .filter((id) => id !== safeToStop && running.includes(id) && !unfit.includes(id));
     if (unfit.length === 0 || (!isHealthy && left.length >= Math.max(r, w))) return [];
     const message = `${said}, but ${unfit[0]} had not got its data of ${key} back`;
-    // Members that have lost the news that an owner is gone count one too many. If one more owner
-    // would explain the verdict, the finding gets a rule of its own, which the budget tells apart.
-    const isMiscounted = !isHealthy && left.length + 1 >= Math.max(r, w);
-    return [
-      isMiscounted
-        ? { message, key, rule: "miscounted" }
-        : { message, key, rule: "unfilled", nodes: unfit },
-    ];
+    // The verdict has counted the unfit node. Or, if one more owner would explain it, the members may
+    // have lost the news that an owner is gone.
+    const mayBeMiscounted = !isHealthy && left.length + 1 >= Math.max(r, w);
+    const otherwise = { rule: "miscounted", nodes: running } as const;
+    return [{ message, key, rule: "unfilled", nodes: unfit, ...mayBeMiscounted && { otherwise } }];
   });
   return [...lost, ...lacking].map((finding) => ({ at, nodes: running, ...finding }));
 }
