@@ -65,7 +65,8 @@ export class SliceScans {
     if (this.node.out.guard("listed-disk-incomplete", isIncomplete)) {
       return refusal("recovering", "its disk is not known to be complete yet");
     }
-    if (owners.includes(self) && (!isOwner || membership.isFenced(range))) {
+    const isGivenUp = owners.includes(self) && (!isOwner || membership.isFenced(range));
+    if (this.node.out.guard("listed-at-non-owner", isGivenUp)) {
       const registers = ownership.registersAt(start);
       return { ...refusal("wrong-owner", "it hands the range over to another owner"), registers };
     }

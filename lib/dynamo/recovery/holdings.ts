@@ -227,7 +227,7 @@ export class Holdings {
     const diskOf = (id: NodeId): MissingDisk =>
       removedDisks(membership, [id])[0] ??
         { id, ...lifeOfDirectory(membership.entry(id)?.member.dataId) };
-    // So does a receiver that hears of its own move and of that owner's end in one register.
+    // A receiver copies too, if one register tells it both of its own move and of that owner's end.
     const removedFrom = ({ had, isUncopied, copy }: Part): MissingDisk[] => [
       ...copy?.removed ?? [],
       ...!isUncopied && had.length > owners.length

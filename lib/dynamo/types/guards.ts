@@ -53,6 +53,8 @@ export const GUARDS = [
   "slot-counted",
   /** A read counts a former owner, which has missed writes or dropped its copy. */
   "read-at-non-owner",
+  /** A listing does the same. */
+  "listed-at-non-owner",
   /** A write counts a former owner, which no read asks. */
   "write-at-non-owner",
   /** A delete that has read first is committed by a node that has given the range up since. */

@@ -4,8 +4,8 @@
  * At the end, no owner has a value that an acknowledged delete had seen. A delete without a context
  * counts as having seen what its read quorum must have returned. A concurrent put may survive. A
  * delete is a write, so the budget excuses its loss if W of its copies were destroyed.
- * Without strict quorums that overlap, the read of a delete may miss any value (hole 1). That breaks no rule,
- * but the client sees its key return, so the note counts those deletes.
+ * Without strict quorums that overlap, the read of a delete may miss any value (hole 1). That breaks
+ * no rule, but the client sees its key return, so the note counts those deletes.
  *
  * And no node ever stores a value again whose tombstone was reaped. This rule reads the log of
  * copies, because the final replicas can hide the bug:

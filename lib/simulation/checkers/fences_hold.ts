@@ -7,6 +7,8 @@
  * 2. n3 restarts, forgets the fence, and acknowledges a put.
  * 3. That is a finding, even if no read misses the put: n4 takes over without it.
  *
+ * Nor does it give a peer the keys of that range for a listing, as they may lack later writes.
+ *
  * A write under a later epoch passes, because the node may own the range again.
  */
 import { usOf } from "../../faults/link_rules.ts";
@@ -14,14 +16,17 @@ import { always, type Checker, type Finding } from "./checker.ts";
 
 export const fencesHold: Checker = {
   name: "fences-hold",
-  about: "no node acknowledges a write to a range after it has promised its fence",
+  about: "no node takes a write or lists the keys of a range after it has promised its fence",
   asserted: always,
   check({ record, scenario }) {
-    const findings = record.acknowledgedBehindFence.map(({ node, key, at }): Finding => {
-      const message =
-        `${node} acknowledged a write of ${key} at ${at} µs, after it had given up the range`;
+    const findings = record.servedBehindFence.map(({ node, served, at }): Finding => {
+      const what = "key" in served
+        ? `acknowledged a write of ${served.key}`
+        : `listed the keys from ${served.position} on`;
+      const message = `${node} ${what} at ${at} µs, after it had given up the range`;
       // The node decided to take the write when it arrived, which may be a timeout earlier.
-      return { message, key, nodes: [node], since: at - usOf(scenario.config.timeoutMs), at };
+      const since = at - usOf(scenario.config.timeoutMs);
+      return { message, ...served, nodes: [node], since, at };
     });
     return { examined: record.registers.starts.length, findings };
   },

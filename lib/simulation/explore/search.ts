@@ -179,7 +179,7 @@ export class Search {
     const { run } = path;
     const { record } = run.driver;
     const isWorthALook = endedIn(run) !== endedBefore || record.sentBeforeDurable.length > 0 ||
-      record.acknowledgedBehindFence.length > 0 || record.clashes.length > 0 || run.isDone;
+      record.servedBehindFence.length > 0 || record.clashes.length > 0 || run.isDone;
     if (!isWorthALook) return false;
     const [violation] = run.isDone ? run.result().violations : run.findingsSoFar(EARLY_CHECKERS);
     if (violation === undefined) return false;

@@ -33,6 +33,9 @@ export interface OwnerChange extends Step {
 /** A range that a node has given up. */
 export type Fence = Pick<RangeRegister, "start" | "end" | "epoch">;
 
+/** A write of this key, or a slice of a listing that starts at this position. */
+export type Served = { readonly key: string } | { readonly position: Position };
+
 /** Two lists of owners for one point of the ring under one epoch. */
 interface RegisterConflict {
   readonly first: LoggedRegister;
@@ -88,13 +91,13 @@ export class RegisterLog {
     }
   }
 
-  /** Whether the node has promised to give up the key's range, under the epoch that this ring has for it. */
-  isFenced(node: NodeId, key: string, ring: Ring): boolean {
+  /** Whether the node has promised to give up that range, under the epoch that this ring has for it. */
+  isFenced(node: NodeId, served: Served, ring: Ring): boolean {
     if (this.fences.length === 0) return false;
-    const epoch = ring.epochOf(ring.rangeOfKey(key));
+    const position = "key" in served ? positionOf(served.key) : served.position;
+    const epoch = ring.epochOf(ring.rangeAt(position));
     return this.fences.some((each) =>
-      each.epoch === epoch && each.senders[0] === node &&
-      isWithin(positionOf(key), each.start, each.end)
+      each.epoch === epoch && each.senders[0] === node && isWithin(position, each.start, each.end)
     );
   }
 

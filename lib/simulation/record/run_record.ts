@@ -19,7 +19,7 @@ import { DotMap } from "./dot_map.ts";
 import { EndingLog } from "./ending_log.ts";
 import type { Descent, Holding } from "./holding.ts";
 import { effectsOf, hasLostPast, haveSameDots, meaningOf, textOf, versionsOf } from "./holding.ts";
-import { type Fence, RegisterLog } from "./register_log.ts";
+import { type Fence, RegisterLog, type Served } from "./register_log.ts";
 import { FaultLog } from "./fault_log.ts";
 import type { History, Operation } from "../workload/history.ts";
 import type { Destroyed } from "../world/disk_operations.ts";
@@ -82,8 +82,8 @@ export class RunRecord implements Witness {
     readonly what: string;
     readonly at: number;
   }[] = [];
-  /** Acknowledgements of writes in ranges that the node had durably given up. */
-  readonly acknowledgedBehindFence: { node: NodeId; key: string; at: number }[] = [];
+  /** What nodes have served as owners, in ranges that they had durably given up. */
+  readonly servedBehindFence: { node: NodeId; served: Served; at: number }[] = [];
   /** Disks that nodes took for outdated, although no fault can have made them so. */
   readonly setAsideInVain: { readonly node: NodeId; readonly at: number }[] = [];
   readonly suspicions: Suspicion[] = [];
@@ -311,9 +311,9 @@ export class RunRecord implements Witness {
     if (this.suspicions.length < SUSPICIONS_MAX) this.suspicions.push(suspicion);
   }
 
-  acknowledged(node: NodeId, key: string, ring: Ring, at: number): void {
-    if (this.registers.isFenced(node, key, ring)) {
-      this.acknowledgedBehindFence.push({ node, key, at });
+  served(node: NodeId, served: Served, ring: Ring, at: number): void {
+    if (this.registers.isFenced(node, served, ring)) {
+      this.servedBehindFence.push({ node, served, at });
     }
   }
 

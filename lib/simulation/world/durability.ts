@@ -10,7 +10,7 @@ import { isWithin } from "../../dynamo/ring/ownership.ts";
 import type { Effect } from "../../dynamo/types/events.ts";
 import type { Life } from "../../dynamo/types/life.ts";
 import type { PeerRequest } from "../../dynamo/types/peer_messages.ts";
-import type { Fence } from "../record/register_log.ts";
+import type { Fence, Served } from "../record/register_log.ts";
 import type { SimulatedDisk } from "./disk.ts";
 
 const NO_STATE: MembershipState = { members: [], tokens: [], registers: [] };
@@ -66,10 +66,18 @@ export function fencePromised(
   return request?.method === "range.advance" && request.sender === node ? request : null;
 }
 
-/** The key of a write that the message acknowledges for an owner; null for all other messages. */
-export function keyAcknowledged(message: Message, asked: PeerRequest | null): string | null {
+/** The write or the slice of a listing that the message serves as an owner; null for all others. */
+export function servedAsOwner(
+  node: string,
+  message: Message,
+  asked: PeerRequest | null,
+): Served | null {
+  if (asked?.method === "replica.list" && asked.owners.includes(node)) {
+    const isSlice = message.kind === "respond" && message.reply.status === "slice";
+    return isSlice ? { position: asked.start } : null;
+  }
   const isOwners = asked?.method === "replica.put" && asked.hintFor === undefined;
-  return isOwners && isStored(message) ? asked.key : null;
+  return isOwners && isStored(message) ? { key: asked.key } : null;
 }
 
 interface Content {

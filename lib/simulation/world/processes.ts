@@ -10,7 +10,7 @@ import type { FaultKind } from "../../faults/faults.ts";
 import { heldAccess } from "../faults/holds.ts";
 import { stepUsOf, whyQueueFull } from "./capacity.ts";
 import { type DiskOperation, type DiskWatcher, HEALTHY, NO_SPACE } from "./disk_operations.ts";
-import { fencePromised, keyAcknowledged, notYetDurable } from "./durability.ts";
+import { fencePromised, notYetDurable, servedAsOwner } from "./durability.ts";
 import type { FaultHook } from "./fault_hook.ts";
 import { BACKLOG_MAX, type Machine, type Route } from "./machine.ts";
 import type { DiskWork } from "./tasks.ts";
@@ -292,9 +292,9 @@ export class Processes {
     const fence = fencePromised(id, message, asked);
     const told = route?.kind === "node" ? this.world.machine(route.node).id : id;
     if (fence !== null) witness.fenced?.(id, fence, told, now);
-    const key = keyAcknowledged(message, asked);
-    if (key !== null && machine.replica !== null) {
-      witness.acknowledged?.(id, key, machine.replica.ring, now);
+    const served = servedAsOwner(id, message, asked);
+    if (served !== null && machine.replica !== null) {
+      witness.served?.(id, served, machine.replica.ring, now);
     }
   }
 

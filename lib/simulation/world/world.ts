@@ -14,7 +14,7 @@ import type { Knobs } from "../../dynamo/types/knobs.ts";
 import type { MembershipAct } from "../../dynamo/types/membership_plan.ts";
 import type { Observation } from "../../dynamo/types/observations.ts";
 import type { FaultLog } from "../record/fault_log.ts";
-import type { Fence } from "../record/register_log.ts";
+import type { Fence, Served } from "../record/register_log.ts";
 import type { StoredRecord } from "../../dynamo/types/records.ts";
 import type { Holds } from "../faults/holds.ts";
 import type { FaultTally } from "../faults/fault_tally.ts";
@@ -161,8 +161,8 @@ export interface Witness {
   forwarded?(forwarding: Forwarding): void;
   /** A node told another one that it serves the range no more. */
   fenced?(node: NodeId, fence: Fence, told: NodeId, at: number): void;
-  /** A node acknowledged a peer's write as an owner. `ring`: as it knows it. */
-  acknowledged?(node: NodeId, key: string, ring: Ring, at: number): void;
+  /** A node has served a peer's write or listing as an owner. `ring`: as it knows it. */
+  served?(node: NodeId, served: Served, ring: Ring, at: number): void;
   /**
    * A node sent membership state, its life or a fence. `notDurable` names the part that was not yet on
    * its disk; null if all of it was.
