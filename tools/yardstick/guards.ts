@@ -10,7 +10,6 @@ const COVERS: Partial<Record<Guard, readonly Guard[]>> = {
   "answer-outdated": ["copy-outdated"],
   "lookup-other-ring": ["orphan-unconfirmed"],
   "reap-unsettled": ["reap-other-copy"],
-  "disk-withheld": ["disk-incomplete"],
 };
 
 function without(guards: readonly Guard[]): Mistake {

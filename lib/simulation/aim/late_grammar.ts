@@ -7,6 +7,7 @@
  *           | [weakening]  writes  { [harm]  requests }  calm  [{ backup }]     for a reaping
  */
 import { pick, shuffled } from "../../dynamo/types/random.ts";
+import { FAULTS } from "../../faults/faults.ts";
 import { chance, integer } from "../scenario/swarm_faults.ts";
 import { FAMILIES, Grammar, HARMS, isIn, WEATHER, WELCOMES } from "./grammar.ts";
 import { isOfReaping } from "./milestones.ts";
@@ -92,9 +93,9 @@ export class LateGrammar extends Grammar {
   /** The steps, and a `hold` that lasts as long as they do. */
   private watched({ favours, until }: Pick<Theme, "favours" | "until">, steps: Draft[]): Draft[] {
     // A second lost disk mostly overruns the fault budget, and leaves little to check.
-    const hasLoss = steps.some((step) => isIn(FAMILIES.losses, step));
-    const harmsMax = pick(this.random, hasLoss ? [0, 0, 1] : [1, 1, 2]);
-    const holds = { favours, until, harmsMax, kinds: this.kinds };
+    const isMild = steps.some((step) => isIn(FAMILIES.losses, step)) && chance(this.random, 0.67);
+    const kinds = this.kinds.filter((kind) => !isMild || !FAULTS[kind].destroys);
+    const holds = { favours, until, harmsMax: pick(this.random, [1, 1, 2]), kinds };
     const lasts = 1 + steps.length;
     return [{ does: "hold", role: "member", nodes: 1, gap: "short", lasts, holds }, ...steps];
   }

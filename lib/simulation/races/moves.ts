@@ -6,6 +6,7 @@ export const MOVE_RACES = {
   /** n1 still looks for the keys of its damaged records as s1 takes over. s1 would lack them. */
   "key-unknown": {
     nodes: 3,
+    config: { partitions: 12, tokensPerNode: 3, transfersMax: 12 },
     play(stage) {
       stage.putWithout(100, "n3");
       stage.damage(200, "n1");
@@ -75,6 +76,7 @@ export const MOVE_RACES = {
   /** n3 runs on after its removal. Writes would count it after its successor has made its copy. */
   "answer-of-removed": {
     nodes: 4,
+    also: ["call-of-removed"],
     play(stage) {
       stage.cut(100, 1_000, ["n3"], ["n1", "n2", "n4"]);
       stage.faults.push({ kind: "remove", atMs: 500, node: "n3", alive: true });
@@ -92,6 +94,7 @@ export const MOVE_RACES = {
         probability: 1,
       });
       stage.ask(1_200, "put", "n1");
+      stage.ask(1_300, "put", "n3");
       stage.crash(1_600, 1_800, "n1");
       stage.ask(1_650, "get", "n2");
     },
@@ -118,11 +121,11 @@ export const MOVE_RACES = {
    */
   "lookup-other-ring": {
     nodes: 3,
-    config: { n: 2, r: 1, reapIntervalMs: 100 },
+    config: { n: 2, r: 1, reapIntervalMs: 100, partitioning: "equal-partitions" },
     play(stage) {
       stage.ask(50, "put", "n1");
       stage.damage(100, "n1");
-      stage.hold(100, 1_200, { node: "n1", what: "key.lookup", peer: "n2" }, 1);
+      stage.hold(100, 1_200, { node: "n1", what: "key.lookup", peer: "n2" });
       stage.order(300, "leave", "n2");
       stage.hold(300, 3_000, { node: "n2", what: "orphan.check", peer: "n1" });
       stage.order(1_300, "join", "s1");
@@ -147,7 +150,7 @@ export const MOVE_RACES = {
   /** n1 has not heard that n3 is removed. It would let n3's successor copy, and then write with n3. */
   "source-unaware": {
     nodes: 4,
-    config: { partitions: 8 },
+    config: { partitions: 16, tokensPerNode: 4 },
     play(stage) {
       stage.cut(100, 2_000, ["n3"], ["n2", "n4"]);
       stage.cut(100, 1_000, ["n3"], ["n1"]);
@@ -159,6 +162,79 @@ export const MOVE_RACES = {
       stage.cut(1_400, 2_000, ["n1"], ["n2", "n4"]);
       stage.ask(1_500, "put", "n1");
       stage.ask(1_700, "get", "n2");
+    },
+  },
+
+  /** n1 reads for a delete, and hands its ranges over meanwhile. It would commit as no owner. */
+  "commit-at-non-owner": {
+    nodes: 2,
+    config: { n: 2 },
+    play(stage) {
+      stage.ask(50, "put", "n1");
+      stage.hold(100, 1_500, { node: "n1", what: "replica.get", answer: true });
+      stage.ask(100, "delete-blind", "n1");
+      stage.order(150, "join", "s1");
+      stage.order(200, "leave", "n1");
+    },
+  },
+
+  /** n2 has fenced its ranges for s1, and is wiped before they move. It would serve them again. */
+  "fences-lost": {
+    nodes: 3,
+    also: ["ranges-unknown", "listed-at-non-owner"],
+    play(stage) {
+      stage.order(50, "join", "s1");
+      stage.order(60, "leave", "n2");
+      stage.hold(50, 1_500, { node: "s1", what: "range.advance" });
+      stage.list(600, "n1");
+      stage.wipe(700, "n2");
+      stage.hold(700, 780, { node: "n2", what: "boot.check" }, 3);
+      stage.ask(720, "put", "n1");
+      stage.ask(1_200, "put", "n1");
+    },
+  },
+
+  /** n1 stores a register, and is removed before it tells anybody. Its epoch would be begun twice. */
+  "writer-removed": {
+    nodes: 3,
+    config: { partitions: 8 },
+    play(stage) {
+      stage.ask(50, "put", "n1");
+      stage.order(100, "join", "s1");
+      stage.hold(100, 550, { node: "s1", what: "range.advance" });
+      stage.hold(550, 650, { node: "n1", what: "save", answer: true }, 1);
+      stage.order(600, "remove", "n1");
+    },
+  },
+
+  /** Stand-ins take a further put while n2 confirms their copy. They would drop that put as well. */
+  "hint-changed": {
+    nodes: 3,
+    also: ["orphan-changed"],
+    config: { n: 2, r: 1, sloppy: true, hintedHandoff: true, handoffIntervalMs: 200 },
+    play(stage) {
+      for (const atMs of [100, 1_000, 2_400]) {
+        stage.crash(atMs - 50, atMs + 250, "n2");
+        stage.ask(atMs, "put", "n1");
+      }
+      for (const node of ["n1", "n3"]) {
+        stage.hold(350, 1_200, { node, what: "replica.put", peer: "n2", answer: true });
+        stage.hold(1_250, 2_600, { node, what: "orphan.check", answer: true });
+      }
+    },
+  },
+
+  /** n2 is wiped, and leaves before its refill. s1 would inherit its slots without the puts. */
+  "source-incomplete": {
+    nodes: 3,
+    play(stage) {
+      stage.putWithout(100, "n3");
+      stage.wipe(200, "n2");
+      stage.hold(200, 1_200, { node: "n2", what: "range.keys" });
+      stage.order(300, "join", "s1");
+      stage.order(300, "leave", "n2");
+      stage.crash(1_100, 1_300, "n1");
+      stage.ask(1_120, "get", "n3");
     },
   },
 } satisfies Partial<Record<Guard, Race>>;

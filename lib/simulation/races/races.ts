@@ -1,5 +1,5 @@
 /**
- * Some guards prevent a harm that takes three or four late things in one order. Aimed runs draw that
+ * Some guards prevent a harm that takes several late things in one order. Aimed runs draw that
  * too rarely, so each such *race* is written out, under the name of its guard. A seed draws its keys,
  * ring, latencies and knobs. A race only arranges the faults: the usual checkers judge the run.
  */
@@ -17,7 +17,7 @@ import { REAPING_RACES } from "./reaping.ts";
 import { RECOVERY_RACES } from "./recovery.ts";
 import { type Race, Stage } from "./stage.ts";
 
-const RACES = { ...MOVE_RACES, ...RECOVERY_RACES, ...REAPING_RACES };
+export const RACES = { ...MOVE_RACES, ...RECOVERY_RACES, ...REAPING_RACES };
 
 export type RaceName = keyof typeof RACES;
 export const RACE_NAMES = Object.keys(RACES) as RaceName[];

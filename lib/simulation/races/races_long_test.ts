@@ -2,9 +2,10 @@
 import assert from "node:assert/strict";
 import { swarmRun } from "../scenario/swarm.ts";
 import { stateless } from "../world/fault_hook.ts";
-import { RACE_NAMES } from "./races.ts";
+import { RACES } from "./races.ts";
 
 const COVERS = {
+  "answer-outdated": ["copy-outdated"],
   "lookup-other-ring": ["orphan-unconfirmed"],
   "reap-unsettled": ["reap-other-copy"],
 };
@@ -17,14 +18,17 @@ function failingCheckers(seed, style, switchedOff) {
   return swarmRun(seed, { style }, { hook }).finish().violations.map(({ checker }) => checker);
 }
 
-for (const name of RACE_NAMES) {
-  Deno.test(`the race of ${name} passes with its guard, and fails without`, () => {
-    const covers = COVERS[name] ?? [];
-    const isShown = Array(20).keys().some((seed) => {
-      assert.deepEqual(failingCheckers(seed, name, []), []);
-      const anyway = failingCheckers(seed, name, covers);
-      return failingCheckers(seed, name, [name, ...covers]).some((each) => !anyway.includes(each));
+for (const [race, { also = [] }] of Object.entries(RACES)) {
+  for (const name of [race, ...also]) {
+    Deno.test(`the race of ${race} passes with the guard ${name}, and fails without`, () => {
+      const covers = COVERS[name] ?? [];
+      const isShown = Array(20).keys().some((seed) => {
+        assert.deepEqual(failingCheckers(seed, race, []), []);
+        const anyway = covers.length === 0 ? [] : failingCheckers(seed, race, covers);
+        return failingCheckers(seed, race, [name, ...covers])
+          .some((each) => !anyway.includes(each));
+      });
+      assert.ok(isShown);
     });
-    assert.ok(isShown);
-  });
+  }
 }

@@ -1,9 +1,29 @@
 /** The races around eras and reaping. Each comment ends with the harm that its guard prevents. */
 import type { Guard } from "../../dynamo/types/guards.ts";
-import { ONE_COPY, type Race } from "./stage.ts";
+import { ONE_COPY, type Race, type Stage } from "./stage.ts";
 
 /** An era lasts 100 or 200 ms. */
 const REAPING = { timeoutMs: 100, patienceMs: 50, reapIntervalMs: 100, tombstoneGraceMs: 200 };
+
+const SLOW_HINTS = {
+  ...REAPING,
+  timeoutMs: 200,
+  n: 2,
+  r: 1,
+  w: 1,
+  sloppy: true,
+  hintedHandoff: true,
+  handoffIntervalMs: 3_000,
+};
+
+/** n2 is down for a put. The copy reaches its stand-in at 600 ms, just after the ask step. */
+function sendLateCopies(stage: Stage): void {
+  stage.crash(40, 100, "n2");
+  stage.hold(40, 600, { node: "n1", what: "replica.put", peer: "n3" });
+  stage.hold(40, 600, { node: "n3", what: "replica.put", peer: "n1" });
+  stage.ask(50, "put", "n1");
+  stage.ask(250, "delete", "n1");
+}
 
 export const REAPING_RACES = {
   /** One founder admits s1, and the other does not hear of it. Its eras would outdate s1's disk. */
@@ -63,6 +83,83 @@ export const REAPING_RACES = {
       stage.hold(100, 1_800, { node: "s1", what: "range.fence" });
       stage.hold(380, 1_800, { node: "s1", what: "range.keys" }, 40);
       stage.ask(400, "delete", "n1");
+    },
+  },
+
+  /** A late copy arrives before the mark step, or is still being stored. It would outlive the tombstone. */
+  "reap-key-changed": {
+    nodes: 3,
+    also: ["reap-key-busy"],
+    config: SLOW_HINTS,
+    play(stage) {
+      sendLateCopies(stage);
+      for (const key of stage.keys.filter((_, i) => i % 2 === 0)) {
+        for (const node of ["n1", "n3"]) stage.hold(600, 2_200, { node, what: "store", key }, 1);
+      }
+    },
+  },
+
+  /** The stand-ins restart after the late copy has arrived. They would not object to the mark. */
+  "reap-round-forgotten": {
+    nodes: 3,
+    config: SLOW_HINTS,
+    play(stage) {
+      sendLateCopies(stage);
+      stage.order(650, "restart", "n3");
+      stage.hold(650, 2_200, { node: "n3", what: "scan-hints" }, 1);
+    },
+  },
+
+  /** n3 lacks a value, and reads it. The answer comes after its reaping, and n3 would store it. */
+  "answer-outdated": {
+    nodes: 3,
+    config: REAPING,
+    play(stage) {
+      stage.putWithout(50, "n3");
+      stage.hold(150, 1_800, { node: "n3", what: "replica.get", answer: true }, 16);
+      stage.ask(150, "get", "n3");
+      stage.faults.push({ kind: "clock-skew", atMs: 170, forMs: 2_000, node: "n3", byMs: -2_000 });
+      stage.ask(200, "delete", "n1");
+    },
+  },
+
+  /** n2 starts on a backup from before a reaping. A repair would fetch its deleted values. */
+  "disk-withheld": {
+    nodes: 3,
+    config: { ...REAPING, patienceMs: 100, antiEntropyIntervalMs: 60_000 },
+    play(stage) {
+      stage.ask(50, "put", "n1");
+      stage.ask(200, "delete", "n1");
+      stage.restore(2_000, "n2", 150);
+      stage.hold(2_000, 2_090, { node: "n2", what: "boot.check" }, 2);
+      for (const atMs of [2_010, 2_040]) stage.order(atMs, "repair", "n1");
+    },
+  },
+
+  /** The drop is late, and the keys are put and deleted again. It would take the new tombstones. */
+  "drop-of-changed": {
+    nodes: 2,
+    config: { ...REAPING, n: 2 },
+    play(stage) {
+      for (const node of ["n1", "n2"]) stage.hold(50, 1_600, { node, what: "reap.drop" });
+      for (const atMs of [50, 1_400]) {
+        stage.ask(atMs, "put", "n1");
+        stage.ask(atMs + 100, "delete", "n1");
+      }
+    },
+  },
+
+  /** n2 is removed, joins with a new directory, and later starts on the old one. It would serve it. */
+  "directory-removed": {
+    nodes: 3,
+    play(stage) {
+      stage.ask(50, "put", "n1");
+      stage.faults.push({ kind: "unmount", atMs: 1_000, node: "n2", forMs: 1_000 });
+      stage.cut(100, 1_000, ["n2"], ["n1", "n3"]);
+      stage.faults.push({ kind: "remove", atMs: 500, node: "n2", alive: true });
+      stage.faults.push({ kind: "return", atMs: 1_050, node: "n2" });
+      stage.ask(1_700, "put", "n1");
+      stage.ask(2_200, "get", "n2");
     },
   },
 } satisfies Partial<Record<Guard, Race>>;

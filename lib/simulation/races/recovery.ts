@@ -25,7 +25,6 @@ export const RECOVERY_RACES = {
       stage.cut(400, 800, ["n1"], ["n2"]);
       stage.restore(400, "n2", 100);
       stage.ask(stage.between(400, 700), "get", "n2");
-      stage.list(stage.between(400, 700), "n2");
     },
   },
 
@@ -50,10 +49,12 @@ export const RECOVERY_RACES = {
   /** The two disks with the writes are missing for a while. The doubt would end before n3 has them. */
   "not-handed-back": {
     nodes: 3,
+    also: ["delete-in-doubt"],
     play(stage) {
       stage.putWithout(100, "n3");
       for (const node of ["n1", "n2"]) {
-        stage.faults.push({ kind: "unmount", atMs: 600, node, forMs: stage.between(800, 1_200) });
+        stage.faults.push({ kind: "unmount", atMs: 600, node, forMs: 1_000 });
+        stage.ask(1_500, "delete-blind", node);
       }
     },
   },
@@ -136,6 +137,33 @@ export const RECOVERY_RACES = {
       stage.ask(300, "get", "n1");
       stage.crash(700, 900, "n2");
       stage.ask(750, "get", "n3");
+    },
+  },
+
+  /** n2's records are damaged while n1 is down. n2 would replace them by n3's older ones. */
+  "rescue-incomplete": {
+    nodes: 3,
+    play(stage) {
+      stage.ask(20, "put", "n1");
+      stage.putWithout(100, "n3");
+      stage.crash(200, 700, "n1");
+      stage.damage(200, "n2");
+      for (const atMs of [300, 500]) stage.ask(atMs, "get", "n2");
+    },
+  },
+
+  /** s1 joins after the snapshots, and runs on during the restore. Its ring and values would stay. */
+  "other-timeline": {
+    nodes: 2,
+    also: ["disk-abandoned", "restore-unsaved"],
+    config: { n: 2, r: 1 },
+    play(stage) {
+      stage.ask(50, "put", "n1");
+      stage.order(300, "join", "s1");
+      stage.ask(900, "put", "n1");
+      stage.restoreAll(1_100, "night", { n1: 200, n2: 200 });
+      stage.hold(1_100, 1_600, { node: "n2", what: "restore.check" }, 2);
+      stage.ask(2_500, "get", "n1");
     },
   },
 } satisfies Partial<Record<Guard, Race>>;

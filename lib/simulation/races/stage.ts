@@ -2,6 +2,7 @@
 import { ZERO } from "../../dynamo/ring/span.ts";
 import type { RequestOptions } from "../../dynamo/types/client_messages.ts";
 import type { ClusterConfig } from "../../dynamo/types/config.ts";
+import type { Guard } from "../../dynamo/types/guards.ts";
 import type { Fault, Held } from "../../faults/faults.ts";
 import { US_PER_MS } from "../../faults/link_rules.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
@@ -13,8 +14,12 @@ export interface Race {
   readonly nodes: number;
   /** Where it differs from a patient cluster with strict quorums, N = 3 and R = W = 2. */
   readonly config?: Partial<ClusterConfig>;
+  /** Further guards that the race needs, besides the one that it is named after. */
+  readonly also?: readonly Guard[];
   play(stage: Stage): void;
 }
+
+type Order = "join" | "leave" | "remove" | "restart" | "repair";
 
 export const ONE_COPY = { n: 1, r: 1, w: 1 };
 
@@ -37,8 +42,9 @@ export class Stage {
     return integer(this.random, least, most);
   }
 
-  /** One request for each key. */
+  /** One request for each key. A listing comes before gets, as it must give the same answers. */
   ask(atMs: number, act: Act, node: string, options: RequestOptions = {}): void {
+    if (act === "get") this.list(atMs, node);
     for (const key of this.keys) {
       const atUs = atMs * US_PER_MS + this.between(0, SPREAD_MS * US_PER_MS);
       this.operations.push({ atUs, client: 0, act, key, node, options });
@@ -62,7 +68,7 @@ export class Stage {
     this.faults.push(...Array<Fault>(count).fill(fault));
   }
 
-  order(atMs: number, kind: "join" | "leave" | "remove" | "restart", node: string): void {
+  order(atMs: number, kind: Order, node: string): void {
     this.faults.push({ kind, atMs, node });
   }
 

@@ -36,8 +36,11 @@ import { drawStory, STORY_NAMES, type StoryName } from "./swarm_stories.ts";
 /** `overload`: nodes with a capacity, and a spike of load above it. `snapshots`: all nodes are restored. */
 type Style = "aimed" | "scattered" | "overload" | "snapshots" | StoryName | RaceName;
 
-/** Of all seeds. A race costs a third of an aimed run. */
-const RACE_SHARE = 0.2;
+/**
+ * Every third seed plays a race, which costs a fifth of an aimed run. The races take turns: if they
+ * were drawn, a few hundred seeds would leave some of them out.
+ */
+const SEEDS_PER_RACE = 3;
 /** Of the other seeds; the rest are scattered. An overload costs eight aimed runs, and a story four. */
 const SHARES = { aimed: 0.8, overload: 0.008, snapshots: 0.05, story: 0.012 };
 
@@ -67,7 +70,7 @@ const OPERATIONS_MAX = 240;
 /** The run of a seed, not yet done. An aimed one has taken its steps, since they depend on its course. */
 export function swarmRun(seed: number, limits: SwarmLimits = {}, options?: RunOptions): Run {
   const random = SeededRandom.from(seed).child("swarm");
-  const style = limits.style ?? drawStyle(random.child("style"), limits);
+  const style = limits.style ?? drawStyle(seed, random.child("style"), limits);
   const story = STORY_NAMES.find((name) => name === style) ?? null;
   const readFanout = limits.readFanout ??
     (chance(random.child("read fanout"), 1 / 3) ? "quorum" : "all");
@@ -93,9 +96,11 @@ export function swarmScenario(seed: number, limits?: SwarmLimits): Scenario {
   return swarmRun(seed, limits).scenario;
 }
 
-function drawStyle(random: SeededRandom, { kinds, calm, churn }: SwarmLimits): Style {
+function drawStyle(seed: number, random: SeededRandom, { kinds, calm, churn }: SwarmLimits): Style {
   const isLimited = kinds !== undefined || calm === true || churn === true;
-  if (!isLimited && chance(random.child("race"), RACE_SHARE)) return pick(random, RACE_NAMES);
+  if (!isLimited && seed % SEEDS_PER_RACE === 0) {
+    return RACE_NAMES[seed / SEEDS_PER_RACE % RACE_NAMES.length] as RaceName;
+  }
   const draw = random.float();
   if (draw < SHARES.aimed) return "aimed";
   if (isLimited) return "scattered";
