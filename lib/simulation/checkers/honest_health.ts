@@ -73,11 +73,13 @@ function contradictions(verdict: Verdict, evidence: Evidence): Finding[] {
       .filter((id) => id !== safeToStop && running.includes(id) && !unfit.includes(id));
     if (unfit.length === 0 || (!isHealthy && left.length >= Math.max(r, w))) return [];
     const message = `${said}, but ${unfit[0]} had not got its data of ${key} back`;
-    // The verdict has counted the unfit node. Or, if one more owner would explain it, the members may
-    // have lost the news that an owner is gone.
+    // If one more owner would explain the verdict, the members may have lost the news that an owner
+    // is gone. Otherwise the verdict has counted the unfit node.
     const mayBeMiscounted = !isHealthy && left.length + 1 >= Math.max(r, w);
-    const otherwise = { rule: "miscounted", nodes: running } as const;
-    return [{ message, key, rule: "unfilled", nodes: unfit, ...mayBeMiscounted && { otherwise } }];
+    const unfilled = { rule: "unfilled", nodes: unfit } as const;
+    return mayBeMiscounted
+      ? [{ message, key, rule: "miscounted", otherwise: unfilled }]
+      : [{ message, key, ...unfilled }];
   });
   return [...lost, ...lacking].map((finding) => ({ at, nodes: running, ...finding }));
 }
