@@ -57,6 +57,17 @@ Deno.test("a tombstone does not go while a late copy would be accepted", () => {
   );
 });
 
+Deno.test("eras from before the loss of all disks make no reaping early", () => {
+  const faults = [
+    ...["n1", "n2", "n3"].map((node) => ({ kind: "wipe", node, atMs: 4_000, downMs: 0 })),
+    { kind: "accept-loss", atMs: 5_000 },
+  ];
+  const acts = [100, 300, 3_000, 3_200, 6_000].map((atMs) => each("put-with-context", atMs));
+  const given = scenarioOf(3, REAPING, faults, ...acts);
+  const lasts = { knobs: { pastMax: 1 }, durationMs: 8_000, endWhenIdle: false };
+  assert.deepEqual(runScenario(parseScenario({ ...given, ...lasts })).violations, []);
+});
+
 Deno.test("an era is not confirmed before it is on the disk", () => {
   const acts = [each("put", 100), each("delete", 300)];
   assertFound(

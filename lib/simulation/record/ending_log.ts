@@ -25,6 +25,7 @@ export class EndingLog {
   /** By its id, when each doubt had first ended on some disk. */
   readonly doubts = new Map<string, number>();
   private readonly eras = new Map<NodeId, number>();
+  private eraPeak = 0;
   /** The last era above 0 in which a node replaced or dropped each write, and so could still read it. */
   private readonly readableIn = new Map<number, number>();
 
@@ -33,6 +34,12 @@ export class EndingLog {
   }
 
   onSaved(node: NodeId, { state: { era = 0 }, doubts }: MembershipDocument, at: number): void {
+    // A cluster that has lost all its disks counts its eras from 1 again. The numbers of its earlier
+    // eras then say nothing about the time that has passed.
+    if (era > 0 && era !== this.eras.get(node) && era < this.eraPeak) {
+      for (const [write, last] of this.readableIn) this.readableIn.set(write, Math.min(last, era));
+    }
+    this.eraPeak = Math.max(this.eraPeak, era);
     this.eras.set(node, era);
     for (const id of doubts?.ended ?? []) if (!this.doubts.has(id)) this.doubts.set(id, at);
   }
