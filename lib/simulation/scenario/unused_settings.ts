@@ -77,13 +77,18 @@ function ignoredOfWorkload({ workload }: Scenario): UnusedSetting[] {
 }
 
 function ignoredOfScript(operations: readonly ScriptedOperation[]): UnusedSetting[] {
-  const starts = new Set(operations.map(({ atUs, key }) => `${atUs} ${key}`));
-  return operations.flatMap(({ atUs, key, contextOf }, i) => {
-    if (contextOf === undefined || (contextOf < atUs && starts.has(`${contextOf} ${key}`))) {
-      return [];
+  const starts = new Set(
+    operations.filter(({ act }) => act !== "list").map(({ atUs, key }) => `${atUs} ${key}`),
+  );
+  return operations.flatMap(({ act, atUs, key, contextOf }, i) => {
+    if (contextOf === undefined) return [];
+    const field = `workload.operations[${i}].contextOf`;
+    if (act !== "put-with-context" && act !== "delete") {
+      return [{ field, reason: `only put-with-context and delete send it, and the act is ${act}` }];
     }
+    if (contextOf < atUs && starts.has(`${contextOf} ${key}`)) return [];
     const reason = `no earlier operation on that key begins at ${contextOf}: it sends no context`;
-    return [{ field: `workload.operations[${i}].contextOf`, reason }];
+    return [{ field, reason }];
   });
 }
 

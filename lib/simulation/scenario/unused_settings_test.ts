@@ -44,6 +44,12 @@ Deno.test("a contextOf is named if no earlier operation on its key begins then",
   for (const more of [{ contextOf: 11 }, { contextOf: 10, key: "j" }, { contextOf: 9_000 }]) {
     assert.match(warningsOf(more), /^workload.operations\[1\].contextOf .* sends no context$/);
   }
+  for (const act of ["put", "delete-blind", "update", "get"]) {
+    assert.match(
+      warningsOf({ act, contextOf: 10 }),
+      /contextOf .* only put-with-context and delete/,
+    );
+  }
 });
 
 Deno.test("the defaults in a saved scenario get no warning", () => {
