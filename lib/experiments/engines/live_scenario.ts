@@ -1,4 +1,5 @@
 /** What both engines tell of a scenario's run. `cluster/experiments` runs it on real processes. */
+import type { HoldFault } from "../../faults/faults.ts";
 import type { CheckResult } from "../../simulation/checkers/mod.ts";
 import type { Scenario } from "../../simulation/scenario/scenario.ts";
 import type { History } from "../../simulation/workload/history.ts";
@@ -19,8 +20,8 @@ export interface ScenarioOutcome {
   /** The figures `convergeMs` and `recoverMs`. */
   readonly convergence: Timing;
   readonly recovery: Timing;
-  /** How many faults of the kind `hold` have kept something back. Only the simulator has them. */
-  readonly holdsFelt?: number;
+  /** The holds that have kept something back. Only the simulator has them. */
+  readonly holdsFelt?: readonly HoldFault[];
 }
 
 /**

@@ -51,7 +51,7 @@ export async function outcomeOf(
   requireUnbroken(run);
   const recovery = watcher?.end() ?? NOT_TIMED.unasked;
   const checks = extent === "load" ? [] : checkLosses(run, context.signal);
-  const { hold: holdsFelt = 0 } = run.simulation.faults.tally.counts(new Set());
+  const holdsFelt = run.simulation.faults.holds.felt;
   const healedAtUs = driver.healedAt;
   return { scenario, history, checks, healedAtUs, work, convergence, recovery, holdsFelt };
 }

@@ -87,5 +87,12 @@ Deno.test("exposure: a hold has no share of the load, and one that meets nothing
   const met = await ask({ ...FILE, workload, faults: [hold] });
   assert.deepEqual([met.series.exposure, met.warnings], [undefined, undefined]);
   const idle = await ask({ ...FILE, workload, faults: [hold, { ...hold, key: "misspelt" }] });
-  assert.match(`${idle.warnings}`, /a hold kept nothing back/);
+  assert.match(`${idle.warnings}`, /^At 1 of 1 point, faults\[1\] kept nothing back[^.]*\.$/);
+  const recurring = { kind: "hold", everyMs: 50, forMs: 10, what: "replica.get" };
+  const hidden = await ask({
+    ...FILE,
+    workload,
+    faults: [recurring, { ...hold, key: "misspelt" }],
+  });
+  assert.match(`${hidden.warnings}`, /^At 1 of 1 point, faults\[1\] kept nothing back[^.]*\.$/);
 });

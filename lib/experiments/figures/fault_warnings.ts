@@ -1,5 +1,11 @@
 /** Where a fault has not met the load, or the figures, as its scenario seems to ask. */
-import { type Fault, FAULTS, isMembershipFault } from "../../faults/faults.ts";
+import {
+  ANY_NODE,
+  type Fault,
+  FAULTS,
+  type HoldFault,
+  isMembershipFault,
+} from "../../faults/faults.ts";
 import { US_PER_MS, usOf } from "../../faults/link_rules.ts";
 import { recurs } from "../../faults/recurrence.ts";
 import type { ScenarioOutcome } from "../engines/live_scenario.ts";
@@ -33,12 +39,15 @@ export function faultWarnings(
   ];
 }
 
-function holdWarnings({ scenario, healedAtUs, holdsFelt = 0 }: ScenarioOutcome): string[] {
-  const begun = scenario.faults
-    .filter(({ kind, atMs }) => kind === "hold" && usOf(atMs) <= healedAtUs);
-  return holdsFelt < begun.length
-    ? ["a hold kept nothing back, as no such call or disk access came while it lasted"]
-    : [];
+function holdWarnings({ scenario, healedAtUs, holdsFelt = [] }: ScenarioOutcome): string[] {
+  return scenario.faults.flatMap((fault, i) => {
+    if (fault.kind !== "hold" || usOf(fault.atMs) > healedAtUs) return [];
+    const isOccurrence = (felt: HoldFault): boolean =>
+      (["what", "answer", "peer", "key"] as const).every((name) => felt[name] === fault[name]) &&
+      [felt.node, ANY_NODE].includes(fault.node) && (recurs(fault) || felt.atMs === fault.atMs);
+    if (holdsFelt.some(isOccurrence)) return [];
+    return `faults[${i}] kept nothing back, as no such call or disk access came while it lasted`;
+  });
 }
 
 /** Repairs and losses can be measured on an idle cluster, but the clients' figures need requests. */

@@ -14,6 +14,8 @@ export class Holds {
   private readonly open = new Map<number, HoldFault>();
   /** What the others have taken. */
   readonly taken = new Map<number, Task>();
+  /** The faults that have kept something back, also those that have ended. */
+  readonly felt: HoldFault[] = [];
 
   clone(): Holds {
     return copyFields<Holds>(this, new Holds());
@@ -30,11 +32,13 @@ export class Holds {
 
   /** Returns the number of the fault that keeps the task back, or null if none does. */
   take(task: Task, arrived: Held): number | null {
-    for (const [act, { node, what, answer, peer = arrived.peer, key = arrived.key }] of this.open) {
+    for (const [act, fault] of this.open) {
+      const { node, what, answer, peer = arrived.peer, key = arrived.key } = fault;
       const isKind = node === arrived.node && what === arrived.what && answer === arrived.answer;
       if (!isKind || peer !== arrived.peer || key !== arrived.key) continue;
       this.open.delete(act);
       this.taken.set(act, task);
+      this.felt.push(fault);
       return act;
     }
     return null;
