@@ -1,5 +1,6 @@
 /** The races around the move of a range. Each comment ends with the harm that its guard prevents. */
 import type { Guard } from "../../dynamo/types/guards.ts";
+import { KNOBS } from "../../dynamo/types/knobs.ts";
 import { ONE_COPY, type Race } from "./stage.ts";
 
 export const MOVE_RACES = {
@@ -49,6 +50,7 @@ export const MOVE_RACES = {
   "source-restarted": {
     nodes: 2,
     config: { n: 2, r: 1 },
+    knobs: { pageKeys: KNOBS.pageKeys },
     play(stage) {
       stage.ask(100, "put", "n1");
       stage.order(200, "join", "s1");

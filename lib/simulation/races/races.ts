@@ -54,7 +54,7 @@ export function drawRace(
     nodes: race.nodes,
     spares: [{ id: "s1" }],
     config: { ...PATIENT, partitioning: pick(random, PARTITIONINGS), ...race.config, ...given },
-    knobs: drawKnobs(random.child("knobs"), true),
+    knobs: { ...drawKnobs(random.child("knobs"), true), ...race.knobs },
     network: { latency: pick(random, ["all=1", "all=uniform(0,3)", "all=exp(1)"]) },
     disk: drawDisk(random),
     workload: { kind: "script", clients: 1, operations },

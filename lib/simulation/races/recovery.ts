@@ -82,6 +82,7 @@ export const RECOVERY_RACES = {
       stage.cut(1_500, 1_520, ["n2"], ["n1", "n3"]);
       stage.order(1_521, "restart", "n2");
       stage.hold(1_520, 3_000, { node: "n2", what: "boot.check", answer: true }, 2);
+      stage.hold(1_520, 2_140, { node: "n2", what: "gossip.counts" });
       for (const node of ["n1", "n3"]) stage.order(2_150, "restart", node);
       stage.crash(2_800, 3_000, "n1");
       stage.ask(2_850, "get", "n2");

@@ -3,6 +3,7 @@ import { ZERO } from "../../dynamo/ring/span.ts";
 import type { RequestOptions } from "../../dynamo/types/client_messages.ts";
 import type { ClusterConfig } from "../../dynamo/types/config.ts";
 import type { Guard } from "../../dynamo/types/guards.ts";
+import type { Knobs } from "../../dynamo/types/knobs.ts";
 import type { Fault, Held } from "../../faults/faults.ts";
 import { US_PER_MS } from "../../faults/link_rules.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
@@ -14,6 +15,8 @@ export interface Race {
   readonly nodes: number;
   /** Where it differs from a patient cluster with strict quorums, N = 3 and R = W = 2. */
   readonly config?: Partial<ClusterConfig>;
+  /** The knobs that are not drawn, because other values would keep the race from its guard. */
+  readonly knobs?: Partial<Knobs>;
   /** Further guards that the race needs, besides the one that it is named after. */
   readonly also?: readonly Guard[];
   play(stage: Stage): void;
