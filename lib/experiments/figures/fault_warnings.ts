@@ -46,7 +46,7 @@ function holdWarnings({ scenario, healedAtUs, holdsFelt = [] }: ScenarioOutcome)
       (["what", "answer", "peer", "key"] as const).every((name) => felt[name] === fault[name]) &&
       [felt.node, ANY_NODE].includes(fault.node) && (recurs(fault) || felt.atMs === fault.atMs);
     if (holdsFelt.some(isOccurrence)) return [];
-    return `faults[${i}] kept nothing back, as no such call or disk access came while it lasted`;
+    return `faults[${i}] kept nothing back in at least one run: no such call or disk access came in its time`;
   });
 }
 
