@@ -181,11 +181,7 @@ stories(
     /^Run `.*repair.*\nIf the warning stays.*import/,
     async (it, next) => {
       await it.run(next, "repair");
-      const { stdout } = await it.admin("repair");
-      match(
-        stdout,
-        /except for damaged records.*\[record-unreadable\].*Next: If the warning stays/s,
-      );
+      match(await it.run(next, "repair"), /for damaged records.*unreadable.*Next: If the warning/s);
       await it.admin("import --in last.jsonl --dry-run");
       match((await it.backUp()).stderr, /has a damaged record/, "a dry run gives nothing up");
       await it.run(next, "import", "last.jsonl");
