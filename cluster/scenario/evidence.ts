@@ -128,6 +128,8 @@ export function evidenceOf(
 
 /** Assumes that every acknowledged write was durable when it was acknowledged. */
 class AssumedDurable extends RunRecord {
+  override readonly tombstoneCommits = null;
+
   override committedAt(): number {
     return 0;
   }

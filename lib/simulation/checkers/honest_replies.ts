@@ -45,7 +45,7 @@ export const honestReplies: Checker = {
  * acknowledges it must have stored some tombstone meanwhile, unless a later put has overtaken it.
  */
 function unstoredDeletes({ record, scenario, writes }: Evidence): Finding[] {
-  if (!isExact(scenario)) return [];
+  if (!isExact(scenario) || record.tombstoneCommits === null) return [];
   const commits = Map.groupBy(record.tombstoneCommits, ({ key }) => key);
   return [...writes].flatMap(([key, { puts, deletes }]) => {
     const stored = commits.get(key) ?? [];

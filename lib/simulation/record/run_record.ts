@@ -98,7 +98,8 @@ export class RunRecord implements Witness {
     string,
     { node: NodeId; at: number; missing: NodeId[]; ranges: readonly Interval[] }
   >();
-  readonly tombstoneCommits: { key: string; node: NodeId; at: number }[] = [];
+  /** Null where the disks cannot be watched, as on real processes. */
+  readonly tombstoneCommits: { key: string; node: NodeId; at: number }[] | null = [];
   readonly snapshots: Snapshot[] = [];
   readonly repairs: OrderedRepair[] = [];
   readonly acceptances: number[] = [];
@@ -158,7 +159,7 @@ export class RunRecord implements Witness {
       this.clockEntriesPeak = Math.max(this.clockEntriesPeak, version.clock.length);
       if (version.value === null) {
         if (!this.tombstones.has(key)) this.tombstones.set(key, at);
-        this.tombstoneCommits.push({ key, node: this.idOf(node), at });
+        this.tombstoneCommits?.push({ key, node: this.idOf(node), at });
       } else if (writer === undefined) this.foreign.push({ key, value: version.value, node });
       else this.noteCommit(writer, node, at, descent);
       // The rest was noted when this dot first came with this value.
