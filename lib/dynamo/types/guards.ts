@@ -53,7 +53,7 @@ export const GUARDS = [
   "slot-counted",
   /** A read counts a former owner, which has missed writes or dropped its copy. */
   "read-at-non-owner",
-  /** A listing does the same. */
+  /** A listing counts a former owner, and leaves out the keys that this one has missed. */
   "listed-at-non-owner",
   /** A write counts a former owner, which no read asks. */
   "write-at-non-owner",

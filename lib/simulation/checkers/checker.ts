@@ -132,7 +132,7 @@ export interface Finding extends Omit<Violation, "checker"> {
   readonly nodes?: readonly string[];
   readonly since?: number;
   readonly at?: number;
-  /** Another rule that may have broken in its place, where the checker cannot tell which one has. */
+  /** A second possible cause of the finding. The budget tries it if nothing excuses `rule`. */
   readonly otherwise?: Pick<Finding, "rule" | "nodes">;
 }
 

@@ -7,7 +7,7 @@
  * 2. n3 restarts, forgets the fence, and acknowledges a put.
  * 3. That is a finding, even if no read misses the put: n4 takes over without it.
  *
- * Nor does it give a peer the keys of that range for a listing, as they may lack later writes.
+ * A fenced node also answers no peer's listing of that range, as it may lack later writes.
  *
  * A write under a later epoch passes, because the node may own the range again.
  */

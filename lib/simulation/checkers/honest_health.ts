@@ -73,8 +73,8 @@ function contradictions(verdict: Verdict, evidence: Evidence): Finding[] {
       .filter((id) => id !== safeToStop && running.includes(id) && !unfit.includes(id));
     if (unfit.length === 0 || (!isHealthy && left.length >= Math.max(r, w))) return [];
     const message = `${said}, but ${unfit[0]} had not got its data of ${key} back`;
-    // If one more owner would explain the verdict, the members may have lost the news that an owner
-    // is gone. Otherwise the verdict has counted the unfit node.
+    // A wrong "safe to stop" can have two causes. The members may count an owner that is gone, if
+    // one more owner would explain the verdict. Or they count the unfit node, as "Healthy" does.
     const mayBeMiscounted = !isHealthy && left.length + 1 >= Math.max(r, w);
     const unfilled = { rule: "unfilled", nodes: unfit } as const;
     return mayBeMiscounted

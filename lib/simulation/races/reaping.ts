@@ -99,7 +99,7 @@ export const REAPING_RACES = {
     },
   },
 
-  /** The stand-ins restart after the late copy has arrived. They would not object to the mark. */
+  /** The stand-in n3 restarts after the late copy has arrived. It would not object to the mark. */
   "reap-round-forgotten": {
     nodes: 3,
     config: SLOW_HINTS,
