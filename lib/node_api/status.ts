@@ -58,6 +58,11 @@ const peerHealth = z.object(
   } satisfies FieldsOf<PeerHealth>,
 );
 
+const restore = z.object({
+  name: text("The name that was given to `--restored`"),
+  era: integer("The era of reaping with which the cluster went on; compare it with `reapingEra`"),
+}).describe("The cluster's last restore from snapshots; absent if this disk knows of none");
+
 export const Status = z.object({
   id: nodeId,
   cluster: text(),
@@ -110,6 +115,7 @@ export const Status = z.object({
   clusterId: text("Tells this cluster from others with the same name").optional(),
   version: text("The version of the node's program").optional(),
   reapingEra: integer("The era of reaping that it has reached").optional(),
+  restore: restore.exactOptional(),
   lostRanges: integer("Its ranges of which no owner has a disk that was ever complete").optional(),
   refusesCopies: flag("Whether its store refuses new keys, even from other replicas").optional(),
   hotKey: text(
@@ -129,10 +135,10 @@ export const Status = z.object({
 Status.shape satisfies Record<keyof MemberReport, z.ZodType>;
 recovery.shape satisfies Record<keyof MemberReport["recovery"], z.ZodType>;
 
-/** The status that a node of this release sends. */
-export type CurrentStatus = Required<Frozen<z.infer<typeof Status>>>;
-
 type Optional<T, K extends keyof T> = Omit<T, K> & Partial<Pick<T, K>>;
+
+/** The status that a node of this release sends. */
+export type CurrentStatus = Optional<Required<Frozen<z.infer<typeof Status>>>, "restore">;
 
 /** The status of a node of any release. Older nodes leave out the optional fields. */
 export interface NodeStatus
