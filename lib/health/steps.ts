@@ -10,6 +10,7 @@ import type { NodeId } from "../dynamo/types/ids.ts";
 import { quoted } from "../text/command.ts";
 import { listed, wordFor } from "../text/format.ts";
 import { lackingIn } from "./health.ts";
+import { apartStep, misfitStep, reuseStep } from "./restores.ts";
 import { sentences, type Situation, storeExport } from "./situation.ts";
 import type { WarningCode } from "./warnings.ts";
 
@@ -72,13 +73,16 @@ const gather: Step = (_, it) => {
   const { view: { members }, asker: { config: { r, w } } } = it;
   const states = nodes.flatMap((id) => members.get(id)?.recovery ?? []);
   // A node with a misspelt name or the wrong disk waits for all others, so the shortest list counts.
-  const [{ restoring, waitingFor: awaited = [] } = {}] = states
+  const [{ restoring = "", waitingFor: awaited = [] } = {}] = states
     .toSorted((a, b) => (a.waitingFor?.length ?? 0) - (b.waitingFor?.length ?? 0));
   if (awaited.length === 0) return "Wait a moment. If it lasts, all disks are empty, or one fails.";
   const down = awaited.filter((id) => !members.get(id));
+  const absent = awaited.filter((id) => members.get(id)?.recovery.restoring !== restoring);
+  const misfit = misfitStep(restoring, absent.length === 0 ? awaited : [], it);
+  if (misfit !== "") return misfit;
   return sentences(
     `To restore all nodes, start ${
-      listed(awaited)
+      listed(absent)
     } with --restored ${restoring}, on the snapshots of this backup.`,
     "If a snapshot is gone for good, start its node on an empty disk.",
     down.length === 1 && members.size > Math.max(r, w) &&
@@ -255,6 +259,8 @@ export const STEPS = {
   "certificate-not-yet-valid": (nodes, it) =>
     "Correct the machine's clock, or else send SIGHUP with a certificate that has begun" +
     `${it.paths(nodes, "certificate-not-yet-valid")}.`,
+  "restore-apart": apartStep,
+  "restore-name-used": reuseStep,
   "record-lost": (_, it) =>
     `Put or delete those keys, or run ${it.admin("import --key KEY --in FILE")} with your last ` +
     "export, which lacks their later changes. The warning and the log name the keys.",

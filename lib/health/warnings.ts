@@ -9,6 +9,8 @@ export const WARNING_CODES = [
   "store-gone",
   "record-unreadable",
   "record-lost",
+  "restore-apart",
+  "restore-name-used",
   "store-set-aside",
   "outdated-store",
   "ranges-lost",

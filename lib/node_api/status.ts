@@ -36,6 +36,9 @@ const recovery = z.object(
       "The name given to `--restored`, while it waits for those nodes to come with it",
     )
       .exactOptional(),
+    otherSide: nodeIds(
+      "Those of them whose snapshots are from the other side of an earlier restore",
+    ).exactOptional(),
     neverComplete: z.array(position)
       .describe("The starts of its ranges that this disk has never had whole").exactOptional(),
     doubtful: z.array(position).describe(
@@ -61,6 +64,13 @@ const peerHealth = z.object(
 const restore = z.object({
   name: text("The name that was given to `--restored`"),
   era: integer("The era of reaping with which the cluster went on; compare it with `reapingEra`"),
+  at: text("When it was made, in ISO 8601; absent if an older release made it").optional(),
+  disks: z.array(z.object({
+    id: nodeId,
+    lastRanAt: text("When the disk had last run; null if it was empty, or that is unknown")
+      .nullable(),
+    empty: flag(),
+  })).describe("The disks that it merged; absent if an older release made it").optional(),
 }).describe("The cluster's last restore from snapshots; absent if this disk knows of none");
 
 export const Status = z.object({

@@ -210,6 +210,8 @@ export function variants<T extends Record<Tag, string>, Tag extends string>(
 export const TEXT: Guard<string> = text("a string", () => true);
 export const NUMBER: Guard<number> = leaf("a number", Number.isFinite);
 export const COUNT: Guard<number> = integer(0);
+/** Milliseconds since 1970, as far as a `Date` can hold them. */
+export const TIME_MS: Guard<number> = integer(0, 8.64e15);
 export const BOOLEAN: Guard<boolean> = leaf("true or false", (given) => typeof given === "boolean");
 export const ANY_OBJECT: Guard<Readonly<Record<string, unknown>>> = leaf("an object", isObject);
 /** For a field of the type `?: true`, which is left out where it would be false. */

@@ -5,6 +5,7 @@
  */
 import type { MemberStatus, NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { Observation } from "../../lib/dynamo/types/observations.ts";
+import { oneSideStep, otherSideCause } from "../../lib/health/restores.ts";
 import { formatSeconds } from "../../lib/text/format.ts";
 import type { NodeLog } from "../system/log.ts";
 import { siblingWarnings } from "./fitness.ts";
@@ -60,6 +61,7 @@ type Condition =
   | "outdated"
   | "restore"
   | "restore-missed"
+  | "restore-mixed"
   | "transfers"
   | "siblings";
 
@@ -163,7 +165,7 @@ export class ChangeLog {
 
   /** True while the node waits for a restore. */
   private lookAtRestore(): boolean {
-    const { diskSuspicion, missedRestore, restoring } = this.node.replica;
+    const { diskSuspicion, missedRestore, recovery: { otherSide }, restoring } = this.node.replica;
     if (missedRestore !== null) {
       const message =
         `members wait for this node to come with --restored ${missedRestore}. If its ` +
@@ -172,6 +174,10 @@ export class ChangeLog {
     }
     if (restoring === null) this.end("restore", "the wait for the restore is over");
     else this.begin("restore", `${diskSuspicion}. ${NOT_MEANT}`);
+    if (restoring !== null && otherSide !== undefined) {
+      const message = `${otherSideCause(otherSide)}. ${oneSideStep(restoring)}`;
+      this.begin("restore-mixed", message, "error");
+    }
     return restoring !== null;
   }
 
@@ -249,7 +255,10 @@ export class ChangeLog {
     this.log[level](message, { event: `${condition}-began` });
   }
 
-  private end(condition: Exclude<Condition, "outdated" | "restore-missed">, message: string): void {
+  private end(
+    condition: Exclude<Condition, "outdated" | `restore-${string}`>,
+    message: string,
+  ): void {
     const since = this.since.get(condition);
     if (since === undefined) return;
     this.since.delete(condition);

@@ -35,6 +35,7 @@ import { type ContactListener, PeerContacts } from "./peer_contacts.ts";
 import { callBack, Reachability } from "./reachability.ts";
 import { Readiness } from "./readiness.ts";
 import { RequestMeter } from "./request_meter.ts";
+import { RestoreWatch } from "./restore_watch.ts";
 import { TransferWatch } from "./transfer_watch.ts";
 import type { ZoneLatency } from "../../lib/random/zone_latency.ts";
 
@@ -108,6 +109,7 @@ export class NodeService {
   readonly contacts: PeerContacts;
   readonly gate: KvGate;
   readonly reachability: Reachability;
+  readonly restores: RestoreWatch;
   readonly readiness = new Readiness(this);
   private readonly transfers = new TransferWatch(this);
   private readonly membershipListeners = new Set<() => void>();
@@ -126,7 +128,8 @@ export class NodeService {
     this.started = startedAs(options);
     const hints = [...store.hintCounts()];
     const known = { ...membership && { membership }, ...restored !== undefined && { restored } };
-    this.boot = { self: this.started.id, ...store.opening, hints, ...known };
+    const ran = store.lastRun && { ranAtMs: store.lastRun.atMs };
+    this.boot = { self: this.started.id, ...store.opening, hints, ...known, ...ran };
     const random = SeededRandom.from(options.seed ?? crypto.randomUUID());
     this.gate = new KvGate(this, options.gate ?? { stored: null, isFounder: false });
     this.contacts = new PeerContacts(this, options.contacts);
@@ -153,6 +156,7 @@ export class NodeService {
       () => this.onMembershipSaved(),
     );
     this.keyLimit = new KeyLimit(options.keysMax ?? Infinity, this, options.contacts?.log);
+    this.restores = new RestoreWatch(this, options.contacts?.log);
     this.durable = new DurableMembership(initialConfig, this.replica);
     this.rpc = new RpcServer(
       initialConfig,
@@ -334,6 +338,7 @@ export class NodeService {
       ...this.storageWarnings,
       ...lossWarnings(ownLosses(replica)),
       ...lostRecordWarnings(this.store.lostKeys, namesKeys),
+      ...this.restores.warnings,
       ...this.keyLimit.warnings,
       ...this.options.warnings?.(namesKeys) ?? [],
       ...copyWarnings(config, this.members.length),
@@ -364,6 +369,7 @@ export class NodeService {
     const timer = setInterval(() => {
       if (isRestoring) check();
       this.transfers.look();
+      this.restores.look();
       this.readiness.look().catch(this.options.onDefect);
       if (this.replica.isReady) this.gate.look().catch(this.options.onDefect);
     }, LOOK_MS);
@@ -407,6 +413,7 @@ export class NodeService {
     this.host.stop();
     for (const each of this.closers) each.close();
     this.peers.close();
+    await this.restores.close();
     await this.store.close();
   }
 }

@@ -14,7 +14,7 @@ export function nodeStatus(node: NodeService, namesKeys: boolean): CurrentStatus
   const { offered, asReplica, hotKey } = node.meter.load;
   const { rss, heapUsed } = Deno.memoryUsage();
   const warnings = node.warnings(namesKeys);
-  const { restored } = replica.membership;
+  const restore = node.restores.report;
   return withDeprecatedFields<CurrentStatus>({
     id: self.id,
     cluster: initialConfig.config.cluster,
@@ -31,7 +31,7 @@ export function nodeStatus(node: NodeService, namesKeys: boolean): CurrentStatus
     memberStatus: node.memberStatus,
     recovery: replica.recovery,
     reapingEra: replica.membership.era,
-    ...restored && { restore: { name: restored.names.at(-1) ?? "", era: restored.era } },
+    ...restore && { restore },
     lostRanges: replica.lostRanges.length,
     refusesCopies: node.store.refusesNewKeys || node.faults?.settings.disk.full === true,
     kvAccess: node.gate.access,

@@ -156,7 +156,10 @@ export class NodeRunner {
         ],
         certificates: () => this.credentials.certificates,
         onStranger: (url) => void this.checkClaim(url, { ...disk, ...setup.remembered }),
-        onService: (service) => this.watch(service, setup),
+        onService: (service) => {
+          if (outdated !== undefined && claim === undefined) service.restores.onOlderDisk();
+          this.watch(service, setup);
+        },
       }, () => remember(store, disk, setup.remembered));
       // The files may have been read again during the start.
       this.node.useCredentials(this.options);

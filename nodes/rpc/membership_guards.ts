@@ -4,6 +4,7 @@ import type {
   MembershipDocument,
   MembershipState,
   Restored,
+  RestoredDisk,
 } from "../../lib/dynamo/membership/membership_state.ts";
 import { INCARNATION_MAX } from "../../lib/dynamo/recovery/lives.ts";
 import type { Interval } from "../../lib/dynamo/ring/ownership.ts";
@@ -90,14 +91,23 @@ const MEMBER_ENTRY = g.object<MemberEntry>({
   epochsFrom: g.optional(EPOCH),
 });
 
+const RESTORED = g.object<Restored>({
+  era: g.COUNT,
+  names: g.list(g.TEXT),
+  absent: g.list(g.TEXT),
+  atMs: g.optional(g.TIME_MS),
+  disks: g.optional(g.list(
+    g.object<RestoredDisk>({ id: ID, ranAtMs: g.optional(g.TIME_MS), isEmpty: g.FLAG }),
+    MEMBERS_LIMIT,
+  )),
+});
+
 export const MEMBERSHIP: g.Guard<MembershipState> = g.object({
   members: g.list(MEMBER_ENTRY, MEMBERS_LIMIT),
   tokens: g.list(g.object<Token>({ position: POSITION, owner: ID, epoch: EPOCH })),
   registers: g.list(REGISTER),
   era: g.optional(g.COUNT),
-  restored: g.optional(
-    g.object<Restored>({ era: g.COUNT, names: g.list(g.TEXT), absent: g.list(g.TEXT) }),
-  ),
+  restored: g.optional(RESTORED),
 });
 
 /** A node does not start on a document that fails this, so it must accept what any release has stored. */

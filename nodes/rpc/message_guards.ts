@@ -206,6 +206,7 @@ const RESULT = g.variants<Result, "status">("status", {
   restore: g.object({
     stage: g.oneOf("empty", "waits", "serves"),
     dataId: ID,
+    ranAtMs: g.optional(g.TIME_MS),
     digest: SHORT_TEXT,
     state: MEMBERSHIP,
   }),

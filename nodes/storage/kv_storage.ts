@@ -19,6 +19,7 @@ import { storageErrorOf, tooLarge } from "./deno_kv/kv_errors.ts";
 import { bytesOnDisk } from "./disk/kv_file.ts";
 import { costOf, KvHints } from "./deno_kv/kv_hints.ts";
 import { KvIdentity, requireOwn } from "./deno_kv/kv_identity.ts";
+import { readLastRun, writeLastRun } from "./deno_kv/kv_last_run.ts";
 import { KvTable } from "./deno_kv/kv_table.ts";
 import { KvWriter } from "./deno_kv/kv_writer.ts";
 import { type Address, metaAddress, objectAddress } from "./format/record_address.ts";
@@ -31,6 +32,7 @@ import { ScanPace } from "./log/scan_pace.ts";
 import { isLostMark, splitRecord } from "./format/record_values.ts";
 import {
   type HintScanOptions,
+  type LastRun,
   META_BYTES_MAX,
   type Opening,
   RECORD_BYTES_MAX,
@@ -84,6 +86,7 @@ export class KvStorage implements RecordStore {
     documents: KvDocuments,
     readonly identity: KvIdentity,
     readonly opening: Opening,
+    readonly lastRun: LastRun | null,
   ) {
     const { table, writer } = documents;
     this.upkeep = new StoreUpkeep(documents, parts.space);
@@ -121,7 +124,14 @@ export class KvStorage implements RecordStore {
     }, space);
     const documents = new KvDocuments(table, writer);
     const identity = await KvIdentity.open(documents, parts.dataId);
-    const storage = new KvStorage(parts, documents, identity, { ...identity.opened, writes });
+    const opening = { ...identity.opened, writes };
+    const storage = new KvStorage(
+      parts,
+      documents,
+      identity,
+      opening,
+      await readLastRun(documents),
+    );
     for (const [address, frame] of notable) storage.#register(address, frame);
     await storage.#hints.load();
     const chunks = await storage.#documents.removeUnreferencedSets();
@@ -164,6 +174,10 @@ export class KvStorage implements RecordStore {
   async saveDiskState(state: DiskState): Promise<void> {
     this.#requireOpen();
     await this.identity.save(state);
+  }
+
+  saveLastRun(run: LastRun): Promise<void> {
+    return writeLastRun(this.#documents, run);
   }
 
   loadFromMemory(key: string, position: Position): StoredRecord | null | undefined {

@@ -25,6 +25,15 @@ export type Opening = Omit<Boot, "self" | "membership" | "hints"> & {
   readonly writes: number;
 };
 
+/** When the node last ran on this disk, and with which `--restored`: see `restore_watch.ts`. */
+export interface LastRun {
+  readonly atMs: number;
+  readonly timeline: number;
+  readonly restored: string | null;
+  /** When the node began to warn that this name was used before. */
+  readonly reusedAtMs?: number;
+}
+
 export interface RecordStore {
   /** Fixed at the store's creation. After a wipe, or when a damaged file is set aside, it is another. */
   readonly dataId: string;
@@ -52,6 +61,11 @@ export interface RecordStore {
   readonly lostKeys: ReadonlySet<string>;
   /** True while it would refuse the record of a new key: it fails, or is at its limit of records. */
   readonly refusesNewKeys: boolean;
+
+  /** What the opening found; null if that is unknown. */
+  readonly lastRun?: LastRun | null;
+  /** Leaves `writes` as it is, and never rejects: a disk that fails keeps its earlier record. */
+  saveLastRun?(run: LastRun): Promise<void>;
 
   /** Saves what the node knows about this disk. Resolves once durable. */
   saveDiskState(state: DiskState): Promise<void>;

@@ -51,6 +51,16 @@ export interface Restored {
   readonly names: readonly string[];
   /** The snapshots that the last restore lacked, as their nodes came empty. Each is `node/dataId`. */
   readonly absent: readonly string[];
+  /** When this node took the era, and the disks that it saw then. Older releases record neither. */
+  readonly atMs?: number;
+  readonly disks?: readonly RestoredDisk[];
+}
+
+export interface RestoredDisk {
+  readonly id: string;
+  /** When the disk had last run before the restore; absent if that is unknown. */
+  readonly ranAtMs?: number;
+  readonly isEmpty?: true;
 }
 
 /** What a node keeps on its disk. */

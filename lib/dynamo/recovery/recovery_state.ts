@@ -19,7 +19,9 @@ export function recoveryStateOf(
   if (restoring !== null) {
     const { waitingFor } = restore;
     const cause = node.hasEmptyDisk ? "replaced" : recovery.cause;
-    return { status: "unconfirmed", cause, ranges: 0, waitingFor, restoring };
+    const otherSide = waitingFor.filter((id) => restore.otherSide.has(id));
+    const misfits = otherSide.length === 0 ? {} : { otherSide };
+    return { status: "unconfirmed", cause, ranges: 0, waitingFor, restoring, ...misfits };
   }
   const { neverComplete, copies } = holdings;
   const serving = servingOf(recovery.trust);

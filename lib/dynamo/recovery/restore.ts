@@ -17,16 +17,20 @@
  * back a second time, and is rejected as outdated.
  *
  * An empty disk takes no era. It waits until a member serves, and is refilled as usual.
+ *
+ * Each answer says when its disk last ran, and the times are stored with the era. No step depends on
+ * them: they let an operator see whether the snapshots were one backup.
  */
 import {
   hasName,
   type MembershipState,
   type Restored,
+  type RestoredDisk,
   timelineOf,
 } from "../membership/membership_state.ts";
 import type { NodeContext } from "../node_context.ts";
 import { refusal } from "../types/errors.ts";
-import type { NodeId } from "../types/ids.ts";
+import { MICROS_PER_MS, type NodeId } from "../types/ids.ts";
 import type { PeerReply, RequestOf } from "../types/peer_messages.ts";
 import type { DiskStateKeeper } from "./disk_state.ts";
 import type { Timelines } from "./timelines.ts";
@@ -59,6 +63,8 @@ interface Driver {
 export class Restore {
   /** The name of a restore that a member waits for, and that this node was not started with. */
   missed: string | null = null;
+  /** The members whose last answer came from the other side of an earlier restore. */
+  readonly otherSide = new Set<NodeId>();
   private readonly asked = new Set<NodeId>();
   /** The last answer of each member that takes part in the restore. */
   private readonly answers = new Map<NodeId, Answer>();
@@ -90,7 +96,8 @@ export class Restore {
   }
 
   onAsked(request: number, from: NodeId, asked: RequestOf<"restore.check">): void {
-    const { boot: { self, dataId }, hasEmptyDisk, membership, out, recovery, registry } = this.node;
+    const { boot, hasEmptyDisk, membership, out, recovery, registry } = this.node;
+    const { self, dataId } = boot;
     const { digest, state: known } = registry.durable;
     const waits = recovery.restoring === asked.name;
     // The caller may have its era from a restore that was given up midway and followed by another.
@@ -104,7 +111,7 @@ export class Restore {
     }
     const stage = serves ? "serves" : hasEmptyDisk ? "empty" : "waits";
     const state = digest === asked.digest ? { ...known, ...NO_ENTRIES } : known;
-    out.respond(request, { status: "restore", stage, dataId, digest, state });
+    out.respond(request, { status: "restore", stage, dataId, digest, state, ...timeOf(boot) });
     const fits = asked.state.registers.length === 0 ||
       this.fits({ stage: "waits", state: asked.state }, asked.name);
     if (waits && fits && membership.isActive(from)) registry.learn(asked.state);
@@ -116,13 +123,14 @@ export class Restore {
     conversations.end(id);
     this.asked.delete(peer);
     this.answers.delete(peer);
+    this.otherSide.delete(peer);
     if (restoring === null) return;
     // Gossip is off during a restore, so failed calls must mark the peer as down. Otherwise an
     // operator could not remove a member that will never start.
     if (reply === null) liveness.onFailure(peer, false);
     if (reply?.status !== "restore" || !membership.isActive(peer)) return;
     const answer = { ...reply, askedWith: version };
-    if (!this.fits(answer, restoring)) return;
+    if (!this.fits(answer, restoring)) return void this.otherSide.add(peer);
     this.answers.set(peer, answer);
     const { members, tokens, registers } = answer.state;
     if (answer.stage !== "serves" || this.node.hasEmptyDisk) {
@@ -191,14 +199,25 @@ export class Restore {
    * lacks, and n1's disk would count as missing.
    */
   private take(restored: Restored, name: string): void {
-    const { boot, lives, membership, recovery, registry } = this.node;
-    membership.merge({ ...NO_ENTRIES, era: restored.era, restored });
+    const { boot, lives, membership, out, recovery, registry } = this.node;
+    const seen = { atMs: Math.floor(out.now / MICROS_PER_MS), disks: this.disks };
+    membership.merge({ ...NO_ENTRIES, era: restored.era, restored: { ...restored, ...seen } });
     recovery.unfinishedRestore = name;
     lives.keepOnly(new Set());
     recovery.doubts.onBack(({ id, dataId }) =>
       dataId === (id === boot.self ? boot : this.answers.get(id))?.dataId
     );
     registry.save();
+  }
+
+  /** The disks of this node and of all members, once each has answered. */
+  private get disks(): RestoredDisk[] {
+    const { boot, peers, self } = this.node;
+    return [self, ...peers].toSorted().map((id) => {
+      const answer = this.answers.get(id);
+      if (answer?.stage === "empty") return { id, isEmpty: true };
+      return { id, ...timeOf(id === self ? boot : answer) };
+    });
   }
 
   /** The node starts as usual, unless a member serves on a later timeline than this disk's. */
@@ -211,4 +230,8 @@ export class Restore {
     this.driver.start();
     registry.save();
   }
+}
+
+function timeOf({ ranAtMs }: { readonly ranAtMs?: number } = {}): { ranAtMs?: number } {
+  return ranAtMs === undefined ? {} : { ranAtMs };
 }

@@ -44,6 +44,8 @@ export interface Boot {
   readonly membership?: MembershipDocument;
   /** The name that an operator has given to the snapshots of all disks: see `restore.ts`. */
   readonly restored?: string;
+  /** When the disk last ran before this start, ms since 1970; absent if that is unknown. */
+  readonly ranAtMs?: number;
   /** How many hints the disk holds, by target. */
   readonly hints?: readonly (readonly [NodeId, number])[];
   /**
@@ -74,6 +76,8 @@ export interface RecoveryState {
   readonly waitingFor: readonly NodeId[];
   /** The name of the restore that this node is waiting to finish; absent if there is none. */
   readonly restoring?: string;
+  /** Those of `waitingFor` whose snapshots are from the other side of an earlier restore, if any. */
+  readonly otherSide?: readonly NodeId[];
   /**
    * The starts of this node's ranges that were never complete on its disk; absent if there is none.
    */

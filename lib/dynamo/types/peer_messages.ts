@@ -262,6 +262,8 @@ export type PeerReply =
     readonly status: "restore";
     readonly stage: "empty" | "waits" | "serves";
     readonly dataId: string;
+    /** See `Boot`. */
+    readonly ranAtMs?: number;
     readonly digest: string;
     /** Without its entries if the digests are equal. */
     readonly state: MembershipState;

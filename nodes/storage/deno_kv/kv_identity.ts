@@ -12,6 +12,7 @@ import {
 } from "../../../lib/dynamo/types/boot.ts";
 import { drawDataId } from "../disk/assigned_identity.ts";
 import type { KvDocuments } from "./kv_documents.ts";
+import { forgetLastRun } from "./kv_last_run.ts";
 import { kvKey, metaAddress } from "../format/record_address.ts";
 import { UnreadableFrame } from "../format/record_frame.ts";
 import { StorageError } from "../storage.ts";
@@ -35,6 +36,11 @@ interface IdentityDocument {
   readonly wasWhole?: true;
   /** No peer can remember an earlier opening: the store was migrated, and has not saved a state since. */
   readonly migrated?: true;
+  /**
+   * The boot number of the last opening by a release that records when it ran. Other releases keep
+   * this field as it is. So if it differs from `bootNumber`, the disk has run after its recorded time.
+   */
+  readonly timedBoot?: number;
   readonly format: typeof FORMAT;
 }
 
@@ -59,11 +65,13 @@ export class KvIdentity {
     const found = await readIdentity(documents);
     const [random = 0] = crypto.getRandomValues(new Uint32Array(1));
     const bootNumber = 1 + random % (BOOT_NUMBERS - 1);
+    if (found !== null && found.timedBoot !== found.bootNumber) await forgetLastRun(documents);
+    const boot = { bootNumber, timedBoot: bootNumber };
     const next: IdentityDocument = found === null
-      ? { dataId: await assignedId() ?? drawDataId(), incarnation: 1, bootNumber, format: FORMAT }
-      : { ...found, incarnation: found.incarnation + 1, bootNumber };
+      ? { dataId: await assignedId() ?? drawDataId(), incarnation: 1, ...boot, format: FORMAT }
+      : { ...found, incarnation: found.incarnation + 1, ...boot };
     await write(documents, next);
-    const { format: _, ...opened } = next;
+    const { format: _format, timedBoot: _timedBoot, ...opened } = next;
     const identity = new KvIdentity(
       documents,
       next,

@@ -141,6 +141,15 @@ export class KvTable {
     }
   }
 
+  /**
+   * Sets a row without a new mark, so the version stays. If this fails, the row is the old or the new
+   * one, and nothing needs to be settled. No commit may be in progress.
+   */
+  async setUncounted(address: Address, value: Uint8Array): Promise<void> {
+    const mark = { key: MARK_KEY, versionstamp: this.versionstamp };
+    await outcomeOf(this.reader.kv.atomic().check(mark).set(kvKey(address), value));
+  }
+
   /** Settles the commit that is indeterminate, if there is one. Throws if the disk does not allow that yet. */
   async settle(): Promise<void> {
     const commit = this.#indeterminate;

@@ -44,6 +44,8 @@ export class Batch {
   readonly hinted = new Map<Address, readonly NodeId[]>();
   /** If set, the batch is committed even without changes, and compacts this many bytes of the log. */
   compactedBytes: number | undefined;
+  /** A row that is set before the commit. It is no change of the table, and may get lost. */
+  uncounted: readonly [Address, Uint8Array] | undefined;
 
   /** A null value deletes the address. */
   set(address: Address, value: Uint8Array | null): void {
@@ -107,6 +109,8 @@ export class KvWriter {
   readonly #lastFailedAt = new Map<StorageError["code"], number>();
   /** How often the present commit has found the disk full. */
   #attempts = 0;
+  /** Ends the wait for an uncounted row, which is not worth holding up the store's close. */
+  #stopWaiting = (): void => {};
 
   /** `failed` is called when a kind of failure begins. `space` is null for a database without a file. */
   constructor(
@@ -154,6 +158,7 @@ export class KvWriter {
   /** Finishes the submitted writes and refuses later ones. */
   async close(): Promise<void> {
     this.#closed = true;
+    this.#stopWaiting();
     await this.#running;
   }
 
@@ -177,6 +182,7 @@ export class KvWriter {
       : null;
     const batch = new Batch();
     const taken = this.#take(batch);
+    if (batch.uncounted !== undefined) await this.#setUncounted(...batch.uncounted);
     const bytesBefore = table.bytesWritten;
     const startedAtMs = performance.now();
     let isIndeterminate = unsettled === null;
@@ -207,6 +213,14 @@ export class KvWriter {
       this.space?.onCommitted(table.bytesWritten - bytesBefore);
     }
     return taken.length;
+  }
+
+  #setUncounted(address: Address, value: Uint8Array): Promise<void> {
+    if (this.#closed) return Promise.resolve();
+    return new Promise((resolve) => {
+      this.#stopWaiting = resolve;
+      this.table.setUncounted(address, value).then(resolve, () => resolve());
+    });
   }
 
   /** On a full disk, the writes that may use the reserve are made again while it lasts. */
