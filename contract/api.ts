@@ -50,7 +50,7 @@ type ShownField =
 
 /** The part of a node's `GET /status` that the pages show. */
 export interface NodeStatus
-  extends Omit<MemberReport, "peers" | "warnings">, Pick<StatusAnswer, ShownField> {
+  extends Omit<MemberReport, "hints" | "peers" | "warnings">, Pick<StatusAnswer, ShownField> {
   readonly repairs: RepairView;
   /** Client requests per second since the previous status; 0 in the first one. */
   readonly servedPerSecond: number;

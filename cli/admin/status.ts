@@ -1,7 +1,8 @@
 /** `admin status`: a row for each member, and whether the cluster is healthy. */
 import { asFailure, ClusterError } from "../../cluster/client/cluster_error.ts";
-import { survey } from "../../cluster/client/loss.ts";
-import { findingsOf, NO_ANSWER } from "../../lib/health/findings.ts";
+import { type Survey, survey } from "../../cluster/client/loss.ts";
+import { judge, type Judgement, NO_ANSWER } from "../../lib/health/findings.ts";
+import { shareOf } from "../../lib/health/health.ts";
 import type { TransfersState } from "../../lib/dynamo/types/admin.ts";
 import type { KvAccess } from "../../lib/node_api/kv_access.ts";
 import type { NodeStatus } from "../../lib/node_api/routes.ts";
@@ -14,8 +15,7 @@ import {
   type Members,
   type ReachedMember,
 } from "../../cluster/client/members.ts";
-import { lastRestoreOf, restoreField, restoreLines } from "./last_restore.ts";
-import { type AdminWarning, lagWarnings } from "./member_warnings.ts";
+import { type AdminWarning, holdersOf, lagWarnings } from "./member_warnings.ts";
 import { report, table } from "./output.ts";
 
 type State = "up" | "leaving" | "recovering" | "not-ready" | "down";
@@ -37,6 +37,14 @@ interface Row {
   readonly warningCodes: readonly string[];
 }
 
+interface Examination extends Survey {
+  readonly nodes: readonly Row[];
+  readonly transfers: ReadonlyMap<string, TransfersState | ClusterError>;
+  /** Null if no member has told. */
+  readonly transfersLeft: number | null;
+  readonly judgement: Judgement;
+}
+
 export async function status(access: Access, flags: { readonly strict?: true }): Promise<number> {
   const found = await findMembers(access, access.urls).catch((error) => {
     // A script that reads the object gets one also when the whole cluster is down.
@@ -45,19 +53,44 @@ export async function status(access: Access, flags: { readonly strict?: true }):
     if (kind !== "refused") report(access.isJson, nothing, findingLines([NO_ANSWER]).slice(1));
     throw error;
   });
-  const surveyed = await survey(access, found);
-  const { cluster, view, losses } = surveyed;
+  const examined = await examine(access, found);
+  const { cluster, losses, nodes, transfersLeft, judgement: { findings } } = examined;
   const { cluster: name, clusterId = null, config: { n, r, w } } = cluster.reached[0].status;
+  const healthy = !findings.some(({ grave }) => grave);
+  const facts = { cluster: name, clusterId, n, r, w, transfersLeft, ...lossFields(losses) };
+  const notes = [
+    ...transfersLeft ? [`${plural(transfersLeft, "transfer")} left.`] : [],
+    ...exposureLines(nodes),
+    ...nodes.length === 1 ? ["Each key has only one copy."] : [],
+    ...healthy ? ["Healthy: all members are up and ready."] : [],
+  ];
+  report(access.isJson, { healthy, ...facts, findings, nodes }, [
+    `Cluster ${name}: ${plural(nodes.length, "member")}, N=${n} R=${r} W=${w}` +
+    (clusterId === null ? "" : `, id ${clusterId}`),
+    "",
+    ...tableOf(nodes),
+    ...notes.length > 0 ? ["", ...notes] : [],
+    ...findingLines(findings),
+  ]);
+  const isWarned = nodes.some(({ warnings }) => warnings.length > 0);
+  return healthy && !(flags.strict && isWarned) ? 0 : EXIT_UNWELL;
+}
+
+/** Asks the members all that the judgement needs. `safe-to-stop` goes by the same answers. */
+export async function examine(access: Access, found: Members): Promise<Examination> {
+  const surveyed = await survey(access, found);
+  const { cluster, view } = surveyed;
   const transfers = await transfersOf(access, cluster);
-  const shareOf = (id: string): number =>
-    view.ranges.reduce(
-      (sum, { primaries, share }) => primaries.includes(id) ? sum + share : sum,
-      0,
-    );
-  const holders = cluster.reached.map(({ id, status }) => ({ ...status, share: shareOf(id) }));
+  const states = new Map(
+    [...transfers].flatMap(([id, each]) => each instanceof ClusterError ? [] : [[id, each]]),
+  );
+  const leaving = cluster.members.filter(({ isLeaving }) => isLeaving).map(({ id }) => id);
+  const statuses = cluster.reached.map(({ status }) => status);
+  const holders = holdersOf(statuses, view.ranges, leaving, states);
   const nodes = await Promise.all(cluster.members.map(async (member): Promise<Row> => {
     const { id, url } = member;
-    const known = { id, url, share: shareOf(id) };
+    const share = shareOf(view.ranges.filter(({ primaries }) => primaries.includes(id)));
+    const known = { id, url, share };
     if ("status" in member) {
       const lag = lagWarnings({ ...member.status, ...known }, holders);
       return { ...known, ...await stateOf(access, member, cluster, transfers.get(id), lag) };
@@ -71,29 +104,11 @@ export async function status(access: Access, flags: { readonly strict?: true }):
     const files = own && await access.files(url, own);
     return [id, own ? { ...own, ...files, warnings, warningCodes } : null] as const;
   }));
-  const findings = findingsOf({ ...view, members: new Map(reports) }, askerOf(access, surveyed));
-  const lefts = [...transfers.values()].flatMap((each) => "left" in each ? each.left : []);
+  const lefts = [...states.values()].map(({ left }) => left);
   const transfersLeft = lefts.length === 0 ? null : Math.max(...lefts);
-  const healthy = !findings.some(({ grave }) => grave);
-  const facts = { cluster: name, clusterId, n, r, w, transfersLeft, ...lossFields(losses) };
-  const restore = lastRestoreOf(cluster.reached.map(({ status }) => status));
-  const notes = [
-    ...restoreLines(restore, Date.now()),
-    ...transfersLeft ? [`${plural(transfersLeft, "transfer")} left.`] : [],
-    ...exposureLines(nodes),
-    ...nodes.length === 1 ? ["Each key has only one copy."] : [],
-    ...healthy ? ["Healthy: all members are up and ready."] : [],
-  ];
-  report(access.isJson, { healthy, ...facts, restore: restoreField(restore), findings, nodes }, [
-    `Cluster ${name}: ${plural(nodes.length, "member")}, N=${n} R=${r} W=${w}` +
-    (clusterId === null ? "" : `, id ${clusterId}`),
-    "",
-    ...tableOf(nodes),
-    ...notes.length > 0 ? ["", ...notes] : [],
-    ...findingLines(findings),
-  ]);
-  const isWarned = nodes.some(({ warnings }) => warnings.length > 0);
-  return healthy && !(flags.strict && isWarned) ? 0 : EXIT_UNWELL;
+  const asker = { ...askerOf(access, surveyed), transfersLeft: transfersLeft ?? 0, leaving };
+  const judgement = judge({ ...view, members: new Map(reports) }, asker);
+  return { ...surveyed, nodes, transfers, transfersLeft, judgement };
 }
 
 /** A cluster is healthy in spite of these, as it gets a token or TLS node by node. */

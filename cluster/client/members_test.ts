@@ -4,7 +4,7 @@ import { ClusterClient } from "./cluster_client.ts";
 import { asFailure } from "./cluster_error.ts";
 import { survey } from "./loss.ts";
 import { findMembers, type Members } from "./members.ts";
-import { whyNotSafe } from "../../cli/admin/safe_to_stop.ts";
+import { judge } from "../../lib/health/findings.ts";
 
 const IDS = ["n1", "n2", "n3", "n4"];
 const urlOf = (id: string) => `http://${id}.invalid`;
@@ -110,7 +110,8 @@ Deno.test("members: a server that is no node is named, and gets no secret", asyn
 Deno.test("admin: each reason against stopping a member is found", async () => {
   const why = async (changes: Changes, left = 0) => {
     const { cluster, view } = await survey(accessTo(changes), await find(changes));
-    return whyNotSafe("n1", cluster, view, { done: left === 0, left }).join("; ");
+    const { config } = cluster.reached[0].status;
+    return judge(view, { config, transfersLeft: left }).onStopping("n1").reasons.join("; ");
   };
   assert.equal(await why({}), "");
   assert.match(await why({ n2: null }), /^50\.0% of the keys .* n2 is down$/);

@@ -7,9 +7,9 @@ import { formatRanges, formatShare, listed, plural } from "../text/format.ts";
 import { type Cost, costOf } from "./cost.ts";
 import { type ClusterView, conditionOf, CONDITIONS, type RangeView, shareOf } from "./health.ts";
 import { namesOf } from "./losses.ts";
-import { otherSideCause } from "./restores.ts";
 import { type Asker, predicated, quotes, sentences, Situation } from "./situation.ts";
 import { type FindingCode, isThin, STEPS } from "./steps.ts";
+import { cautionOf, type StopVerdict, stopVerdict } from "./stopping.ts";
 
 export interface Finding {
   readonly code: FindingCode;
@@ -21,6 +21,12 @@ export interface Finding {
   readonly next: string;
   /** False for a warning, in spite of which the cluster is healthy. */
   readonly grave: boolean;
+}
+
+/** All that `admin status` and `admin safe-to-stop` conclude. */
+export interface Judgement {
+  readonly findings: Finding[];
+  readonly onStopping: (id: NodeId) => StopVerdict;
 }
 
 type Seen = Omit<Finding, "next">;
@@ -38,16 +44,22 @@ const HARMLESS = ORDER.slice(ORDER.indexOf("certificate-expired"));
  * in sight. Then any one disk may be replaced.
  */
 export function findingsOf(view: ClusterView, asker: Asker): Finding[] {
+  return judge(view, asker).findings;
+}
+
+export function judge(view: ClusterView, asker: Asker): Judgement {
   const it = new Situation(view, asker);
   const rank = ({ code, grave, share }: Seen): number =>
     ORDER.indexOf(code) + ORDER.length * (!grave ? 2 : share > 0 || URGENT.includes(code) ? 0 : 1);
   const seen = [...losses(it), ...outages(it), ...warnings(it)].sort((a, b) => rank(a) - rank(b));
   const steps = seen.map(({ code, nodes }) => STEPS[code](nodes, it));
-  return seen.map((each, i) => {
+  const findings = seen.map((each, i) => {
     const next = steps[i] as string;
     const first = next.startsWith("First mend") ? i : steps.indexOf(next);
-    return { ...each, next: first === i ? next : `As for ${seen[first]?.code}.` };
+    const told = first === i ? next + cautionOf(each, seen, it) : `As for ${seen[first]?.code}.`;
+    return { ...each, next: told };
   });
+  return { findings, onStopping: (id) => stopVerdict(id, seen, it) };
 }
 
 /** What is known when nobody reports. */
@@ -209,8 +221,7 @@ function conditions(it: Situation): Cause[] {
 }
 
 function awaitedBy(id: NodeId, { view }: Situation): string {
-  const { restoring, waitingFor = [], otherSide } = view.members.get(id)?.recovery ?? {};
-  if (otherSide !== undefined) return otherSideCause(otherSide);
+  const { restoring, waitingFor = [] } = view.members.get(id)?.recovery ?? {};
   const who = waitingFor.length === 0 ? "every member has" : predicated(waitingFor, "has not");
   const misfits = waitingFor.filter((each) =>
     view.members.get(each)?.recovery.restoring === restoring
@@ -272,9 +283,7 @@ function shortages(it: Situation): Cause[] {
 
 /** What a cut costs depends on the member that a client asks, so the worst one is told. */
 function cuts(it: Situation): Seen[] {
-  const { view, asker: { config } } = it;
-  // A peer that is heard of counts as up, even if no call gets through to it.
-  const oneWay = it.out.length === 0 ? it.warnings(["peer-unreachable"]) : [];
+  const { view, asker: { config }, oneWayCuts: oneWay } = it;
   const said = [...it.cuts].map(([id, peers]) =>
     [id, `it does not reach ${listed(peers)}`] as const
   );

@@ -1,5 +1,5 @@
 /**
- * What the members' reports say of the ranges: which are lost or in doubt, and whether a member may stop.
+ * What the members' reports say of the ranges: which are lost or in doubt, and which need a member.
  * `admin`, the dashboard and the simulator share this, and the simulator holds it against the disks.
  */
 import type { Position } from "../dynamo/ring/position.ts";
@@ -24,13 +24,10 @@ export interface MemberReport {
     readonly cause?: string | null | undefined;
     readonly lacksSnapshots?: boolean | undefined;
     readonly restoring?: string | undefined;
-    readonly otherSide?: readonly NodeId[] | undefined;
     readonly neverComplete?: readonly Position[] | undefined;
     readonly doubtful?: readonly Position[] | undefined;
     readonly missing?: readonly DiskName[] | undefined;
   };
-  /** The last restore that its disk has been through. */
-  readonly restore?: { readonly name: string } | undefined;
   /** True while its store takes no new key, not even from other replicas. */
   readonly refusesCopies?: boolean | undefined;
   /** True while another cluster lists it as a member, and may have keys that it calls absent. */
@@ -42,6 +39,9 @@ export interface MemberReport {
   /** Paths are absolute, and a node tells them only to those who may read keys. */
   readonly storeFile?: string | null | undefined;
   readonly warningFiles?: readonly { readonly code: string; readonly path: string }[] | undefined;
+  readonly ringVersion?: string | undefined;
+  /** The hints that it keeps, by the node that they are for. */
+  readonly hints?: Readonly<Record<NodeId, number>> | undefined;
   readonly peers: Readonly<Record<NodeId, { readonly up: boolean }>>;
 }
 
@@ -128,8 +128,8 @@ interface Shortfall {
 }
 
 /**
- * Null if it is safe to stop the member: every range keeps R and W owners whose disks count. Stand-ins
- * do not count, as they have none of the older data.
+ * Null if every range keeps R and W owners whose disks count. Stand-ins do not count, as they have none
+ * of the older data. This is the first condition for a safe stop, and `stopping.ts` has the others.
  */
 export function shortfallWithout(
   id: NodeId,

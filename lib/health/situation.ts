@@ -27,6 +27,10 @@ export interface Asker {
   readonly flags?: readonly string[];
   /** Why members do not answer. With a `code`, a node runs at that address. */
   readonly silences?: ReadonlyMap<NodeId, Silence>;
+  /** The most transfers that a member knows of. */
+  readonly transfersLeft?: number;
+  /** The members that any member lists as leaving. */
+  readonly leaving?: readonly NodeId[];
   /** True if it has just completed a repair, so that another would change nothing. */
   readonly hasRepaired?: boolean;
 }
@@ -76,6 +80,11 @@ export class Situation {
   get out(): NodeId[] {
     const well = this.membersIn(null, "recovering");
     return [...this.view.members.keys()].filter((id) => !well.includes(id) || this.cuts.has(id));
+  }
+
+  /** A peer that is heard of counts as up, even if no call gets through to it. Only a warning tells. */
+  get oneWayCuts(): [id: NodeId, text: string][] {
+    return this.out.length === 0 ? this.warnings(["peer-unreachable"]) : [];
   }
 
   /** The owners on whose disks nobody can count for the range's acknowledged writes. */

@@ -48,7 +48,10 @@ function reportOf({ id, replica, disk, boot, listeningBoot }: Machine): MemberRe
 export interface Verdict {
   readonly at: number;
   readonly isHealthy: boolean;
-  /** The member that was asked about, if it was safe to stop. */
+  /**
+   * The member that was asked about, if all ranges keep their quorums without it. The command demands
+   * more, so the checker sees every stop that it would allow.
+   */
   readonly safeToStop: NodeId | null;
   readonly running: readonly NodeId[];
   /** The highest era that was ever on a disk, or is known to a node whose disk is full. */
