@@ -102,9 +102,11 @@ function start(): NodeControls | null {
     onStarted: (node, log) => void onStarted(node, log).catch(fail),
     onFailed: fail,
   });
-  const stop = () => void runner.stop().then(() => exitAfterOutput(0), fail);
-  const drain = () => void runner.drainAndStop().then(() => exitAfterOutput(0), fail);
-  Deno.addSignalListener("SIGTERM", flags.child && flags.drainMs === undefined ? stop : drain);
+  const exitAfter = (stopping: Promise<void>) => void stopping.then(() => exitAfterOutput(0), fail);
+  const stop = () => exitAfter(runner.stop("prompt"));
+  // A launcher polls `/ready` too, but is no load balancer.
+  const drainMs = flags.drainMs ?? (flags.child ? 0 : undefined);
+  Deno.addSignalListener("SIGTERM", () => exitAfter(runner.drainAndStop(drainMs)));
   // Ctrl-C reaches every process on the terminal. A child leaves the reaction to its parent.
   Deno.addSignalListener("SIGINT", flags.child ? () => {} : stop);
   if (flags.child) obeyParent().then(stop);
@@ -132,7 +134,7 @@ async function findPart(node: RunningNode, flags: NodeFlags, log: NodeLog): Prom
     if (flags.admit && join !== undefined) return void await admit(node, { ...options, join });
     if (flags.admit && peers !== undefined && await admitThroughAny(node, options)) return;
   } catch (error) {
-    await node.stop();
+    await node.stop("prompt");
     throw error;
   }
   const { memberStatus, self: { url } } = service;

@@ -20,13 +20,11 @@ import {
   type Transport,
 } from "../../lib/client/http.ts";
 import { isBatchType } from "../../lib/node_api/batch_limits.ts";
-import { TOKEN_CHARACTERS_MAX } from "../../lib/node_api/limits.ts";
+import { CLIENT_IDLE_MS, TOKEN_CHARACTERS_MAX } from "../../lib/node_api/limits.ts";
 import { joinedBytes } from "../../lib/text/bytes.ts";
 import { explainTlsError } from "../system/certificate_dates.ts";
 import { requireTrusted } from "../system/trust.ts";
 
-/** Servers and firewalls drop idle connections, and a write on a dropped one is indeterminate. */
-const IDLE_MS = 4_000;
 /** The default of `node:http`, and room for the longest context. */
 const HEADER_BYTES_MAX = 16_384 + TOKEN_CHARACTERS_MAX;
 /** The connections that may carry a request. One that an aborted request has left in the pool is not yet. */
@@ -96,7 +94,7 @@ class Connections {
     // Without `proxyEnv`, Deno's agents obey NODE_USE_ENV_PROXY.
     const pooling = {
       keepAlive: true,
-      timeout: IDLE_MS,
+      timeout: CLIENT_IDLE_MS,
       noDelay: true,
       ..."Deno" in globalThis && { proxyEnv: {} },
       ...lookup && { lookup },

@@ -38,14 +38,19 @@ Deno.test("client: a certificate out of date is called so, and no other is", asy
   ] as const;
   for (const [tls, reason] of cases) {
     // No handshake succeeds, so the proxy needs no server behind it.
-    const front = await openTlsFront(tls, "127.0.0.1", 0, () => ({ path: "unused" }));
+    const front = openTlsFront({
+      tls,
+      hostname: "127.0.0.1",
+      port: 0,
+      inner: () => ({ path: "unused" }),
+    });
     try {
-      const nodes = [`https://127.0.0.1:${front.port}`];
+      const nodes = [`https://127.0.0.1:${front.port.number}`];
       const result = await new DynamoClient({ nodes, ca: ca.cert + selfSigned.cert }).put("k", "v");
       ok(result.outcome === "failed", JSON.stringify(result));
       match(result.error.message, reason);
     } finally {
-      await front.close();
+      await front.port.close();
     }
   }
 });

@@ -24,20 +24,27 @@ async function outcomes(tls, ca: string): Promise<string[]> {
     received++;
     return Response.json({}, { headers: { connection: "close" } });
   });
-  const front = await openTlsFront(tls, "127.0.0.1", 0, () => ({
-    host: "127.0.0.1",
-    port: inner.addr.port,
-  }));
+  const front = openTlsFront({
+    tls,
+    hostname: "127.0.0.1",
+    port: 0,
+    inner: () => ({
+      host: "127.0.0.1",
+      port: inner.addr.port,
+    }),
+  });
   // A certificate of version 1 cannot name an address.
   const host = new X509Certificate(tls.cert).subjectAltName ? "127.0.0.1" : "localhost";
   const found: string[] = [];
   try {
     for (const send of [(url, init) => post(url, init, ca), directFetch(ca)]) {
       const init = { method: "POST", headers: { authorization: "Bearer the-secret" } };
-      found.push(await send(`https://${host}:${front.port}/`, init).then(() => "sent", String));
+      found.push(
+        await send(`https://${host}:${front.port.number}/`, init).then(() => "sent", String),
+      );
     }
   } finally {
-    await front.close();
+    await front.port.close();
     await inner.shutdown();
   }
   deepEqual(received, found.filter((each) => each === "sent").length);

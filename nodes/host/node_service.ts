@@ -116,6 +116,8 @@ export class NodeService {
   private readonly closers: { close(): void }[] = [];
   private readonly startedAtMs = performance.now();
   state: "serving" | "draining" | "stopping" = "serving";
+  /** Whether the replica has ended, and the store is being closed. */
+  isClosed = false;
   /** Whether it has told a client since its start that a write succeeded. */
   hasAcknowledged = false;
   /** When `/ready` was last asked, ms of `performance.now()`. */
@@ -410,6 +412,7 @@ export class NodeService {
   /** Ends the loop and closes connections and the store. */
   async close(): Promise<void> {
     this.stopAccepting();
+    this.isClosed = true;
     this.host.stop();
     for (const each of this.closers) each.close();
     this.peers.close();

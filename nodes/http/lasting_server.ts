@@ -20,7 +20,7 @@ const WARNINGS_APART_MS = 60_000;
 export class LastingServer<Addr extends Deno.Addr> {
   readonly addr: Addr;
   /** Of every server that may have open connections. */
-  private readonly aborts = new Set<AbortController>();
+  private readonly servers = new Map<Deno.HttpServer<Addr>, AbortController>();
   private finished: Promise<void> = Promise.resolve();
   private pause: ReturnType<typeof setTimeout> | undefined;
   private failedAt = -Infinity;
@@ -31,12 +31,22 @@ export class LastingServer<Addr extends Deno.Addr> {
     this.addr = this.open(null);
   }
 
-  /** Ends all connections: peers keep theirs open, so a graceful shutdown would wait for them. */
+  /** Ends all connections at once, also those with a stream that would never end. */
   async close(): Promise<void> {
+    this.reopenNoMore();
+    for (const abort of this.servers.values()) abort.abort();
+    await this.finished;
+  }
+
+  /** Closes each connection after its answers. `close` must not follow: Deno would throw an uncaught error. */
+  async shutdown(): Promise<void> {
+    this.reopenNoMore();
+    await Promise.allSettled([...this.servers.keys()].map((server) => server.shutdown()));
+  }
+
+  private reopenNoMore(): void {
     this.isClosed = true;
     clearTimeout(this.pause);
-    for (const abort of this.aborts) abort.abort();
-    await this.finished;
   }
 
   private open(addr: Addr | null): Addr {
@@ -46,11 +56,11 @@ export class LastingServer<Addr extends Deno.Addr> {
       wasAsked = true;
       return this.fetch(request);
     }, addr);
-    this.aborts.add(abort);
+    this.servers.set(server, abort);
     this.finished = server.finished.catch((error) => {
       // A long shortage ends many servers. Those that nobody has used must not pile up.
       if (!wasAsked) {
-        this.aborts.delete(abort);
+        this.servers.delete(server);
         server.shutdown().catch(() => {});
       }
       this.reopenLater(error);

@@ -2,6 +2,8 @@
 import { existsSync } from "node:fs";
 import { dirname } from "node:path";
 import { LastingServer } from "../http/lasting_server.ts";
+import { briefly, Port } from "../http/port.ts";
+import { connectionServer } from "../http/serve_connection.ts";
 import { isFile } from "../storage/disk/kv_file.ts";
 import { StartError } from "./start_error.ts";
 import type { TlsOptions } from "./tls_front.ts";
@@ -17,32 +19,50 @@ interface ListenOptions {
   readonly log: { warn(message: string): void };
 }
 
-interface Listening {
-  readonly port: number;
+export interface Listening {
+  readonly port: Port;
   /** Replaces the certificate, if the port has one. */
   use?(tls: TlsOptions): void;
+  /** Closes the port and its connections. */
   close(): Promise<void>;
 }
 
+type Fetch = (request: Request) => Promise<Response>;
+
 /** Throws {@link StartError}. */
 export async function listen(
-  { host, tls, kv, log }: ListenOptions,
+  options: ListenOptions,
   port: number,
-  fetch: (request: Request) => Promise<Response>,
+  fetch: Fetch,
   onError: (error: unknown) => void,
 ): Promise<Listening> {
-  const warn = (message: string) => log.warn(message);
-  const common = {
-    onListen: () => {},
-    onError: (error: unknown) => {
-      onError(error);
-      return new Response(null, { status: 500 });
-    },
+  const { host, tls, log } = options;
+  const answerError = (error: unknown): Response => {
+    onError(error);
+    return new Response(null, { status: 500 });
   };
-  const serveAt = (hostname: string, port: number) =>
+  const serve = tls === undefined ? connectionServer(fetch, answerError) : null;
+  try {
+    if (serve === null) return await listenBehindFront(options, port, fetch, answerError);
+    const opened = new Port({ hostname: host, port }, serve, (message) => log.warn(message));
+    return { port: opened, close: () => opened.close() };
+  } catch (error) {
+    throw await explainListen(error, host, port);
+  }
+}
+
+async function listenBehindFront(
+  { host, tls, kv, log }: ListenOptions,
+  port: number,
+  fetch: Fetch,
+  onError: (error: unknown) => Response,
+): Promise<Listening> {
+  const warn = (message: string) => log.warn(message);
+  const common = { onListen: () => {}, onError };
+  const serveOnLoopback = () =>
     new LastingServer<Deno.NetAddr>({
       serve: (signal, handler, addr) =>
-        Deno.serve({ ...common, signal, hostname, port: addr?.port ?? port }, handler),
+        Deno.serve({ ...common, signal, hostname: LOOPBACK, port: addr?.port ?? 0 }, handler),
       warn,
     }, fetch);
   const serveOnSocket = (path: string) =>
@@ -53,33 +73,32 @@ export async function listen(
       },
       warn,
     }, fetch);
+  const { openTlsFront, socketPathIn } = await import("./tls_front.ts");
+  const path = isFile(kv) ? socketPathIn(dirname(kv)) : null;
+  const onSocket = path === null ? null : serveOnSocket(path);
+  let onPort = path === null ? serveOnLoopback() : null;
+  const inner = () => {
+    if (onPort === null && path !== null && existsSync(path)) return { path };
+    // The socket goes with a directory that is deleted, and the store's keys must then be saved.
+    onPort ??= serveOnLoopback();
+    return { host: LOOPBACK, port: onPort.addr.port, noDelay: true };
+  };
+  const closeInner = async () => {
+    await briefly(Promise.all([onSocket?.shutdown(), onPort?.shutdown()]));
+    if (path !== null) removeSocket(path);
+  };
   try {
-    if (tls === undefined) {
-      const server = serveAt(host, port);
-      return { port: server.addr.port, close: () => server.close() };
-    }
-    const { openTlsFront, socketPathIn } = await import("./tls_front.ts");
-    const path = isFile(kv) ? socketPathIn(dirname(kv)) : null;
-    const onSocket = path === null ? null : serveOnSocket(path);
-    let onPort = path === null ? serveAt(LOOPBACK, 0) : null;
-    const inner = () => {
-      if (onPort === null && path !== null && existsSync(path)) return { path };
-      // The socket goes with a directory that is deleted, and the store's keys must then be saved.
-      onPort ??= serveAt(LOOPBACK, 0);
-      return { host: LOOPBACK, port: onPort.addr.port, noDelay: true };
-    };
-    const closeInner = async () => {
-      await Promise.all([onSocket?.close(), onPort?.close()]);
-      if (path !== null) removeSocket(path);
-    };
-    const front = await openTlsFront(tls, host, port, inner).catch(async (error) => {
+    const front = openTlsFront({ tls, hostname: host, port, inner, warn });
+    // The inner server goes first, so that its last answers and its GOAWAY still reach the clients.
+    const close = async () => {
+      await front.port.stopListening();
       await closeInner();
-      throw error;
-    });
-    const close = () => front.close().then(closeInner);
-    return { port: front.port, use: front.use, close };
+      await front.port.close();
+    };
+    return { ...front, close };
   } catch (error) {
-    throw await explainListen(error, host, port);
+    await closeInner();
+    throw error;
   }
 }
 

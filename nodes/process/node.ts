@@ -11,6 +11,7 @@ import { listen } from "./listen.ts";
 import type { NodeLog } from "../system/log.ts";
 import { urlHost } from "../config/own_address.ts";
 import { keepKeys, loadTokens } from "./seal_keys.ts";
+import { RunningRequests, Shutdown, type StopPace } from "./shutdown.ts";
 import type { NodeSetup } from "./start_decision.ts";
 import type { ZoneLatency } from "../../lib/random/zone_latency.ts";
 
@@ -57,27 +58,10 @@ export interface RunningNode {
   /** Resolves when the node is ready for clients. */
   readonly settled: Promise<void>;
   useCredentials(credentials: Credentials): void;
-  /**
-   * Turns `/ready` off, and serves on for `ms`, so that load balancers can notice. Without `ms`, it
-   * waits only if somebody polls `/ready`.
-   */
+  /** See {@link Shutdown}. */
   drain(ms: number | undefined): Promise<void>;
-  /** Refuses new requests, waits a limited time for running ones, and closes everything. */
-  stop(): Promise<void>;
+  stop(pace: StopPace): Promise<void>;
 }
-
-/** How long a stopping node waits for running requests, in ms. */
-const FINISH_MS = 3_000;
-/**
- * A client that sends batches has the next ones ready. If they met a closing connection, all their
- * writes would be indeterminate. So the node refuses them until none has come for this time, in ms,
- * which is shorter than the Retry-After for which the client then stays away.
- */
-const QUIET_MS = 500;
-/** With {@link FINISH_MS}, it fits into the 10 s after which Docker kills a container. */
-const DRAIN_MS = 5_000;
-/** A load balancer asks `/ready` at least this often, in ms. */
-const POLL_MS_MAX = 60_000;
 
 /**
  * Starts a node. It is listening when this resolves. `beforeServing` runs once the port is its own, so a
@@ -138,59 +122,16 @@ export async function startNode(
   const settled = service.start();
   answer = rest.fetch;
   started.resolve();
-  const drain = async (ms: number | undefined) => {
-    service.drain();
-    requests.closesConnections = true;
-    ms ??= performance.now() - service.polledAtMs < POLL_MS_MAX ? DRAIN_MS : 0;
-    if (ms === 0) return;
-    log.info(`/ready is off, and the node stops in ${ms} ms`);
-    await new Promise((resolve) => setTimeout(resolve, ms));
+  const shutdown = new Shutdown({ service, rest, requests, listening, changes, log });
+  const scheme = options.tls === undefined ? "http" : "https";
+  return {
+    service,
+    url: `${scheme}://${urlHost(host)}:${listening.port.number}`,
+    settled,
+    useCredentials,
+    drain: (ms) => shutdown.drain(ms),
+    stop: (pace) => shutdown.stop(pace),
   };
-  let stopping: Promise<void> | undefined;
-  const stop = async () => {
-    service.stopAccepting();
-    let batchesUntilMs = -Infinity;
-    await finishRequests(() => {
-      const nowMs = performance.now();
-      batchesUntilMs = rest.batches.open > 0 ? nowMs : Math.max(batchesUntilMs, rest.lastBatchMs());
-      return requests.size + service.host.requestsWaiting > 0 || nowMs < batchesUntilMs + QUIET_MS;
-    });
-    await listening.close();
-    changes.close();
-    await service.close();
-  };
-  const url = `${options.tls === undefined ? "http" : "https"}://${
-    urlHost(host)
-  }:${listening.port}`;
-  return { service, url, settled, useCredentials, drain, stop: () => stopping ??= stop() };
-}
-
-/** The HTTP requests without an answer, also those whose bodies still arrive. */
-class RunningRequests {
-  size = 0;
-  /** A client that keeps its connection would stay with this node, whatever its balancer knows. */
-  closesConnections = false;
-
-  /** `answer` never rejects. */
-  count(answer: Promise<Response>): Promise<Response> {
-    this.size++;
-    return answer.then(this.onAnswer);
-  }
-
-  private readonly onAnswer = (response: Response): Response => {
-    this.size--;
-    if (this.closesConnections) response.headers.set("connection", "close");
-    return response;
-  };
-}
-
-async function finishRequests(areRunning: () => boolean): Promise<void> {
-  const until = performance.now() + FINISH_MS;
-  while (areRunning() && performance.now() < until) {
-    await new Promise((resolve) => setTimeout(resolve, 10));
-  }
-  // The last answers may still be on their way to the sockets.
-  await new Promise((resolve) => setTimeout(resolve, 20));
 }
 
 function stackOf(error: unknown): string {

@@ -30,6 +30,7 @@ import { type NodeLog, type NodeOptions, type RunningNode, startNode } from "./n
 import { openNodeStore, outdatedError } from "./node_store.ts";
 import { ownAddress } from "../config/own_address.ts";
 import { untilHostResolves } from "./own_url.ts";
+import type { StopPace } from "./shutdown.ts";
 import { decideStart, type NodeSetup } from "./start_decision.ts";
 import { StartError } from "./start_error.ts";
 import { type Findings, StartInquiry } from "./start_inquiry.ts";
@@ -98,15 +99,16 @@ export class NodeRunner {
   }
 
   /** Stops the node. One that is still starting has told nobody anything, and need not be waited for. */
-  async stop(): Promise<void> {
+  async stop(pace: StopPace): Promise<void> {
     this.isStopping = true;
-    await this.node?.stop();
+    await this.node?.stop(pace);
   }
 
   /** Lets load balancers move away from the node, and then stops it. */
-  async drainAndStop(): Promise<void> {
-    await this.node?.drain(this.flags.drainMs);
-    await this.stop();
+  async drainAndStop(drainMs: number | undefined): Promise<void> {
+    this.isStopping = true;
+    await this.node?.drain(drainMs);
+    await this.stop("planned");
   }
 
   /** Reads the files of secret, token and certificates again. One bad file keeps all old values. */
@@ -312,7 +314,7 @@ export class NodeRunner {
     this.starting = this.starting.then(async () => {
       const { node } = this;
       if (node?.service !== service || this.isStopping) return;
-      await node.stop();
+      await node.stop("prompt");
       if (this.isStopping) return;
       this.node = null;
       const found = findings();

@@ -5,15 +5,13 @@
  *
  * `Deno.serve` supports TLS itself, but never sets TCP_NODELAY on such connections. An answer over 4 KB
  * then takes 44 ms; through this proxy it takes 0.4 to 0.8 ms (measured on Deno 2.9.6).
- *
- * `Deno.listen` accepts the connections. A listener of `node:net` that has once been out of file
- * descriptors never accepts again, and reports no error.
  */
 import { Buffer } from "node:buffer";
 import { connect, type NetConnectOpts, type Socket } from "node:net";
 import { join } from "node:path";
 import { Duplex } from "node:stream";
-import { createServer, type TLSSocket } from "node:tls";
+import { createServer } from "node:tls";
+import { type Connection, Port } from "../http/port.ts";
 import { operatingSystem } from "../system/operating_system.ts";
 
 export interface TlsOptions {
@@ -23,76 +21,56 @@ export interface TlsOptions {
 }
 
 export interface TlsFront {
-  readonly port: number;
+  readonly port: Port;
   /** New connections get this certificate. */
   use(tls: TlsOptions): void;
-  /** Accepts no more connections and ends the open ones. */
-  close(): Promise<void>;
+}
+
+interface FrontOptions {
+  /** Without a certificate, the bytes are passed on as they are. */
+  readonly tls: TlsOptions | undefined;
+  readonly hostname: string;
+  readonly port: number;
+  /** The address of the server behind the proxy. */
+  readonly inner: () => NetConnectOpts;
+  readonly warn?: (message: string) => void;
 }
 
 /** The limit of open connections. */
 const CONNECTIONS_MAX = 4_096;
-/** The pause after a connection could not be accepted. Clients wait in the backlog meanwhile. */
-const PAUSE_MS = 100;
 /** For how long a client may go on sending after the server has closed. */
 const LINGER_MS = 30_000;
 /** The size of a TLS record. */
 const READ_BYTES = 16_384;
 
-/** Listens at `host:port` and forwards to the server at `inner()`. Rejects if it cannot listen. */
-// deno-lint-ignore require-await -- so that a taken port is a rejection
-export async function openTlsFront(
-  tls: TlsOptions,
-  hostname: string,
-  port: number,
-  inner: () => NetConnectOpts,
-): Promise<TlsFront> {
+/** Throws if it cannot listen. */
+export function openTlsFront({ tls, hostname, port, inner, warn }: FrontOptions): TlsFront {
+  const forward = (outer: Duplex): void => {
+    try {
+      pipeBothWays(outer, connect(inner()));
+    } catch {
+      // The inner server could not be opened, as descriptors have run out. The client tries again.
+      outer.destroy();
+    }
+  };
   const serverWith = ({ cert, key }: TlsOptions) =>
-    createServer(
-      { cert, key, ALPNProtocols: ["h2", "http/1.1"] },
-      (outer) => {
-        try {
-          pipeBothWays(outer, connect(inner()));
-        } catch {
-          // The inner server could not be opened, as descriptors have run out. The client tries again.
-          outer.destroy();
-        }
-      },
-    )
+    createServer({ cert, key, ALPNProtocols: ["h2", "http/1.1"] }, forward)
       // A failed handshake is an error of the client.
       .on("tlsClientError", (_, socket) => socket.destroy());
-  let server = serverWith(tls);
-  const listener = Deno.listen({ hostname, port });
-  const open = new Set<Duplex>();
-  const accepting = acceptAll(listener, (connection) => {
-    if (open.size >= CONNECTIONS_MAX) return connection.close();
-    const stream = duplexOf(connection);
-    open.add(stream);
-    stream.on("error", () => {});
-    stream.once("close", () => open.delete(stream));
-    server.emit("connection", stream);
-  });
-  const close = async () => {
-    listener.close();
-    await accepting;
-    for (const stream of open) stream.destroy();
-  };
-  return { port: listener.addr.port, use: (tls) => void (server = serverWith(tls)), close };
-}
-
-/** Resolves when the listener is closed. */
-async function acceptAll(
-  listener: Deno.TcpListener,
-  take: (connection: Deno.TcpConn) => void,
-): Promise<void> {
-  for (;;) {
-    try {
-      take(await listener.accept());
-    } catch (error) {
-      if (error instanceof Deno.errors.BadResource) return;
-      await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
+  let server = tls && serverWith(tls);
+  const serve = (connection: Deno.TcpConn): Connection | null => {
+    if (listening.connections >= CONNECTIONS_MAX) {
+      connection.close();
+      return null;
     }
-  }
+    const stream = duplexOf(connection).on("error", () => {});
+    const closed = new Promise<void>((resolve) => stream.once("close", resolve));
+    if (server === undefined) forward(stream);
+    else server.emit("connection", stream);
+    return { closed, close: () => void stream.destroy() };
+  };
+  const listening = new Port({ hostname, port }, serve, warn);
+  return { port: listening, use: (tls) => void (server = serverWith(tls)) };
 }
 
 /** The connection as the kind of stream that `node:tls` takes. */
@@ -116,11 +94,6 @@ function duplexOf(connection: Deno.TcpConn): Duplex {
       done(error);
     },
   });
-  try {
-    connection.setNoDelay(true);
-  } catch {
-    // The client has gone already, which the first read shows.
-  }
   return stream;
 }
 
@@ -129,7 +102,7 @@ function duplexOf(connection: Deno.TcpConn): Duplex {
  * long. That answer must arrive. So the rest of the request is read and dropped: closing a socket with
  * unread bytes resets the connection, and the client could lose the answer.
  */
-function pipeBothWays(outer: TLSSocket, inner: Socket): void {
+function pipeBothWays(outer: Duplex, inner: Socket): void {
   ignoreFailedWrites(inner);
   outer.pipe(inner);
   inner.pipe(outer);

@@ -38,16 +38,21 @@ Deno.test("peers use HTTP/2 through the proxy, and accept only a certificate tha
         ({ text: { length } }, send) => send(plainMessage(JSON.stringify({ length, url }))),
       ),
   );
-  const front = await openTlsFront({ cert: CERT, key: KEY }, "127.0.0.1", 0, () => ({ path }));
-  const url = `https://localhost:${front.port}`;
+  const front = openTlsFront({
+    tls: { cert: CERT, key: KEY },
+    hostname: "127.0.0.1",
+    port: 0,
+    inner: () => ({ path }),
+  });
+  const url = `https://localhost:${front.port.number}`;
   try {
     // More than a socket's buffers hold.
     const answer = JSON.parse(await exchange(url, CERT, "x".repeat(3_000_000)));
     equal(answer.length, 3_000_000);
-    match(answer.url, new RegExp(`//localhost:${front.port}/rpc$`));
+    match(answer.url, new RegExp(`//localhost:${front.port.number}/rpc$`));
     match(await exchange(url, undefined, "x"), /ended: .*(certificate|issuer|self)/i);
   } finally {
-    await front.close();
+    await front.port.close();
     await server.shutdown();
     await Deno.remove(directory, { recursive: true });
   }
@@ -58,7 +63,12 @@ Deno.test("a taken port is reported", async () => {
   const { port } = listener.addr as Deno.NetAddr;
   let code = "";
   try {
-    await openTlsFront({ cert: CERT, key: KEY }, "127.0.0.1", port, () => ({ path: "unused" }));
+    openTlsFront({
+      tls: { cert: CERT, key: KEY },
+      hostname: "127.0.0.1",
+      port,
+      inner: () => ({ path: "unused" }),
+    });
   } catch (error) {
     code = (error as { code: string }).code;
   }
@@ -78,7 +88,7 @@ Deno.test("a node's port outlasts the directory of its unix socket", async () =>
     Promise.resolve(respondWithMessages(body, ({ text }, send) => send(plainMessage(text))));
   const listening = await listen(options, 0, echo, () => {});
   try {
-    const url = `https://localhost:${listening.port}`;
+    const url = `https://localhost:${listening.port.number}`;
     equal(await exchange(url, CERT, "1"), "1");
     await Deno.remove(directory, { recursive: true });
     equal(await exchange(url, CERT, "2"), "2");
@@ -91,17 +101,27 @@ Deno.test("a refusal reaches a client that is still sending", async () => {
   const directory = await Deno.makeTempDir({ prefix: "dynamo-tls-" });
   const path = socketPathIn(directory);
   const server = Deno.serve({ path, onListen: () => {} }, () => new Response());
-  const front = await openTlsFront({ cert: CERT, key: KEY }, "127.0.0.1", 0, () => ({ path }));
+  const front = openTlsFront({
+    tls: { cert: CERT, key: KEY },
+    hostname: "127.0.0.1",
+    port: 0,
+    inner: () => ({ path }),
+  });
   // The server refuses after 64 KiB and closes. The rest is more than the sockets' buffers hold.
   const request = new TextEncoder().encode(`GET / HTTP/1.1\r\nX: ${"A".repeat(12_000_000)}`);
   try {
-    const client = connect({ host: "127.0.0.1", port: front.port, ca: CERT, allowHalfOpen: true });
+    const client = connect({
+      host: "127.0.0.1",
+      port: front.port.number,
+      ca: CERT,
+      allowHalfOpen: true,
+    });
     let answer = "";
     client.on("data", (bytes) => answer += bytes).end(request);
     await once(client, "close");
     match(answer, /^HTTP\/1.1 400 /);
   } finally {
-    await front.close();
+    await front.port.close();
     await server.shutdown();
     await Deno.remove(directory, { recursive: true });
   }

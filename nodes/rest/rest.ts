@@ -57,8 +57,8 @@ export interface Rest {
   readonly routes: readonly ApiRoute[];
   /** A batch goes on after `fetch` has returned the beginning of its answer. */
   readonly batches: Pick<BatchRoom, "open">;
-  /** When the last batch came, served or not, in ms of `performance.now()`. */
-  readonly lastBatchMs: () => number;
+  /** When a client last asked for keys, served or not, in ms of `performance.now()`. */
+  readonly lastClientMs: () => number;
   /** Accepts these from now on, and ends the streams that others have opened. */
   readonly accept: (accepted: Accepted) => void;
 }
@@ -79,7 +79,7 @@ export function createRest(service: NodeService, options: RestOptions): Rest {
   const cors = new Cors(options.allowOrigins ?? []);
   const handle = dispatcher(routes, service, credentials, options.listKeys === true);
   const log = isLogged("debug") ? options.log : undefined;
-  let lastBatchMs = -Infinity;
+  let lastClientMs = -Infinity;
   const fetch = async (request: Request) => {
     const id = requestIdOf(request);
     const logAnswer = log && answerLogger(log, request, id);
@@ -90,11 +90,12 @@ export function createRest(service: NodeService, options: RestOptions): Rest {
       try {
         const target = targetOf(request.url);
         hasLines = isBatch(request, target);
-        if (hasLines) lastBatchMs = performance.now();
+        const isForKeys = hasLines || target.path.startsWith(KV_PREFIX);
+        if (isForKeys) lastClientMs = performance.now();
         // The refusals of a node that starts or stops are no outage: clients turn to the others.
-        isCounted = (hasLines || target.path.startsWith(KV_PREFIX)) &&
-          service.whyNoExport() === null;
-        response = hosts.refuse(target.authority) ?? await handle(request, target);
+        isCounted = isForKeys && service.whyNoExport() === null;
+        response = hosts.refuse(target.authority) ?? refuseIfClosed(service) ??
+          await handle(request, target);
       } catch (error) {
         response = responseOf(failureOf(error, ["GET", "HEAD"].includes(request.method), id));
       }
@@ -109,7 +110,12 @@ export function createRest(service: NodeService, options: RestOptions): Rest {
     if (logAnswer) await logAnswer(response);
     return response;
   };
-  return { routes, accept, fetch, batches, lastBatchMs: () => lastBatchMs };
+  return { routes, accept, fetch, batches, lastClientMs: () => lastClientMs };
+}
+
+/** Connections outlast the node's store, which no route could work without. */
+function refuseIfClosed({ isClosed }: NodeService): Response | null {
+  return isClosed ? problem("not-ready", "the node is stopping") : null;
 }
 
 function isBatch({ method }: Request, { path }: Target): boolean {

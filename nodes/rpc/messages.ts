@@ -36,6 +36,13 @@ export const BATCH_CALLS_LIMIT = 1_024;
 /** Enough for a record with the maximum of siblings, in JSON. */
 export const RPC_BYTES_MAX = 80 * 1_048_576;
 
+/**
+ * A node that stops sends an error with this id, which no call has, on each peer's stream. The peer then
+ * ends its calls on that stream, and still gets all answers. So no call is on its way when the connection
+ * closes. Unlike HTTP/2's GOAWAY, this passes through proxies. Earlier releases ignore it.
+ */
+export const STOPPING_ID = 0;
+
 export const RpcCode = {
   parse: -32700,
   invalidRequest: -32600,

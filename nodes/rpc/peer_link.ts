@@ -13,6 +13,7 @@
 import { IdTable } from "../../lib/dynamo/util/id_table.ts";
 import { bytesOf, charactersOf, type Message } from "./attachments.ts";
 import { Attempts } from "./attempts.ts";
+import { STOPPING_ID } from "./messages.ts";
 import { type CallAnswer, refuseCall, STILL_CONNECTING } from "./peer_caller.ts";
 import { RpcSession, type SessionOptions } from "./session.ts";
 import type { MethodTraffic } from "./traffic.ts";
@@ -215,6 +216,7 @@ export class PeerLink {
       session.drop(reply.answer.kind === "failed" ? reply.answer.reason : "a reply without an id");
       return;
     }
+    if (reply.id === STOPPING_ID) return session.retire("the peer is stopping");
     const call = this.pending.get(reply.id);
     if (call === undefined || call.session !== session) return;
     this.pending.take(reply.id);

@@ -30,8 +30,9 @@ import {
   RpcCode,
   type RpcError,
   RpcWriter,
+  STOPPING_ID,
 } from "./messages.ts";
-import { respondWithMessages } from "./stream.ts";
+import { type OpenStream, respondWithMessages } from "./stream.ts";
 import { isObject, shown } from "../codec/guards.ts";
 import { isPeerMethod, METHOD_NAMES, validateParams } from "./message_guards.ts";
 
@@ -69,6 +70,8 @@ interface CallContext {
 
 export class RpcServer {
   readonly streams = new OpenStreams();
+  /** The streams with an envelope in their header. Others may be read by people. */
+  private readonly peerStreams = new Set<OpenStream>();
   private callsInProgress = 0;
   private charactersInProgress = 0;
   private isStopping = false;
@@ -113,7 +116,14 @@ export class RpcServer {
 
   private stream({ headers, body }: Request): Response {
     const header = headers.get(ENVELOPE_HEADER);
-    const onOpen = (end: () => void) => this.streams.add(headers.get("authorization"), end);
+    const onOpen = (stream: OpenStream): () => void => {
+      const forget = this.streams.add(headers.get("authorization"), () => stream.end());
+      if (header !== null) this.peerStreams.add(stream);
+      return () => {
+        forget();
+        this.peerStreams.delete(stream);
+      };
+    };
     // Without an envelope in the header, for example from curl, each line must have one.
     if (header === null) {
       const context = { writer: this.writer, from: null };
@@ -154,9 +164,14 @@ export class RpcServer {
     };
   }
 
-  /** Refuses new calls from now on, because the node is stopping. */
+  /** Refuses new calls from now on, and asks the peers to end their streams. */
   stopAccepting(): void {
     this.isStopping = true;
+    const error = { code: RpcCode.overloaded, message: "the node is stopping" };
+    for (const stream of this.peerStreams) {
+      stream.send(this.bareWriter.error(`${STOPPING_ID}`, error));
+    }
+    this.peerStreams.clear();
   }
 
   /** Calls `done` once, with null if there is nothing to answer. */

@@ -98,8 +98,8 @@ export class RpcSession {
   }
 
   /** Stops writing. Answers to earlier calls can still arrive. */
-  retire(): void {
-    this.close("the connection was replaced");
+  retire(reason = "the connection was replaced"): void {
+    this.close(reason);
   }
 
   private onOpen(): void {

@@ -22,8 +22,14 @@ const JOINED_BYTES_MAX = 262_144;
 /** Answers a message; `send` is called once, with null if there is nothing to answer. */
 type OnMessage = (message: Message, send: (answer: Message | null) => void) => void;
 
-/** Is given a function that ends the stream. Returns one to call when the stream has ended. */
-type OnOpen = (end: () => void) => () => void;
+export interface OpenStream {
+  /** Sends a message that answers none. */
+  send(message: Message): void;
+  end(): void;
+}
+
+/** Returns a function to call when the stream has ended. */
+type OnOpen = (stream: OpenStream) => () => void;
 
 /** The response to a request whose body is `body`. */
 export function respondWithMessages(
@@ -36,12 +42,12 @@ export function respondWithMessages(
     messages,
     new ByteLengthQueuingStrategy({ highWaterMark: UNREAD_BYTES_SLOW }),
   );
-  const onEnd = onOpen?.(() => messages.end());
+  const onEnd = onOpen?.(messages);
   messages.listen(body).then(onEnd);
   return new Response(stream, { headers: { "content-type": JSON_LINES } });
 }
 
-class MessageStream implements UnderlyingDefaultSource<Uint8Array> {
+class MessageStream implements UnderlyingDefaultSource<Uint8Array>, OpenStream {
   private controller: ReadableStreamDefaultController<Uint8Array> | null = null;
   /** The number of unanswered messages. */
   private open = 0;
@@ -110,7 +116,7 @@ class MessageStream implements UnderlyingDefaultSource<Uint8Array> {
     this.endIfDone();
   };
 
-  private send(answer: Message): void {
+  send(answer: Message): void {
     this.answers.push(answer);
     if (this.flushing) return;
     this.flushing = true;

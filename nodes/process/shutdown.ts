@@ -1,0 +1,123 @@
+/**
+ * How a node stops, so that each write that meets it is done, or definitely not done.
+ *
+ * A client cannot know what became of a write whose connection closed under it. And a server cannot
+ * close an idle HTTP/1.1 connection without that risk, as a request may be on its way. So the node lets
+ * its clients do the closing:
+ *
+ * 1. *Drain.* `/ready` is off, and the node serves on until load balancers have noticed. From here on,
+ *    each answer asks its client to close the connection.
+ * 2. *Refuse.* New requests get a definite 503, and peers are asked to end their streams. The listener
+ *    closes, and a refused connection is definite too.
+ * 3. *Finish.* Running requests get their answers. Then the replica ends, and the store is closed.
+ * 4. *Linger.* The node goes on refusing until the last connection has closed, or until the client
+ *    library has given up those that are idle. What is still open then belongs to other clients.
+ */
+import { setTimeout as pause } from "node:timers/promises";
+import { CLIENT_IDLE_MS } from "../../lib/node_api/limits.ts";
+import type { ChangeLog } from "../host/change_log.ts";
+import type { NodeService } from "../host/node_service.ts";
+import type { Rest } from "../rest/rest.ts";
+import type { NodeLog } from "../system/log.ts";
+import type { Listening } from "./listen.ts";
+
+/**
+ * - `planned`: after SIGTERM. The node waits for clients that pause, too.
+ * - `prompt`: somebody waits for the stop, as after Ctrl-C or in a test. The node waits for busy clients.
+ */
+export type StopPace = "planned" | "prompt";
+
+/** The client's timer starts later than the node's, and may fire late. */
+const IDLE_EXPIRED_MS = CLIENT_IDLE_MS + 500;
+/**
+ * Step 4 ends when no client has asked for keys for this time. That of a prompt stop is shorter than the
+ * Retry-After for which a refused client stays away.
+ */
+const QUIET_MS: Readonly<Record<StopPace, number>> = { planned: IDLE_EXPIRED_MS, prompt: 500 };
+/** Steps 2 to 4 may take this long, or until the connections that were idle at step 1 have expired. */
+const FINISH_MS = 3_000;
+/** With {@link FINISH_MS}, it fits into the 10 s after which Docker kills a container. */
+const DRAIN_MS = 5_000;
+/** A load balancer asks `/ready` at least this often. */
+const POLL_MS_MAX = 60_000;
+/** A put is answered after W acknowledgements. Its other copies, and answers to peers, still have to leave. */
+const FLUSH_MS = 20;
+const LOOK_MS = 10;
+
+interface NodeParts {
+  readonly service: NodeService;
+  readonly rest: Pick<Rest, "batches" | "lastClientMs">;
+  readonly requests: RunningRequests;
+  readonly listening: Listening;
+  readonly changes: Pick<ChangeLog, "close">;
+  readonly log: NodeLog;
+}
+
+export class Shutdown {
+  private stopping: Promise<void> | undefined;
+
+  constructor(private readonly node: NodeParts) {}
+
+  /** Step 1, for `ms`. Without `ms`, the node waits only if somebody polls `/ready`. */
+  async drain(ms: number | undefined): Promise<void> {
+    const { service, requests, log } = this.node;
+    service.drain();
+    requests.endKeepAlive();
+    ms ??= performance.now() - service.polledAtMs < POLL_MS_MAX ? DRAIN_MS : 0;
+    if (ms === 0) return;
+    log.info(`/ready is off, and the node stops in ${ms} ms`);
+    await pause(ms);
+  }
+
+  /** Steps 2 to 4. A further call waits for the first. */
+  stop(pace: StopPace): Promise<void> {
+    return this.stopping ??= this.run(pace);
+  }
+
+  private async run(pace: StopPace): Promise<void> {
+    const { service, rest, requests, listening, changes } = this.node;
+    const { port } = listening;
+    const idleExpiredAtMs = requests.endKeepAlive() + IDLE_EXPIRED_MS;
+    const finishedAtMs = performance.now() + FINISH_MS;
+    const endMs = pace === "planned" ? Math.max(finishedAtMs, idleExpiredAtMs) : finishedAtMs;
+    const waitWhile = async (holds: () => boolean): Promise<void> => {
+      while (holds() && performance.now() < endMs) await pause(LOOK_MS);
+    };
+
+    service.stopAccepting();
+    await port.stopListening();
+
+    await waitWhile(() => requests.size + rest.batches.open + service.host.requestsWaiting > 0);
+    await pause(FLUSH_MS);
+    changes.close();
+    await service.close();
+
+    await waitWhile(() =>
+      port.connections > 0 && performance.now() < rest.lastClientMs() + QUIET_MS[pace]
+    );
+    await listening.close();
+  }
+}
+
+/** The HTTP requests without an answer, also those whose bodies still arrive. */
+export class RunningRequests {
+  size = 0;
+  private keepAliveEndedAtMs: number | null = null;
+
+  /** `answer` never rejects. */
+  count(answer: Promise<Response>): Promise<Response> {
+    this.size++;
+    return answer.then(this.onAnswer);
+  }
+
+  /** Makes each further answer ask its client to close the connection. Returns when that began. */
+  endKeepAlive(): number {
+    return this.keepAliveEndedAtMs ??= performance.now();
+  }
+
+  private readonly onAnswer = (response: Response): Response => {
+    this.size--;
+    if (this.keepAliveEndedAtMs !== null) response.headers.set("connection", "close");
+    return response;
+  };
+}
