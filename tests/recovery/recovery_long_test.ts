@@ -147,6 +147,7 @@ Deno.test("recovery: each story of the runbook ends with every key that can be s
       await drill.untilSeen(all, true);
       await drill.withoutOwner(await drill.write("interim"), ["n1", "n2"]);
     });
+    let undone: string[] = [];
     await story("Restore all machines from snapshots", async () => {
       for (const id of all) {
         await drill.run(
@@ -155,8 +156,15 @@ Deno.test("recovery: each story of the runbook ends with every key that can be s
         );
         if (id === "n2") (await drill.write("between")).forEach((key) => drill.ledger.delete(key));
       }
-      lose(await drill.write("abandoned"));
+      undone = await drill.write("undone");
       await drill.remove("user/2");
+      await drill.follow("Before anything happens");
+      lose([...undone, ...await drill.write("abandoned")]);
+    });
+    await story("Roll forward", async () => {
+      await drill.write("since");
+      undone.forEach((key) => drill.ledger.set(key, key));
+      lose(["user/2"]);
     });
     await story("Most machines are gone", () => loseMachines("late"));
     let context = "";
