@@ -75,7 +75,11 @@ export async function start(
   const timer = setTimeout(() => child.kill("SIGKILL"), READY_MS);
   while (!output.includes("\n")) {
     const { value, done } = await reader.read();
-    if (done) throw new Error(`the node ended before it was ready: ${await stderr}`);
+    if (done) {
+      clearTimeout(timer);
+      await child.stdin.close().catch(() => {});
+      throw new Error(`the node ended before it was ready: ${await stderr}`);
+    }
     output += value;
   }
   clearTimeout(timer);

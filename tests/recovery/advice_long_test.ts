@@ -1,6 +1,7 @@
 /**
  * An operator who does what `admin status` says ends each finding, and keeps the data. These are the
- * findings that need processes; `lib/simulation/advice_test.ts` and `snapshots_test.ts` follow the others.
+ * findings that need processes; `lib/simulation/advice_test.ts` and `snapshots_test.ts` follow the others,
+ * and `merged_disks_long_test.ts` the warnings about a restore.
  */
 import { deepEqual, doesNotMatch, match } from "node:assert/strict";
 import { cpSync, rmSync } from "node:fs";
@@ -18,7 +19,7 @@ const IN_SIMULATOR = [
 const PLAIN = "http://127.0.0.1";
 /** Anti-entropy would end some findings before the operator does. */
 const NO_REPAIR = { "anti-entropy-interval-ms": 600_000 };
-const followed = new Set(IN_SIMULATOR);
+const followed = new Set([...IN_SIMULATOR, "restore-apart", "restore-name-used"]);
 
 /**
  * One cluster lives through the stories in turn. A story is its name, what goes wrong, and for each

@@ -162,8 +162,12 @@ Deno.test("snapshots: a disk of an earlier restore is not taken for one of them"
   site.startWith("night");
   site.swap("n4", site.putBack().get("n4"));
   site.startWith("again");
-  match(site.findings[0].next, /start n4 with --restored again, on the snapshots/);
-  match(site.findings[0].text, /n4 has the name, but/);
+  const [{ text, next }] = site.findings;
+  match(text, /n1, n2 and n3: n4 has the name too, but .* before an earlier restore/);
+  match(next, /^Stop all nodes\. .* all from before that earlier restore.* name again can stay/);
+  site.putBack();
+  site.startWith("again");
+  site.assertRestored();
 });
 
 Deno.test("snapshots: a disk from the middle of an earlier restore does not wait for ever", () => {
