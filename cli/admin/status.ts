@@ -15,6 +15,7 @@ import {
   type Members,
   type ReachedMember,
 } from "../../cluster/client/members.ts";
+import { lastRestoreOf, restoreField, restoreLines } from "./last_restore.ts";
 import { type AdminWarning, holdersOf, lagWarnings } from "./member_warnings.ts";
 import { report, table } from "./output.ts";
 
@@ -58,13 +59,15 @@ export async function status(access: Access, flags: { readonly strict?: true }):
   const { cluster: name, clusterId = null, config: { n, r, w } } = cluster.reached[0].status;
   const healthy = !findings.some(({ grave }) => grave);
   const facts = { cluster: name, clusterId, n, r, w, transfersLeft, ...lossFields(losses) };
+  const restore = lastRestoreOf(cluster.reached.map(({ status }) => status));
   const notes = [
+    ...restoreLines(restore, Date.now()),
     ...transfersLeft ? [`${plural(transfersLeft, "transfer")} left.`] : [],
     ...exposureLines(nodes),
     ...nodes.length === 1 ? ["Each key has only one copy."] : [],
     ...healthy ? ["Healthy: all members are up and ready."] : [],
   ];
-  report(access.isJson, { healthy, ...facts, findings, nodes }, [
+  report(access.isJson, { healthy, ...facts, restore: restoreField(restore), findings, nodes }, [
     `Cluster ${name}: ${plural(nodes.length, "member")}, N=${n} R=${r} W=${w}` +
     (clusterId === null ? "" : `, id ${clusterId}`),
     "",

@@ -7,6 +7,7 @@ import { formatRanges, formatShare, listed, plural } from "../text/format.ts";
 import { type Cost, costOf } from "./cost.ts";
 import { type ClusterView, conditionOf, CONDITIONS, type RangeView, shareOf } from "./health.ts";
 import { namesOf } from "./losses.ts";
+import { otherSideCause } from "./restores.ts";
 import { type Asker, predicated, quotes, sentences, Situation } from "./situation.ts";
 import { type FindingCode, isThin, STEPS } from "./steps.ts";
 import { cautionOf, type StopVerdict, stopVerdict } from "./stopping.ts";
@@ -221,7 +222,8 @@ function conditions(it: Situation): Cause[] {
 }
 
 function awaitedBy(id: NodeId, { view }: Situation): string {
-  const { restoring, waitingFor = [] } = view.members.get(id)?.recovery ?? {};
+  const { restoring, waitingFor = [], otherSide } = view.members.get(id)?.recovery ?? {};
+  if (otherSide !== undefined) return otherSideCause(otherSide);
   const who = waitingFor.length === 0 ? "every member has" : predicated(waitingFor, "has not");
   const misfits = waitingFor.filter((each) =>
     view.members.get(each)?.recovery.restoring === restoring

@@ -24,10 +24,13 @@ export interface MemberReport {
     readonly cause?: string | null | undefined;
     readonly lacksSnapshots?: boolean | undefined;
     readonly restoring?: string | undefined;
+    readonly otherSide?: readonly NodeId[] | undefined;
     readonly neverComplete?: readonly Position[] | undefined;
     readonly doubtful?: readonly Position[] | undefined;
     readonly missing?: readonly DiskName[] | undefined;
   };
+  /** The last restore that its disk has been through. */
+  readonly restore?: { readonly name: string } | undefined;
   /** True while its store takes no new key, not even from other replicas. */
   readonly refusesCopies?: boolean | undefined;
   /** True while another cluster lists it as a member, and may have keys that it calls absent. */
