@@ -62,6 +62,19 @@ export function nodeUrl(text: string): string {
   throw new InvalidArgumentError("A node's URL has no path, and looks like http://127.0.0.1:9101.");
 }
 
+/** What another command needs beside `--url`: pairs of a flag and a file. */
+export function accessFlags(
+  { secretFile, ca }: {
+    readonly secretFile?: string | undefined;
+    readonly ca?: string | undefined;
+  },
+): string[] {
+  return [
+    ...secretFile === undefined ? [] : ["--secret-file", secretFile],
+    ...ca === undefined ? [] : ["--ca", ca],
+  ];
+}
+
 export class Access extends ClusterClient {
   readonly urls: readonly string[];
   readonly isJson: boolean;
@@ -82,10 +95,7 @@ export class Access extends ClusterClient {
     this.urls = url;
     this.isJson = json;
     this.secret = secret;
-    this.flags = [
-      ...secretFile === undefined ? [] : ["--secret-file", secretFile],
-      ...ca === undefined ? [] : ["--ca", ca],
-    ];
+    this.flags = accessFlags({ secretFile, ca });
   }
 
   /** The first lookup of a name has the resolver's time limits, and not that of the request. */

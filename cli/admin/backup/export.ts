@@ -8,8 +8,16 @@ import type { KeyVersions } from "../../../nodes/backup/messages.ts";
 import { showProgress } from "../../progress.ts";
 import type { Access } from "../access.ts";
 import { log, print } from "../output.ts";
+import {
+  type Kept,
+  keptReport,
+  type Origin,
+  type Reason,
+  reasonToKeep,
+  wasRestoredSince,
+} from "./earlier_file.ts";
 import { ExportText, type Gaps, type Head, headAt, SETTINGS } from "./file_format.ts";
-import { streamsInto, writeOutput } from "./files.ts";
+import { keepFile, streamsInto, writeOutput } from "./files.ts";
 import { gapWarnings } from "./gaps.ts";
 import { RingReader } from "./ring_reader.ts";
 
@@ -23,6 +31,9 @@ export interface ExportFlags {
 interface Finished {
   readonly gaps: Gaps;
   readonly warnings: readonly string[];
+  readonly origin: Origin;
+  /** Keeps an earlier file even if its comparison with the new one gives no reason. */
+  readonly keepsEarlier?: Reason | undefined;
 }
 
 /** A cluster or a store. */
@@ -33,6 +44,10 @@ interface Source {
   /** Is called after the last window. If it throws, the export is left without its last line. */
   finish(): Finished | Promise<Finished>;
 }
+
+const RESTORED_MEANWHILE =
+  "the cluster was restored during the export, so the file may have keys " +
+  "from before the restore and from after it. Export again";
 
 export async function exportCluster(access: Access, flags: ExportFlags): Promise<number> {
   const startedAt = new Date().toISOString();
@@ -76,9 +91,14 @@ export async function exportCluster(access: Access, flags: ExportFlags): Promise
       `export (the cluster's W is ${config.w})`;
     const lacking = ring &&
       { missingRanges: rangesAt(ring, reader.gaps), damagedRecords: reader.damaged };
+    const statuses = latest.map(({ status }) => status);
+    const firstEra = Math.max(...reached.map(({ status }) => status.reapingEra ?? 0));
+    const mixed = wasRestoredSince(firstEra, statuses) ? [RESTORED_MEANWHILE] : [];
+    const graceMs = Math.min(...statuses.map(({ config }) => config.tombstoneGraceMs));
     return {
       gaps: { unreachable, ...lacking },
-      warnings: [replaced, doubts, lossy, missed, missed.length > 0 ? [certain] : []].flat(),
+      warnings: [replaced, doubts, lossy, mixed, missed, missed.length > 0 ? [certain] : []].flat(),
+      origin: { members: statuses, graceMs, urls: access.urls, flags: access.flags },
     };
   };
   const head = { cluster, clusterId, startedAt, reapingEra, ...settings };
@@ -140,6 +160,12 @@ function rangesAt({ ranges }: Shape<"Ring">, gaps: readonly Interval[]): Gaps["m
 export async function writeExport(source: Source, { out, json }: ExportFlags): Promise<number> {
   const taken = streamsInto(out);
   const text = new ExportText();
+  let earlier: { kept?: Kept; warnings: string[] } = { warnings: [] };
+  const keepEarlier = async (path: string, draft: string, { origin, keepsEarlier }: Finished) => {
+    showProgress(`comparing with the earlier file`);
+    const reason = await reasonToKeep(path, draft, origin) ?? keepsEarlier;
+    if (reason !== undefined) earlier = keptReport(out, await keepFile(path), reason, origin);
+  };
   const { gaps, warnings } = await writeOutput(out, async (write) => {
     await write(text.head(source.head));
     for await (const { records, done } of source.windows) {
@@ -150,12 +176,13 @@ export async function writeExport(source: Source, { out, json }: ExportFlags): P
     const finished = await source.finish();
     await write(text.end(finished.gaps));
     return finished;
-  });
+  }, keepEarlier);
   const result = json
-    ? JSON.stringify({ keys: text.keys, ...gaps })
+    ? JSON.stringify({ keys: text.keys, ...gaps, kept: earlier.kept })
     : `Exported ${plural(text.keys, "key")}${out === "-" ? "" : ` to ${out}`}.`;
   // No message shares a stream with the data. The last line has the gaps, and an import repeats them.
-  if (!taken.stderr) log(...[...warnings, ...gapWarnings(gaps)].map((each) => `warning: ${each}`));
+  const all = [...warnings, ...gapWarnings(gaps), ...earlier.warnings];
+  if (!taken.stderr) log(...all.map((each) => `warning: ${each}`));
   if (!taken.stdout) print(result);
   else if (!taken.stderr) log(result);
   return 0;

@@ -5,18 +5,22 @@ import type { KeyPlace } from "../../../lib/dynamo/types/records.ts";
 import { plural } from "../../../lib/text/format.ts";
 import type { KeyVersions } from "../../../nodes/backup/messages.ts";
 import { lostRecordWarnings } from "../../../nodes/host/fitness.ts";
-import { readMemory, readOrigin } from "../../../nodes/process/disk_memory.ts";
+import { type DiskMemory, readMemory, readOrigin } from "../../../nodes/process/disk_memory.ts";
 import { exists } from "../../../nodes/storage/disk/kv_file.ts";
 import { isDatabase, openCopy } from "../../../nodes/storage/store_copy.ts";
 import { type RecordStore, StorageError } from "../../../nodes/storage/storage.ts";
+import { accessFlags, type CommonFlags } from "../access.ts";
+import type { Origin, Reason } from "./earlier_file.ts";
 import { type ExportFlags, writeExport } from "./export.ts";
 import { type Gaps, type Head, headAt, SETTINGS } from "./file_format.ts";
-import { failing, makeTemporary, streamsInto, temporary } from "./files.ts";
+import { failing, makeTemporary, temporary } from "./files.ts";
 import { PARTIAL_ADVICE } from "./ring_reader.ts";
 
 const PAGE_RECORDS = 2_000;
 
-export async function exportStore(path: string, flags: ExportFlags): Promise<number> {
+type StoreFlags = ExportFlags & CommonFlags;
+
+export async function exportStore(path: string, flags: StoreFlags): Promise<number> {
   await refuseStore(flags.out);
   const directory = await makeTemporary(Deno.makeTempDir)
     .catch(failing(`cannot make a directory for a copy of ${path} (see TMPDIR)`, "failed"));
@@ -42,7 +46,7 @@ async function exportRecords(
   path: string,
   store: RecordStore,
   lostPages: number,
-  flags: ExportFlags,
+  flags: StoreFlags,
 ): Promise<number> {
   const origin = await readOrigin(store);
   if (origin === null) {
@@ -68,6 +72,8 @@ async function exportRecords(
     } while (after !== null);
   }
   const source = { dataId: store.dataId, writes: store.opening.writes };
+  // A damaged membership must not keep the records from being saved.
+  const memory = await readMemory(store).catch(() => null);
   const finish = async () => {
     if (damagedRecords.length > 0 && !flags.partial) {
       const damage = plural(damagedRecords.length, "damaged record");
@@ -80,19 +86,18 @@ async function exportRecords(
       `there is no ${path}-wal: if the node was killed, its latest writes are in that file`,
     ];
     const lost = lostRecordWarnings(store.lostKeys, true).map(({ text }) => text);
-    const isWhole = !flags.partial && lost.length === 0;
-    warnings.push(...lost, ...await keepEarlierFile(flags.out, isWhole ? source : undefined));
-    return { gaps: { ...gaps, store: { node: origin.id, lastWriteAt } }, warnings };
+    const isWhole = !flags.partial && lost.length === 0 && memory !== null;
+    return {
+      gaps: { ...gaps, store: { node: origin.id, lastWriteAt } },
+      warnings: [...warnings, ...lost],
+      origin: originOf(memory, flags),
+      keepsEarlier: await otherDiskAt(flags.out, isWhole ? source : undefined),
+    };
   };
-  // A damaged membership must not keep the records from being saved.
-  const reapingEra = await readMemory(store).then(
-    ({ membership }) => membership?.state.era ?? 0,
-    () => undefined,
-  );
   const head = {
     cluster: config.cluster,
     startedAt,
-    reapingEra,
+    reapingEra: memory === null ? undefined : memory.membership?.state.era ?? 0,
     source,
     ...SETTINGS.parse(config),
   };
@@ -100,19 +105,23 @@ async function exportRecords(
 }
 
 /**
- * The file at `out` may be all that is left of another disk, so it gets a second name. Only an export of
- * the `whole` store, in the same or an earlier state, is simply replaced. Returns the warnings.
+ * The file at `out` may be all that is left of another disk. Only an export of the `whole` store, in the
+ * same or an earlier state, may be replaced.
  */
-async function keepEarlierFile(out: string, whole: Head["source"]): Promise<string[]> {
-  const { stdout, stderr } = streamsInto(out);
-  const found = stdout || stderr ? null : await Deno.stat(out).catch(() => null);
-  if (!found?.isFile || found.size === 0) return [];
+async function otherDiskAt(out: string, whole: Head["source"]): Promise<Reason | undefined> {
   const { source } = await headAt(out) ?? {};
-  if (whole && source?.dataId === whole.dataId && source.writes <= whole.writes) return [];
-  const file = await Deno.realPath(out);
-  const kept = `${file}.replaced-${new Date().toISOString().replaceAll(":", "-")}`;
-  // Some file systems have no hard links.
-  await Deno.link(file, kept).catch(() => Deno.rename(file, kept))
-    .catch(failing(`cannot keep the earlier ${out}`, "failed"));
-  return [`the earlier ${out} may have keys that this export lacks, and is kept as ${kept}`];
+  if (whole && source?.dataId === whole.dataId && source.writes <= whole.writes) return undefined;
+  return { text: "may have keys that this export lacks" };
+}
+
+/** The store's cluster, at the URLs that were given, or else at those that the store remembers. */
+function originOf(memory: DiskMemory | null, flags: StoreFlags): Origin {
+  const { era = 0, restored, members: entries } = memory?.membership?.state ?? {};
+  const members = entries?.filter(({ memberStatus }) => memberStatus === "member")
+    .map(({ member }) => member) ?? memory?.initialConfig?.members ?? [];
+  return {
+    members: [{ reapingEra: era, restore: restored }],
+    urls: flags.url ?? members.map(({ url }) => url),
+    flags: accessFlags(flags),
+  };
 }

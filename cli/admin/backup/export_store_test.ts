@@ -174,6 +174,33 @@ Deno.test("export --store: what is no store is refused with the cause", () =>
     await rejects(exportStore(path("unused"), { out: path("unused") }), /would replace the store/);
   }));
 
+Deno.test("export --store: a store that went back keeps the earlier export, however much it has written since", () =>
+  withDirectory(async (directory) => {
+    const [path, out] = [join(directory, "db"), join(directory, "out")];
+    let stdout = "";
+    using _signals = replacing(Deno, "addSignalListener", () => {});
+    using _stderr = replacing(Deno.stderr, "writeSync", ({ length }) => length);
+    using _stdout = replacing(Deno.stdout, "writeSync", (bytes) => {
+      stdout = new TextDecoder().decode(bytes);
+      return bytes.length;
+    });
+    await makeStore(path, 1);
+    await Deno.copyFile(path, `${path}.snapshot`);
+    const store = await openStorage({ location: path });
+    const siblings: Version[] = [{ ...VERSION, dot: ["a", 2], clock: [["a", 1]] }];
+    await store.store({ key: "key-0", siblings }, positionOf("key-0"));
+    await store.close();
+    await until("the file is closed", () => !exists(`${path}-wal`));
+    await exportStore(path, { out });
+    const earlier = await Deno.readTextFile(out);
+    await Deno.rename(`${path}.snapshot`, path);
+    await makeStore(path, 9);
+    await exportStore(path, { out, json: true, url: ["http://n1"] });
+    const { file, rollForward } = JSON.parse(stdout).kept;
+    deepEqual(await Deno.readTextFile(file), earlier);
+    ok(rollForward.endsWith(" --url http://n1"), rollForward);
+  }));
+
 Deno.test("export --store: an earlier export is kept, unless this store has moved on from it", () =>
   withDirectory(async (directory) => {
     const path = (name: string) => join(directory, name);

@@ -6,7 +6,7 @@ import { findMembers } from "../../../cluster/client/members.ts";
 import { withDirectory } from "../../../tests/support/live_cluster.ts";
 import type { Access } from "../access.ts";
 import { exportCluster, type ExportFlags } from "./export.ts";
-import { ExportReader } from "./file_format.ts";
+import { ExportReader, ExportText } from "./file_format.ts";
 import { openInput, writeOutput } from "./files.ts";
 import { DOWN, known, record, replacing, ScriptedMembers } from "./members_under_test.ts";
 
@@ -36,6 +36,8 @@ function capturing() {
   return Object.assign(seen, { [Symbol.dispose]: () => stack.dispose() });
 }
 
+const SETTINGS = { mode: "dvv", siblingsMax: 9, siblingBytesMax: 99 } as const;
+
 interface Case {
   readonly ids?: readonly string[];
   readonly clusterId?: string;
@@ -53,14 +55,13 @@ async function exported(out: string, given: Case = {}) {
   using members = new ScriptedMembers(({ id }) =>
     id === "n1" ? { records: [record("1")] } : { failure: DOWN }
   );
-  const settings = { mode: "dvv", siblingsMax: 9, siblingBytesMax: 99 };
   const status = {
     id: "n1",
     cluster: "c",
     clusterId: given.clusterId,
     ready,
     claimed,
-    config: { n: 3, r: 2, w: 2, pr: 0, pw: 0, ...settings },
+    config: { n: 3, r: 2, w: 2, pr: 0, pw: 0, ...SETTINGS },
     ringVersion: "",
     recovery: { status: "settled", waitingFor: [] },
     members: ids.map((id) => known(id)),
@@ -74,6 +75,8 @@ async function exported(out: string, given: Case = {}) {
   let asked = 0;
   const access = {
     timeoutMs: members.timeoutMs,
+    urls: ["http://n1"],
+    flags: [],
     members() {
       equal(hasSecret, true, "this needs the secret");
       return findMembers(this as unknown as Access, ["http://n1"]);
@@ -156,6 +159,25 @@ Deno.test("export: --complete keeps the earlier file if a record is lost meanwhi
     await rejects(exported(out, { flags, later }), /given up, and .* may have writes/);
     deepEqual([namesIn(directory), await Deno.readTextFile(out)], [["file"], earlier]);
     equal((await exported(out, { flags, later: () => Promise.reject(DOWN) })).stderr, "");
+  }));
+
+Deno.test("export: a restore while it runs is told, and keeps the earlier file", () =>
+  withDirectory(async (directory) => {
+    const out = `${directory}/file`;
+    const text = new ExportText();
+    const head = {
+      cluster: "c",
+      startedAt: "2001-01-01T00:00:00.000Z",
+      reapingEra: 3,
+      ...SETTINGS,
+    };
+    const earlier = text.head(head) + text.records([record("2")]) + text.end();
+    await Deno.writeTextFile(out, earlier);
+    const later = (status: object) =>
+      Promise.resolve({ ...status, restore: { name: "r", era: 1e15 } });
+    const { stdout, stderr } = await exported(out, { flags: { json: true }, later });
+    match(stderr, /^warning: the cluster was restored during the export/);
+    equal(await Deno.readTextFile(JSON.parse(stdout).kept.file), earlier);
   }));
 
 Deno.test("export: a file is private, and is synced before and after it gets its name", () =>

@@ -4,6 +4,7 @@
  */
 import { createHash } from "node:crypto";
 import { z } from "zod";
+import { jsonLine } from "../../../lib/text/json_text.ts";
 import { ClusterError } from "../../../cluster/client/cluster_error.ts";
 import { VERSION_MODES } from "../../../lib/dynamo/versions/versions.ts";
 import { plural } from "../../../lib/text/format.ts";
@@ -74,11 +75,11 @@ export class ExportText {
 
   end(gaps: Gaps = { unreachable: [] }): string {
     const sha256 = this.hash.digest("hex");
-    return `${JSON.stringify({ end: true, keys: this.keys, ...gaps, sha256 })}\n`;
+    return `${jsonLine({ end: true, keys: this.keys, ...gaps, sha256 })}\n`;
   }
 
   private lines(objects: readonly object[]): string {
-    const text = objects.map((each) => `${JSON.stringify(each)}\n`).join("");
+    const text = objects.map((each) => `${jsonLine(each)}\n`).join("");
     this.hash.update(text);
     return text;
   }

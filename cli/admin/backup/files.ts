@@ -33,11 +33,13 @@ function identityOf(stat: () => fs.Stats | null): string | null {
 
 /**
  * Lets `produce` write the output. A file is written under another name and renamed when it is whole, so
- * a failure leaves an earlier file as it was.
+ * a failure leaves an earlier file as it was. If that file is not empty, `beforeReplacing` is called
+ * just before the rename, with its real path and that of the whole new file.
  */
 export async function writeOutput<T>(
   path: string,
   produce: (write: (text: string) => Promise<void>) => Promise<T>,
+  beforeReplacing?: (earlier: string, draft: string, result: T) => Promise<void>,
 ): Promise<T> {
   const cannotOpen = failing(`cannot write ${path}`, "refused");
   const cannotWrite = failing(`cannot write ${path === "-" ? "the output" : path}`, "failed");
@@ -62,11 +64,33 @@ export async function writeOutput<T>(
   } finally {
     file.close();
   }
+  if (await Deno.stat(target).then(({ size }) => size > 0, () => false)) {
+    await beforeReplacing?.(await Deno.realPath(target).catch(cannotWrite), partial, result);
+  }
   await Deno.rename(partial, target).catch(cannotWrite);
-  // This makes the new name durable. Some systems cannot sync a directory.
-  await Deno.open(dirname(target))
-    .then((directory) => directory.sync().finally(() => directory.close())).catch(() => {});
+  await syncName(target);
   return result;
+}
+
+/** Gives the file a durable second name that no other file has, and returns that name. */
+export async function keepFile(path: string): Promise<string> {
+  const name = `${path}.replaced-${new Date().toISOString().replaceAll(":", "-")}`;
+  let kept = name;
+  // A clock that was set back can give the same time twice.
+  for (let i = 2; fs.existsSync(kept); i++) kept = `${name}-${i}`;
+  await Deno.link(path, kept).catch((error) => {
+    if (error instanceof Deno.errors.AlreadyExists) throw error;
+    // Some file systems have no hard links.
+    return Deno.rename(path, kept);
+  }).catch(failing(`cannot keep the earlier ${path}`, "failed"));
+  await syncName(kept);
+  return kept;
+}
+
+/** Makes a file's new name durable. Some systems cannot sync a directory. */
+async function syncName(path: string): Promise<void> {
+  await Deno.open(dirname(path))
+    .then((directory) => directory.sync().finally(() => directory.close())).catch(() => {});
 }
 
 const temporaries = new Set<string>();

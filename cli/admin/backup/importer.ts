@@ -8,7 +8,6 @@
 import { withEntry } from "../../../lib/dynamo/versions/clock.ts";
 import {
   contextOf,
-  sameDot,
   type Siblings,
   valuesOf,
   type Version,
@@ -16,6 +15,7 @@ import {
   type VersionMode,
 } from "../../../lib/dynamo/versions/versions.ts";
 import { type KeyVersions, withDigests } from "../../../nodes/backup/messages.ts";
+import { isAmong } from "./differences.ts";
 import type { Copies, OwnerClient } from "./owner_client.ts";
 
 export interface ImportOptions {
@@ -67,9 +67,7 @@ export class Importer {
   }
 
   private countMerge({ key, siblings }: KeyVersions, held: Siblings): void {
-    // Clocks are not compared, as a cluster shortens and advances those of versions that it keeps.
-    const isHeld = ({ dot, stampUs }: Version) =>
-      held.some((other) => sameDot(other.dot, dot) && other.stampUs === stampUs);
+    const isHeld = (version: Version) => isAmong(version, held);
     const isDeleted = valuesOf(siblings).length === 0;
     if (!versioning(this.mode).merge(held, siblings).every(isHeld)) {
       this.counts.added++;
