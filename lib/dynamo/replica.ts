@@ -151,6 +151,11 @@ export class Replica {
     return this.node.recovery.suspicion;
   }
 
+  /** Whether a member has yet to answer the question about this disk that a start asks. */
+  get awaitsPeers(): boolean {
+    return this.node.recovery.rollCall.progress === "open";
+  }
+
   /** The name of the restore that this node waits for; null if there is none. */
   get restoring(): string | null {
     return this.node.recovery.restoring;

@@ -371,7 +371,7 @@ export class NodeService {
     const timer = setInterval(() => {
       if (isRestoring) check();
       this.transfers.look();
-      this.restores.look();
+      this.restores.look().catch(this.options.onDefect);
       this.readiness.look().catch(this.options.onDefect);
       if (this.replica.isReady) this.gate.look().catch(this.options.onDefect);
     }, LOOK_MS);

@@ -4,6 +4,9 @@
  * `lib/dynamo/recovery/restore.ts` gathers the disks' times, and keeps them with the membership.
  */
 import { hasName, timelineOf } from "../../lib/dynamo/membership/membership_state.ts";
+import type { Replica } from "../../lib/dynamo/replica.ts";
+import type { Boot } from "../../lib/dynamo/types/boot.ts";
+import type { ClusterConfig } from "../../lib/dynamo/types/config.ts";
 import {
   accountOf,
   apartMsMax,
@@ -17,14 +20,28 @@ import {
 } from "../../lib/health/restores.ts";
 import type { Warning } from "../../lib/health/warnings.ts";
 import { commandLine } from "../../lib/text/command.ts";
+import type { RecordStore } from "../storage/storage.ts";
 import type { NodeLog } from "../system/log.ts";
-import type { NodeService } from "./node_service.ts";
+import type { Host } from "./host.ts";
+
+/** The parts of a node that are watched. They are read again for each use. */
+interface WatchedNode {
+  readonly boot: Boot;
+  readonly config: ClusterConfig;
+  readonly replica: Replica;
+  readonly host: Pick<Host, "observe">;
+  readonly store: Pick<RecordStore, "lastRun" | "saveLastRun" | "stats">;
+  readonly storageFailure: string | null;
+  readonly uptimeMs: number;
+}
 
 const RECORD_MS_MAX = 60_000;
 /** A running node's snapshot has a time that lags by up to one interval. That must raise no warning. */
 const RECORDS_PER_LIMIT = 4;
 /** How long a stop waits for its record, in ms. */
 const STOP_MS = 500;
+/** After this time, a member that has not answered is taken to be down, and not to be restored. */
+const GATHER_MS = 600_000;
 
 export class RestoreWatch {
   /** When the node first had a sign that its `--restored` was meant as a new restore. */
@@ -36,14 +53,14 @@ export class RestoreWatch {
 
   /** The node must not have taken its first step. */
   constructor(
-    private readonly node: NodeService,
+    private readonly node: WatchedNode,
     private readonly log?: Pick<NodeLog, "info" | "warn">,
   ) {
     const { boot: { restored, membership, condition }, host, replica, store: { lastRun } } = node;
     const state = membership?.state;
     if (restored === undefined || !hasName(state, restored) || replica.restoring !== null) return;
     log?.info(
-      `--restored ${restored} has no effect, as this disk has been through that restore. To ` +
+      `--restored ${restored} has no effect, as the cluster has been through that restore. To ` +
         "restore again, give a new name",
     );
     // A flag that was merely left set is the one that the disk last ran with. If the disk has not
@@ -78,9 +95,9 @@ export class RestoreWatch {
     return [...apartWarnings(report, config, nowMs), ...isReused ? [reuseWarning(restored)] : []];
   }
 
-  look(): void {
+  async look(): Promise<void> {
     this.tell();
-    if (this.node.uptimeMs >= this.recordAtMs) void this.record();
+    if (this.node.uptimeMs >= this.recordAtMs) await this.record();
   }
 
   /** Records the time of the stop. A disk that hangs keeps its earlier time. */
@@ -112,14 +129,14 @@ export class RestoreWatch {
 
   /**
    * False while the disk is still the snapshot that it was at the start, and must keep that time.
-   * That is so during the wait for a restore. It is also so after a start that lacked the flag,
-   * unless the node has stored a record, or peers have confirmed the disk and none asks for the flag.
+   * That is so during the wait for a restore. A start that lacks the flag by mistake looks like any
+   * other. So each start counts only once the node has stored a record, or all members run with it.
    */
   private get hasRun(): boolean {
-    const { replica, store } = this.node;
+    const { replica, store, uptimeMs } = this.node;
     if (replica.diskSuspicion !== null) return false;
-    return (replica.missedRestore === null && replica.recovery.status === "settled") ||
-      store.stats().writes > 0;
+    const isGathered = !replica.awaitsPeers || uptimeMs > GATHER_MS;
+    return (isGathered && replica.recovery.status === "settled") || store.stats().writes > 0;
   }
 
   private async record(): Promise<void> {

@@ -1,7 +1,6 @@
 /**
- * An operator who does what `admin status` says ends each finding, and keeps the data. These are the
- * findings that need processes; `lib/simulation/advice_test.ts` and `snapshots_test.ts` follow the others,
- * and `merged_disks_long_test.ts` the warnings about a restore.
+ * An operator who does what `admin status` says ends each finding, and keeps the data. The findings that are
+ * not here are in `lib/simulation/advice_test.ts`, `snapshots_test.ts` and `merged_disks_long_test.ts`.
  */
 import { deepEqual, doesNotMatch, match } from "node:assert/strict";
 import { cpSync, rmSync } from "node:fs";

@@ -39,7 +39,6 @@ async function giveUp(it: AdvisedCluster, id: string, flags, holds): Promise<voi
   });
   Deno.kill(status.pid, "SIGTERM");
   await ended;
-  await it.nodes.get(id)?.end(null);
 }
 
 const restoreOf = async (it) => JSON.parse((await it.admin("status --json")).stdout).restore;
@@ -68,9 +67,11 @@ Deno.test("merged disks: a restore says what it merged", (t) =>
 
     await t.step("a forgotten volume is a warning, whatever starts came before", async () => {
       const forgotten = await lastRan(it.kv("n3"));
-      await giveUp(it, "n1", monday("n1"), ({ ready }) => ready !== undefined);
+      await it.startAll(monday, ["n1", "n2"]);
+      await it.untilReady();
+      await it.stop("n1", "n2");
       await giveUp(it, "n1", { restored: "one" }, ({ uptimeMs }) => uptimeMs > 600);
-      await it.startAll((id) => ({ ...id === "n2" && monday(id), restored: "one" }));
+      await it.startAll(() => ({ restored: "one" }));
       const { nodes, text } = await finding(it, "restore-apart");
       deepEqual(nodes, ALL);
       match(text, /'one' merged disks .* apart.* and n3 at .* undid nothing/);
