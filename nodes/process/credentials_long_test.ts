@@ -1,5 +1,5 @@
-/** Changes without downtime: new secrets, tokens and certificates on SIGHUP, and the end on SIGTERM. */
-import { deepEqual, doesNotMatch, equal, match, ok, rejects, throws } from "node:assert/strict";
+/** Changes without downtime: new secrets, tokens and certificates on SIGHUP. */
+import { deepEqual, doesNotMatch, equal, match, rejects, throws } from "node:assert/strict";
 import { once } from "node:events";
 import { get } from "node:https";
 import { statusOf } from "../../tests/support/live_cluster.ts";
@@ -154,48 +154,6 @@ inDirectory.test("a new secret under load fails no write, and contexts outlast t
     }
   } finally {
     await Promise.all(nodes.map((node) => node.end("SIGKILL")));
-  }
-});
-
-inDirectory.test("after SIGTERM a node is not ready, serves on, and finishes its requests", async (directory) => {
-  const node = await start(directory, ["--port", "0", "--drain-ms", "600000"]);
-  const { url } = node.ready;
-  try {
-    equal(await statusOf(`${url}/ready`), 200);
-    node.child.kill("SIGTERM");
-    await until("/ready is off", async () => await statusOf(`${url}/ready`) === 503);
-    await put(node, "k", "v");
-    // Peers use HTTP/2, which forbids the header that closes connections.
-    await rejects(askNode(url, "identify", { secret: null }), /HTTP 401/);
-
-    using upload = await Deno.connect({ hostname: "127.0.0.1", port: Number(new URL(url).port) });
-    const write = (text: string) => upload.write(new TextEncoder().encode(text));
-    await write("PUT /kv/slow HTTP/1.1\r\nhost: localhost\r\ncontent-length: 2\r\n\r\na");
-    await put(node, "later", "v");
-    // Ctrl-C does not wait for load balancers.
-    node.child.kill("SIGINT");
-    await until("requests are refused", async () => await statusOf(`${url}/kv/k`) === 503);
-    await write("b");
-    const answer = new Uint8Array(4_096);
-    ok(await upload.read(answer));
-    match(new TextDecoder().decode(answer), /^HTTP\/1.1 200 .*connection: close/is);
-    equal((await node.child.status).code, 0);
-  } finally {
-    await node.end("SIGKILL");
-  }
-});
-
-inDirectory.test("without --drain-ms, SIGTERM waits only where /ready is polled", async (directory) => {
-  const unpolled = await start(directory, ["--port", "0"]);
-  equal(await unpolled.end("SIGTERM"), 0);
-  doesNotMatch(unpolled.logged(), /is off/);
-  const polled = await start(directory, ["--port", "0"]);
-  try {
-    await statusOf(`${polled.ready.url}/ready`);
-    polled.child.kill("SIGTERM");
-    await until("it waits", () => polled.logged().includes("the node stops in 5000 ms"));
-  } finally {
-    await polled.end("SIGKILL");
   }
 });
 

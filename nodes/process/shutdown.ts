@@ -55,6 +55,7 @@ interface NodeParts {
 
 export class Shutdown {
   private stopping: Promise<void> | undefined;
+  private quietMs = Infinity;
 
   constructor(private readonly node: NodeParts) {}
 
@@ -69,8 +70,9 @@ export class Shutdown {
     await pause(ms);
   }
 
-  /** Steps 2 to 4. A further call waits for the first. */
+  /** Steps 2 to 4. A further call waits for the first, and a prompt one hurries it. */
   stop(pace: StopPace): Promise<void> {
+    this.quietMs = Math.min(this.quietMs, QUIET_MS[pace]);
     return this.stopping ??= this.run(pace);
   }
 
@@ -93,7 +95,7 @@ export class Shutdown {
     await service.close();
 
     await waitWhile(() =>
-      port.connections > 0 && performance.now() < rest.lastClientMs() + QUIET_MS[pace]
+      port.connections > 0 && performance.now() < rest.lastClientMs() + this.quietMs
     );
     await listening.close();
   }

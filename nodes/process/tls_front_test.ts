@@ -58,7 +58,7 @@ Deno.test("peers use HTTP/2 through the proxy, and accept only a certificate tha
   }
 });
 
-Deno.test("a taken port is reported", async () => {
+Deno.test("a taken port is reported", () => {
   const listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const { port } = listener.addr as Deno.NetAddr;
   let code = "";
@@ -124,5 +124,20 @@ Deno.test("a refusal reaches a client that is still sending", async () => {
     await front.port.close();
     await server.shutdown();
     await Deno.remove(directory, { recursive: true });
+  }
+});
+
+Deno.test("without a certificate the proxy passes HTTP/2 on, for a Deno that serves no single connection", async () => {
+  const server = Deno.serve(
+    { hostname: "127.0.0.1", port: 0, onListen: () => {} },
+    ({ body }) => respondWithMessages(body, (message, send) => send(message)),
+  );
+  const inner = () => ({ host: "127.0.0.1", port: server.addr.port });
+  const { port } = openTlsFront({ tls: undefined, hostname: "127.0.0.1", port: 0, inner });
+  try {
+    equal(await exchange(`http://127.0.0.1:${port.number}`, undefined, "echo"), "echo");
+  } finally {
+    await port.close();
+    await server.shutdown();
   }
 });

@@ -350,3 +350,25 @@ Deno.test("a wrong secret is refused before any call is processed", async () => 
     });
   }, { clientSecret: "another-secret" });
 });
+
+Deno.test("a peer that stops gets no further call on its stream, and still answers the running one", async () => {
+  const running = Promise.withResolvers();
+  const { url, requests, stopAccepting, shutdown } = startPeer((_, answer) =>
+    running.resolve(answer)
+  );
+  const client = clientOf(url);
+  const ask = (key) => new Promise((resolve) => client.call("n2", get(key), PATIENCE_MS, resolve));
+  try {
+    const first = ask("running");
+    const answer = await running.promise;
+    stopAccepting();
+    equal((await ask("on its way")).undelivered, true);
+    equal((await ask("later")).undelivered, true);
+    equal(requests.length, 2);
+    answer({ status: "stored" });
+    deepEqual(await first, { kind: "reply", reply: { status: "stored" } });
+  } finally {
+    client.close();
+    await shutdown();
+  }
+});

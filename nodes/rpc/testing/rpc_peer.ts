@@ -36,6 +36,7 @@ interface RpcPeer {
   readonly url: string;
   /** When HTTP requests arrived, ms. */
   readonly requests: readonly number[];
+  stopAccepting(): void;
   shutdown(): Promise<void>;
 }
 
@@ -60,5 +61,6 @@ export function startPeer(handler: Handler, options: PeerOptions = {}): RpcPeer 
       (_from, request, answer) => handler(request, answer),
     ),
   );
-  return { url, requests, shutdown: () => server.shutdown() };
+  const stopAccepting = () => (servers[0] as RpcServer).stopAccepting();
+  return { url, requests, stopAccepting, shutdown: () => server.shutdown() };
 }

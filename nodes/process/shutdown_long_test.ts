@@ -1,0 +1,122 @@
+/** How a node as a process stops: what its open connections and its new ones get. */
+import { doesNotMatch, equal, match, rejects } from "node:assert/strict";
+import { once } from "node:events";
+import net from "node:net";
+import tls from "node:tls";
+import { statusOf } from "../../tests/support/live_cluster.ts";
+import { until } from "../../tests/support/until.ts";
+import { askNode } from "../rpc/one_shot_call.ts";
+import { CERT, KEY } from "../rpc/testing/certificates.ts";
+import { filesIn, inDirectory, start } from "./node_under_test.ts";
+
+const REFUSED = /^HTTP\/1.1 503 .*connection: close.*the node is stopping.*"definite":true/is;
+
+const putOf = (key, length = 1) =>
+  `PUT /kv/${key} HTTP/1.1\r\nhost: localhost\r\ncontent-length: ${length}\r\n\r\na`;
+
+/** A connection that stays open until the test closes it. */
+async function connectTo(url) {
+  const { protocol, port } = new URL(url);
+  const isSecure = protocol === "https:";
+  const socket = (isSecure ? tls : net).connect({ host: "127.0.0.1", port: +port, ca: CERT });
+  await once(socket, isSecure ? "secureConnect" : "connect");
+  let received = "";
+  socket.on("data", (bytes) => received += bytes).on("error", () => {});
+  const send = async (bytes) => {
+    received = "";
+    socket.write(bytes);
+    await until("an answer has come", () => /\}\s*$/.test(received) || socket.readableEnded);
+    return received;
+  };
+  return { socket, send, [Symbol.dispose]: () => socket.destroy() };
+}
+
+async function untilNotListening(url) {
+  const port = +new URL(url).port;
+  await until("connections are refused", () =>
+    Deno.connect({ hostname: "127.0.0.1", port }).then(
+      (connection) => void connection.close(),
+      (error) => error instanceof Deno.errors.ConnectionRefused,
+    ));
+}
+
+for (const scheme of ["http", "https"]) {
+  inDirectory.test(`${scheme}: a stopping node closes its listener, and refuses on open connections`, async (directory) => {
+    const files = scheme === "https" ? filesIn(directory, { cert: CERT, key: KEY }) : [];
+    const node = await start(directory, ["--port", "0", ...files]);
+    const { url } = node.ready;
+    try {
+      {
+        using unused = await connectTo(url);
+        using idle = await connectTo(url);
+        using ofBatches = await connectTo(url);
+        match(await idle.send(putOf("kept")), /^HTTP\/1.1 200 /);
+        node.child.kill("SIGTERM");
+        await untilNotListening(url);
+        // A clean close of the store removes its write-ahead log.
+        await until(
+          "the store is closed",
+          () => Deno.stat(`${directory}/node.sqlite3-wal`).then(() => false, () => true),
+        );
+        const batch = "POST /kv HTTP/1.1\r\nhost: localhost\r\n" +
+          "content-type: application/x-ndjson\r\ncontent-length: 2\r\n\r\n{}";
+        const answers = [unused.send(putOf("a")), idle.send(putOf("b")), ofBatches.send(batch)];
+        for (const answer of await Promise.all(answers)) match(answer, REFUSED);
+      }
+      equal((await node.child.status).code, 0);
+    } finally {
+      await node.end("SIGKILL");
+    }
+  });
+}
+
+inDirectory.test("a client that never closes or never finishes does not keep a node from ending", async (directory) => {
+  const node = await start(directory, ["--port", "0"]);
+  try {
+    using idle = await connectTo(node.ready.url);
+    using stalled = await connectTo(node.ready.url);
+    stalled.socket.write(putOf("stalled", 2));
+    await idle.send(putOf("k"));
+    equal(await node.end("SIGTERM"), 0);
+  } finally {
+    await node.end("SIGKILL");
+  }
+});
+
+inDirectory.test("after SIGTERM a node is not ready, serves on, and finishes its requests", async (directory) => {
+  const node = await start(directory, ["--port", "0", "--drain-ms", "600000"]);
+  const { url } = node.ready;
+  try {
+    equal(await statusOf(`${url}/ready`), 200);
+    node.child.kill("SIGTERM");
+    await until("/ready is off", async () => await statusOf(`${url}/ready`) === 503);
+    // Peers use HTTP/2, which forbids the header that closes connections.
+    await rejects(askNode(url, "identify", { secret: null }), /HTTP 401/);
+
+    using upload = await connectTo(url);
+    upload.socket.write(putOf("slow", 2));
+    using later = await connectTo(url);
+    match(await later.send(putOf("later")), /^HTTP\/1.1 200 .*connection: close/is);
+    // Ctrl-C does not wait for load balancers.
+    node.child.kill("SIGINT");
+    await untilNotListening(url);
+    match(await upload.send("b"), /^HTTP\/1.1 200 .*connection: close/is);
+    equal((await node.child.status).code, 0);
+  } finally {
+    await node.end("SIGKILL");
+  }
+});
+
+inDirectory.test("without --drain-ms, SIGTERM waits only where /ready is polled", async (directory) => {
+  const unpolled = await start(directory, ["--port", "0"]);
+  equal(await unpolled.end("SIGTERM"), 0);
+  doesNotMatch(unpolled.logged(), /is off/);
+  const polled = await start(directory, ["--port", "0"]);
+  try {
+    await statusOf(`${polled.ready.url}/ready`);
+    polled.child.kill("SIGTERM");
+    await until("it waits", () => polled.logged().includes("the node stops in 5000 ms"));
+  } finally {
+    await polled.end("SIGKILL");
+  }
+});
