@@ -58,6 +58,9 @@ const STDERR_LINES_MAX = 30;
 /** In a node's own directory. */
 export const NODE_DATABASE = "node.sqlite3";
 
+/** A node stops promptly when its pipe closes. After the signal it also waits for clients that pause. */
+export type StopRequest = "pipe" | "signal";
+
 export class NodeChild {
   readonly pid: number;
   /** Resolves when the node serves. Rejects with {@link LaunchError} if it ends first or takes too long. */
@@ -102,9 +105,10 @@ export class NodeChild {
   }
 
   /** Asks the node to complete its requests and end. On Windows, SIGTERM would kill it instead. */
-  stop(): void {
+  stop(by: StopRequest): void {
     this.isEndedByLauncher = true;
-    this.closeStdin();
+    if (by === "signal" && operatingSystem().hasUnixSignals) sendSignal(this.child, "SIGTERM");
+    else this.closeStdin();
   }
 
   /** Resolves when the node answers nothing any more, or is gone. */

@@ -9,7 +9,13 @@
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import { emptyDirectory } from "./disk_copy.ts";
 import { LaunchError } from "./launch_error.ts";
-import { describeExit, NodeChild, type NodeExit, type NodeStart } from "./node_process.ts";
+import {
+  describeExit,
+  NodeChild,
+  type NodeExit,
+  type NodeStart,
+  type StopRequest,
+} from "./node_process.ts";
 
 export type NodeState = "starting" | "running" | "paused" | "stopped" | "killed" | "crashed";
 
@@ -29,8 +35,8 @@ export interface NodeProcess {
   readonly exit: NodeExit | null;
 }
 
-/** How long a node may take to stop before it is killed. */
-const STOP_GRACE_MS = 5_000;
+/** How long a node may take to stop before it is killed. After the signal it has as long as in Docker. */
+const STOP_GRACE_MS: Readonly<Record<StopRequest, number>> = { pipe: 5_000, signal: 10_000 };
 
 export interface NodeListeners {
   readonly onState: (node: NodeProcess, before: NodeState) => void;
@@ -69,9 +75,9 @@ export class SupervisedNode {
   }
 
   /** The node completes its requests first. Resolves when the process is gone. */
-  async stop(): Promise<void> {
+  async stop(by: StopRequest = "pipe"): Promise<void> {
     this.require("stop", ["running"]);
-    await this.during("stop", () => this.end("SIGTERM", "stopped"));
+    await this.during("stop", () => this.end("SIGTERM", "stopped", by));
   }
 
   /** The node keeps its memory and its connections, but answers nothing. */
@@ -146,13 +152,17 @@ export class SupervisedNode {
   }
 
   /** Resolves when the process is gone. It is killed if it does not end within the grace period. */
-  private async end(signal: "SIGTERM" | "SIGKILL", state: "stopped" | "killed"): Promise<void> {
+  private async end(
+    signal: "SIGTERM" | "SIGKILL",
+    state: "stopped" | "killed",
+    by: StopRequest = "pipe",
+  ): Promise<void> {
     const child = this.child;
     if (child === null) return;
     this.endState = state;
     if (signal === "SIGKILL") child.kill();
-    else child.stop();
-    const timer = setTimeout(() => child.kill(), STOP_GRACE_MS);
+    else child.stop(by);
+    const timer = setTimeout(() => child.kill(), STOP_GRACE_MS[by]);
     await child.exited;
     clearTimeout(timer);
   }

@@ -3,7 +3,8 @@
  *
  * - *requests*, as the paper does (SOSP 2007, section 6: the share of requests that received a successful
  *   response). A request is a get or a put of a client, which may try several nodes;
- * - *attempts*: requests to a single node.
+ * - *attempts*: requests to a single node. Batches are not among them, as each of their lines has its own
+ *   outcome.
  *
  * An attempt does not count if the node was killed, paused or restarted meanwhile. A failed request
  * does not count if it tried no other node, or if fewer nodes were up than a quorum needs. A node that
@@ -38,7 +39,7 @@ export interface AvailabilityReport {
 
 type Fetch = (url: string, init: RequestInit) => Promise<Response>;
 
-type Result =
+export type Result =
   | { readonly outcome: "ok" }
   | { readonly outcome: string; readonly error: { readonly code: string } };
 
@@ -98,13 +99,13 @@ export class AvailabilityMeter {
     return this.isShort || this.shortUntil >= startedMs;
   }
 
-  /** A meter for one client, which sends one request at a time. */
+  /** A meter for one client. Requests that it makes at the same time share their attempts. */
   client(): ClientMeter {
     return new ClientMeter(this);
   }
 
   /** Like `fetch`, but counts the attempt. */
-  async attempt(course: Course, url: string, init: RequestInit): Promise<Response> {
+  async attempt(courses: readonly Course[], url: string, init: RequestInit): Promise<Response> {
     const node = new URL(url).origin;
     const startedMs = performance.now();
     const wasUp = this.states.get(node) === "running";
@@ -116,10 +117,13 @@ export class AvailabilityMeter {
       return response;
     } finally {
       const wasDisturbed = (this.disturbedAt.get(node) ?? -Infinity) >= startedMs;
-      if (wasCut || this.isCut) course.wasCut = true;
-      if (wasUp && !wasDisturbed) {
-        course.reachedUp = true;
-        const cut = wasCut || this.isCut;
+      const cut = wasCut || this.isCut;
+      const reachedUp = wasUp && !wasDisturbed;
+      for (const course of courses) {
+        course.wasCut ||= cut;
+        course.reachedUp ||= reachedUp;
+      }
+      if (reachedUp && init.method !== "POST") {
         count(this.report.attempts, init.method === "GET" ? "gets" : "puts", cut, served);
       }
     }
@@ -127,19 +131,20 @@ export class AvailabilityMeter {
 }
 
 export class ClientMeter {
-  private course: Course = { reachedUp: false, wasCut: false };
+  private readonly running = new Set<Course>();
 
   constructor(private readonly meter: AvailabilityMeter) {}
 
-  readonly fetch: Fetch = (url, init) => this.meter.attempt(this.course, url, init);
+  readonly fetch: Fetch = (url, init) => this.meter.attempt([...this.running], url, init);
 
   /** Counts one request with all its attempts. */
   async request<T extends Result>(kind: keyof Availability, work: () => Promise<T>): Promise<T> {
-    this.course = { reachedUp: false, wasCut: false };
+    const course: Course = { reachedUp: false, wasCut: false };
+    this.running.add(course);
     const startedMs = performance.now();
-    const result = await work();
+    const result = await work().finally(() => this.running.delete(course));
     const served = result.outcome === "ok";
-    const { reachedUp, wasCut } = this.course;
+    const { reachedUp, wasCut } = course;
     const { report } = this.meter;
     if (served || (reachedUp && !this.meter.wasShortSince(startedMs))) {
       count(report.requests, kind, wasCut, served);

@@ -49,11 +49,22 @@ export class HandStartedNode {
 
   /** Resolves when the process is gone. Does nothing without one. */
   async end(signal: "SIGTERM" | "SIGKILL"): Promise<void> {
-    const { process } = this;
-    if (process.pid === null) return;
-    // Its connections break before the process is gone.
-    this.listeners.onState({ ...process, state: "stopped" }, process.state);
+    if (this.process.pid === null) return;
+    this.announceEnd();
     await this.supervised.close(signal);
+  }
+
+  /** Stops it with a real SIGTERM, as a service manager does. Resolves with the way in which it ended. */
+  async stopAsPlanned(): Promise<NodeProcess["exit"]> {
+    this.announceEnd();
+    await this.supervised.stop("signal");
+    return this.process.exit;
+  }
+
+  /** The node refuses requests before its process is gone. */
+  private announceEnd(): void {
+    const { process } = this;
+    this.listeners.onState({ ...process, state: "stopped" }, process.state);
   }
 
   private supervise(flags: readonly string[]): SupervisedNode {

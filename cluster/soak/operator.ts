@@ -16,6 +16,7 @@ import { untilRedundant } from "./disks.ts";
 import { freePort, type HandStartedCluster } from "./hand_started_cluster.ts";
 import type { HandStartedNode } from "./hand_started_node.ts";
 import { shuffled, waitAbout } from "./pacing.ts";
+import { stopUnderWrites } from "./planned_stop.ts";
 import { CheckFailure, clientOf, errorOf, Probes } from "./probes.ts";
 
 /** How many keys a check uses. */
@@ -58,6 +59,7 @@ export class Operator {
   private deck: OperatorAct[] = [];
   private actsDone = 0;
   private unmountings = 0;
+  private plannedStops = 0;
 
   constructor(private readonly options: OperatorOptions) {
     this.probes = new Probes(options.view, options.patienceMs);
@@ -140,10 +142,16 @@ export class Operator {
     }
   }
 
+  private stopAsPlanned(node: HandStartedNode): Promise<void> {
+    const nodes = this.members.map(({ url }) => url);
+    const prefix = `stop-${++this.plannedStops}`;
+    return stopUnderWrites({ node, nodes, prefix, random: this.options.random.child(prefix) });
+  }
+
   private async restartWithoutFlags(node: HandStartedNode): Promise<void> {
     const { cluster } = this.options;
     const before = await cluster.client.ask(node, "GET /status");
-    await node.end("SIGTERM");
+    await this.stopAsPlanned(node);
     await node.start([]);
     const after = await cluster.client.ask(node, "GET /status");
     const changes = (Object.keys(before.config) as (keyof ClusterConfig)[])
@@ -154,7 +162,7 @@ export class Operator {
 
   private async move(node: HandStartedNode): Promise<void> {
     const port = freePort();
-    await node.end("SIGTERM");
+    await this.stopAsPlanned(node);
     node.port = port;
     await this.options.cluster.start(node);
   }
@@ -312,7 +320,7 @@ export class Operator {
     const through = clientOf(this.otherThan(node));
     await this.writeAll(keys, (key) => through.put(key, "deleted later", this.toAll));
     const backup = new DiskCopy(node.process.data);
-    await node.end("SIGTERM");
+    await this.stopAsPlanned(node);
     await backup.take();
     await cluster.start(node);
     await this.requireMember(node);

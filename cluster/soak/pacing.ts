@@ -8,8 +8,12 @@ export function waitAbout(ms: number, random: SeededRandom, signal: AbortSignal)
   if (signal.aborted) return Promise.resolve();
   const { promise, resolve } = Promise.withResolvers<void>();
   const timer = setTimeout(resolve, delayMs);
-  signal.addEventListener("abort", () => resolve(), { once: true });
-  return promise.finally(() => clearTimeout(timer));
+  const onAbort = (): void => resolve();
+  signal.addEventListener("abort", onAbort);
+  return promise.finally(() => {
+    clearTimeout(timer);
+    signal.removeEventListener("abort", onAbort);
+  });
 }
 
 export function shuffled<T>(items: readonly T[], random: SeededRandom): T[] {

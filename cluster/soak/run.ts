@@ -36,6 +36,7 @@ import {
   type AvailabilityReport,
   newAvailabilityReport,
 } from "./availability.ts";
+import { Caller } from "./caller.ts";
 import { HandStartedCluster } from "./hand_started_cluster.ts";
 import { Ledger, newCounts, type OperationCounts } from "./ledger.ts";
 import { Nemesis } from "./nemesis.ts";
@@ -318,16 +319,16 @@ class Soak {
     const signal = options.signal === undefined ? over : AbortSignal.any([over, options.signal]);
     const keys = new SetKeys(`set${ends.length + 1}`, options.keys);
     const nodes = () => cluster.nodes.map(({ url }) => url);
-    const clients = Array.from({ length: options.clients }, (_, i) =>
-      new SetClient({
-        index: i,
-        nodes,
-        keys,
-        ledger,
-        random: random.child(`client ${i} of round ${ends.length}`),
-        meter: meter.client(),
-        history: this.history,
-      }));
+    const callerWith = (random: SeededRandom, multiplex: boolean) =>
+      new Caller({ nodes, random, meter: meter.client(), multiplex });
+    const batches = callerWith(random.child(`batches of round ${ends.length}`), true);
+    // Half of the clients send their calls together. A batch needs two calls.
+    const singles = options.clients < 4 ? options.clients : Math.ceil(options.clients / 2);
+    const clients = Array.from({ length: options.clients }, (_, index) => {
+      const own = random.child(`client ${index} of round ${ends.length}`);
+      const caller = index < singles ? callerWith(own, false) : batches;
+      return new SetClient({ index, caller, keys, ledger, random: own, history: this.history });
+    });
     const startedMs = performance.now();
     // The load lasts as long as the acts.
     const acted = new AbortController();

@@ -5,19 +5,12 @@
  * twice does no harm, so a write is repeated when its coordinator died with it. Unlike a load, the
  * client must know the outcome of each write, which the ledger compares with the disks.
  */
-import {
-  clientWithoutRetries,
-  type ContextToken,
-  type DynamoClient,
-} from "../../lib/client/client.ts";
+import { clientWithoutRetries, type ContextToken } from "../../lib/client/client.ts";
 import type { HistoryWriter } from "../../lib/simulation/workload/history_file.ts";
 import type { SeededRandom } from "../../lib/random/seeded.ts";
 import { forEachConcurrently } from "../client/convergence.ts";
-import type { ClientMeter } from "./availability.ts";
+import { type Caller, CLIENT_TIMEOUT_MS } from "./caller.ts";
 import { type Ledger, setOfText, textOfSet } from "./ledger.ts";
-
-/** For all attempts of an operation. The nodes give up after 2 s, so that there is time for others. */
-const CLIENT_TIMEOUT_MS = 10_000;
 
 /** How long a client waits after an operation that failed, so that it does not flood what is left. */
 const RETRY_DELAY_MS = 100;
@@ -50,12 +43,10 @@ export class SetKeys {
 
 interface SetClientOptions {
   readonly index: number;
-  /** The current URLs of the nodes. */
-  readonly nodes: () => readonly string[];
   readonly keys: SetKeys;
   readonly ledger: Ledger;
   readonly random: SeededRandom;
-  readonly meter: Pick<ClientMeter, "fetch" | "request">;
+  readonly caller: Caller;
   readonly history: SoakHistory | null;
 }
 
@@ -69,33 +60,14 @@ export interface SoakHistory {
 const TYPES = { ok: "ok", failed: "fail", indeterminate: "info" } as const;
 
 export class SetClient {
-  private client: DynamoClient;
-  private known: readonly string[];
   private written = 0;
 
-  constructor(private readonly options: SetClientOptions) {
-    this.known = options.nodes();
-    this.client = this.clientOf(this.known);
-  }
-
-  private clientOf(nodes: readonly string[]): DynamoClient {
-    const { meter: { fetch }, random } = this.options;
-    return clientWithoutRetries({ nodes, fetch, timeoutMs: CLIENT_TIMEOUT_MS, random });
-  }
-
-  /** Nodes come and go: requests go to the current ones. */
-  private refresh(): void {
-    const nodes = this.options.nodes();
-    if (nodes.join() === this.known.join()) return;
-    this.known = nodes;
-    this.client = this.clientOf(nodes);
-  }
+  constructor(private readonly options: SetClientOptions) {}
 
   /** Runs operations one by one until `signal` is aborted, and completes the last one. */
   async run(signal: AbortSignal): Promise<void> {
     const { keys, random } = this.options;
     while (!signal.aborted) {
-      this.refresh();
       const { key, index } = keys.random(random);
       const { size, acknowledged } = await this.add(key);
       if (size >= ELEMENTS_MAX) keys.retire(key, index);
@@ -104,15 +76,15 @@ export class SetClient {
   }
 
   private async add(key: string): Promise<{ size: number; acknowledged: boolean }> {
-    const { ledger, index, meter } = this.options;
+    const { ledger, index, caller } = this.options;
     const { elements, context, line } = await this.read(key);
     const element = `${index}.${++this.written}`;
     elements.add(element);
     ledger.begin(key, element);
     const value = textOfSet(elements);
     const recorded = this.begin("write", key, value, line);
-    const put = () => this.client.put(key, value, { context, isIdempotent: true });
-    const result = await meter.request("puts", put);
+    const options = { context, isIdempotent: true };
+    const result = await caller.request("puts", (client) => client.put(key, value, options));
     ledger.end(key, element, result);
     recorded({
       type: TYPES[result.outcome],
@@ -131,7 +103,7 @@ export class SetClient {
     readonly line: number | null;
   }> {
     const recorded = this.begin("read", key, null, null);
-    const read = await this.options.meter.request("gets", () => this.client.get(key));
+    const read = await this.options.caller.request("gets", (client) => client.get(key));
     this.options.ledger.noteGet(read.outcome === "ok");
     if (read.outcome !== "ok") {
       recorded({ type: "fail", values: null, error: read.error.code });

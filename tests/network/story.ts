@@ -3,6 +3,7 @@
  * version as arguments. Clients add elements to sets all the while, and a ledger has each outcome.
  */
 import assert from "node:assert/strict";
+import { Caller } from "../../cluster/soak/caller.ts";
 import { Ledger, setOfText } from "../../cluster/soak/ledger.ts";
 import { SetClient, SetKeys } from "../../cluster/soak/set_client.ts";
 import { SeededRandom } from "../../lib/random/seeded.ts";
@@ -70,15 +71,12 @@ async function foundWithRelease(): Promise<void> {
 /** Returns a function that ends the load. */
 function startLoad(): () => Promise<void> {
   const done = new AbortController();
-  const common = {
-    nodes: () => five.urls,
-    keys: new SetKeys("set", KEYS),
-    ledger,
-    meter: { fetch: five.fetch, request: <T>(_: string, send: () => Promise<T>) => send() },
-    history: null,
-  };
+  const common = { keys: new SetKeys("set", KEYS), ledger, history: null };
+  const meter = { fetch: five.fetch, request: <T>(_: string, send: () => Promise<T>) => send() };
   const clients = Array.from({ length: CLIENTS }, (_, index) => {
-    return new SetClient({ ...common, index, random: SeededRandom.from(index) }).run(done.signal);
+    const random = SeededRandom.from(index);
+    const caller = new Caller({ nodes: () => five.urls, random, meter, multiplex: false });
+    return new SetClient({ ...common, index, random, caller }).run(done.signal);
   });
   return async () => {
     done.abort();

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { dirname, join } from "node:path";
 import { ClusterView } from "../../cluster/client/cluster_view.ts";
 import { AvailabilityMeter } from "../../cluster/soak/availability.ts";
+import { Caller } from "../../cluster/soak/caller.ts";
 import { HandStartedCluster } from "../../cluster/soak/hand_started_cluster.ts";
 import { Ledger } from "../../cluster/soak/ledger.ts";
 import { clientOf, errorOf } from "../../cluster/soak/probes.ts";
@@ -206,8 +207,8 @@ async function underLoad(cluster: HandStartedCluster, ledger: Ledger, work: () =
   const done = new AbortController();
   const clients = Array.from({ length: CLIENTS }, (_, index) => {
     const random = SeededRandom.from(`upgrade ${index}`);
-    const options = { index, nodes, keys, ledger, random, meter: meter.client(), history: null };
-    return new SetClient(options).run(done.signal);
+    const caller = new Caller({ nodes, random, meter: meter.client(), multiplex: false });
+    return new SetClient({ index, caller, keys, ledger, random, history: null }).run(done.signal);
   });
   try {
     await work();

@@ -1,0 +1,50 @@
+/** The check of a planned stop can fail. A server that acknowledges every write stands for the node. */
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import http from "node:http";
+import { text } from "node:stream/consumers";
+import { SeededRandom } from "../../lib/random/seeded.ts";
+import { stopUnderWrites } from "./planned_stop.ts";
+
+const WRITTEN = { context: "c", coordinator: "n1", acks: ["n1"], hints: [] };
+
+/** The stop cuts the connection of the next request with the method `cuts`, and exits with `code`. */
+async function check({ cuts = null, code = 0 }) {
+  let onCut = null;
+  const server = http.createServer(async (request, response) => {
+    const body = await text(request);
+    if (onCut !== null && request.method === cuts) {
+      request.socket.destroy();
+      onCut();
+      onCut = null;
+    } else if (request.method === "POST") {
+      const lines = body.trim().split("\n")
+        .map((line) => `${JSON.stringify({ id: JSON.parse(line).id, status: 200, ...WRITTEN })}\n`);
+      response.writeHead(200, { "content-type": "application/x-ndjson" }).end(lines.join(""));
+    } else response.end(JSON.stringify(WRITTEN));
+  }).listen(0, "127.0.0.1");
+  await once(server, "listening");
+  const stopAsPlanned = async () => {
+    if (cuts !== null) await new Promise((resolve) => onCut = resolve);
+    return { code };
+  };
+  try {
+    const nodes = [`http://127.0.0.1:${server.address().port}`];
+    const random = SeededRandom.from("planned stop");
+    await stopUnderWrites({ node: { stopAsPlanned }, nodes, random, prefix: "stop" });
+  } finally {
+    server.closeAllConnections();
+    await once(server.close(), "close");
+  }
+}
+
+Deno.test("soak: a planned stop fails for one put, delete or batch whose connection it cuts", async () => {
+  await check({});
+  await assert.rejects(check({ cuts: "PUT" }), /left 1 write indeterminate; unreachable/);
+  await assert.rejects(check({ cuts: "DELETE" }), /left 1 write indeterminate; unreachable/);
+  await assert.rejects(check({ cuts: "POST" }), /left [2-8] writes indeterminate; unreachable/);
+});
+
+Deno.test("soak: a planned stop fails if the node has to be killed", async () => {
+  await assert.rejects(check({ code: 137 }), /did not end by itself/);
+});
