@@ -5,6 +5,7 @@
  * go on serving when nobody reads these streams.
  */
 import { Option } from "commander";
+import { jsonLine } from "../lib/text/json_text.ts";
 import type { AutoscaleSettings } from "../lib/autoscale/live_settings.ts";
 import { ConfigError } from "../lib/dynamo/types/config.ts";
 import { LAUNCH_ABOUT } from "../lib/config/cluster_settings.ts";
@@ -189,7 +190,7 @@ function describe(cluster: RunningCluster, tookMs: number, unusedId: string): st
 }
 
 function asJson(cluster: RunningCluster): string {
-  return JSON.stringify({
+  return jsonLine({
     cluster: cluster.id,
     pid: Deno.pid,
     nodes: cluster.nodes.map(({ id, url, pid, data }) => ({ id, url, pid, data })),

@@ -1,4 +1,5 @@
 /** Writes what a run reports as JSON lines: its trace, or the clients' history. */
+import { jsonLine } from "../lib/text/json_text.ts";
 import { EXIT_REFUSED, fail, writeAll } from "./options.ts";
 
 const LINES_AT_ONCE = 10_000;
@@ -24,7 +25,7 @@ export function openLines(flag: string, path: string): LinesFile {
   };
   return {
     write(entry) {
-      lines.push(JSON.stringify(entry));
+      lines.push(jsonLine(entry));
       if (lines.length >= LINES_AT_ONCE) flush();
     },
     close() {

@@ -6,6 +6,7 @@
  */
 import { join } from "node:path";
 import { z } from "zod";
+import { jsonLine } from "../../lib/text/json_text.ts";
 import { ENGINES, type Prepared } from "../../lib/experiments/experiment.ts";
 import { reportFiles } from "../../lib/experiments/report/report_files.ts";
 import { preparePlan } from "../../lib/experiments/prepare.ts";
@@ -130,7 +131,7 @@ export class RunFile {
   ): Promise<RunFile> {
     await Deno.mkdir(dir, { recursive: true });
     await writeOwnFile(dir, header, (await readRun(dir).catch(() => null))?.header);
-    const text = [header, ...kept].map((line) => JSON.stringify(line) + "\n").join("");
+    const text = [header, ...kept].map((line) => jsonLine(line) + "\n").join("");
     const path = join(dir, POINTS);
     // The file is renamed into place, so that a crash loses no points.
     await Deno.writeTextFile(`${path}.new`, text);
@@ -139,7 +140,7 @@ export class RunFile {
   }
 
   add(point: PointResult): void {
-    let bytes = new TextEncoder().encode(JSON.stringify(point) + "\n");
+    let bytes = new TextEncoder().encode(jsonLine(point) + "\n");
     while (bytes.length > 0) bytes = bytes.subarray(this.file.writeSync(bytes));
   }
 

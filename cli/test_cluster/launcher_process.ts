@@ -3,6 +3,7 @@
  * input, so the input ends however that process ends. The launcher then removes the cluster.
  */
 import { setTimeout as delay } from "node:timers/promises";
+import { jsonLine } from "../../lib/text/json_text.ts";
 import { launchCluster, type RunningCluster } from "../../cluster/launcher/launcher.ts";
 import { readLines } from "../../cluster/launcher/text_lines.ts";
 import { clusterConfig } from "../../lib/dynamo/types/config.ts";
@@ -57,7 +58,7 @@ async function obey(cluster: RunningCluster, { action, id }: Order): Promise<voi
 function reply(number: number, work: Promise<string[] | void>): void {
   work.then((urls): Reply => ({ number, ...urls && { urls } }))
     .catch(({ message }: Error): Reply => ({ number, error: message }))
-    .then((answer) => printLine(JSON.stringify(answer)));
+    .then((answer) => printLine(jsonLine(answer)));
 }
 
 const ending = new AbortController();

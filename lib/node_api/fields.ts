@@ -43,6 +43,21 @@ export function request<Shape extends z.ZodRawShape>(shape: Shape, allowed = Obj
   });
 }
 
+/**
+ * A list that may be long. Zod makes an issue of hundreds of bytes for each wrong item, so it is shown
+ * the list only up to the first one.
+ */
+export function longList<S extends z.ZodArray<z.ZodType>>(
+  list: S,
+): z.ZodType<z.output<S>, z.input<S>> {
+  const upToFirstWrong = (given: unknown): unknown => {
+    if (!Array.isArray(given)) return given;
+    const wrong = given.findIndex((item) => !list.element.safeParse(item).success);
+    return wrong === -1 ? given : given.slice(0, wrong + 1);
+  };
+  return z.preprocess(upToFirstWrong, list) as z.ZodType as z.ZodType<z.output<S>, z.input<S>>;
+}
+
 /** Accepts any value, which the handler then validates. `schema` describes it and types it for callers. */
 export function checkedByHandler<S extends z.ZodType>(schema: S): z.ZodType<unknown, z.input<S>> {
   return z.unknown().or(schema) as z.ZodType<unknown, z.input<S>>;

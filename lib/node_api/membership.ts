@@ -8,6 +8,7 @@ import {
   flag,
   givenId,
   integer,
+  longList,
   map,
   Member,
   members,
@@ -125,8 +126,10 @@ export const Transfers = z.object(
 );
 
 export const AcceptLossRequest = request({
-  ranges: z.array(position, "a list of starts of ranges, as in /ring")
-    .describe("The starts of the ranges that are lost or in doubt"),
+  ranges: longList(
+    z.array(position, "a list of starts of ranges, as in /ring")
+      .describe("The starts of the ranges that are lost or in doubt"),
+  ),
 });
 
 export const AcceptedLoss = z.object({

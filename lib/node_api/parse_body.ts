@@ -1,7 +1,10 @@
 /** Validates the body of a request with its schema, and words the refusal. */
 import type { z } from "zod";
 import { ConfigError } from "../dynamo/types/config.ts";
+import { startOfJson } from "../text/json_text.ts";
 import { type SchemaName, SCHEMAS, type Shape } from "./schemas.ts";
+
+const SHOWN_CHARACTERS = 100;
 
 /** Throws {@link ConfigError} that names the field, what is allowed, and the given value. */
 export function parseBody<Name extends SchemaName>(name: Name, given: unknown): Shape<Name> {
@@ -26,6 +29,6 @@ function explain(issues: readonly z.core.$ZodIssue[]): string {
   }
   // A rule about several fields has a whole sentence.
   if (issue.code === "custom" && path.length === 0) return message;
-  const value = (JSON.stringify(input) ?? "missing").slice(0, 100);
+  const value = (startOfJson(input, SHOWN_CHARACTERS) ?? "missing").slice(0, SHOWN_CHARACTERS);
   return `${field} must be ${message}: current value is ${value}`;
 }

@@ -11,7 +11,6 @@ import { DURATION_MS_MAX } from "../faults/faults.ts";
 import { allowOf, wrongMethod } from "../node_api/http/allow.ts";
 import { type HttpAnswer, jsonAnswer, problemAnswer } from "../node_api/http/answers.ts";
 import {
-  BATCH_TOO_LARGE,
   type Line,
   type LineCall,
   refusalOfBatch,
@@ -205,7 +204,8 @@ export class SimulatedHost implements ClientHost {
     const { body = new Uint8Array() } = request;
     const refusal = refusalOfBatch(headOf(request), target);
     const lines = splitLines(body);
-    if (refusal !== null || lines === null) return refusal ?? BATCH_TOO_LARGE;
+    if (refusal !== null) return refusal;
+    if ("status" in lines) return lines;
     if (lines.length === 0) return SERVED;
     const room = rooms.get(node) ??
       new BatchRoom(() => world.machine(world.indexOf(node)).replica?.requestsLimit ?? Infinity);

@@ -4,6 +4,7 @@
  * A subscriber that reads too slowly loses events and is told how many. So a slow subscriber cannot
  * fill the node's memory.
  */
+import { jsonLine } from "../../lib/text/json_text.ts";
 import { DEPRECATED_EVENTS, withDeprecatedFields } from "../../lib/deprecated_names.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { Observation } from "../../lib/dynamo/types/observations.ts";
@@ -100,7 +101,7 @@ export class EventStream {
   }
 
   private sendEvent(event: { readonly type: string }): void {
-    this.send(`event: ${event.type}\ndata: ${JSON.stringify(event)}\n\n`);
+    this.send(`event: ${event.type}\ndata: ${jsonLine(event)}\n\n`);
   }
 
   private send(text: string): void {

@@ -14,3 +14,15 @@ Deno.test("an event that cannot be published counts as dropped, and does not thr
   events.close();
   match(await response.text(), /event: dropped\ndata: .*"count":1\}\n\nevent: member\n/);
 });
+
+Deno.test("a key cannot end the line of its event", async () => {
+  let publish = (_: Observation) => {};
+  const events = new EventStream("n1", (listener) => {
+    publish = listener;
+    return () => {};
+  });
+  const response = events.open() as Response;
+  publish({ type: "member", key: "a\u2028b" } as unknown as Observation);
+  events.close();
+  match(await response.text(), /"key":"a\\u2028b"/);
+});

@@ -3,6 +3,7 @@ import { validateKey } from "../../lib/dynamo/requests/request_options.ts";
 import { ConfigError } from "../../lib/dynamo/types/config.ts";
 import { POSITION } from "../../lib/node_api/limits.ts";
 import type { Shape } from "../../lib/node_api/routes.ts";
+import { DENSE_JSON } from "../../lib/text/json_structure.ts";
 import { lookUp } from "../backup/look_up.ts";
 import { mergeRecords } from "../backup/merge_records.ts";
 import { type KeyVersions, validateKeyVersions } from "../backup/messages.ts";
@@ -53,7 +54,7 @@ export function backupRoutes(service: NodeService): JsonRoutes {
       summary: "Merges exported records into this node's own",
       description: "Versions keep their dots, so a repetition changes nothing. The node takes " +
         "only keys that it owns and sends nothing on: the caller writes to each owner.",
-      body: { required: true, bytesMax: RECORD_BYTES_MAX },
+      body: { required: true, bytesMax: RECORD_BYTES_MAX, form: DENSE_JSON },
       answers: {
         200: "All but the refused records are on the disk",
         400: "A malformed body, or another version mode than the cluster's; nothing was written",

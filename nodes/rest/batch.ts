@@ -59,11 +59,14 @@ export function batchRoutes(
           description:
             "A line for each call, as soon as it is done: its `id` and its own `status`, " +
             "with `context`, `siblings` or its problem's fields. A line that cannot be read is " +
-            "answered with `id: null` and its number as `line`",
+            "answered with `id: null` and its number as `line`. U+0085, U+2028 and U+2029 are " +
+            "escaped, so any reader of lines can split the answer",
           type: BATCH_TYPE,
           schema: "Text",
         },
-        400: "The request has a parameter, a context or a condition, or the body ended too early",
+        400:
+          "The request has a parameter, a context or a condition, the body ended too early, or " +
+          "its first line is only `[`, as in a JSON array. Nothing was done",
         413: `More than ${BATCH_LINES_MAX} lines or ${BATCH_BYTES_MAX} bytes. Nothing was done`,
         415: `The Content-Type is not ${BATCH_TYPE}, or the body has a Content-Encoding`,
         503: "The node is not ready, or has too many batches. Nothing was done",
@@ -74,7 +77,7 @@ export function batchRoutes(
         const body = await readBody(request, BATCH_BYTES_MAX);
         if (body.kind !== "read") return responseOf(unreadAnswer(body, BATCH_TOO_LARGE));
         const lines = splitLines(body.bytes);
-        if (lines === null) return responseOf(BATCH_TOO_LARGE);
+        if ("status" in lines) return responseOf(lines);
         const overloaded = batches.refusalOf(lines);
         if (overloaded === null) return await respond(new BatchRun(batches, lines, server));
         service.meter.load.offered += lines.length;

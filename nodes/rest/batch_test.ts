@@ -145,6 +145,32 @@ onNode.test("a batch beyond the limits, or of a type that any page can send, doe
   equal(node.service.meter.load.offered, 0);
 });
 
+onNode.test("a JSON array with an object on each line does nothing, and says why", async (node) => {
+  const line = textOf([PUT]);
+  for (const first of ["[\n", " [\t\r\n", "\ufeff[\r\n", "\ufeff\r\n\n  [ \n"]) {
+    for (const count of [1, 1_000]) {
+      const response = await post(node, `${first}${`${line},\n`.repeat(count)}${line}\n]\n`);
+      equal(response.status, 400);
+      match((await response.json()).detail, /first line is '\[', as in a JSON array/);
+    }
+  }
+  equal(node.service.meter.load.offered, 0);
+  const lines = await linesOf(await post(node, `[1]\n[\n${line}`));
+  deepEqual(lines.map(({ status }) => status), [400, 400, 200]);
+});
+
+onNode.test("no id, key, value or error ends a line of the answer early", async (node) => {
+  const text = "a\u0085b\u2028c\u2029d\re\x1ef";
+  await batch(node, [{ ...PUT, key: text, value: text }]);
+  const calls = [{ id: text, method: "get", key: text }, { ...PUT, method: text }];
+  const answer = await (await post(node, `${textOf(calls)}\n\u2028?`)).text();
+  // Python's `splitlines` knows the most line ends.
+  const ends = new RegExp(`[${"\n\v\f\r\x1c-\x1e\x85\u2028\u2029"}]`);
+  const lines = answer.split(ends).slice(0, -1).map((line) => JSON.parse(line));
+  equal(lines.length, 3);
+  equal(lines.find(({ id }) => id === text).siblings[0].value, text);
+});
+
 Deno.test("the token and readiness guard a batch, and the secret does not open it", () =>
   withNode(async (node) => {
     const send = (bearer) => post(node, textOf([PUT]), { authorization: `Bearer ${bearer}` });

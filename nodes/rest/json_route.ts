@@ -8,6 +8,12 @@
 import { ConfigError } from "../../lib/dynamo/types/config.ts";
 import { JSON_ROUTES, type NodeApi, type Shape } from "../../lib/node_api/routes.ts";
 import type { SchemaName } from "../../lib/node_api/schemas.ts";
+import {
+  type JsonForm,
+  JsonStructureError,
+  screenedJson,
+  SPARSE_JSON,
+} from "../../lib/text/json_structure.ts";
 import type { NodeService } from "../host/node_service.ts";
 import { jsonAnswer } from "../http/json_answer.ts";
 import { onDemand, SHORTAGE } from "../http/on_demand.ts";
@@ -42,6 +48,7 @@ interface BodyOptions<Body> {
   readonly example?: Body;
   readonly required?: boolean;
   readonly bytesMax?: number;
+  readonly form?: JsonForm;
 }
 
 type AnyJsonRoute =
@@ -78,7 +85,7 @@ export function jsonServer(service: NodeService, host: string): (table: JsonRout
         200: { description: route.answers[200], schema: answer },
       },
       handle: async (request, target) => {
-        const json = schema && await jsonOf(request, options?.bytesMax);
+        const json = schema && await jsonOf(request, options);
         const parser = schema && (preloaded ?? await loadParser());
         // After the last `await`, since the node may begin to stop while a body arrives.
         const notReady = needsReady ? service.whyNotReady() : null;
@@ -96,10 +103,13 @@ export function jsonServer(service: NodeService, host: string): (table: JsonRout
 }
 
 /**
- * An empty body is `{}`. Throws {@link ConfigError} if the body is too large or is not JSON, and
+ * An empty body is `{}`. Throws {@link ConfigError} if the body is too large, too dense or not JSON, and
  * {@link ProblemError} if it does not arrive in time.
  */
-async function jsonOf(request: Request, bytesMax = BODY_BYTES_MAX): Promise<unknown> {
+async function jsonOf(
+  request: Request,
+  { bytesMax = BODY_BYTES_MAX, form = SPARSE_JSON }: BodyOptions<unknown> = {},
+): Promise<unknown> {
   const body = await readBody(request, bytesMax);
   if (body.kind === "too-large") {
     throw new ConfigError(`the body must have at most ${bytesMax} bytes: it has more`);
@@ -109,8 +119,9 @@ async function jsonOf(request: Request, bytesMax = BODY_BYTES_MAX): Promise<unkn
   if (body.bytes.length === 0) return {};
   const text = new TextDecoder().decode(body.bytes);
   try {
-    return JSON.parse(text);
+    return JSON.parse(screenedJson(text, form));
   } catch (error) {
+    if (error instanceof JsonStructureError) throw new ConfigError(`the body ${error.message}`);
     throw new ConfigError(`the body must be JSON: ${(error as Error).message}`);
   }
 }

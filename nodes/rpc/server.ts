@@ -13,6 +13,13 @@ import {
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
 import type { PeerReply, PeerRequest } from "../../lib/dynamo/types/peer_messages.ts";
+import {
+  DENSE_JSON,
+  type JsonForm,
+  JsonStructureError,
+  screenedJson,
+} from "../../lib/text/json_structure.ts";
+import { withEscapedLineEnds } from "../../lib/text/json_text.ts";
 import { OpenStreams } from "../http/access.ts";
 import { readBody } from "../http/request_body.ts";
 import { charactersOf, type Message, parseMessage, plainMessage } from "./attachments.ts";
@@ -39,6 +46,11 @@ import { isPeerMethod, METHOD_NAMES, validateParams } from "./message_guards.ts"
 /** The limits of calls in progress, over all peers, and of their characters; others are refused. */
 const RPC_CALLS_MAX = 20_000;
 const RPC_CHARACTERS_MAX = 256 * 1_048_576;
+/**
+ * Screening takes as long as parsing. So a peer's stream is spared it up to the size of a full batch,
+ * which is 256 KiB and one more call (`peer_link.ts`).
+ */
+const PEER_JSON: JsonForm = { ...DENSE_JSON, smallCharactersMax: 320 * 1_024 };
 const HTTP_CONFLICT = 409;
 const JSON_HEADERS = { "content-type": "application/json" };
 
@@ -127,7 +139,12 @@ export class RpcServer {
     // Without an envelope in the header, for example from curl, each line must have one.
     if (header === null) {
       const context = { writer: this.writer, from: null };
-      return respondWithMessages(body, (line, send) => this.onMessage(line, context, send), onOpen);
+      // Peers split their streams only at newlines. Other callers may use any reader of lines.
+      const onLine = (line: Message, send: (answer: Message | null) => void): void =>
+        this.onMessage(line, context, (answer) => {
+          send(answer && plainMessage(withEscapedLineEnds(answer.text)));
+        });
+      return respondWithMessages(body, onLine, onOpen);
     }
     const envelope = parseEnvelope(header);
     const refused = this.refuseStream(envelope);
@@ -182,9 +199,11 @@ export class RpcServer {
   ): void {
     let json: unknown;
     try {
+      screenedJson(message.text, context.from === null ? DENSE_JSON : PEER_JSON);
       json = parseMessage(message);
     } catch (error) {
-      const message = `the request is not JSON: ${(error as Error).message}`;
+      const verb = error instanceof JsonStructureError ? "" : "is not JSON: ";
+      const message = `the request ${verb}${(error as Error).message}`;
       done(context.writer.error("null", { code: RpcCode.parse, message }));
       return;
     }

@@ -112,6 +112,14 @@ Deno.test("a stream answers each line when its result is available, and survives
   equal((await reader.read()).done, true);
 });
 
+Deno.test("a stream without an envelope can be split by any reader of lines", async () => {
+  const body = arriving('{"jsonrpc":"2.0","id":"a\u2028b","method":"ping"}');
+  const headers = { "content-type": "application/jsonl" };
+  const server = new RpcServer(INITIAL_CONFIG, OWN, () => {});
+  const request = new Request("http://n2/rpc", { method: "POST", body, headers });
+  equal((await (await server.handle(request)).text()).includes('"id":"a\\u2028b"'), true);
+});
+
 Deno.test("a stream has its envelopes in the headers, and its lines need none", async () => {
   const from: string[] = [];
   const server = new RpcServer(INITIAL_CONFIG, OWN, (sender, _request, answer) => {

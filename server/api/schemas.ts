@@ -3,6 +3,7 @@
  * is allowed, and has the given value. The same schemas describe the API at `/api/openapi.json`.
  */
 import { z } from "@hono/zod-openapi";
+import { startOfJson } from "../../lib/text/json_text.ts";
 import { CLUSTER_ACTS, KEY_CHOICES, NODE_ACTS } from "../../contract/api.ts";
 import { LAUNCH_LIMITS } from "../../contract/forms/launch_fields.ts";
 import { type ClusterConfig, N_MAX, VALUE_BYTES_MAX } from "../../lib/dynamo/types/config.ts";
@@ -51,7 +52,7 @@ export function text(name: string, charactersMax: number) {
 /** A value for an error message, shortened. */
 export function formatValue(input: unknown): string {
   if (input === undefined) return "missing";
-  const json = JSON.stringify(input) ?? String(input);
+  const json = startOfJson(input, 80) ?? String(input);
   return json.length > 80 ? `${json.slice(0, 80)}…` : json;
 }
 

@@ -4,6 +4,7 @@
  * If the reader is slower than the cluster, protocol events are dropped and counted. States are
  * never dropped: each message has the whole state. The queue has a limit.
  */
+import { withEscapedLineEnds } from "../../lib/text/json_text.ts";
 import type { LiveMessage } from "../../contract/api.ts";
 import type { LiveCluster, RawProtocolEvent } from "./live_cluster.ts";
 
@@ -19,7 +20,9 @@ export function eventStream(live: LiveCluster): ReadableStream<Uint8Array> {
   return new ReadableStream<Uint8Array>({
     start(controller) {
       const send = (event: string, json: string) =>
-        controller.enqueue(encoder.encode(`event: ${event}\ndata: ${json}\n\n`));
+        controller.enqueue(
+          encoder.encode(`event: ${event}\ndata: ${withEscapedLineEnds(json)}\n\n`),
+        );
       const onMessage = (message: LiveMessage | RawProtocolEvent) => {
         const freeBytes = controller.desiredSize ?? 0;
         if (freeBytes < QUEUE_BYTES - QUEUE_BYTES_MAX) {

@@ -10,6 +10,7 @@ import type { RunPageProps } from "../../islands/run.tsx";
 import type { Engine } from "../../lib/experiments/experiment.ts";
 import { ScenarioError } from "../../lib/config/fields.ts";
 import { parseJsonText } from "../../lib/simulation/scenario/json_text.ts";
+import { DENSE_JSON, JsonStructureError, screenedJson } from "../../lib/text/json_structure.ts";
 import { ProblemError } from "../../nodes/http/problems.ts";
 import { parse } from "../api/input.ts";
 import { RunBody } from "../api/schemas_runs.ts";
@@ -95,10 +96,13 @@ export function bodyOfForm(experiment: ExperimentView, form: URLSearchParams): R
 /** The request that the description of an own experiment makes. Throws {@link ProblemError}. */
 export function bodyOfText(text: string): RunBody {
   try {
-    const experiment = parseJsonText(text, "the text");
+    const experiment = parseJsonText(screenedJson(text, DENSE_JSON), "the text");
     return parse(RunBody, typeof experiment === "string" ? { experiment } : splitSeed(experiment));
   } catch (error) {
     if (error instanceof ScenarioError) throw new ProblemError("invalid", error.message);
+    if (error instanceof JsonStructureError) {
+      throw new ProblemError("invalid", `the text ${error.message}`);
+    }
     throw error;
   }
 }

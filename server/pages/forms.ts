@@ -7,6 +7,8 @@ import { ProblemError } from "../../nodes/http/problems.ts";
 import { limitedBody } from "../api/input.ts";
 
 const FORM_BYTES_MAX = 4_194_304;
+/** Far more than any page has. A field takes memory however short it is. */
+const FIELDS_MAX = 10_000;
 
 /** Reads a form. Throws {@link ProblemError}: 413 or 415. */
 export async function readForm(request: Request): Promise<URLSearchParams> {
@@ -17,7 +19,11 @@ export async function readForm(request: Request): Promise<URLSearchParams> {
       `Content-Type must be application/x-www-form-urlencoded: it is '${type}'`,
     );
   }
-  return new URLSearchParams(new TextDecoder().decode(await limitedBody(request, FORM_BYTES_MAX)));
+  const text = new TextDecoder().decode(await limitedBody(request, FORM_BYTES_MAX));
+  if (text.split("&", FIELDS_MAX + 1).length > FIELDS_MAX) {
+    throw new ProblemError("too-large", `A form must have at most ${FIELDS_MAX} fields`);
+  }
+  return new URLSearchParams(text);
 }
 
 /** The form as an object without its empty fields. The fields in `numbers` become numbers. */

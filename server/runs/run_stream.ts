@@ -2,6 +2,7 @@
  * The progress of a run as a stream of server-sent events: `run` with the whole run after each change.
  * The stream ends when the run does.
  */
+import { jsonLine } from "../../lib/text/json_text.ts";
 import type { RunView } from "../../contract/run_api.ts";
 import type { Runs } from "./runs.ts";
 
@@ -16,7 +17,7 @@ export function runStream(runs: Runs, id: string): ReadableStream<Uint8Array> {
       const send = (run: RunView) => {
         const isOpen = run.state === "queued" || run.state === "running";
         if (isOpen && (controller.desiredSize ?? 0) < 0) return;
-        controller.enqueue(encoder.encode(`event: run\ndata: ${JSON.stringify(run)}\n\n`));
+        controller.enqueue(encoder.encode(`event: run\ndata: ${jsonLine(run)}\n\n`));
         if (isOpen) return;
         unsubscribe();
         controller.close();

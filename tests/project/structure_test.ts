@@ -55,6 +55,7 @@ const ROOMS: Readonly<Record<string, readonly string[]>> = {
   "lib/node_api": [
     "lib/node_api",
     "lib/health",
+    "lib/text",
     "lib/whole_numbers.ts",
     "lib/faults",
     "lib/random",

@@ -4,7 +4,7 @@ import type { KeyVersions } from "../../../nodes/backup/messages.ts";
 import { RECORD_BYTES_MAX } from "../../../nodes/storage/storage.ts";
 import { ExportReader, ExportText } from "./file_format.ts";
 
-const RECORDS = ["\uFEFFä", "two\nlines"].map((key): KeyVersions => ({
+const RECORDS = ["\uFEFFä", "two\nlines\u0085\u2028"].map((key): KeyVersions => ({
   key,
   siblings: [{ value: "YQ==", contentType: "text/plain", dot: ["a", 1], clock: [], stampUs: 1 }],
 }));
@@ -33,6 +33,7 @@ Deno.test("export file: it is read back, also as an editor on Windows saves it",
     for (const chunkBytes of [1, 1_000]) deepEqual(await read(form, chunkBytes), RECORDS);
   }
   deepEqual(await read(fileOf([])), []);
+  equal(FILE.split(/[\n\u0085\u2028]/).length, FILE.split("\n").length);
   await rejects(read(FILE + "\n".repeat(200_000), 65_536), /too many lines in a row are empty/);
 });
 

@@ -3,6 +3,13 @@
  * to that request is written as a line. So both routes share all that lies between.
  */
 import { VALUE_BYTES_MAX } from "../../dynamo/types/config.ts";
+import {
+  type JsonForm,
+  JsonStructureError,
+  screenedJson,
+  SPARSE_JSON,
+} from "../../text/json_structure.ts";
+import { withEscapedLineEnds } from "../../text/json_text.ts";
 import { BATCH_BYTES_MAX, BATCH_LINES_MAX, BATCH_TYPE, isBatchType } from "../batch_limits.ts";
 import { type HttpAnswer, problemAnswer } from "./answers.ts";
 import {
@@ -51,6 +58,11 @@ const NO_VALUE = new Uint8Array();
 const METHODS: readonly unknown[] = ["get", "put", "delete"];
 const FIELDS = ["id", "method", "key", "value", "valueBase64", "contentType", "context"];
 
+/** A batch has up to a thousand lines, so only a short one counts as small. */
+const LINE_FORM: JsonForm = { ...SPARSE_JSON, smallCharactersMax: 1_024, isFlat: true };
+const OPEN_LIST = 0x5b;
+const BYTE_ORDER_MARK = [0xef, 0xbb, 0xbf];
+
 const CONTEXT_ADVICE = "give each write the context of a read, in the field context of its line";
 /** To ignore one of these would make another write than the caller has asked for. */
 const REFUSED_HEADERS = {
@@ -63,6 +75,13 @@ export const BATCH_TOO_LARGE = problemAnswer(
   "too-large",
   `a batch must have at most ${BATCH_LINES_MAX} lines and ${BATCH_BYTES_MAX} bytes: it has more. ` +
     "Nothing was done. Send it in parts",
+);
+
+/** Of an array with an object on each line, only the last line has no comma, and would be done alone. */
+const BATCH_IS_ARRAY = problemAnswer(
+  "invalid",
+  "a batch must have one JSON object on each line: its first line is '[', as in a JSON array. " +
+    "Nothing was done. Leave out the brackets and the commas between the objects, as jq -c '.[]' does",
 );
 
 /** The refusal of a batch by its head; null if its body may be read. Throws {@link TargetError}. */
@@ -82,22 +101,37 @@ export function refusalOfBatch(request: RequestHead, { query }: Target): HttpAns
   return problemAnswer("unsupported-media-type", detail, {}, { "accept-encoding": "identity" });
 }
 
-/** The lines that are not blank; null if the body is beyond the limits. */
-export function splitLines(body: Uint8Array): RawLine[] | null {
-  if (body.length > BATCH_BYTES_MAX) return null;
+/** The lines that are not blank, or the refusal of the whole body. */
+export function splitLines(body: Uint8Array): RawLine[] | HttpAnswer {
+  if (body.length > BATCH_BYTES_MAX) return BATCH_TOO_LARGE;
+  if (beginsAsArray(body)) return BATCH_IS_ARRAY;
   const lines: RawLine[] = [];
   for (let at = 0, number = 1; at < body.length;) {
     if (BLANKS.includes(body[at])) {
       if (body[at++] === NEWLINE) number++;
       continue;
     }
-    if (lines.length === BATCH_LINES_MAX) return null;
+    if (lines.length === BATCH_LINES_MAX) return BATCH_TOO_LARGE;
     const newline = body.indexOf(NEWLINE, at);
     const end = newline === -1 ? body.length : newline;
     lines.push({ number, bytes: body.subarray(at, end) });
     at = end;
   }
   return lines;
+}
+
+/** Whether the first line that is not blank has only `[`. */
+function beginsAsArray(body: Uint8Array): boolean {
+  let at = 0;
+  for (;;) {
+    if (BLANKS.includes(body[at])) at++;
+    else if (BYTE_ORDER_MARK.every((byte, i) => body[at + i] === byte)) {
+      at += BYTE_ORDER_MARK.length;
+    } else break;
+  }
+  if (body[at++] !== OPEN_LIST) return false;
+  while (body[at] !== NEWLINE && BLANKS.includes(body[at])) at++;
+  return at === body.length || body[at] === NEWLINE;
 }
 
 export function readLine({ number, bytes }: RawLine, reading: LineReading): Line {
@@ -126,15 +160,16 @@ export function answerLine(id: Line["id"], { status, content, headers }: HttpAns
   if (status < 400) front += `"status":${status},`;
   if (mode !== undefined) front += `"mode":"${mode}",`;
   if (retryAfter !== undefined) front += `"retryAfter":${retryAfter},`;
-  return front + (content?.body as string).slice("{".length);
+  return withEscapedLineEnds(front + (content?.body as string).slice("{".length));
 }
 
 function fieldsIn(bytes: Uint8Array): Fields {
   let fields: unknown;
   try {
-    fields = JSON.parse(UTF8.decode(bytes));
+    fields = JSON.parse(screenedJson(UTF8.decode(bytes), LINE_FORM));
   } catch (error) {
     const { message } = error as Error;
+    if (error instanceof JsonStructureError) throw new TargetError(`this line ${message}`);
     const advice = message.includes("after JSON")
       ? ". curl keeps line ends only with --data-binary"
       : "";
