@@ -14,7 +14,7 @@ const POLL_MS = 500;
 /** A watch without progress says so at this interval. */
 const SILENCE_MS = 10_000;
 
-export interface Transfers {
+interface Transfers {
   readonly done: boolean;
   /** Changes of one owner of one range that are still to be made. */
   readonly left: number;
