@@ -4,6 +4,7 @@
  * versions; or if the caller says that this does no harm.
  */
 import type { CoordinatorChoice } from "../dynamo/types/config.ts";
+import { STOP_MS_MAX, STOPPING_HEADER } from "../node_api/stopping.ts";
 import type { FloatSource } from "../random/seeded.ts";
 import type { Deadline, Timing } from "./deadline.ts";
 import type { NodeRequest } from "./http.ts";
@@ -77,11 +78,12 @@ export class Dispatcher {
     /** When each node that was busy may be asked again. */
     const dueMs = new Map<string, number>();
     let busyAnswers = 0;
+    let hasBusyNode = false;
     let mayHaveArrived = false;
     let refusal = NOT_ASKED;
     for (let node; (node = queue.shift()) !== undefined;) {
-      // A node that is busy is a better hope than one that may be frozen.
-      if (busyAnswers > 0 && this.selection.isSilent(node)) continue;
+      // A node that is busy is a better hope than one that may be frozen. One that stops is not.
+      if (hasBusyNode && this.selection.isSilent(node)) continue;
       const pauseMs = (dueMs.get(node) ?? -Infinity) - host.nowMs();
       if (pauseMs > deadline.leftMs - TRY_MS_MIN) continue;
       if (pauseMs > 0) await deadline.pause(pauseMs);
@@ -117,6 +119,7 @@ export class Dispatcher {
       if (!retries || !BUSY.includes(code)) continue;
       const untilMs = host.nowMs() + retryAfterMs(reply);
       if (code === "not-ready") this.selection.postpone(node, untilMs);
+      hasBusyNode ||= !isStopping(reply);
       if (++busyAnswers > RETRIES_MAX) break;
       dueMs.set(node, untilMs + random.float() * JITTER_MS * busyAnswers);
       queue.push(node);
@@ -140,6 +143,7 @@ export class Dispatcher {
     const nowMs = host.nowMs();
     if ("reply" in answer && !isProxyFailure(answer.reply)) {
       this.selection.answered(node, nowMs - startedMs);
+      if (isStopping(answer.reply)) this.selection.postpone(node, nowMs + STOP_MS_MAX);
     } else if ("error" in answer && answer.error.code === "aborted") this.selection.dropped(node);
     else {
       this.selection.failed(node, nowMs, !("error" in answer && answer.definite));
@@ -206,6 +210,10 @@ function isServed(method: string, reply: Reply): boolean {
   // A proxy without a route answers 404 too, and knows nothing of the key.
   return reply.status === 300 || reply.status === 404 &&
       (reply.headers.get("x-dynamo-context") !== null || refusalOf(reply).error.code === "absent");
+}
+
+function isStopping({ headers }: Reply): boolean {
+  return headers.get(STOPPING_HEADER) === "true";
 }
 
 /** Nodes give seconds, never a date. */

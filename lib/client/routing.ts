@@ -82,9 +82,10 @@ export class NodeSelection {
     return due;
   }
 
-  /** The node has said that it is not ready, so others are asked first. */
+  /** The node has said that it is not ready or about to stop, so others are asked first. */
   postpone(node: string, untilMs: number): void {
-    this.peer(node).dueMs = untilMs;
+    const peer = this.peer(node);
+    peer.dueMs = Math.max(peer.dueMs, untilMs);
   }
 
   /** Adds and removes nodes to match a new ring. */

@@ -215,3 +215,32 @@ Deno.test("a call ends in time even if the application's fetch ignores its signa
   const read = await clientWithoutRetries({ nodes: ["http://a:1"], fetch, timeoutMs: 5 }).get("k");
   equal(read.outcome === "failed" && read.error.code, "timed-out");
 });
+
+const STOPPING = { "x-dynamo-stopping": "true" };
+
+Deno.test("a node that says it is stopping is asked last, until its stop is over", async () => {
+  const host = new VirtualHost(({ url }) =>
+    reply(200, { context: "c" }, url.startsWith("a/") ? STOPPING : {})
+  );
+  const client = host.client({ nodes: ["a", "b"] });
+  for (let second = 0; second < 15; second++) {
+    host.after(1_000, () => {});
+    await host.run(client.put("k", "v"));
+  }
+  const [first, second, ...more] = host.sent.filter(({ url }) => url.startsWith("a/"));
+  ok(second.atMs - first.atMs >= 10_000);
+  deepEqual(more, []);
+});
+
+Deno.test("a write that a stopping node refuses also tries a node that was silent", async () => {
+  const host = new VirtualHost((request) => request.url.startsWith("b/") ? null : served(request));
+  const client = host.client({ nodes: ["a", "b"] });
+  for (let i = 0; i < 2; i++) await host.run(client.put("k", "v"));
+  const body = { type: "urn:problem:not-ready", definite: true };
+  host.answer = (request) => {
+    if (request.url === "b/health") return null;
+    if (request.url.startsWith("b/")) return served(request);
+    return reply(503, body, { ...PROBLEM_HEADERS, ...STOPPING });
+  };
+  equal(await host.run(client.put("k", "v")), "ok - 0");
+});

@@ -7,11 +7,6 @@ export const URL_CHARACTERS_MAX = 2_048;
 export const WEIGHT_MAX = 100;
 export const POSITION = /^[0-9a-f]{32}$/;
 export const DISK_SLOW_MS_MAX = 60_000;
-/**
- * The client library closes a connection that has been idle for this long, and a node that stops waits
- * for that. Servers and firewalls drop idle connections too, and a write on a dropped one is indeterminate.
- */
-export const CLIENT_IDLE_MS = 4_000;
 const CONTENT_TYPE_CHARACTERS_MAX = 255;
 
 /** Printable, so that it can be sent in a header. */

@@ -20,7 +20,8 @@ import {
   type Transport,
 } from "../../lib/client/http.ts";
 import { isBatchType } from "../../lib/node_api/batch_limits.ts";
-import { CLIENT_IDLE_MS, TOKEN_CHARACTERS_MAX } from "../../lib/node_api/limits.ts";
+import { TOKEN_CHARACTERS_MAX } from "../../lib/node_api/limits.ts";
+import { CLIENT_IDLE_MS } from "../../lib/node_api/stopping.ts";
 import { joinedBytes } from "../../lib/text/bytes.ts";
 import { explainTlsError } from "../system/certificate_dates.ts";
 import { requireTrusted } from "../system/trust.ts";

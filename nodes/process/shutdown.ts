@@ -6,7 +6,7 @@
  * its clients do the closing:
  *
  * 1. *Drain.* `/ready` is off, and the node serves on until load balancers have noticed. From here on,
- *    each answer asks its client to close the connection.
+ *    each answer asks its client to close the connection, and to turn to other nodes.
  * 2. *Refuse.* New requests get a definite 503, and peers are asked to end their streams. The listener
  *    closes, and a refused connection is definite too.
  * 3. *Finish.* Running requests get their answers. Then the replica ends, and the store is closed.
@@ -14,7 +14,7 @@
  *    library has given up those that are idle. What is still open then belongs to other clients.
  */
 import { setTimeout as pause } from "node:timers/promises";
-import { CLIENT_IDLE_MS } from "../../lib/node_api/limits.ts";
+import { CLIENT_IDLE_MS, STOPPING_HEADER } from "../../lib/node_api/stopping.ts";
 import type { ChangeLog } from "../host/change_log.ts";
 import type { NodeService } from "../host/node_service.ts";
 import type { Rest } from "../rest/rest.ts";
@@ -31,7 +31,7 @@ export type StopPace = "planned" | "prompt";
 const IDLE_EXPIRED_MS = CLIENT_IDLE_MS + 500;
 /**
  * Step 4 ends when no client has asked for keys for this time. That of a prompt stop is shorter than the
- * Retry-After for which a refused client stays away.
+ * Retry-After for which a refused client of any release stays away.
  */
 const QUIET_MS: Readonly<Record<StopPace, number>> = { planned: IDLE_EXPIRED_MS, prompt: 500 };
 /** Steps 2 to 4 may take this long, or until the connections that were idle at step 1 have expired. */
@@ -119,7 +119,9 @@ export class RunningRequests {
 
   private readonly onAnswer = (response: Response): Response => {
     this.size--;
-    if (this.keepAliveEndedAtMs !== null) response.headers.set("connection", "close");
+    if (this.keepAliveEndedAtMs === null) return response;
+    response.headers.set("connection", "close");
+    response.headers.set(STOPPING_HEADER, "true");
     return response;
   };
 }

@@ -96,7 +96,9 @@ inDirectory.test("after SIGTERM a node is not ready, serves on, and finishes its
     using upload = await connectTo(url);
     upload.socket.write(putOf("slow", 2));
     using later = await connectTo(url);
-    match(await later.send(putOf("later")), /^HTTP\/1.1 200 .*connection: close/is);
+    const served = await later.send(putOf("later"));
+    match(served, /^HTTP\/1.1 200 .*connection: close/is);
+    match(served, /x-dynamo-stopping: true/i);
     // Ctrl-C does not wait for load balancers.
     node.child.kill("SIGINT");
     await untilNotListening(url);
