@@ -145,7 +145,8 @@ export class Operator {
   private stopAsPlanned(node: HandStartedNode): Promise<void> {
     const nodes = this.members.map(({ url }) => url);
     const prefix = `stop-${++this.plannedStops}`;
-    return stopUnderWrites({ node, nodes, prefix, random: this.options.random.child(prefix) });
+    const random = this.options.random.child(prefix);
+    return stopUnderWrites({ node, nodes, prefix, random, multiplex: this.plannedStops % 2 === 0 });
   }
 
   private async restartWithoutFlags(node: HandStartedNode): Promise<void> {

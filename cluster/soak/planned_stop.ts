@@ -12,8 +12,9 @@ import type { HandStartedNode } from "./hand_started_node.ts";
 import { waitAbout } from "./pacing.ts";
 import { CheckFailure, errorOf } from "./probes.ts";
 
-/** The callers of each kind: busy with single calls, busy with batches, and pausing. */
-const CALLERS = 8;
+/** So many keep a write on its way at almost every instant. */
+const BUSY_CALLERS = 64;
+const PAUSING_CALLERS = 8;
 /** The mean pause of a caller whose connections are mostly idle. */
 const PAUSE_MS = 1_000;
 /** Then neither a missing quorum nor a busy machine makes a write indeterminate. */
@@ -26,10 +27,13 @@ interface PlannedStop {
   readonly random: SeededRandom;
   /** The beginning of keys that were never used. */
   readonly prefix: string;
+  /** Whether the busy callers send batches. A node that waits for those would hide a cut single call. */
+  readonly multiplex: boolean;
 }
 
 /** Throws {@link CheckFailure}. */
-export async function stopUnderWrites({ node, nodes, random, prefix }: PlannedStop): Promise<void> {
+export async function stopUnderWrites(stop: PlannedStop): Promise<void> {
+  const { node, nodes, random, prefix, multiplex } = stop;
   const results: PutResult[] = [];
   const over = new AbortController();
   let keys = 0;
@@ -40,25 +44,21 @@ export async function stopUnderWrites({ node, nodes, random, prefix }: PlannedSt
     if (put.outcome !== "ok") return;
     results.push(await client.delete(key, { ...WRITE, context: put.context }));
   };
-  const repeat = async (work: () => Promise<unknown>, pauseMs: number): Promise<void> => {
+  const repeat = async (client: DynamoClient, pauseMs: number): Promise<void> => {
     while (!over.signal.aborted) {
-      await work();
-      await waitAbout(pauseMs, random, over.signal);
+      await write(client);
+      // Even a pause of 0 would keep the calls of a batch apart.
+      if (pauseMs > 0) await waitAbout(pauseMs, random, over.signal);
     }
   };
-  const singles = new DynamoClient({ nodes });
-  const batches = new DynamoClient({ nodes, multiplex: true });
-  const writeBatch = () => Promise.all(Array.from({ length: CALLERS }, () => write(batches)));
-  const pausing = Array.from({ length: CALLERS }, () => new DynamoClient({ nodes }));
-  // Each client takes the nodes in turn, so it has a connection to the node when that stops.
-  await Promise.all([singles, batches, ...pausing].map(async (client) => {
-    for (const _ of nodes) await write(client);
-  }));
+  const busy = new DynamoClient({ nodes, multiplex });
+  const pausing = Array.from({ length: PAUSING_CALLERS }, () => new DynamoClient({ nodes }));
   const callers = [
-    ...Array.from({ length: CALLERS }, () => repeat(() => write(singles), 0)),
-    ...pausing.map((client) => repeat(() => write(client), PAUSE_MS)),
-    repeat(writeBatch, 0),
+    ...Array.from({ length: BUSY_CALLERS }, () => repeat(busy, 0)),
+    ...pausing.map((client) => repeat(client, PAUSE_MS)),
   ];
+  // A client takes the nodes in turn, so this one then has many connections to the node that stops.
+  for (const _ of nodes) await write(busy);
   const exit = await node.stopAsPlanned().finally(() => {
     over.abort();
     return Promise.all(callers);

@@ -31,7 +31,8 @@ async function check({ cuts = null, code = 0 }) {
   try {
     const nodes = [`http://127.0.0.1:${server.address().port}`];
     const random = SeededRandom.from("planned stop");
-    await stopUnderWrites({ node: { stopAsPlanned }, nodes, random, prefix: "stop" });
+    const multiplex = cuts === "POST";
+    await stopUnderWrites({ node: { stopAsPlanned }, nodes, random, prefix: "stop", multiplex });
   } finally {
     server.closeAllConnections();
     await once(server.close(), "close");
@@ -42,7 +43,7 @@ Deno.test("soak: a planned stop fails for one put, delete or batch whose connect
   await check({});
   await assert.rejects(check({ cuts: "PUT" }), /left 1 write indeterminate; unreachable/);
   await assert.rejects(check({ cuts: "DELETE" }), /left 1 write indeterminate; unreachable/);
-  await assert.rejects(check({ cuts: "POST" }), /left [2-8] writes indeterminate; unreachable/);
+  await assert.rejects(check({ cuts: "POST" }), /left \d+ writes indeterminate; unreachable/);
 });
 
 Deno.test("soak: a planned stop fails if the node has to be killed", async () => {
