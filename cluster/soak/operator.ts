@@ -145,8 +145,16 @@ export class Operator {
   private stopAsPlanned(node: HandStartedNode): Promise<void> {
     const nodes = this.members.map(({ url }) => url);
     const prefix = `stop-${++this.plannedStops}`;
-    const random = this.options.random.child(prefix);
-    return stopUnderWrites({ node, nodes, prefix, random, multiplex: this.plannedStops % 2 === 0 });
+    const { cluster: { initialConfig: { config } }, random } = this.options;
+    const multiplex = this.plannedStops % 2 === 0;
+    return stopUnderWrites({
+      node,
+      nodes,
+      config,
+      prefix,
+      random: random.child(prefix),
+      multiplex,
+    });
   }
 
   private async restartWithoutFlags(node: HandStartedNode): Promise<void> {

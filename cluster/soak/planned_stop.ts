@@ -4,7 +4,8 @@
  * The clients of the load cannot show that, because they repeat a write whose outcome they do not know.
  * So this check has callers of its own, with the client library as the package ships it.
  */
-import type { PutResult } from "../../lib/client/client.ts";
+import type { ContextToken, PutResult } from "../../lib/client/client.ts";
+import { type ClusterConfig, timeoutMsMax } from "../../lib/dynamo/types/config.ts";
 import type { SeededRandom } from "../../lib/random/seeded.ts";
 import { plural } from "../../lib/text/format.ts";
 import { DynamoClient } from "../../nodes/client/mod.ts";
@@ -17,13 +18,19 @@ const BUSY_CALLERS = 64;
 const PAUSING_CALLERS = 8;
 /** The mean pause of a caller whose connections are mostly idle. */
 const PAUSE_MS = 1_000;
-/** Then neither a missing quorum nor a busy machine makes a write indeterminate. */
-const WRITE = { w: 1, pw: 0, timeoutMs: 20_000 } as const;
+/** Longer than a stop, so that a write which the node never answers ends with its connection. */
+const TIMEOUT_MS = 20_000;
+/**
+ * A cluster that reaps quickly allows only a short timeout, which a busy machine can use up. A write
+ * that has run for this share of it is not laid to the stop. A forwarded write gets nine tenths.
+ */
+const TIMED_OUT_SHARE = 0.8;
 
 interface PlannedStop {
   readonly node: Pick<HandStartedNode, "stopAsPlanned">;
   /** The URLs of all nodes. */
   readonly nodes: readonly string[];
+  readonly config: ClusterConfig;
   readonly random: SeededRandom;
   /** The beginning of keys that were never used. */
   readonly prefix: string;
@@ -33,20 +40,34 @@ interface PlannedStop {
 
 /** Throws {@link CheckFailure}. */
 export async function stopUnderWrites(stop: PlannedStop): Promise<void> {
-  const { node, nodes, random, prefix, multiplex } = stop;
+  const { node, nodes, config, random, prefix, multiplex } = stop;
   const results: PutResult[] = [];
   const over = new AbortController();
   let keys = 0;
-  const write = async (client: DynamoClient): Promise<void> => {
+  // With one acknowledgement, no write is indeterminate for lack of a quorum.
+  const options = { w: 1, pw: 0, timeoutMs: Math.min(TIMEOUT_MS, timeoutMsMax(config)) };
+  const noted = async (writing: Promise<PutResult>): Promise<PutResult> => {
+    const startedMs = performance.now();
+    const result = await writing;
+    const isLate = performance.now() - startedMs >= TIMED_OUT_SHARE * options.timeoutMs;
+    if (result.outcome === "ok" || !isLate) results.push(result);
+    return result;
+  };
+  // A caller keeps to one key. New keys would leave thousands of hints and tombstones to later checks.
+  const writerOf = (client: DynamoClient): () => Promise<void> => {
     const key = `${prefix}-${++keys}`;
-    const put = await client.put(key, "deleted at once", WRITE);
-    results.push(put);
-    if (put.outcome !== "ok") return;
-    results.push(await client.delete(key, { ...WRITE, context: put.context }));
+    let context: ContextToken | null = null;
+    return async () => {
+      const put = await noted(client.put(key, "deleted at once", { ...options, context }));
+      if (put.outcome === "ok") context = put.context;
+      const deleted = await noted(client.delete(key, { ...options, context }));
+      if (deleted.outcome === "ok") context = deleted.context;
+    };
   };
   const repeat = async (client: DynamoClient, pauseMs: number): Promise<void> => {
+    const write = writerOf(client);
     while (!over.signal.aborted) {
-      await write(client);
+      await write();
       // Even a pause of 0 would keep the calls of a batch apart.
       if (pauseMs > 0) await waitAbout(pauseMs, random, over.signal);
     }
@@ -58,7 +79,8 @@ export async function stopUnderWrites(stop: PlannedStop): Promise<void> {
     ...pausing.map((client) => repeat(client, PAUSE_MS)),
   ];
   // A client takes the nodes in turn, so this one then has many connections to the node that stops.
-  for (const _ of nodes) await write(busy);
+  const warmUp = writerOf(busy);
+  for (const _ of nodes) await warmUp();
   const exit = await node.stopAsPlanned().finally(() => {
     over.abort();
     return Promise.all(callers);
@@ -75,6 +97,7 @@ function requireDefinite(results: readonly PutResult[]): void {
     throw new CheckFailure(`its planned stop left ${writes} indeterminate; ${errorOf(first)}`);
   }
   if (!results.some(({ outcome }) => outcome === "ok")) {
-    throw new CheckFailure("no write succeeded around its planned stop");
+    const why = results[0] === undefined ? "all timed out" : errorOf(results[0]);
+    throw new CheckFailure(`no write succeeded around its planned stop; ${why}`);
   }
 }

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import http from "node:http";
 import { text } from "node:stream/consumers";
+import { clusterConfig } from "../../lib/dynamo/types/config.ts";
 import { SeededRandom } from "../../lib/random/seeded.ts";
 import { stopUnderWrites } from "./planned_stop.ts";
 
@@ -32,7 +33,14 @@ async function check({ cuts = null, code = 0 }) {
     const nodes = [`http://127.0.0.1:${server.address().port}`];
     const random = SeededRandom.from("planned stop");
     const multiplex = cuts === "POST";
-    await stopUnderWrites({ node: { stopAsPlanned }, nodes, random, prefix: "stop", multiplex });
+    await stopUnderWrites({
+      node: { stopAsPlanned },
+      nodes,
+      config: clusterConfig({}),
+      random,
+      prefix: "stop",
+      multiplex,
+    });
   } finally {
     server.closeAllConnections();
     await once(server.close(), "close");
