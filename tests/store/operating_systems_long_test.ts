@@ -156,7 +156,9 @@ for (
         const body = "x".repeat(100_000);
         const response = await new Promise<IncomingMessage>((resolve, reject) => {
           const options = { ca: CERT, method: "PUT", agent: false };
-          request(`https://localhost:${port}/`, options, resolve).on("error", reject).end(body);
+          request(`https://localhost:${port.number}/`, options, resolve).on("error", reject).end(
+            body,
+          );
         });
         assert.equal(await text(response), body);
         // A long directory for temporary files leaves no room for a socket.
