@@ -22,6 +22,7 @@ import type { Warning } from "../../lib/health/warnings.ts";
 import { commandLine } from "../../lib/text/command.ts";
 import type { RecordStore } from "../storage/storage.ts";
 import type { NodeLog } from "../system/log.ts";
+import { waitAtMost } from "../system/wait_at_most.ts";
 import type { Host } from "./host.ts";
 
 /** The parts of a node that are watched. They are read again for each use. */
@@ -102,10 +103,7 @@ export class RestoreWatch {
 
   /** Records the time of the stop. A disk that hangs keeps its earlier time. */
   async close(): Promise<void> {
-    const late = Promise.withResolvers<void>();
-    const timer = setTimeout(late.resolve, STOP_MS);
-    await Promise.race([this.record(), late.promise]);
-    clearTimeout(timer);
+    await waitAtMost(STOP_MS, this.record());
   }
 
   private tell(): void {

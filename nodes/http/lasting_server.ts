@@ -19,7 +19,7 @@ const WARNINGS_APART_MS = 60_000;
 
 export class LastingServer<Addr extends Deno.Addr> {
   readonly addr: Addr;
-  /** Of every server that may have open connections. */
+  /** Every server that may have open connections, with the controller that ends them. */
   private readonly servers = new Map<Deno.HttpServer<Addr>, AbortController>();
   private finished: Promise<void> = Promise.resolve();
   private pause: ReturnType<typeof setTimeout> | undefined;

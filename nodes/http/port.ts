@@ -6,6 +6,7 @@
  * descriptors never accepts again, and reports no error.
  */
 import { setImmediate as nextTurn, setTimeout as pause } from "node:timers/promises";
+import { waitAtMost } from "../system/wait_at_most.ts";
 
 /** A connection that is being served. */
 export interface Connection {
@@ -25,8 +26,8 @@ const WARNINGS_APART_MS = 60_000;
 const LULL_TURNS = 3;
 const LULL_TURN_MS = 3;
 const LULL_WAIT_MS_MAX = 1_000;
-/** How long the last answers may take to leave. */
-const CLOSE_MS_MAX = 200;
+/** How long the last answers may take to leave. A client may keep its request open for ever. */
+export const CLOSE_MS_MAX = 200;
 
 export class Port {
   readonly number: number;
@@ -72,7 +73,8 @@ export class Port {
   /** Closes the listener and all connections. */
   async close(): Promise<void> {
     await this.closeListener();
-    await briefly(Promise.all([...this.open].map((connection) => connection.close())));
+    const closing = [...this.open].map((connection) => connection.close());
+    await waitAtMost(CLOSE_MS_MAX, Promise.all(closing));
   }
 
   private closeListener(): Promise<void> {
@@ -118,12 +120,4 @@ export class Port {
 function hasGone(error: unknown): boolean {
   const { NotConnected, ConnectionAborted, ConnectionReset } = Deno.errors;
   return [NotConnected, ConnectionAborted, ConnectionReset].some((kind) => error instanceof kind);
-}
-
-/** Waits for connections to close, but not for a client that keeps its request open. */
-export async function briefly(closing: Promise<unknown>): Promise<void> {
-  const late = Promise.withResolvers<void>();
-  const timer = setTimeout(late.resolve, CLOSE_MS_MAX);
-  await Promise.race([closing, late.promise]);
-  clearTimeout(timer);
 }

@@ -2,9 +2,10 @@
 import { existsSync } from "node:fs";
 import { dirname } from "node:path";
 import { LastingServer } from "../http/lasting_server.ts";
-import { briefly, Port } from "../http/port.ts";
+import { CLOSE_MS_MAX, Port } from "../http/port.ts";
 import { connectionServer } from "../http/serve_connection.ts";
 import { isFile } from "../storage/disk/kv_file.ts";
+import { waitAtMost } from "../system/wait_at_most.ts";
 import { StartError } from "./start_error.ts";
 import type { TlsOptions } from "./tls_front.ts";
 
@@ -84,7 +85,7 @@ async function listenBehindFront(
     return { host: LOOPBACK, port: onPort.addr.port, noDelay: true };
   };
   const closeInner = async () => {
-    await briefly(Promise.all([onSocket?.shutdown(), onPort?.shutdown()]));
+    await waitAtMost(CLOSE_MS_MAX, Promise.all([onSocket?.shutdown(), onPort?.shutdown()]));
     if (path !== null) removeSocket(path);
   };
   try {

@@ -2,6 +2,7 @@
 import { LAUNCH_LIMITS } from "../../contract/forms/launch_fields.ts";
 import type { LaunchOptions } from "../../cluster/launcher/launcher.ts";
 import { ProblemError } from "../../nodes/http/problems.ts";
+import { waitAtMost } from "../../nodes/system/wait_at_most.ts";
 import { NAME } from "../api/schemas.ts";
 import type { AttachedCluster } from "./attached_cluster.ts";
 import { type Launch, LiveCluster } from "./live_cluster.ts";
@@ -56,10 +57,7 @@ export class ClusterRegistry {
 
   /** Waits until no cluster is starting, at most for the given time. */
   async startsDone(timeoutMs: number): Promise<void> {
-    const { promise: timeUp, resolve } = Promise.withResolvers<void>();
-    const timer = setTimeout(resolve, timeoutMs);
-    await Promise.race([Promise.all(this.list().map(({ live }) => live.settled)), timeUp]);
-    clearTimeout(timer);
+    await waitAtMost(timeoutMs, Promise.all(this.list().map(({ live }) => live.settled)));
   }
 
   /**
