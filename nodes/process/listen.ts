@@ -75,7 +75,8 @@ async function listenBehindFront(
       warn,
     }, fetch);
   const { openTlsFront, socketPathIn } = await import("./tls_front.ts");
-  const path = isFile(kv) ? socketPathIn(dirname(kv)) : null;
+  // The launcher's nodes, which have no TLS, lack the permission for a unix socket.
+  const path = tls !== undefined && isFile(kv) ? socketPathIn(dirname(kv)) : null;
   const onSocket = path === null ? null : serveOnSocket(path);
   let onPort = path === null ? serveOnLoopback() : null;
   const inner = () => {

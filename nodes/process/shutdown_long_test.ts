@@ -40,10 +40,21 @@ async function untilNotListening(url) {
     ));
 }
 
-for (const scheme of ["http", "https"]) {
-  inDirectory.test(`${scheme}: a stopping node closes its listener, and refuses on open connections`, async (directory) => {
-    const files = scheme === "https" ? filesIn(directory, { cert: CERT, key: KEY }) : [];
-    const node = await start(directory, ["--port", "0", ...files]);
+const WITHOUT_INTERNAL = "data:text/javascript;base64," +
+  btoa("delete Deno[Deno.internal].serveHttpOnConnection");
+
+/** The ways in which a node serves its port. */
+const STARTS = {
+  http: (directory) => start(directory, ["--port", "0"]),
+  https: (directory) =>
+    start(directory, ["--port", "0", ...filesIn(directory, { cert: CERT, key: KEY })]),
+  "a Deno that serves no single connection": (directory) =>
+    start(directory, ["--port", "0"], [`--preload=${WITHOUT_INTERNAL}`]),
+};
+
+for (const [name, startIn] of Object.entries(STARTS)) {
+  inDirectory.test(`${name}: a stopping node closes its listener, and refuses on open connections`, async (directory) => {
+    const node = await startIn(directory);
     const { url } = node.ready;
     try {
       {
