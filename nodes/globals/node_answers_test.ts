@@ -14,7 +14,7 @@ Deno.test("a simulated node screens a batch and writes its lines as a real one d
     const put = '"method":"put","key":"k","value":"v"';
     const array = await post(`\ufeff[\r\n{"id":1,${put}}\r\n]`);
     equal(array.status, 400);
-    match(await array.text(), /as in a JSON array/);
+    match(await array.text(), /opens a JSON array/);
     match(await (await post(`{"id":"\u2028",${put}}`)).text(), /^\{"id":"\\u2028","status":200/);
     const dense = await post(`{"id":1,${put}${',"w":1'.repeat(200_000)}}`);
     match(await dense.text(), /more lists, objects, fields and values/);

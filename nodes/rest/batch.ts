@@ -66,7 +66,7 @@ export function batchRoutes(
         },
         400:
           "The request has a parameter, a context or a condition, the body ended too early, or " +
-          "its first line is only `[`, as in a JSON array. Nothing was done",
+          "its first line opens a JSON array that it does not close. Nothing was done",
         413: `More than ${BATCH_LINES_MAX} lines or ${BATCH_BYTES_MAX} bytes. Nothing was done`,
         415: `The Content-Type is not ${BATCH_TYPE}, or the body has a Content-Encoding`,
         503: "The node is not ready, or has too many batches. Nothing was done",

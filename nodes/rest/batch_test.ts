@@ -147,15 +147,15 @@ onNode.test("a batch beyond the limits, or of a type that any page can send, doe
 
 onNode.test("a JSON array with an object on each line does nothing, and says why", async (node) => {
   const line = textOf([PUT]);
-  for (const first of ["[\n", " [\t\r\n", "\ufeff[\r\n", "\ufeff\r\n\n  [ \n"]) {
+  for (const first of ["[\n", " [\t\r\n", "\ufeff[\r\n", "\ufeff\r\n\n  [ \n", "[", "[ "]) {
     for (const count of [1, 1_000]) {
       const response = await post(node, `${first}${`${line},\n`.repeat(count)}${line}\n]\n`);
       equal(response.status, 400);
-      match((await response.json()).detail, /first line is '\[', as in a JSON array/);
+      match((await response.json()).detail, /first line opens a JSON array/);
     }
   }
   equal(node.service.meter.load.offered, 0);
-  const lines = await linesOf(await post(node, `[1]\n[\n${line}`));
+  const lines = await linesOf(await post(node, `[1] \r\n[\n${line}`));
   deepEqual(lines.map(({ status }) => status), [400, 400, 200]);
 });
 

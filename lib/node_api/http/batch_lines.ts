@@ -60,7 +60,7 @@ const FIELDS = ["id", "method", "key", "value", "valueBase64", "contentType", "c
 
 /** A batch has up to a thousand lines, so only a short one counts as small. */
 const LINE_FORM: JsonForm = { ...SPARSE_JSON, smallCharactersMax: 1_024, isFlat: true };
-const OPEN_LIST = 0x5b;
+const [OPEN_LIST, CLOSE_LIST] = [0x5b, 0x5d];
 const BYTE_ORDER_MARK = [0xef, 0xbb, 0xbf];
 
 const CONTEXT_ADVICE = "give each write the context of a read, in the field context of its line";
@@ -77,10 +77,10 @@ export const BATCH_TOO_LARGE = problemAnswer(
     "Nothing was done. Send it in parts",
 );
 
-/** Of an array with an object on each line, only the last line has no comma, and would be done alone. */
+/** In an array with an object on each line, only the last one has no comma, and would be done alone. */
 const BATCH_IS_ARRAY = problemAnswer(
   "invalid",
-  "a batch must have one JSON object on each line: its first line is '[', as in a JSON array. " +
+  "a batch must have one JSON object on each line: its first line opens a JSON array. " +
     "Nothing was done. Leave out the brackets and the commas between the objects, as jq -c '.[]' does",
 );
 
@@ -120,7 +120,7 @@ export function splitLines(body: Uint8Array): RawLine[] | HttpAnswer {
   return lines;
 }
 
-/** Whether the first line that is not blank has only `[`. */
+/** Whether the first line that is not blank begins with `[`, and does not end with `]`. */
 function beginsAsArray(body: Uint8Array): boolean {
   let at = 0;
   for (;;) {
@@ -129,9 +129,10 @@ function beginsAsArray(body: Uint8Array): boolean {
       at += BYTE_ORDER_MARK.length;
     } else break;
   }
-  if (body[at++] !== OPEN_LIST) return false;
-  while (body[at] !== NEWLINE && BLANKS.includes(body[at])) at++;
-  return at === body.length || body[at] === NEWLINE;
+  if (body[at] !== OPEN_LIST) return false;
+  const newline = body.indexOf(NEWLINE, at);
+  const line = body.subarray(at, newline === -1 ? body.length : newline);
+  return line.findLast((byte) => !BLANKS.includes(byte)) !== CLOSE_LIST;
 }
 
 export function readLine({ number, bytes }: RawLine, reading: LineReading): Line {
