@@ -18,7 +18,8 @@ import { commandLine } from "../../../lib/text/command.ts";
 import { plural } from "../../../lib/text/format.ts";
 import { operatingSystem } from "../../../nodes/system/operating_system.ts";
 import { type Differences, differencesOf, ExportCursor } from "./differences.ts";
-import type { End, Head } from "./file_format.ts";
+import { type End, type Head, headAt } from "./file_format.ts";
+import { identityAt, keepFile } from "./files.ts";
 import { mayHaveReapedSince } from "./range_choice.ts";
 
 /** A restore skips at least this many eras (`lib/dynamo/recovery/restore.ts`). */
@@ -57,6 +58,19 @@ export interface Kept {
   readonly revivedKeys?: number;
 }
 
+export interface EarlierReport {
+  readonly kept?: Kept;
+  readonly warnings: readonly string[];
+}
+
+interface EarlierFile {
+  /** The name that the user gave, and the real path behind it. */
+  readonly out: string;
+  readonly path: string;
+  /** Which file had that name when the export began. */
+  readonly identity: string | null;
+}
+
 /** Releases without `reapingEra` had no restores, so their files are from before every restore. */
 export function wasRestoredSince(era: number | undefined, members: readonly Member[]): boolean {
   return members.some(({ restore, reapingEra = 0 }) =>
@@ -67,8 +81,30 @@ export function wasRestoredSince(era: number | undefined, members: readonly Memb
   );
 }
 
+/** Gives the earlier file a second name if its comparison with `draft`, or else `known`, is a reason. */
+export async function keepIfNeeded(
+  { out, path, identity }: EarlierFile,
+  draft: string,
+  origin: Origin,
+  known: Reason | undefined,
+): Promise<EarlierReport> {
+  const found = await reasonToKeep(path, draft, origin);
+  // An export that ran beside this one may have read some keys later, although no disk has gone back.
+  const isOvertaken = identityAt(path) !== identity && await isPresentExport(path, origin);
+  const reason = isOvertaken ? known : found ?? known;
+  if (reason !== undefined) return keptReport(out, await keepFile(path), reason, origin);
+  const overtaken = `another export has written ${out} meanwhile, and this one replaces it`;
+  return { warnings: isOvertaken ? [overtaken] : [] };
+}
+
+/** True if the file is an export, and no restore has come after it. */
+async function isPresentExport(path: string, { members }: Origin): Promise<boolean> {
+  const head = await headAt(path);
+  return head !== undefined && !wasRestoredSince(head.reapingEra, members);
+}
+
 /** Null if the export at `draft` may replace the file at `path`. */
-export async function reasonToKeep(
+async function reasonToKeep(
   path: string,
   draft: string,
   origin: Origin,
@@ -128,12 +164,12 @@ function hasGoneBack(found: Differences, head: Head, end: End, origin: Origin): 
 }
 
 /** What to tell of the earlier `out`, which has got the name `file`. */
-export function keptReport(
+function keptReport(
   out: string,
   file: string,
   { text, madeAt, revived }: Reason,
   { urls, flags }: Origin,
-): { kept: Kept; warnings: string[] } {
+): EarlierReport {
   // The command may be read in a mail from cron, and run in another directory.
   const paths = flags.map((word, i) => i % 2 === 0 ? word : resolve(word));
   const words = ["admin", "import", "--in", file, "--url", urls.join() || "URL", ...paths];

@@ -51,6 +51,7 @@ async function exported(
   keys: Keys,
   member: Origin["members"][number],
   mode = HEAD.mode,
+  meanwhile = () => {},
 ): Promise<{ kept?: Kept; stderr: string }> {
   const seen = { stdout: "", stderr: "" };
   using stack = new DisposableStack();
@@ -62,6 +63,7 @@ async function exported(
     }));
   }
   async function* windows() {
+    meanwhile();
     yield { records: recordsOf(keys), done: 1 };
   }
   const flags = ["--secret-file", "secret"];
@@ -201,4 +203,17 @@ Deno.test("export: no kept file is lost to the same time, a lack of hard links, 
     await replace("c", "link");
     await rejects(replace("d", "rename"), /cannot write/);
     deepEqual(textsIn(directory).sort(), ["a", "b", "c", "d", "d"].map(fileWith).sort());
+  }));
+
+Deno.test("export: one that another has overtaken keeps that file only if a restore came after it", () =>
+  withDirectory(async (directory) => {
+    const out = join(directory, "out");
+    const overtake = () => {
+      Deno.writeTextFileSync(`${out}.partial`, fileOf({ k: SECOND }, { startedAt: ago(0) }));
+      Deno.renameSync(`${out}.partial`, out);
+    };
+    const { kept, stderr } = await exported(out, { k: FIRST }, QUIET, HEAD.mode, overtake);
+    equal(kept, undefined);
+    match(stderr, /^warning: another export has written .* meanwhile/);
+    ok((await exported(out, { k: FIRST }, RESTORED, HEAD.mode, overtake)).kept?.rollForward);
   }));

@@ -9,15 +9,14 @@ import { showProgress } from "../../progress.ts";
 import type { Access } from "../access.ts";
 import { log, print } from "../output.ts";
 import {
-  type Kept,
-  keptReport,
+  type EarlierReport,
+  keepIfNeeded,
   type Origin,
   type Reason,
-  reasonToKeep,
   wasRestoredSince,
 } from "./earlier_file.ts";
 import { ExportText, type Gaps, type Head, headAt, SETTINGS } from "./file_format.ts";
-import { keepFile, streamsInto, writeOutput } from "./files.ts";
+import { identityAt, streamsInto, writeOutput } from "./files.ts";
 import { gapWarnings } from "./gaps.ts";
 import { RingReader } from "./ring_reader.ts";
 
@@ -160,11 +159,16 @@ function rangesAt({ ranges }: Shape<"Ring">, gaps: readonly Interval[]): Gaps["m
 export async function writeExport(source: Source, { out, json }: ExportFlags): Promise<number> {
   const taken = streamsInto(out);
   const text = new ExportText();
-  let earlier: { kept?: Kept; warnings: string[] } = { warnings: [] };
-  const keepEarlier = async (path: string, draft: string, { origin, keepsEarlier }: Finished) => {
-    showProgress(`comparing with the earlier file`);
-    const reason = await reasonToKeep(path, draft, origin) ?? keepsEarlier;
-    if (reason !== undefined) earlier = keptReport(out, await keepFile(path), reason, origin);
+  const identity = identityAt(out);
+  let earlier: EarlierReport = { warnings: [] };
+  const keepEarlier = async (path: string, draft: string, finished: Finished): Promise<void> => {
+    showProgress("comparing with the earlier file");
+    earlier = await keepIfNeeded(
+      { out, path, identity },
+      draft,
+      finished.origin,
+      finished.keepsEarlier,
+    );
   };
   const { gaps, warnings } = await writeOutput(out, async (write) => {
     await write(text.head(source.head));

@@ -21,6 +21,11 @@ export function streamsInto(path: string): { stdout: boolean; stderr: boolean } 
   return { stdout: path === "-" || leadsThere(1), stderr: leadsThere(2) };
 }
 
+/** Changes when another file takes the name. */
+export function identityAt(path: string): string | null {
+  return identityOf(() => fs.statSync(path));
+}
+
 /** Null if the file is missing, or the system does not number it. */
 function identityOf(stat: () => fs.Stats | null): string | null {
   try {
