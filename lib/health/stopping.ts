@@ -53,6 +53,7 @@ const CURES: readonly FindingCode[] = [
 const RESTARTS: readonly FindingCode[] = [
   "keys-at-limit",
   "keys-near-limit",
+  "restore-name-used",
   "settings-differ",
   "unknown-variable",
 ];

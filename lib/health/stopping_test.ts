@@ -109,3 +109,9 @@ Deno.test("stopping: a restart that costs quorums is never safe, but may be the 
   deepEqual(onStopping("n1").cures, ["refused"]);
   deepEqual(judged({ n1: REFUSED, n4: warns("store-gone") }).onStopping("n1").cures, []);
 });
+
+Deno.test("stopping: the restart that drops a used name of a restore waits until it is safe", () => {
+  const stepWith = (asked) => judged({ n1: warns("restore-name-used") }, asked).findings[0].next;
+  doesNotMatch(stepWith({}), /not safe/);
+  match(stepWith({ transfersLeft: 4 }), /It is not safe to stop n1 at present/);
+});
