@@ -1,6 +1,9 @@
-import { deepEqual, match } from "node:assert/strict";
+import { deepEqual, match, ok } from "node:assert/strict";
+import { shareOf } from "../../lib/health/health.ts";
 import { SeededRandom } from "../../lib/random/seeded.ts";
-import { holdersOf, lagWarnings } from "./member_warnings.ts";
+import { viewAt } from "../../lib/simulation/cluster_view.ts";
+import { each, play, scenarioOf } from "../../tests/simulator/scripted_run.ts";
+import { lagWarnings } from "./member_warnings.ts";
 
 const lagging = (all) =>
   all.filter((each) => lagWarnings(each, all).length > 0).map(({ id }) => id);
@@ -18,28 +21,51 @@ Deno.test("a member lags if it lacks much of its share, or if many hints wait fo
 });
 
 Deno.test("keys that are on the move make no member lag, and hide none that does", () => {
-  // Each range has 4,000 keys, and starts at the name of the member that does not own it.
-  const during = (keys, owners, leaving, states = {}) => {
-    const ranges = owners.map((each, i) => (
-      { start: `n${i + 1}`, share: 0.25, primaries: [...each].map((digit) => `n${digit}`) }
-    ));
-    const statuses = keys.map((keys, i) => ({ id: `n${i + 1}`, keys, hints: {} }));
-    return lagging(holdersOf(statuses, ranges, leaving, new Map(Object.entries(states))));
-  };
-  const lateInLeave = ["123", "123", "124", "123"];
-  deepEqual(during([16_000, 16_000, 12_000, 12_000], lateInLeave, ["n4"]), []);
-  deepEqual(during([16_000, 11_000, 12_000, 12_000], lateInLeave, ["n4"]), ["n2"]);
-  const even = ["234", "134", "124", "123"];
-  const receives = (to) => ({ moves: [{ to, start: to }], orphanedReplicas: false });
-  const states = { n1: receives("n1"), n2: receives("n2"), n3: receives("n3") };
-  for (const known of [states, {}]) {
-    deepEqual(during([16_000, 16_000, 12_000, 12_000], even, ["n4"], known), []);
-    deepEqual(during([16_000, 16_000, 9_000, 12_000], even, ["n4"], known), ["n3"]);
+  const during = (keys, shares, still = []) =>
+    lagging(keys.map((keys, i) => (
+      { id: `n${i + 1}`, keys, share: shares[i], hints: {}, movesKeys: !still.includes(i) }
+    )));
+  const lateInLeave = [1, 1, 0.75, 0.25];
+  deepEqual(during([16_000, 16_000, 12_000, 12_000], lateInLeave), []);
+  deepEqual(during([16_000, 11_000, 12_000, 12_000], lateInLeave), ["n2"]);
+  const even = [0.75, 0.75, 0.75, 0.75];
+  deepEqual(during([16_000, 16_000, 12_000, 12_000], even), []);
+  deepEqual(during([16_000, 16_000, 9_000, 12_000], even), ["n3"]);
+  deepEqual(during([16_000, 16_000, 16_000, 12_000], even, [3]), []);
+  deepEqual(during([16_000, 16_000, 16_000, 9_000], even, [3]), ["n4"]);
+});
+
+Deno.test("no member lags at any moment of a join or a leave, by what /status alone tells", () => {
+  const keys = Array.from({ length: 2_000 }, (_, i) => `k${i}`);
+  const puts = each("put", 100, {}, keys);
+  const faults = [{ kind: "join", atMs: 11_000, node: "s1" }, {
+    kind: "leave",
+    atMs: 17_000,
+    node: "n2",
+  }];
+  const story = play({
+    ...scenarioOf(3, { partitions: 32 }, faults, puts, each("get", 23_000)),
+    spares: [{ id: "s1" }],
+  });
+  let holders = [];
+  let misled = 0;
+  for (let ms = 11_000; ms < 23_000; ms += 5) {
+    const world = story.until(ms);
+    const view = viewAt(world, world.machine(0).replica);
+    holders = world.machines.filter(({ id }) => view.members.get(id)).map((
+      { id, disk, replica },
+    ) => ({
+      id,
+      keys: [...disk.keys()].length,
+      hints: {},
+      share: shareOf(view.ranges.filter(({ primaries }) => primaries.includes(id))),
+      movesKeys: replica.movesKeys,
+    }));
+    deepEqual(lagging(holders), [], `${ms}`);
+    misled += lagging(holders.map((each) => ({ ...each, movesKeys: false }))).length;
   }
-  const keeps = { moves: [], orphanedReplicas: true };
-  const afterJoin = { n1: keeps, n2: keeps, n3: keeps };
-  deepEqual(during([16_000, 16_000, 16_000, 12_000], even, [], afterJoin), []);
-  deepEqual(during([16_000, 16_000, 16_000, 9_000], even, [], afterJoin), ["n4"]);
+  deepEqual(holders.map(({ movesKeys }) => movesKeys), [false, false, false]);
+  ok(misled > 0, "the shares that members own would have raised a warning");
 });
 
 Deno.test("no member lags because of how keys happen to fall", () => {

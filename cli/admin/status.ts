@@ -6,7 +6,7 @@ import { shareOf } from "../../lib/health/health.ts";
 import type { TransfersState } from "../../lib/dynamo/types/admin.ts";
 import type { KvAccess } from "../../lib/node_api/kv_access.ts";
 import type { NodeStatus } from "../../lib/node_api/routes.ts";
-import { formatBytes, formatShare, plural } from "../../lib/text/format.ts";
+import { formatBytes, formatShare, plural, wordFor } from "../../lib/text/format.ts";
 import { type Access, EXIT_UNWELL } from "./access.ts";
 import { askerOf, findingLines, lossFields } from "./findings.ts";
 import {
@@ -16,7 +16,7 @@ import {
   type ReachedMember,
 } from "../../cluster/client/members.ts";
 import { lastRestoreOf, restoreField, restoreLines } from "./last_restore.ts";
-import { type AdminWarning, holdersOf, lagWarnings } from "./member_warnings.ts";
+import { type AdminWarning, lagWarnings } from "./member_warnings.ts";
 import { report, table } from "./output.ts";
 
 type State = "up" | "leaving" | "recovering" | "not-ready" | "down";
@@ -65,7 +65,7 @@ export async function status(access: Access, flags: { readonly strict?: true }):
     ...transfersLeft ? [`${plural(transfersLeft, "transfer")} left.`] : [],
     ...exposureLines(nodes),
     ...nodes.length === 1 ? ["Each key has only one copy."] : [],
-    ...healthy ? ["Healthy: all members are up and ready."] : [],
+    ...healthy ? [healthyLine(findings.length)] : [],
   ];
   report(access.isJson, { healthy, ...facts, restore: restoreField(restore), findings, nodes }, [
     `Cluster ${name}: ${plural(nodes.length, "member")}, N=${n} R=${r} W=${w}` +
@@ -84,16 +84,21 @@ export async function examine(access: Access, found: Members): Promise<Examinati
   const surveyed = await survey(access, found);
   const { cluster, view } = surveyed;
   const transfers = await transfersOf(access, cluster);
-  const states = new Map(
-    [...transfers].flatMap(([id, each]) => each instanceof ClusterError ? [] : [[id, each]]),
-  );
+  const states = [...transfers.values()].flatMap((each) => "left" in each ? each : []);
   const leaving = cluster.members.filter(({ isLeaving }) => isLeaving).map(({ id }) => id);
-  const statuses = cluster.reached.map(({ status }) => status);
-  const holders = holdersOf(statuses, view.ranges, leaving, states);
+  const ownedBy = (id: string): number =>
+    shareOf(view.ranges.filter(({ primaries }) => primaries.includes(id)));
+  // Nodes up to 0.5.0 do not tell whether they move keys, so any sign of a move counts for them.
+  const movesKeys = leaving.length > 0 ||
+    states.some(({ left, orphanedReplicas }) => left > 0 || orphanedReplicas);
+  const holders = cluster.reached.map(({ id, status }) => ({
+    movesKeys,
+    ...status,
+    share: ownedBy(id),
+  }));
   const nodes = await Promise.all(cluster.members.map(async (member): Promise<Row> => {
     const { id, url } = member;
-    const share = shareOf(view.ranges.filter(({ primaries }) => primaries.includes(id)));
-    const known = { id, url, share };
+    const known = { id, url, share: ownedBy(id) };
     if ("status" in member) {
       const lag = lagWarnings({ ...member.status, ...known }, holders);
       return { ...known, ...await stateOf(access, member, cluster, transfers.get(id), lag) };
@@ -107,11 +112,17 @@ export async function examine(access: Access, found: Members): Promise<Examinati
     const files = own && await access.files(url, own);
     return [id, own ? { ...own, ...files, warnings, warningCodes } : null] as const;
   }));
-  const lefts = [...states.values()].map(({ left }) => left);
+  const lefts = states.map(({ left }) => left);
   const transfersLeft = lefts.length === 0 ? null : Math.max(...lefts);
   const asker = { ...askerOf(access, surveyed), transfersLeft: transfersLeft ?? 0, leaving };
   const judgement = judge({ ...view, members: new Map(reports) }, asker);
   return { ...surveyed, nodes, transfers, transfersLeft, judgement };
+}
+
+/** A warning may be about the data, as after a restore, so this line must not read as the last word. */
+function healthyLine(warnings: number): string {
+  const caveat = warnings === 0 ? "" : ` But see the ${wordFor(warnings, "warning")} below.`;
+  return `Healthy: all members are up and ready.${caveat}`;
 }
 
 /** A cluster is healthy in spite of these, as it gets a token or TLS node by node. */

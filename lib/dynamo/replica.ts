@@ -185,6 +185,11 @@ export class Replica {
     return this.parts.recoveryDriver.copying.lost;
   }
 
+  /** Whether this node may have more keys than it owns, because ranges move. */
+  get movesKeys(): boolean {
+    return this.parts.acts.movesKeys;
+  }
+
   /** The ranges that this node owns, has not fenced, and holds completely. */
   get completeRanges(): Interval[] {
     const { ring, membership, ownership, recovery, self } = this.node;

@@ -126,6 +126,8 @@ export const Status = z.object({
   version: text("The version of the node's program").optional(),
   reapingEra: integer("The era of reaping that it has reached").optional(),
   restore: restore.exactOptional(),
+  movesKeys: flag("Whether `keys` may include ranges that it is receiving or has handed over")
+    .optional(),
   lostRanges: integer("Its ranges of which no owner has a disk that was ever complete").optional(),
   refusesCopies: flag("Whether its store refuses new keys, even from other replicas").optional(),
   hotKey: text(

@@ -42,6 +42,7 @@ export function nodeStatus(node: NodeService, namesKeys: boolean): CurrentStatus
     latency: options.legs?.spec ?? null,
     loss: options.loss ?? 0,
     keys,
+    movesKeys: replica.movesKeys,
     keysMax: options.keysMax ?? null,
     bytesOnDisk,
     requests: {

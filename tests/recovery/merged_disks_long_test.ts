@@ -74,6 +74,7 @@ Deno.test("merged disks: a restore says what it merged", (t) =>
       await it.startAll(() => ({ restored: "one" }));
       const { nodes, text } = await finding(it, "restore-apart");
       deepEqual(nodes, ALL);
+      match((await it.admin("status")).stdout, /^Healthy: .* But see the warnings? below\.$/m);
       match(text, /'one' merged disks .* apart.* and n3 at .* undid nothing/);
       await untilLogged(it, "n2", /as 'one' at .* n1 20.*, n2 20.*, n3 20.*\n.*To restore again/);
       match(await (await it.call("n1", "/metrics")).text(), /warnings\{code="restore-apart".* 1$/m);

@@ -139,10 +139,20 @@ export class MembershipActs {
           ? { ...move, phase: "waiting" as const, keys: 0 }
           : { ...move, phase: transfer.phase, keys: transfer.keys };
       }),
-      // While no range has ever moved, such copies are a stand-in's, and no transfer waits for them.
-      orphanedReplicas: !membership.isInitial && !this.orphanedReplicas.isClean,
+      orphanedReplicas: this.keepsMovedRanges,
       hints: this.hints,
     };
+  }
+
+  /** Whether this node may have keys of ranges that it is about to own, or has handed over. */
+  get movesKeys(): boolean {
+    const { ring, self } = this.node;
+    return this.keepsMovedRanges || ring.steps.some(({ receiver }) => receiver === self);
+  }
+
+  /** While no range has ever moved, orphaned copies are a stand-in's, and no transfer waits for them. */
+  private get keepsMovedRanges(): boolean {
+    return !this.node.membership.isInitial && !this.orphanedReplicas.isClean;
   }
 
   // Ticks -----------------------------------------------------------------------------------------
