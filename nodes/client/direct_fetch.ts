@@ -28,8 +28,11 @@ import { requireTrusted } from "../system/trust.ts";
 
 /** The default of `node:http`, and room for the longest context. */
 const HEADER_BYTES_MAX = 16_384 + TOKEN_CHARACTERS_MAX;
-/** The connections that may carry a request. One that an aborted request has left in the pool is not yet. */
-const usable = new WeakSet<Socket>();
+/**
+ * When each connection last took a request, in ms since 1970. A connection that an aborted request has
+ * left in the pool has no entry, and may not be usable yet.
+ */
+const lastUsedMs = new WeakMap<Socket, number>();
 const addresses = new WeakMap<URL, http.RequestOptions>();
 
 /** The last segment of a path, with its query, is added to `folder` as it is. */
@@ -124,9 +127,10 @@ class Connections {
       return () => {};
     }
     let isSent = false;
+    let cancelSuccessor: (() => void) | undefined;
     let explaining: AbortController | undefined;
     const sendOn = (socket: Socket): void => {
-      usable.add(socket);
+      lastUsedMs.set(socket, Date.now());
       isSent = true;
       request.end(outgoing.body);
     };
@@ -134,10 +138,19 @@ class Connections {
       // Deno sends a request with this mark again when its connection breaks or it is aborted, and a
       // write would be made twice (https://github.com/denoland/deno/issues/36786).
       request.reusedSocket = false;
-      if (usable.has(socket)) return sendOn(socket);
-      untilUsable(socket, this.ca).then(() => sendOn(socket), (error) => request.destroy(error));
+      const usedMs = lastUsedMs.get(socket);
+      if (usedMs === undefined) {
+        untilUsable(socket, this.ca).then(() => sendOn(socket), (error) => request.destroy(error));
+      } else if (Date.now() - usedMs < CLIENT_IDLE_MS) sendOn(socket);
+      else {
+        // The pool's timer cannot fire while a program is busy or frozen, and the node may have
+        // stopped meanwhile. Nothing was sent, so another request can take this one's place.
+        cancelSuccessor = this.send(outgoing, onMessage, onError, signal);
+        request.destroy();
+      }
     });
     request.on("error", async (error) => {
+      if (cancelSuccessor !== undefined) return;
       if (isSent) return onError(error);
       const { protocol, port } = outgoing.folder;
       explaining = new AbortController();
@@ -148,6 +161,7 @@ class Connections {
     });
     request.on("response", onMessage);
     return () => {
+      cancelSuccessor?.();
       explaining?.abort();
       request.destroy(new Error("the request was cancelled"));
     };
