@@ -182,7 +182,8 @@ export class Replica {
 
   /** The starts of this node's ranges that are lost, as far as it knows: see `holdings.ts`. */
   get lostRanges(): Position[] {
-    return this.parts.recoveryDriver.copying.lost;
+    // An empty disk that waits for a restore has not asked any owner for its ranges yet.
+    return this.restoring === null ? this.parts.recoveryDriver.copying.lost : [];
   }
 
   /** Whether this node may have more keys than it owns, because ranges move. */

@@ -93,6 +93,13 @@ Deno.test("snapshots: a lone node, and nodes without gossip", () => {
   }
 });
 
+Deno.test("snapshots: an empty disk that waits for the others calls no range lost", () => {
+  const site = new Backup();
+  site.putBack(["n1"]);
+  site.startWith("night", ["n1"]);
+  deepEqual(site.machine("n1").replica.lostRanges, []);
+});
+
 Deno.test("snapshots: one empty or removed disk is made up for, and two raise a doubt", () => {
   const site = new Backup();
   for (const name of ["night", undefined]) {
