@@ -102,6 +102,7 @@ onNode.test("a line that cannot be read fails alone, and is named by its number"
     [...[3, 4, 5, 6, 7, 8].map((line) => [null, 400, line]), [1, 200, undefined]],
   );
   match(lines[4].detail, /--data-binary/);
+  match((await linesOf(await post(node, "{}, \r\n")))[0].detail, /Leave out the comma/);
   deepEqual(await linesOf(await post(node, "\n")), []);
 });
 

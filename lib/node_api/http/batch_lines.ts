@@ -60,7 +60,7 @@ const FIELDS = ["id", "method", "key", "value", "valueBase64", "contentType", "c
 
 /** A batch has up to a thousand lines, so only a short one counts as small. */
 const LINE_FORM: JsonForm = { ...SPARSE_JSON, smallCharactersMax: 1_024, isFlat: true };
-const [OPEN_LIST, CLOSE_LIST] = [0x5b, 0x5d];
+const [OPEN_LIST, CLOSE_LIST, COMMA] = [0x5b, 0x5d, 0x2c];
 const BYTE_ORDER_MARK = [0xef, 0xbb, 0xbf];
 
 const CONTEXT_ADVICE = "give each write the context of a read, in the field context of its line";
@@ -132,7 +132,12 @@ function beginsAsArray(body: Uint8Array): boolean {
   if (body[at] !== OPEN_LIST) return false;
   const newline = body.indexOf(NEWLINE, at);
   const line = body.subarray(at, newline === -1 ? body.length : newline);
-  return line.findLast((byte) => !BLANKS.includes(byte)) !== CLOSE_LIST;
+  return lastByteOf(line) !== CLOSE_LIST;
+}
+
+/** Blanks do not count. */
+function lastByteOf(line: Uint8Array): number | undefined {
+  return line.findLast((byte) => !BLANKS.includes(byte));
 }
 
 export function readLine({ number, bytes }: RawLine, reading: LineReading): Line {
@@ -171,15 +176,20 @@ function fieldsIn(bytes: Uint8Array): Fields {
   } catch (error) {
     const { message } = error as Error;
     if (error instanceof JsonStructureError) throw new TargetError(`this line ${message}`);
-    const advice = message.includes("after JSON")
-      ? ". curl keeps line ends only with --data-binary"
-      : "";
+    const advice = message.includes("after JSON") ? `. ${adviceOnRest(bytes)}` : "";
     throw new TargetError(`a line must be one JSON object, in UTF-8: ${message}${advice}`);
   }
   if (typeof fields !== "object" || fields === null || Array.isArray(fields)) {
     throw wrong("a line", "one JSON object", fields);
   }
   return fields as Fields;
+}
+
+/** The likely slip if a line goes on after its object. */
+function adviceOnRest(line: Uint8Array): string {
+  return lastByteOf(line) === COMMA
+    ? "Leave out the comma at its end"
+    : "curl keeps line ends only with --data-binary";
 }
 
 /** A larger number would come back rounded, and so match no call or another one. */
