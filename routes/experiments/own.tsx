@@ -4,6 +4,12 @@ import { bodyOfText, workbenchView } from "../../server/pages/experiment_pages.t
 import { readForm } from "../../server/pages/forms.ts";
 import { ProblemError } from "../../nodes/http/problems.ts";
 
+/**
+ * A refused text up to this length is shown in the form again. Escaping it takes up to 60 times its
+ * size in memory, so a longer one gets the error page, from which the browser's Back leads to the text.
+ */
+const SHOWN_CHARACTERS_MAX = 131_072;
+
 export const handler = define.handlers({
   /** With `?run=ID` the page shows the question of that run. */
   async GET(ctx) {
@@ -19,7 +25,7 @@ export const handler = define.handlers({
       const run = await laboratory.run(bodyOfText(text));
       return ctx.redirect(`/runs/${run.id}`, 303);
     } catch (error) {
-      if (!(error instanceof ProblemError)) throw error;
+      if (!(error instanceof ProblemError) || text.length > SHOWN_CHARACTERS_MAX) throw error;
       return workbenchView(ctx, text, error.problem);
     }
   },

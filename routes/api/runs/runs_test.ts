@@ -149,7 +149,9 @@ Deno.test("an experiment as data is run, shown on its page, and can be downloade
   assert.equal(shown.status, 400);
   assert.match(await shown.text(), /\{ (&quot;|")question.*invalid at line 1/s);
   const dense = await fixture.submit("/experiments/own", { text: `[${"{},".repeat(200_000)}{}]` });
-  assert.match(await dense.text(), /the text has more lists, objects, fields and values/);
+  const refusal = await dense.text();
+  assert.match(refusal, /the text has more lists, objects, fields and values/);
+  assert.deepEqual([dense.status, refusal.includes("{},{}")], [400, false], "it is not sent back");
   const fields = Object.fromEntries(Array.from({ length: 10_001 }, (_, i) => [i, ""]));
   assert.equal((await fixture.submit("/experiments/own", fields)).status, 413);
   assert.deepEqual(fixture.errors, []);
