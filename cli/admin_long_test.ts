@@ -103,6 +103,8 @@ Deno.test("admin: inspects, repairs and changes a cluster", async (t) => {
       await cluster.kill("n3");
       await commit("replace", "n3", urlOf("n5"));
       await commit("leave", "n2");
+      await until("n2 may stop", async () => (await run("safe-to-stop", "n2")).code === 0);
+      assert.equal((await run("safe-to-stop", "n9")).code, 2);
       await cluster.kill("n4");
       await commit("remove", "n4");
       assert.equal(await states(0), "n1 up, n5 up");

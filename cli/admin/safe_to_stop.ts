@@ -10,7 +10,10 @@ export async function safeToStop(access: Access, id: NodeId): Promise<number> {
     access,
     await access.members(),
   );
-  memberNamed(cluster, id);
+  // A node that has left runs on until its operator stops it, who may ask first.
+  const hasLeft = cluster.reached.flatMap(({ status }) => status.members)
+    .some((member) => member.id === id && member.memberStatus === "left");
+  if (!hasLeft) memberNamed(cluster, id);
   // No member has told of its transfers, and some may be under way.
   if (transfersLeft === null) throw transfers.get(cluster.reached[0].id);
   const { reasons, cures } = judgement.onStopping(id);
