@@ -1,5 +1,6 @@
 /** The operator's command. It works on any running cluster, through the REST API of its nodes. */
 import { type Command, InvalidArgumentError, Option } from "commander";
+import { z } from "zod";
 import { asFailure } from "../cluster/client/cluster_error.ts";
 import type { ActName, PlanFields } from "../lib/client/node_requests.ts";
 import { WEIGHT_MAX } from "../lib/node_api/limits.ts";
@@ -19,6 +20,14 @@ import { decimal, readArguments } from "./options.ts";
 
 /** Carries out a verb with its arguments and flags, and returns the exit code. */
 type Run<Flags> = (access: Access, flags: Flags, ...args: string[]) => Promise<number>;
+
+/** A time without a zone is refused, as it could be meant in UTC or in local time. */
+function timeMs(text: string): number {
+  if (z.iso.datetime({ offset: true }).safeParse(text).success) return Date.parse(text);
+  throw new InvalidArgumentError(
+    "A time has seconds and a zone, and looks like 2027-03-04T09:12:30Z.",
+  );
+}
 
 const command = addCommonFlags(userCommand(
   "admin",
@@ -120,6 +129,7 @@ verb("import", "merge an export into the cluster", importCluster)
   .requiredOption("--in <file>", "the file; - is standard input")
   .option("--key <key>", "only this key; may be repeated", choices)
   .option("--prefix <text>", "only keys that begin with this; may be repeated", choices)
+  .option("--since <time>", "only keys that were written or deleted from this time on", timeMs)
   .option("--only-lost", "only keys of ranges that are lost, or in doubt and not reaped since")
   .option("--overwrite", "write the file's values as new versions, which replace the cluster's")
   .option("--dry-run", "check the file and count, but write nothing");

@@ -30,7 +30,7 @@ export interface MemberReport {
     readonly missing?: readonly DiskName[] | undefined;
   };
   /** The last restore that its disk has been through. */
-  readonly restore?: { readonly name: string } | undefined;
+  readonly restore?: { readonly name: string; readonly at?: string | undefined } | undefined;
   /** True while its store takes no new key, not even from other replicas. */
   readonly refusesCopies?: boolean | undefined;
   /** True while another cluster lists it as a member, and may have keys that it calls absent. */

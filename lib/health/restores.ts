@@ -13,6 +13,8 @@ import type { Warning } from "./warnings.ts";
 export interface RestoreReport {
   readonly name: string;
   readonly era: number;
+  /** The names of the restores that its snapshots had been through. */
+  readonly earlierNames: readonly string[];
   /** This and `disks` are absent if a release that records neither has made the restore. */
   readonly at?: string | undefined;
   readonly disks?: readonly DiskReport[] | undefined;
@@ -32,7 +34,7 @@ const HOUR_MS = 3_600_000;
 const WARNING_MS = 24 * HOUR_MS;
 
 export function reportOf({ names, era, atMs, disks }: Restored): RestoreReport {
-  const known = { name: names.at(-1) ?? "", era };
+  const known = { name: names.at(-1) ?? "", era, earlierNames: names.slice(0, -1) };
   if (atMs === undefined || disks === undefined) return known;
   const reports = disks.map(({ id, ranAtMs, isEmpty = false }) => ({
     id,
@@ -84,15 +86,33 @@ export function accountOf(restore: RestoreReport): string[] {
   ];
 }
 
+/** Why the disks do not look like one backup, as the end of "merged disks that". Null if they do. */
+function whyApart(restore: RestoreReport, limitMs: number): string | null {
+  const dated = datedDisks(restore);
+  const [first, last] = [dated[0], dated.at(-1)];
+  if (first === undefined || last === undefined) return null;
+  if (last.ms - first.ms > limitMs) {
+    return sentences(
+      `had last run ${formatDuration(last.ms - first.ms)} apart, which is more than`,
+      `${formatSpan(limitMs)}: from ${first.id} at ${formatTime(first.ms)}`,
+      `to ${last.id} at ${formatTime(last.ms)}.`,
+    );
+  }
+  // Disks with and without a time are from both sides of an upgrade, which one backup rarely is.
+  const undated = restore.disks?.filter(({ lastRanAt, empty }) => !lastRanAt && !empty) ?? [];
+  if (undated.length === 0) return null;
+  return sentences(
+    `may be far apart: ${last.id} had last run at ${formatTime(last.ms)}, but`,
+    `${predicated(undated.map(({ id }) => id), "has")} no time, as after a release up to 0.5.0.`,
+  );
+}
+
 export function apartWarnings(restore: RestoreReport, config: Grace, nowMs: number): Warning[] {
-  const disks = datedDisks(restore);
-  const [first, last, atMs] = [disks[0], disks.at(-1), Date.parse(restore.at ?? "")];
-  const limitMs = apartMsMax(config);
-  if (!first || !last || last.ms - first.ms <= limitMs || !isRecent(atMs, nowMs)) return [];
+  const atMs = Date.parse(restore.at ?? "");
+  const why = isRecent(atMs, nowMs) ? whyApart(restore, apartMsMax(config)) : null;
+  if (why === null) return [];
   const text = sentences(
-    `the restore '${restore.name}' merged disks that had last run`,
-    `${formatDuration(last.ms - first.ms)} apart, which is more than ${formatSpan(limitMs)}:`,
-    `${first.id} at ${formatTime(first.ms)}, and ${last.id} at ${formatTime(last.ms)}.`,
+    `the restore '${restore.name}' merged disks that ${why}`,
     "If a snapshot was too old, keys that were deleted since may be back. If a volume was",
     "forgotten, the restore undid nothing in that node's ranges. Unless you meant this, restore",
     `again under a new name. This warning ends at ${formatTime(atMs + WARNING_MS)}`,
@@ -108,25 +128,34 @@ export function reuseWarning(name: string): Warning {
   return { code: "restore-name-used", text };
 }
 
-/** A node has merged the others' keys into its disk, so even a right snapshot must be put back. */
-export function restoreAgain(exportCommand: string): string {
-  return `To restore again, first save the present keys with ${exportCommand} if you need the ` +
-    "writes since. Stop all nodes. Put a fresh copy of its snapshot on every volume, all from " +
-    "one backup: the present disks have been merged, so keep none of them. Start every node " +
-    "with --restored and a name that was never used.";
+/**
+ * A node has merged the others' keys into its disk, so even a right snapshot must be put back. `admin`
+ * words a command. `at` is the time of the attempt that went wrong, if that is known.
+ */
+export function restoreAgain(admin: (words: string) => string, at: string | undefined): string {
+  const file = "before-restore.jsonl";
+  return sentences(
+    `To restore again, first save the present keys with ${admin(`export --out ${file}`)} if you`,
+    "need the writes since. Stop all nodes. Put a fresh copy of its snapshot on every volume, all",
+    "from one backup: the present disks have been merged, so keep none of them. Start every node",
+    "with --restored and a name that was never used. Then bring the saved writes back with",
+    `${admin(`import --in ${file} --since ${at ?? "TIME"}`)}.`,
+    at === undefined && "TIME is when the nodes were started for the first attempt.",
+    "Without --since, the import would repeat the wrong merge.",
+  );
 }
 
-function restoreAgainIn(it: Situation): string {
-  return restoreAgain(it.admin("export --out before-restore.jsonl"));
-}
-
-export function apartStep(_: readonly NodeId[], it: Situation): string {
-  return `${restoreAgainIn(it)}\nTo keep the merged data, delete the keys that are back.`;
+export function apartStep(nodes: readonly NodeId[], it: Situation): string {
+  const [at] = nodes.flatMap((id) => it.view.members.get(id)?.restore?.at ?? []).sort();
+  return `${restoreAgain((words) => it.admin(words), at)}\nTo keep the merged data, delete the ` +
+    'keys that have returned: see "Keys that are back" in docs/backup.md.';
 }
 
 export function reuseStep(nodes: readonly NodeId[], it: Situation): string {
-  return `${restoreAgainIn(it)}\nIf you did not mean to restore all nodes, restart ` +
-    `${listed(nodes)} without --restored or DYNAMO_RESTORED, one node at a time.`;
+  return `${restoreAgain((words) => it.admin(words), undefined)}\nIf you did not mean to restore ` +
+    `all nodes, restart ${
+      listed(nodes)
+    } without --restored or DYNAMO_RESTORED, one node at a time.`;
 }
 
 /** Why a node that has the restore's name is still waited for. */

@@ -29,7 +29,7 @@ Deno.test("restores: disks may be an hour apart, or the grace time if that is sh
 Deno.test("restores: the warning names both ends and both causes, and lasts for a day", () => {
   const restore = restoreOf(HOUR_MS, 3 * HOUR_MS, 0);
   const text = apartWarnings(restore, { tombstoneGraceMs: HOUR_MS }, AT_MS)[0]?.text ?? "";
-  match(text, /'night' .* 3 h .*n2 at 2027-03-04T06:00:00Z, and n3 at 2027-03-04T09:00:00Z/);
+  match(text, /'night' .* 3 h .*n2 at 2027-03-04T06:00:00Z to n3 at 2027-03-04T09:00:00Z/);
   match(text, /deleted since may be back.* undid nothing.* ends at 2027-03-05T09:00:00Z$/);
   const after = (hours: number): boolean => warns(restore, HOUR_MS, AT_MS + hours * HOUR_MS);
   deepEqual([23.9, 24, -1, -24].map(after), [true, false, true, false]);
@@ -41,6 +41,8 @@ Deno.test("restores: an unknown time leaves the check open, and an empty disk do
   doesNotMatch(account(restoreOf(0, "empty")), /could not be made/);
   match(account(restoreOf(0, "unknown")), /n2 unknown\. The check .* could not be made/);
   match(account(reportOf(PAST)), /as 'night'\. .*: unknown\. The check .* could not be made/);
-  equal(warns(restoreOf(0, "unknown", "empty")), false);
+  equal(warns(restoreOf(0, "empty")), false);
+  equal(warns(restoreOf("unknown", "unknown", "empty")), false);
+  equal(warns(restoreOf(0, "unknown", "empty")), true, "only some are from before an upgrade");
   equal(warns(restoreOf(0, "unknown", 2 * HOUR_MS)), true);
 });

@@ -64,6 +64,7 @@ const peerHealth = z.object(
 const restore = z.object({
   name: text("The name that was given to `--restored`"),
   era: integer("The era of reaping with which the cluster went on; compare it with `reapingEra`"),
+  earlierNames: z.array(text()).describe("The restores that its snapshots had been through"),
   at: text("When it was made, in ISO 8601; absent if an older release made it").optional(),
   disks: z.array(z.object({
     id: nodeId,

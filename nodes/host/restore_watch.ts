@@ -119,8 +119,9 @@ export class RestoreWatch {
     }
     for (const { code, text } of this.warnings.filter(({ code }) => !toldCodes.has(code))) {
       toldCodes.add(code);
-      const step = restoreAgain(`'${commandLine("admin export")}'`);
       const event = code === "restore-apart" ? code : "restore-name-used";
+      const at = event === "restore-apart" ? this.report?.at : undefined;
+      const step = restoreAgain((words) => `'${commandLine(`admin ${words}`)}'`, at);
       log?.warn(`${text}. ${step}`, { event });
     }
   }

@@ -75,7 +75,7 @@ Deno.test("merged disks: a restore says what it merged", (t) =>
       const { nodes, text } = await finding(it, "restore-apart");
       deepEqual(nodes, ALL);
       match((await it.admin("status")).stdout, /^Healthy: .* But see the warnings? below\.$/m);
-      match(text, /'one' merged disks .* apart.* and n3 at .* undid nothing/);
+      match(text, /'one' merged disks .* apart.* to n3 at .* undid nothing/);
       await untilLogged(it, "n2", /as 'one' at .* n1 20.*, n2 20.*, n3 20.*\n.*To restore again/);
       match(await (await it.call("n1", "/metrics")).text(), /warnings\{code="restore-apart".* 1$/m);
       await it.stop("n3");
@@ -88,11 +88,15 @@ Deno.test("merged disks: a restore says what it merged", (t) =>
     await t.step("the advice ends it, and an empty disk is named as such", async () => {
       const { next } = await finding(it, "restore-apart");
       match(next, /export.* Stop all nodes.* fresh copy .* every volume.* never used/);
+      await it.set("n1", "since", "the wrong merge");
       await it.run(next, "export");
       await it.stop(...ALL);
       await it.startAll((id) => ({ ...id === "n1" ? it.empty() : monday(id), restored: "two" }));
       await it.untilWell();
       rollBack();
+      match(await it.run(next, "import"), /^Imported 1 key\./);
+      const whole = await it.admin("import --dry-run --in before-restore.jsonl");
+      match(whole.stderr, /the restore 'one', which the cluster has given up.* --since 20/);
       await it.compare();
       const { name, checked, disks: told } = await restoreOf(it);
       const empty = { id: "n1", lastRanAt: null, empty: true };

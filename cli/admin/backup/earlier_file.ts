@@ -10,43 +10,33 @@
  * if reaping cannot explain it. The second rule finds restores that left no mark, as when `--restored`
  * was forgotten.
  */
-import { resolve } from "node:path";
 import { ClusterError } from "../../../cluster/client/cluster_error.ts";
 import { versioning } from "../../../lib/dynamo/versions/versions.ts";
-import type { NodeStatus } from "../../../lib/node_api/routes.ts";
-import { commandLine } from "../../../lib/text/command.ts";
 import { plural } from "../../../lib/text/format.ts";
-import { operatingSystem } from "../../../nodes/system/operating_system.ts";
 import { type Differences, differencesOf, ExportCursor } from "./differences.ts";
 import { type End, type Head, headAt } from "./file_format.ts";
 import { identityAt, keepFile } from "./files.ts";
 import { mayHaveReapedSince } from "./range_choice.ts";
-
-/** A restore skips at least this many eras (`lib/dynamo/recovery/restore.ts`). */
-const RESTORE_SKIPS_MIN = 1_000_000;
-/** Reaping alone never gets this far. The era of a restore is a time in microseconds, and does. */
-const RESTORED_ERA_MIN = 1e12;
-
-type Member = Pick<NodeStatus, "clusterId" | "reapingEra"> & {
-  readonly restore?: { readonly era: number } | undefined;
-};
+import { abandonedRestoreOf, wasRestoredSince } from "./restores.ts";
+import {
+  adviceOnKeptFiles,
+  type Importable,
+  type ImportTarget,
+  rollForward,
+} from "./roll_forward.ts";
 
 /** What was exported, as it is at the end of the export. */
-export interface Origin {
-  readonly members: readonly Member[];
+export interface Origin extends ImportTarget {
   /** How long the cluster keeps a tombstone at least. Absent for a store. */
   readonly graceMs?: number;
-  /** How an import reaches the cluster: its URLs, and pairs of a flag and a file. */
-  readonly urls: readonly string[];
-  readonly flags: readonly string[];
 }
 
 /** Why the earlier file must stay. */
 export interface Reason {
   /** Continues "the earlier FILE". */
   readonly text: string;
-  /** The time of the file's data. Set only if an import of the file would change a key. */
-  readonly madeAt?: string;
+  /** The file's head, and the time of its data. Set only if an import would change a key. */
+  readonly importable?: Importable;
   /** The keys that are back, and of whose deletes the file has no tombstone. */
   readonly revived?: { readonly keys: number; readonly example: string };
 }
@@ -71,16 +61,6 @@ interface EarlierFile {
   readonly identity: string | null;
 }
 
-/** Releases without `reapingEra` had no restores, so their files are from before every restore. */
-export function wasRestoredSince(era: number | undefined, members: readonly Member[]): boolean {
-  return members.some(({ restore, reapingEra = 0 }) =>
-    restore !== undefined
-      ? restore.era > (era ?? 0)
-      // A node of release 0.5.0 does not name its restores, but its era shows them.
-      : reapingEra >= Math.max(RESTORED_ERA_MIN, (era ?? 0) + RESTORE_SKIPS_MIN)
-  );
-}
-
 /** Gives the earlier file a second name if its comparison with `draft`, or else `known`, is a reason. */
 export async function keepIfNeeded(
   { out, path, identity }: EarlierFile,
@@ -89,18 +69,18 @@ export async function keepIfNeeded(
   known: Reason | undefined,
 ): Promise<EarlierReport> {
   const found = await reasonToKeep(path, draft, origin);
-  // An export that ran beside this one may have read some keys later, although no disk has gone back.
-  const isOvertaken = identityAt(path) !== identity && await isPresentExport(path, origin);
-  const reason = isOvertaken ? known : found ?? known;
-  if (reason !== undefined) return keptReport(out, await keepFile(path), reason, origin);
-  const overtaken = `another export has written ${out} meanwhile, and this one replaces it`;
-  return { warnings: isOvertaken ? [overtaken] : [] };
-}
-
-/** True if the file is an export, and no restore has come after it. */
-async function isPresentExport(path: string, { members }: Origin): Promise<boolean> {
   const head = await headAt(path);
-  return head !== undefined && !wasRestoredSince(head.reapingEra, members);
+  const isFromBeforeRestore = wasRestoredSince(head?.reapingEra, origin.members);
+  // An export that ran beside this one may have read some keys later, although no disk has gone back.
+  const isOvertaken = identityAt(path) !== identity && head !== undefined && !isFromBeforeRestore;
+  const reason = isOvertaken ? known : found ?? known;
+  const others = isFromBeforeRestore ? await adviceOnKeptFiles(path, origin) : [];
+  if (reason === undefined) {
+    const overtaken = `another export has written ${out} meanwhile, and this one replaces it`;
+    return { warnings: isOvertaken ? [overtaken] : others };
+  }
+  const report = keptReport(out, await keepFile(path), reason, origin);
+  return { ...report, warnings: [...report.warnings, ...others] };
 }
 
 /** Null if the export at `draft` may replace the file at `path`. */
@@ -132,7 +112,8 @@ function judge(found: Differences, head: Head, end: End, origin: Origin): Reason
   const lacking = found.older + found.absent + found.unrelated;
   const isWhole = end.store === undefined && end.unreachable.length === 0 &&
     !end.missingRanges?.length;
-  const revived = isWhole ? found.revived : 0;
+  // A key that the file lacks was deleted only if the file continues the snapshots, and has all keys.
+  const revived = isWhole && !abandonedRestoreOf(head, origin.members) ? found.revived : 0;
   if (lacking + revived === 0) return null;
   const changes = `has writes or deletes of ${
     plural(lacking + revived, "key")
@@ -141,7 +122,7 @@ function judge(found: Differences, head: Head, end: End, origin: Origin): Reason
     text: isRestored
       ? `is from before a restore, ${changes}`
       : `${changes}, as if older disks had been put back`,
-    ...lacking > 0 && { madeAt: timeOf(head, end) },
+    ...lacking > 0 && { importable: { head, madeAt: timeOf(head, end) } },
     ...revived > 0 && { revived: { keys: revived, example: found.revivedExample as string } },
   };
 }
@@ -167,31 +148,23 @@ function hasGoneBack(found: Differences, head: Head, end: End, origin: Origin): 
 function keptReport(
   out: string,
   file: string,
-  { text, madeAt, revived }: Reason,
-  { urls, flags }: Origin,
+  { text, importable, revived }: Reason,
+  origin: Origin,
 ): EarlierReport {
-  // The command may be read in a mail from cron, and run in another directory.
-  const paths = flags.map((word, i) => i % 2 === 0 ? word : resolve(word));
-  const words = ["admin", "import", "--in", file, "--url", urls.join() || "URL", ...paths];
-  const rollForward = commandLine(words.map(operatingSystem().shellWord).join(" "));
+  const forward = importable && rollForward(file, importable, origin);
   const warnings = [`the earlier ${out} ${text}, and is kept as ${file}`];
-  if (madeAt !== undefined) {
-    warnings.push(
-      `that file is from ${madeAt}. If the disks have gone back to before that time, roll forward ` +
-        `with \`${rollForward}\`. Otherwise an import only brings deleted keys back`,
-    );
-  }
+  if (forward !== undefined) warnings.push(`that file ${forward.advice}`);
   if (revived !== undefined) {
+    const keys = plural(revived.keys, "older key");
     warnings.push(
-      `no import deletes ${
-        plural(revived.keys, "key")
-      } that the cluster had deleted and forgotten ` +
-        `before that file was made, such as '${revived.example}'. Delete such keys again`,
+      `the cluster has ${keys} that the kept file lacks, such as '${revived.example}'. No import ` +
+        "removes such keys. If they had been deleted, and you have not restored to get them back, " +
+        'see "Keys that are back" in docs/backup.md',
     );
   }
   const kept = {
     file,
-    ...madeAt !== undefined && { rollForward },
+    ...forward !== undefined && { rollForward: forward.command },
     ...revived !== undefined && { revivedKeys: revived.keys },
   };
   return { kept, warnings };

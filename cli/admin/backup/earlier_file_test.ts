@@ -180,7 +180,7 @@ Deno.test("export: it offers no import that cannot help, and names a key that st
     await Deno.writeTextFile(out, fileOf({}));
     const { kept, stderr } = await exported(out, { k: FIRST, other: FRESH }, RESTORED);
     deepEqual([kept?.rollForward, kept?.revivedKeys], [undefined, 1]);
-    match(stderr, /no import deletes 1 key .* such as 'k'/);
+    match(stderr, /1 older key .* such as 'k'.* have not restored to get them back/);
     await Deno.writeTextFile(out, WRITE.replace("YQ==", "Yg=="));
     const damaged = await exported(out, {}, RESTORED);
     deepEqual(Object.keys(damaged.kept ?? {}), ["file"]);
@@ -216,4 +216,34 @@ Deno.test("export: one that another has overtaken keeps that file only if a rest
     equal(kept, undefined);
     match(stderr, /^warning: another export has written .* meanwhile/);
     ok((await exported(out, { k: FIRST }, RESTORED, HEAD.mode, overtake)).kept?.rollForward);
+  }));
+
+/** The cluster was restored from snapshots of eight days ago, which had been through these restores. */
+const restoredAfter = (...earlierNames: string[]) => ({
+  ...RESTORED,
+  restore: { era: RESTORE_ERA, earlierNames, disks: [{ lastRanAt: ago(8) }] },
+});
+
+Deno.test("export: a file of a restore that was given up proves no delete, and gives only its news", () =>
+  withDirectory(async (directory) => {
+    const head = { reapingEra: RESTORE_ERA - 9, restore: { name: "first", at: ago(7.5) } };
+    const keptIn = async (name, member) => {
+      await Deno.writeTextFile(join(directory, name), fileOf({ since: FRESH }, head));
+      const { kept } = await exported(join(directory, name), { k: FIRST }, member);
+      return [kept.revivedKeys, kept.rollForward.match(/--since '?([^ ']+)/)?.[1]];
+    };
+    deepEqual(await keptIn("given up", restoredAfter()), [undefined, head.restore.at]);
+    deepEqual(await keptIn("continued", restoredAfter("first")), [1, undefined]);
+  }));
+
+Deno.test("export: the first one after a restore names the kept files that are newer than the snapshots", () =>
+  withDirectory(async (directory) => {
+    const out = join(directory, "out");
+    await Deno.writeTextFile(`${out}.replaced-older`, fileOf({}, { startedAt: ago(9) }));
+    await Deno.writeTextFile(`${out}.replaced-foreign`, fileOf({}, { clusterId: "other" }));
+    await Deno.writeTextFile(`${out}.replaced-newer`, WRITE);
+    await Deno.writeTextFile(out, fileOf({}));
+    const { stderr } = await exported(out, {}, restoredAfter());
+    deepEqual(stderr.match(/(?<=--in \S*replaced-)\w+/g), ["newer"]);
+    equal((await exported(out, {}, restoredAfter())).stderr, "");
   }));

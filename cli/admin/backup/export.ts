@@ -7,17 +7,13 @@ import { formatShare, plural } from "../../../lib/text/format.ts";
 import type { KeyVersions } from "../../../nodes/backup/messages.ts";
 import { showProgress } from "../../progress.ts";
 import type { Access } from "../access.ts";
+import { lastRestoreOf } from "../last_restore.ts";
 import { log, print } from "../output.ts";
-import {
-  type EarlierReport,
-  keepIfNeeded,
-  type Origin,
-  type Reason,
-  wasRestoredSince,
-} from "./earlier_file.ts";
+import { type EarlierReport, keepIfNeeded, type Origin, type Reason } from "./earlier_file.ts";
 import { ExportText, type Gaps, type Head, headAt, SETTINGS } from "./file_format.ts";
 import { identityAt, streamsInto, writeOutput } from "./files.ts";
 import { gapWarnings } from "./gaps.ts";
+import { restoreMark, wasRestoredSince } from "./restores.ts";
 import { RingReader } from "./ring_reader.ts";
 
 export interface ExportFlags {
@@ -100,7 +96,8 @@ export async function exportCluster(access: Access, flags: ExportFlags): Promise
       origin: { members: statuses, graceMs, urls: access.urls, flags: access.flags },
     };
   };
-  const head = { cluster, clusterId, startedAt, reapingEra, ...settings };
+  const restore = restoreMark(lastRestoreOf(reached.map(({ status }) => status)));
+  const head = { cluster, clusterId, startedAt, reapingEra, restore, ...settings };
   return await writeExport({ head, windows: reader.windows(), finish }, flags);
 }
 

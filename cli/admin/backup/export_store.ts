@@ -2,6 +2,7 @@
 import { ClusterError } from "../../../cluster/client/cluster_error.ts";
 import { clusterConfig } from "../../../lib/dynamo/types/config.ts";
 import type { KeyPlace } from "../../../lib/dynamo/types/records.ts";
+import { reportOf } from "../../../lib/health/restores.ts";
 import { plural } from "../../../lib/text/format.ts";
 import type { KeyVersions } from "../../../nodes/backup/messages.ts";
 import { lostRecordWarnings } from "../../../nodes/host/fitness.ts";
@@ -14,6 +15,7 @@ import type { Origin, Reason } from "./earlier_file.ts";
 import { type ExportFlags, writeExport } from "./export.ts";
 import { type Gaps, type Head, headAt, SETTINGS } from "./file_format.ts";
 import { failing, makeTemporary, temporary } from "./files.ts";
+import { restoreMark } from "./restores.ts";
 import { PARTIAL_ADVICE } from "./ring_reader.ts";
 
 const PAGE_RECORDS = 2_000;
@@ -94,10 +96,12 @@ async function exportRecords(
       keepsEarlier: await otherDiskAt(flags.out, isWhole ? source : undefined),
     };
   };
+  const restored = memory?.membership?.state.restored;
   const head = {
     cluster: config.cluster,
     startedAt,
     reapingEra: memory === null ? undefined : memory.membership?.state.era ?? 0,
+    restore: restoreMark(restored && reportOf(restored)),
     source,
     ...SETTINGS.parse(config),
   };
@@ -120,7 +124,7 @@ function originOf(memory: DiskMemory | null, flags: StoreFlags): Origin {
   const members = entries?.filter(({ memberStatus }) => memberStatus === "member")
     .map(({ member }) => member) ?? memory?.initialConfig?.members ?? [];
   return {
-    members: [{ reapingEra: era, restore: restored }],
+    members: [{ reapingEra: era, restore: restored && reportOf(restored) }],
     urls: flags.url ?? members.map(({ url }) => url),
     flags: accessFlags(flags),
   };

@@ -31,6 +31,8 @@ const HEAD = SETTINGS.extend({
   startedAt: z.string(),
   /** The era of reaping when the export began. */
   reapingEra: z.number().optional(),
+  /** The last restore that the exported data had been through. */
+  restore: z.object({ name: z.string(), at: z.string() }).optional(),
   /** The store that was exported: its data id, and the number of its writes. */
   source: z.object({ dataId: z.string(), writes: z.number() }).optional(),
 });

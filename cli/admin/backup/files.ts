@@ -1,6 +1,6 @@
 /** Where an export goes and where an import comes from: a file, a pipe, or `-`. */
 import fs from "node:fs";
-import { dirname } from "node:path";
+import { dirname, join } from "node:path";
 import { ClusterError } from "../../../cluster/client/cluster_error.ts";
 import { EXIT_INTERRUPTED, onInterrupt } from "../../interrupts.ts";
 
@@ -90,6 +90,13 @@ export async function keepFile(path: string): Promise<string> {
   }).catch(failing(`cannot keep the earlier ${path}`, "failed"));
   await syncName(kept);
   return kept;
+}
+
+/** The second names that {@link keepFile} has given, the oldest first. A directory may forbid listing. */
+export async function keptFilesOf(path: string): Promise<string[]> {
+  const names = await fs.promises.readdir(dirname(path)).catch(() => []);
+  return names.map((name) => join(dirname(path), name))
+    .filter((file) => file.startsWith(`${path}.replaced-`)).sort();
 }
 
 /** Makes a file's new name durable. Some systems cannot sync a directory. */

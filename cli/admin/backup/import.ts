@@ -18,6 +18,7 @@ import { Importer, type ImportOptions } from "./importer.ts";
 import { KeyChoice } from "./key_choice.ts";
 import { OwnerClient } from "./owner_client.ts";
 import { mayHaveReapedSince, RangeChoice } from "./range_choice.ts";
+import { abandonedRestoreOf } from "./restores.ts";
 
 const BATCH_RECORDS = 500;
 const BATCH_CHARACTERS = 1_048_576;
@@ -30,6 +31,8 @@ interface ImportFlags extends ImportOptions {
   readonly in: string;
   readonly key?: readonly string[];
   readonly prefix?: readonly string[];
+  /** In ms since 1970. */
+  readonly since?: number;
   readonly onlyLost?: boolean;
 }
 
@@ -43,7 +46,7 @@ interface CheckedFile {
 export async function importCluster(access: Access, flags: ImportFlags): Promise<number> {
   const settings = SETTINGS.parse((await access.members()).reached[0].status.config);
   using input = await openInput(flags.in);
-  const choice = new KeyChoice(flags.key, flags.prefix);
+  const choice = new KeyChoice(flags.key, flags.prefix, flags.since);
   const file = await check(input, settings, choice).catch(adding("Nothing was written"));
   const { unreachable } = file.end;
   // The members are asked again, as a large input takes long to arrive and to check.
@@ -61,6 +64,7 @@ export async function importCluster(access: Access, flags: ImportFlags): Promise
     ...gapWarnings(file.end),
     ...choice.unmatched.map((flag) => `no key in ${input.name} matches ${flag}`),
     ...flags.overwrite ? [] : tooOld,
+    ...flags.since === undefined ? restoreWarnings(file.head, cluster) : [],
   );
   const owners = new OwnerClient(access, cluster, settings.mode);
   const importer = new Importer(owners, settings.mode, flags);
@@ -113,6 +117,15 @@ function ageWarnings(
   ];
 }
 
+function restoreWarnings(head: Head, { reached }: Members): string[] {
+  const abandoned = abandonedRestoreOf(head, reached.map(({ status }) => status));
+  if (abandoned === undefined) return [];
+  return [
+    `the file comes from the restore '${abandoned.name}', which the cluster has given up: deleted ` +
+    `keys can come back. --since ${abandoned.at} limits the import to the writes after that restore`,
+  ];
+}
+
 function summaryOf({ counts }: Importer, keys: number, flags: ImportFlags): string[] {
   const { added, unchanged, superseded, overwritten } = counts;
   const part = superseded === 0 ? "" : `${formatCount(keys - superseded)} of `;
@@ -151,7 +164,7 @@ async function check(input: Input, target: Settings, choice: KeyChoice): Promise
   let keys = 0;
   for await (const lines of reader.records(input.chunks())) {
     for (const { record } of lines) {
-      if (!choice.takes(record.key)) continue;
+      if (!choice.takes(record)) continue;
       keys++;
       mismatch ??= siblingMismatch(record, reader.head as Head, target);
     }
@@ -215,7 +228,7 @@ async function* batchesOf(input: Input, choice: KeyChoice): AsyncGenerator<KeyVe
   let characters = 0;
   for await (const lines of new ExportReader(input.name).records(input.chunks())) {
     for (const { record, length } of lines) {
-      if (!choice.takes(record.key)) continue;
+      if (!choice.takes(record)) continue;
       const isFull = batch.length === BATCH_RECORDS || characters + length > BATCH_CHARACTERS;
       if (isFull && batch.length > 0) {
         yield batch;

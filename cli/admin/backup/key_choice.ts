@@ -1,17 +1,32 @@
-/** The keys that `--key` and `--prefix` choose: those that match any of them, or all if none is given. */
+/**
+ * The keys that `--key` and `--prefix` choose: those that match any of them, or all if none is given.
+ * `--since` narrows them to those with a write or delete from that time on.
+ */
+import { MICROS_PER_MS } from "../../../lib/dynamo/types/ids.ts";
+import type { KeyVersions } from "../../../nodes/backup/messages.ts";
+
 export class KeyChoice {
   private readonly keys: ReadonlySet<string>;
   private readonly unusedKeys: Set<string>;
   private readonly unusedPrefixes: Set<string>;
 
-  constructor(keys: readonly string[] = [], private readonly prefixes: readonly string[] = []) {
+  constructor(
+    keys: readonly string[] = [],
+    private readonly prefixes: readonly string[] = [],
+    private readonly sinceMs = -Infinity,
+  ) {
     this.keys = new Set(keys);
     this.unusedKeys = new Set(keys);
     this.unusedPrefixes = new Set(prefixes);
   }
 
   /** Whether the key is chosen. Notes the flags that have chosen it. */
-  takes(key: string): boolean {
+  takes({ key, siblings }: KeyVersions): boolean {
+    return this.matches(key) &&
+      siblings.some(({ stampUs }) => stampUs >= this.sinceMs * MICROS_PER_MS);
+  }
+
+  private matches(key: string): boolean {
     if (this.keys.size + this.prefixes.length === 0) return true;
     const matching = this.prefixes.filter((prefix) => key.startsWith(prefix));
     for (const prefix of matching) this.unusedPrefixes.delete(prefix);

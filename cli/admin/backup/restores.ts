@@ -1,0 +1,52 @@
+/** Where an export stands among a cluster's restores from snapshots. */
+import type { RestoreReport } from "../../../lib/health/restores.ts";
+import type { NodeStatus } from "../../../lib/node_api/routes.ts";
+import type { Head } from "./file_format.ts";
+
+/** A restore skips at least this many eras (`lib/dynamo/recovery/restore.ts`). */
+const RESTORE_SKIPS_MIN = 1_000_000;
+/** Reaping alone never gets this far. The era of a restore is a time in microseconds, and does. */
+const RESTORED_ERA_MIN = 1e12;
+
+/** What a member, or a store, tells of its cluster's past. */
+export interface MemberHistory extends Pick<NodeStatus, "clusterId" | "reapingEra"> {
+  readonly restore?: RestoreReport | undefined;
+}
+
+/** The field `restore` of an export's head. Release 0.5.0 did not date its restores, so they get none. */
+export function restoreMark(restore: RestoreReport | undefined): Head["restore"] {
+  return restore?.at === undefined ? undefined : { name: restore.name, at: restore.at };
+}
+
+/** Releases without `reapingEra` had no restores, so their files are from before every restore. */
+export function wasRestoredSince(
+  era: number | undefined,
+  members: readonly MemberHistory[],
+): boolean {
+  return members.some(({ restore, reapingEra = 0 }) =>
+    restore !== undefined
+      ? restore.era > (era ?? 0)
+      // A node of release 0.5.0 does not name its restores, but its era shows them.
+      : reapingEra >= Math.max(RESTORED_ERA_MIN, (era ?? 0) + RESTORE_SKIPS_MIN)
+  );
+}
+
+/**
+ * The restore that the file comes from, if the cluster has given it up for another. For example:
+ *
+ * 1. An operator restores Monday's snapshots by mistake, and an export runs.
+ * 2. The operator restores Tuesday's snapshots.
+ *
+ * That file is later than Tuesday, but does not continue it. It lacks Tuesday's writes, and has the keys
+ * that were deleted then. Only what clients have written since step 1 is news.
+ */
+export function abandonedRestoreOf(
+  { restore: mark, reapingEra = 0 }: Head,
+  members: readonly MemberHistory[],
+): Head["restore"] {
+  if (mark === undefined) return undefined;
+  const isAbandoned = members.some(({ restore }) =>
+    restore !== undefined && restore.era > reapingEra && !restore.earlierNames.includes(mark.name)
+  );
+  return isAbandoned ? mark : undefined;
+}

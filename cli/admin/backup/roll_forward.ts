@@ -1,0 +1,71 @@
+/** The import that brings back what a restore has undone, and when an operator should run it. */
+import { resolve } from "node:path";
+import { commandLine } from "../../../lib/text/command.ts";
+import { operatingSystem } from "../../../nodes/system/operating_system.ts";
+import { type Head, headAt } from "./file_format.ts";
+import { keptFilesOf } from "./files.ts";
+import { abandonedRestoreOf, type MemberHistory } from "./restores.ts";
+
+export interface ImportTarget {
+  readonly members: readonly MemberHistory[];
+  /** How an import reaches the cluster: its URLs, and pairs of a flag and a file. */
+  readonly urls: readonly string[];
+  readonly flags: readonly string[];
+}
+
+export interface Importable {
+  readonly head: Head;
+  readonly madeAt: string;
+}
+
+/** The `advice` contains the `command`, and continues "that file". */
+export function rollForward(
+  file: string,
+  { head, madeAt }: Importable,
+  { members, urls, flags }: ImportTarget,
+): { command: string; advice: string } {
+  const abandoned = abandonedRestoreOf(head, members);
+  const since = abandoned === undefined ? [] : ["--since", abandoned.at];
+  // The command may be read in a mail from cron, and run in another directory.
+  const paths = flags.map((word, i) => i % 2 === 0 ? word : resolve(word));
+  const words = [
+    "admin",
+    "import",
+    "--in",
+    file,
+    ...since,
+    "--url",
+    urls.join() || "URL",
+    ...paths,
+  ];
+  const command = commandLine(words.map(operatingSystem().shellWord).join(" "));
+  const advice = abandoned === undefined
+    ? `is from ${madeAt}. If the disks have gone back to before that time, and you did not mean ` +
+      `to undo those changes, roll forward with \`${command}\`. A file that is older than the ` +
+      "disks only brings deleted keys back"
+    : `comes from the restore '${abandoned.name}', which the cluster has given up. If you need ` +
+      `the writes since that restore, roll forward with \`${command}\`. Without --since, the ` +
+      "import also brings back what was wrong with that restore";
+  return { command, advice };
+}
+
+/**
+ * After a second restore, a file that was kept at the first may still have the only copy of some writes.
+ * Names each such file beside `path`, unless it is known to be older than the snapshots.
+ */
+export async function adviceOnKeptFiles(path: string, target: ImportTarget): Promise<string[]> {
+  const [snapshotsAt = ""] = target.members.flatMap(({ restore }) => restore?.disks ?? [])
+    .flatMap(({ lastRanAt }) => lastRanAt ?? []).sort();
+  const warnings: string[] = [];
+  for (const file of await keptFilesOf(path)) {
+    const head = await headAt(file);
+    // The head of a store's export does not tell the age of its data.
+    if (head === undefined || head.source !== undefined || head.startedAt <= snapshotsAt) continue;
+    if (!target.members.some(({ clusterId }) => (head.clusterId ?? clusterId) === clusterId)) {
+      continue;
+    }
+    const { advice } = rollForward(file, { head, madeAt: head.startedAt }, target);
+    warnings.push(`an earlier export has kept ${file}. That file ${advice}`);
+  }
+  return warnings;
+}
