@@ -27,7 +27,7 @@ const BANS: Holds = {
   "store-gone": (nodes) =>
     `${predicated(nodes, CONDITIONS["store-gone"])}: save the keys first, as \`status\` says`,
   "reload-failed": (nodes) =>
-    `${predicated(nodes, "has")} found files that cannot work: correct them before any restart`,
+    `${predicated(nodes, "has")} found files that cannot work: correct them, and send SIGHUP again`,
 };
 
 /** The findings whose step is to wait, and to stop no node meanwhile. */

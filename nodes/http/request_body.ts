@@ -13,7 +13,7 @@ type Body = { readonly kind: "read"; readonly bytes: Uint8Array<ArrayBuffer> } |
 export type UnreadBody =
   | { readonly kind: "too-large" }
   /** `broken`: the client disconnected or violated the protocol. The others are codes of problems. */
-  | { readonly kind: "broken" | "too-slow" | "overloaded"; readonly detail: string };
+  | { readonly kind: "broken" | "too-slow" | "overloaded" | "not-ready"; readonly detail: string };
 
 interface BodyLimits {
   /** The time in which a whole body must arrive. */
@@ -67,6 +67,10 @@ export class BodyReader {
       if (this.timer === null) this.setTimer(this.limits.deadlineMs);
       this.receive(upload, request, bytesMax).catch(() => this.end(upload, BROKEN));
     });
+  }
+
+  abortAll(why: UnreadBody): void {
+    for (const upload of this.uploads) this.abort(upload, why);
   }
 
   private async receive(upload: Upload, request: Request, bytesMax: number): Promise<void> {
@@ -161,6 +165,11 @@ const BODIES = new BodyReader(BODY_LIMITS);
 
 export function readBody(request: Request, bytesMax: number): Promise<Body> {
   return BODIES.read(request, bytesMax);
+}
+
+/** Ends the bodies that still arrive with a refusal, on which their clients turn to another node. */
+export function refuseUploads(detail: string): void {
+  BODIES.abortAll({ kind: "not-ready", detail });
 }
 
 async function drain(reader: Reader): Promise<void> {

@@ -9,14 +9,17 @@
  *    each answer asks its client to close the connection, and to turn to other nodes.
  * 2. *Refuse.* New requests get a definite 503, and peers are asked to end their streams. The listener
  *    closes, and a refused connection is definite too.
- * 3. *Finish.* Running requests get their answers. Then the replica ends, and the store is closed.
+ * 3. *Finish.* Running requests get their answers, and an upload that takes too long is refused. Then
+ *    the replica ends, and the store is closed.
  * 4. *Linger.* The node goes on refusing until the last connection has closed, or until the client
  *    library has given up those that are idle. What is still open then belongs to other clients.
  */
 import { setTimeout as pause } from "node:timers/promises";
 import { CLIENT_IDLE_MS, STOPPING_HEADER } from "../../lib/node_api/stopping.ts";
+import { plural } from "../../lib/text/format.ts";
 import type { ChangeLog } from "../host/change_log.ts";
 import type { NodeService } from "../host/node_service.ts";
+import { refuseUploads } from "../http/request_body.ts";
 import type { Rest } from "../rest/rest.ts";
 import type { NodeLog } from "../system/log.ts";
 import type { Listening } from "./listen.ts";
@@ -54,13 +57,18 @@ interface NodeParts {
 }
 
 export class Shutdown {
+  private draining: Promise<void> | undefined;
   private stopping: Promise<void> | undefined;
   private quietMs = Infinity;
 
   constructor(private readonly node: NodeParts) {}
 
   /** Step 1, for `ms`. Without `ms`, the node waits only if somebody polls `/ready`. */
-  async drain(ms: number | undefined): Promise<void> {
+  drain(ms: number | undefined): Promise<void> {
+    return this.draining ??= this.serveOn(ms);
+  }
+
+  private async serveOn(ms: number | undefined): Promise<void> {
     const { service, requests, log } = this.node;
     service.drain();
     requests.endKeepAlive();
@@ -77,7 +85,7 @@ export class Shutdown {
   }
 
   private async run(pace: StopPace): Promise<void> {
-    const { service, rest, requests, listening, changes } = this.node;
+    const { service, rest, requests, listening, changes, log } = this.node;
     const { port } = listening;
     const idleExpiredAtMs = requests.endKeepAlive() + IDLE_EXPIRED_MS;
     const finishedAtMs = performance.now() + FINISH_MS;
@@ -90,7 +98,16 @@ export class Shutdown {
     await port.stopListening();
 
     await waitWhile(() => requests.size + rest.batches.open + service.host.requestsWaiting > 0);
+    refuseUploads("the node is stopping");
     await pause(FLUSH_MS);
+    const unanswered = service.host.requestsWaiting;
+    if (unanswered > 0) {
+      log.warn(
+        `the node stops with ${
+          plural(unanswered, "request")
+        } unanswered: writes may be indeterminate`,
+      );
+    }
     changes.close();
     await service.close();
 

@@ -81,18 +81,22 @@ for (const [name, startIn] of Object.entries(STARTS)) {
   });
 }
 
-inDirectory.test("a client that never closes or never finishes does not keep a node from ending", async (directory) => {
-  const node = await start(directory, ["--port", "0"]);
-  try {
-    using idle = await connectTo(node.ready.url);
-    using stalled = await connectTo(node.ready.url);
-    stalled.socket.write(putOf("stalled", 2));
-    await idle.send(putOf("k"));
-    equal(await node.end("SIGTERM"), 0);
-  } finally {
-    await node.end("SIGKILL");
-  }
-});
+for (const scheme of ["http", "https"]) {
+  inDirectory.test(`${scheme}: no client keeps a node from ending, and an unfinished upload is refused`, async (directory) => {
+    const node = await STARTS[scheme](directory);
+    try {
+      using idle = await connectTo(node.ready.url);
+      using small = await connectTo(node.ready.url);
+      using large = await connectTo(node.ready.url);
+      const stalled = [small.send(putOf("small", 2)), large.send(putOf("large", 1_000_000))];
+      await idle.send(putOf("k"));
+      equal(await node.end("SIGTERM"), 0);
+      for (const answer of await Promise.all(stalled)) match(answer, REFUSED);
+    } finally {
+      await node.end("SIGKILL");
+    }
+  });
+}
 
 inDirectory.test("after SIGTERM a node is not ready, serves on, and finishes its requests", async (directory) => {
   const node = await start(directory, ["--port", "0", "--drain-ms", "600000"]);

@@ -41,7 +41,8 @@ export async function lockFile(path: string): Promise<LockedFile> {
     file.close();
     throw new StorageError(
       "in-use",
-      `Another process has ${path} open. Give this node its own file, or stop the other process`,
+      `Another process has ${path} open. Give this node its own file, or stop the other process. ` +
+        "If that is this node, and is stopping already, wait until it has ended",
     );
   }
   return { release: () => file.close() };
