@@ -118,7 +118,7 @@ Deno.test("admin: each reason against stopping a member is found", async () => {
   assert.match(await why({ n2: { ready: false } }), /n2 is not ready$/);
   assert.match(await why({ n2: { refusesCopies: true } }), /n2 refuses new keys$/);
   assert.match(await why({ n2: { memberStatus: null } }), /n2 is not ready$/);
-  assert.match(await why({ n1: { config: { n: 3, r: 1, w: 3, pr: 0, pw: 0 } } }), /^75\.0%/);
+  assert.match(await why({ n2: { config: { n: 3, r: 1, w: 3, pr: 0, pw: 0 } } }), /^75\.0%/);
   assert.match(await why({}, 3), /3 transfers left/);
   assert.match(await why({ n3: { ringVersion: "2" } }), /do not agree on the ring/);
   const recovery = { status: "recovering", waitingFor: ["n1"] };

@@ -10,7 +10,8 @@ import {
   type RangeView,
 } from "./health.ts";
 
-export type Quorums = Pick<ClusterConfig, "r" | "w" | "pr" | "pw" | "sloppy">;
+export const QUORUM_SETTINGS = ["r", "w", "pr", "pw", "sloppy"] as const;
+export type Quorums = Pick<ClusterConfig, typeof QUORUM_SETTINGS[number]>;
 
 export interface Cost {
   /** Gets fail there. Lost ranges are not among them, as they return what they have. */

@@ -4,7 +4,7 @@
  */
 import type { NodeId } from "../dynamo/types/ids.ts";
 import { formatRanges, formatShare, listed, plural } from "../text/format.ts";
-import { type Cost, costOf } from "./cost.ts";
+import { type Cost, costOf, QUORUM_SETTINGS, type Quorums } from "./cost.ts";
 import { type ClusterView, conditionOf, CONDITIONS, type RangeView, shareOf } from "./health.ts";
 import { namesOf } from "./losses.ts";
 import { otherSideCause } from "./restores.ts";
@@ -140,7 +140,7 @@ function outages(it: Situation): Seen[] {
         `requests can fail for ${formatShare(shareOf(exposed))} of the keys`;
     const text = sentences(
       cost ? `${cost}, because ${cause}.` : `${cause}.`,
-      i === 0 && whatWorks(all, isAlone, config.r),
+      i === 0 && whatWorks(all, isAlone, it),
       ...details,
     );
     const grave = code !== "too-few-members" || failing.length > 0;
@@ -159,16 +159,34 @@ function failures(gets: readonly RangeView[], puts: readonly RangeView[], verb: 
 }
 
 /** `isAlone`: no finding of another kind makes requests fail. */
-function whatWorks({ unreadable, unwritable, unsure }: Cost, isAlone: boolean, r: number): string {
+function whatWorks(cost: Cost, isAlone: boolean, it: Situation): string {
+  const { unreadable, unwritable, unsure } = cost;
+  const { r } = it.asker.config;
   const [gets, puts] = [unreadable, unwritable].map(({ length }) => isAlone && length === 0);
+  const worse = gets || puts ? worseCoordinators(cost, it) : [];
   return sentences(
     gets && puts ? "Gets and puts work." : gets ? "Gets work." : puts && "Puts work.",
+    worse.length > 0 && `But requests that clients send to ${listed(worse)} can fail.`,
     unsure.length > 0 &&
       `For ${unreadable.length > 0 ? "another " : ""}${
           formatShare(shareOf(unsure))
         } of the keys, ` +
         `fewer than R=${r} owners answer, so a get may miss the latest write.`,
   );
+}
+
+/** The members that take requests, and fail more of them: their peers refuse them, or their quorums are higher. */
+function worseCoordinators(usual: Cost, { view, asker }: Situation): NodeId[] {
+  const failing = ({ unreadable, unwritable }: Cost): number =>
+    unreadable.length + unwritable.length;
+  const costsMore = (own: Quorums): boolean =>
+    QUORUM_SETTINGS.some((name) => own[name] !== asker.config[name]) &&
+    failing(costOf(view, own)) > failing(usual);
+  return [...view.members]
+    .filter(([, report]) =>
+      conditionOf(report) === "refused" || costsMore(report?.config ?? asker.config)
+    )
+    .map(([id]) => id);
 }
 
 interface Cause extends Pick<Seen, "code" | "nodes"> {

@@ -42,6 +42,8 @@ export interface MemberReport {
   /** Paths are absolute, and a node tells them only to those who may read keys. */
   readonly storeFile?: string | null | undefined;
   readonly warningFiles?: readonly { readonly code: string; readonly path: string }[] | undefined;
+  /** The defaults of the requests that it takes. Members differ while a change is rolled out. */
+  readonly config?: Pick<ClusterConfig, "r" | "w" | "pr" | "pw" | "sloppy"> | undefined;
   readonly ringVersion?: string | undefined;
   /** The hints that it keeps, by the node that they are for. */
   readonly hints?: Readonly<Record<NodeId, number>> | undefined;
@@ -120,6 +122,12 @@ export function doubtOf(view: ClusterView): InDoubt {
   };
 }
 
+type QuorumSizes = Pick<ClusterConfig, "r" | "w" | "pr" | "pw">;
+
+export function ownersNeeded({ r, w, pr, pw }: QuorumSizes): number {
+  return Math.max(r, w, pr, pw);
+}
+
 /** What would be missing without a member. */
 interface Shortfall {
   /** The owners that the default quorums need. */
@@ -137,9 +145,9 @@ interface Shortfall {
 export function shortfallWithout(
   id: NodeId,
   { ranges, members }: ClusterView,
-  { r, w, pr, pw }: Pick<ClusterConfig, "r" | "w" | "pr" | "pw">,
+  quorums: QuorumSizes,
 ): Shortfall | null {
-  const needed = Math.max(r, w, pr, pw);
+  const needed = ownersNeeded(quorums);
   const lacks = lackingIn(members);
   const whyNot = (owner: NodeId, start: Position): string | null => {
     if (!members.has(owner)) return "was removed";

@@ -144,6 +144,14 @@ Deno.test("health: no request is said to work that a member's fault can fail", (
   equal(findings[0].share, 1);
 });
 
+Deno.test("health: where requests work, the members through which they can fail are named", () => {
+  const told = (changes: Changes) => findingsOf(viewWith(changes), ASKER)[0].text;
+  const caveat = /Gets and puts work\. But requests that clients send to n3 can fail\./;
+  match(told({ n3: { ready: false, warningCodes: ["peer-unreachable"] } }), caveat);
+  match(told({ n1: null, n3: { config: { ...ASKER.config, pw: 3 } } }), caveat);
+  doesNotMatch(told({ n1: null, n3: { config: { ...ASKER.config, w: 1 } } }), /can fail/);
+});
+
 Deno.test("health: a store that fails or is gone costs puts only if too few others are left", () => {
   for (const code of ["storage-failing", "store-gone"]) {
     const failed = { warningCodes: [code] };

@@ -4,7 +4,13 @@
  */
 import type { NodeId } from "../dynamo/types/ids.ts";
 import { formatShare, listed, plural } from "../text/format.ts";
-import { type Condition, conditionOf, CONDITIONS, shortfallWithout } from "./health.ts";
+import {
+  type Condition,
+  conditionOf,
+  CONDITIONS,
+  ownersNeeded,
+  shortfallWithout,
+} from "./health.ts";
 import { predicated, type Situation } from "./situation.ts";
 import type { FindingCode } from "./steps.ts";
 
@@ -90,7 +96,12 @@ function isOutWith(code: FindingCode, id: NodeId, { view: { members } }: Situati
   return [...members.values()].some((report) => report?.peers[id]?.up === false);
 }
 
-function quorums(id: NodeId, { view, asker: { config } }: Situation): string[] {
+/** A client may ask any member that stays, so the one that needs the most owners counts. */
+function quorums(id: NodeId, it: Situation): string[] {
+  const { view, asker } = it;
+  const [config = asker.config] = othersOf(id, it)
+    .map((other) => view.members.get(other)?.config ?? asker.config)
+    .sort((a, b) => ownersNeeded(b) - ownersNeeded(a));
   const shortfall = shortfallWithout(id, view, config);
   if (shortfall === null) return [];
   const { needed, share, causes } = shortfall;

@@ -115,3 +115,9 @@ Deno.test("stopping: the restart that drops a used name of a restore waits until
   doesNotMatch(stepWith({}), /not safe/);
   match(stepWith({ transfersLeft: 4 }), /It is not safe to stop n1 at present/);
 });
+
+Deno.test("stopping: the highest quorums of the members that stay count", () => {
+  const { onStopping } = judged({ n3: { config: { ...CONFIG, w: 3 } } });
+  match(onStopping("n2").reasons.join(), /fewer than the 3 owners that R=2 and W=3 need/);
+  deepEqual(onStopping("n3").reasons, []);
+});

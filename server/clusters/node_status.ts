@@ -23,8 +23,9 @@ export function statusOf(answer: StatusAnswer, before: KnownStatus | undefined):
   };
   const shown = { uptimeMs, keys, bytesOnDisk, requests, memory, hints, peers, warnings };
   const { ready, dataId, memberStatus, recovery, refusesCopies, claimed } = answer;
-  const { kvAccess, warningCodes } = answer;
-  const report = { ready, dataId, memberStatus, recovery, refusesCopies, claimed };
+  const { kvAccess, warningCodes, config: { r, w, pr, pw, sloppy } } = answer;
+  const config = { r, w, pr, pw, sloppy };
+  const report = { ready, dataId, memberStatus, recovery, refusesCopies, claimed, config };
   return { at, status: { ...shown, ...report, kvAccess, warningCodes, repairs, servedPerSecond } };
 }
 

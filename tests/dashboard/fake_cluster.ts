@@ -45,6 +45,7 @@ export function fakeNodes(): FakeNodes {
 const STATUS = {
   id: "n1",
   ready: true,
+  config: { r: 2, w: 2, pr: 0, pw: 0, sloppy: true },
   recovery: { status: "settled" },
   uptimeMs: 1_000,
   keys: 7,
