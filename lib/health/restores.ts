@@ -115,7 +115,7 @@ export function apartWarnings(restore: RestoreReport, config: Grace, nowMs: numb
     `the restore '${restore.name}' merged disks that ${why}`,
     "If a snapshot was too old, keys that were deleted since may be back. If a volume was",
     "forgotten, the restore undid nothing in that node's ranges. Unless you meant this, restore",
-    `again under a new name. This warning ends at ${formatTime(atMs + WARNING_MS)}`,
+    "again under a new name. This warning ends a day after the restore",
   );
   return [{ code: "restore-apart", text }];
 }
@@ -140,7 +140,8 @@ export function restoreAgain(admin: (words: string) => string, at: string | unde
     "from one backup: the present disks have been merged, so keep none of them. Start every node",
     "with --restored and a name that was never used. Then bring the saved writes back with",
     `${admin(`import --in ${file} --since ${at ?? "TIME"}`)}.`,
-    at === undefined && "TIME is when the nodes were started for the first attempt.",
+    at === undefined &&
+      "For TIME, give the time at which you started the nodes on their present disks.",
     "Without --since, the import would repeat the wrong merge.",
   );
 }

@@ -30,7 +30,7 @@ Deno.test("restores: the warning names both ends and both causes, and lasts for 
   const restore = restoreOf(HOUR_MS, 3 * HOUR_MS, 0);
   const text = apartWarnings(restore, { tombstoneGraceMs: HOUR_MS }, AT_MS)[0]?.text ?? "";
   match(text, /'night' .* 3 h .*n2 at 2027-03-04T06:00:00Z to n3 at 2027-03-04T09:00:00Z/);
-  match(text, /deleted since may be back.* undid nothing.* ends at 2027-03-05T09:00:00Z$/);
+  match(text, /deleted since may be back.* undid nothing.* ends a day after the restore$/);
   const after = (hours: number): boolean => warns(restore, HOUR_MS, AT_MS + hours * HOUR_MS);
   deepEqual([23.9, 24, -1, -24].map(after), [true, false, true, false]);
 });

@@ -94,7 +94,7 @@ Deno.test("merged disks: a restore says what it merged", (t) =>
       await it.startAll((id) => ({ ...id === "n1" ? it.empty() : monday(id), restored: "two" }));
       await it.untilWell();
       rollBack();
-      match(await it.run(next, "import"), /^Imported 1 key\./);
+      match(await it.run(next, "import"), /^Imported 1 key\..*Left out [1-9]\d* keys/s);
       const whole = await it.admin("import --dry-run --in before-restore.jsonl");
       match(whole.stderr, /the restore 'one', which the cluster has given up.* --since 20/);
       await it.compare();

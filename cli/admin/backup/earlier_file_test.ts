@@ -218,10 +218,11 @@ Deno.test("export: one that another has overtaken keeps that file only if a rest
     ok((await exported(out, { k: FIRST }, RESTORED, HEAD.mode, overtake)).kept?.rollForward);
   }));
 
-/** The cluster was restored from snapshots of eight days ago, which had been through these restores. */
+const SNAPSHOTS_AT = ago(8);
+/** The cluster was restored from snapshots that had been through these restores. */
 const restoredAfter = (...earlierNames: string[]) => ({
   ...RESTORED,
-  restore: { era: RESTORE_ERA, earlierNames, disks: [{ lastRanAt: ago(8) }] },
+  restore: { era: RESTORE_ERA, earlierNames, disks: [{ lastRanAt: SNAPSHOTS_AT }] },
 });
 
 Deno.test("export: a file of a restore that was given up proves no delete, and gives only its news", () =>
@@ -232,7 +233,10 @@ Deno.test("export: a file of a restore that was given up proves no delete, and g
       const { kept } = await exported(join(directory, name), { k: FIRST }, member);
       return [kept.revivedKeys, kept.rollForward.match(/--since '?([^ ']+)/)?.[1]];
     };
-    deepEqual(await keptIn("given up", restoredAfter()), [undefined, head.restore.at]);
+    deepEqual(await keptIn("given up", restoredAfter()), [undefined, SNAPSHOTS_AT]);
+    const undated = restoredAfter();
+    undated.restore.disks.push({ lastRanAt: null });
+    deepEqual(await keptIn("undated", undated), [undefined, head.restore.at]);
     deepEqual(await keptIn("continued", restoredAfter("first")), [1, undefined]);
   }));
 

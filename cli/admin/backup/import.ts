@@ -41,6 +41,8 @@ interface CheckedFile {
   readonly end: End;
   /** The number of chosen keys. */
   readonly keys: number;
+  /** The number of keys that only `--since` leaves out. */
+  readonly older: number;
 }
 
 export async function importCluster(access: Access, flags: ImportFlags): Promise<number> {
@@ -84,9 +86,13 @@ export async function importCluster(access: Access, flags: ImportFlags): Promise
   );
   const keys = file.keys - (ranges?.counts.skipped ?? 0);
   const behind = [...owners.behind.keys()].sort();
-  const result = { keys, behind, ...importer.counts, ...ranges?.counts };
+  const older = flags.since === undefined ? undefined : file.older;
+  const result = { keys, behind, ...importer.counts, ...ranges?.counts, older };
   const overwrite = overwriteAdvice(found.view, asker, file.end.store !== undefined);
-  const notes = [...ranges?.notes ?? [], ...notesOn(importer, overwrite)]
+  const leftOut = older
+    ? [`Left out ${plural(older, "key")} from before the time of --since.`]
+    : [];
+  const notes = [...leftOut, ...ranges?.notes ?? [], ...notesOn(importer, overwrite)]
     .flatMap((note) => wrapped(note)).concat(advice);
   if (access.isJson) log(...notes);
   report(access.isJson, result, [...summaryOf(importer, keys, flags), ...notes]);
@@ -122,7 +128,7 @@ function restoreWarnings(head: Head, { reached }: Members): string[] {
   if (abandoned === undefined) return [];
   return [
     `the file comes from the restore '${abandoned.name}', which the cluster has given up: deleted ` +
-    `keys can come back. --since ${abandoned.at} limits the import to the writes after that restore`,
+    `keys can come back. --since ${abandoned.since} leaves the older keys out`,
   ];
 }
 
@@ -162,9 +168,13 @@ async function check(input: Input, target: Settings, choice: KeyChoice): Promise
   const reader = new ExportReader(input.name);
   let mismatch: string | null = null;
   let keys = 0;
+  let older = 0;
   for await (const lines of reader.records(input.chunks())) {
     for (const { record } of lines) {
-      if (!choice.takes(record)) continue;
+      if (!choice.takes(record)) {
+        if (choice.matches(record.key)) older++;
+        continue;
+      }
       keys++;
       mismatch ??= siblingMismatch(record, reader.head as Head, target);
     }
@@ -175,11 +185,11 @@ async function check(input: Input, target: Settings, choice: KeyChoice): Promise
     mismatch = `${input.name} has the version mode ${mode}, and the cluster has ${target.mode}: ` +
       `import it into a cluster that was created with --mode ${mode}`;
   }
-  if (keys === 0 && choice.unmatched.length > 0) {
+  if (keys + older === 0 && choice.unmatched.length > 0) {
     mismatch ??= `no key in ${input.name} matches ${choice.unmatched.join(" or ")}`;
   }
   if (mismatch !== null) throw new ClusterError("refused", mismatch);
-  return { head: reader.head as Head, end: reader.end as End, keys };
+  return { head: reader.head as Head, end: reader.end as End, keys, older };
 }
 
 /**

@@ -26,7 +26,8 @@ export class KeyChoice {
       siblings.some(({ stampUs }) => stampUs >= this.sinceMs * MICROS_PER_MS);
   }
 
-  private matches(key: string): boolean {
+  /** Like {@link takes}, but without `--since`. */
+  matches(key: string): boolean {
     if (this.keys.size + this.prefixes.length === 0) return true;
     const matching = this.prefixes.filter((prefix) => key.startsWith(prefix));
     for (const prefix of matching) this.unusedPrefixes.delete(prefix);

@@ -1,5 +1,5 @@
 /** Where an export stands among a cluster's restores from snapshots. */
-import type { RestoreReport } from "../../../lib/health/restores.ts";
+import { isChecked, type RestoreReport } from "../../../lib/health/restores.ts";
 import type { NodeStatus } from "../../../lib/node_api/routes.ts";
 import type { Head } from "./file_format.ts";
 
@@ -31,6 +31,22 @@ export function wasRestoredSince(
   );
 }
 
+/** When the oldest snapshot of the last restore was taken. Undefined unless each had a time. */
+export function snapshotsTimeOf(members: readonly MemberHistory[]): string | undefined {
+  return members.flatMap(({ restore }) => restore && isChecked(restore) ? restore.disks ?? [] : [])
+    .flatMap(({ lastRanAt }) => lastRanAt ?? []).sort()[0];
+}
+
+export interface AbandonedRestore {
+  readonly name: string;
+  readonly at: string;
+  /**
+   * The time from which the file's versions are news: that of the present snapshots, as the file may
+   * have been rolled forward from them. It is `at` if that time is unknown or later.
+   */
+  readonly since: string;
+}
+
 /**
  * The restore that the file comes from, if the cluster has given it up for another. For example:
  *
@@ -38,15 +54,17 @@ export function wasRestoredSince(
  * 2. The operator restores Tuesday's snapshots.
  *
  * That file is later than Tuesday, but does not continue it. It lacks Tuesday's writes, and has the keys
- * that were deleted then. Only what clients have written since step 1 is news.
+ * that were deleted then. Only its versions from after Tuesday's snapshots are news.
  */
 export function abandonedRestoreOf(
   { restore: mark, reapingEra = 0 }: Head,
   members: readonly MemberHistory[],
-): Head["restore"] {
+): AbandonedRestore | undefined {
   if (mark === undefined) return undefined;
   const isAbandoned = members.some(({ restore }) =>
     restore !== undefined && restore.era > reapingEra && !restore.earlierNames.includes(mark.name)
   );
-  return isAbandoned ? mark : undefined;
+  if (!isAbandoned) return undefined;
+  const snapshotsAt = snapshotsTimeOf(members) ?? mark.at;
+  return { ...mark, since: snapshotsAt < mark.at ? snapshotsAt : mark.at };
 }

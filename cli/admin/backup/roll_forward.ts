@@ -4,7 +4,12 @@ import { commandLine } from "../../../lib/text/command.ts";
 import { operatingSystem } from "../../../nodes/system/operating_system.ts";
 import { type Head, headAt } from "./file_format.ts";
 import { keptFilesOf } from "./files.ts";
-import { abandonedRestoreOf, type MemberHistory } from "./restores.ts";
+import {
+  type AbandonedRestore,
+  abandonedRestoreOf,
+  type MemberHistory,
+  snapshotsTimeOf,
+} from "./restores.ts";
 
 export interface ImportTarget {
   readonly members: readonly MemberHistory[];
@@ -25,7 +30,7 @@ export function rollForward(
   { members, urls, flags }: ImportTarget,
 ): { command: string; advice: string } {
   const abandoned = abandonedRestoreOf(head, members);
-  const since = abandoned === undefined ? [] : ["--since", abandoned.at];
+  const since = abandoned === undefined ? [] : ["--since", abandoned.since];
   // The command may be read in a mail from cron, and run in another directory.
   const paths = flags.map((word, i) => i % 2 === 0 ? word : resolve(word));
   const words = [
@@ -43,10 +48,18 @@ export function rollForward(
     ? `is from ${madeAt}. If the disks have gone back to before that time, and you did not mean ` +
       `to undo those changes, roll forward with \`${command}\`. A file that is older than the ` +
       "disks only brings deleted keys back"
-    : `comes from the restore '${abandoned.name}', which the cluster has given up. If you need ` +
-      `the writes since that restore, roll forward with \`${command}\`. Without --since, the ` +
-      "import also brings back what was wrong with that restore";
+    : adviceAfter(abandoned, command);
   return { command, advice };
+}
+
+function adviceAfter({ name, at, since }: AbandonedRestore, command: string): string {
+  const choice = since === at
+    ? "That takes only the changes since that restore. If you had rolled it forward, give the " +
+      "time of the snapshots to --since"
+    : "That takes all changes since the snapshots. If you meant to undo those from before that " +
+      `restore, give --since ${at}`;
+  return `comes from the restore '${name}', which the cluster has given up, so its older keys may ` +
+    `be deleted ones. To leave those out, roll forward with \`${command}\`. ${choice}`;
 }
 
 /**
@@ -54,8 +67,7 @@ export function rollForward(
  * Names each such file beside `path`, unless it is known to be older than the snapshots.
  */
 export async function adviceOnKeptFiles(path: string, target: ImportTarget): Promise<string[]> {
-  const [snapshotsAt = ""] = target.members.flatMap(({ restore }) => restore?.disks ?? [])
-    .flatMap(({ lastRanAt }) => lastRanAt ?? []).sort();
+  const snapshotsAt = snapshotsTimeOf(target.members) ?? "";
   const warnings: string[] = [];
   for (const file of await keptFilesOf(path)) {
     const head = await headAt(file);
