@@ -10,7 +10,7 @@ export async function safeToStop(access: Access, id: NodeId): Promise<number> {
     access,
     await access.members(),
   );
-  // A node that has left runs on until its operator stops it, who may ask first.
+  // A node that has left is no member, but still runs, so an operator may ask before stopping it.
   const hasLeft = cluster.reached.flatMap(({ status }) => status.members)
     .some((member) => member.id === id && member.memberStatus === "left");
   if (!hasLeft) memberNamed(cluster, id);

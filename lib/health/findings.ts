@@ -175,7 +175,10 @@ function whatWorks(cost: Cost, isAlone: boolean, it: Situation): string {
   );
 }
 
-/** The members that take requests, and fail more of them: their peers refuse them, or their quorums are higher. */
+/**
+ * The members through which more requests fail than `usual` says. Such a member still answers clients,
+ * but is refused by its peers, or has higher quorums than the others.
+ */
 function worseCoordinators(usual: Cost, { view, asker }: Situation): NodeId[] {
   const failing = ({ unreadable, unwritable }: Cost): number =>
     unreadable.length + unwritable.length;

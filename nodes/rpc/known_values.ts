@@ -11,6 +11,7 @@ import type { StoredRecord } from "../../lib/dynamo/types/records.ts";
 import { sameVersion, type Siblings } from "../../lib/dynamo/versions/versions.ts";
 import type { RecordStore } from "../storage/storage.ts";
 import type { CallAnswer, PeerCaller } from "./peer_caller.ts";
+import { waitAtMost } from "../system/wait_at_most.ts";
 
 export type GetRequest = Extract<PeerRequest, { method: "replica.get" }> & {
   readonly brief?: true;
@@ -96,11 +97,7 @@ function isBrief(
 
 /** The versions, or none if they do not arrive within this time. */
 async function orNone(versions: Promise<Siblings>, waitMs: number): Promise<Siblings> {
-  const { promise, resolve } = Promise.withResolvers<Siblings>();
-  const timer = setTimeout(resolve, waitMs, []);
-  const first = await Promise.race([versions, promise]);
-  clearTimeout(timer);
-  return first;
+  return await waitAtMost(waitMs, versions) ?? [];
 }
 
 /** The reply with our own copies of the omitted values; null if one is missing. */

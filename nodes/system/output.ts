@@ -3,6 +3,7 @@
  * nobody reads, and the server must go on. So text is written in the background, only so much of it
  * waits, and what cannot be written is lost. `console.log` would block the process at a full pipe.
  */
+import { waitAtMost } from "./wait_at_most.ts";
 
 /** The most characters that wait for one stream. */
 const WAITING_CHARACTERS_MAX = 1_048_576;
@@ -78,9 +79,6 @@ export function printError(line: string): void {
 
 /** Ends the process when its last lines are written, or after a second if nobody takes them. */
 export async function exitAfterOutput(code: number): Promise<never> {
-  await Promise.race([
-    Promise.all([stdout.written(), stderr.written()]),
-    new Promise((resolve) => setTimeout(resolve, FLUSH_MS)),
-  ]);
+  await waitAtMost(FLUSH_MS, Promise.all([stdout.written(), stderr.written()]));
   Deno.exit(code);
 }

@@ -61,7 +61,10 @@ interface EarlierFile {
   readonly identity: string | null;
 }
 
-/** Gives the earlier file a second name if its comparison with `draft`, or else `known`, is a reason. */
+/**
+ * Gives the earlier file a second name if it has something that the new export at `draft` lacks.
+ * `known` is a reason to keep the file whatever that comparison shows.
+ */
 export async function keepIfNeeded(
   { out, path, identity }: EarlierFile,
   draft: string,
