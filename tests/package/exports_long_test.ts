@@ -375,6 +375,9 @@ async function compilesExamples(project: string): Promise<void> {
     }
   };
   await addManual("current", PROJECT);
+  for (const [i, { code }] of (await examplesOf("testing-reference.md")).entries()) {
+    texts[`current-testing-reference.md-${i + 1}.ts`] = code;
+  }
   // Earlier manuals had no TypeScript.
   for (const release of releasesFrom("650abf37")) {
     await withRelease(release, (old) => addManual(release, old));

@@ -150,7 +150,7 @@ export async function testsApplication(t: Deno.TestContext, user: Installed): Pr
   await t.step(
     "under Jest with fake timers, and under jsdom as the manual sets it up",
     async () => {
-      const [config, setup] = await examplesOf("testing.md", "cjs");
+      const [config, setup] = await examplesOf("testing-reference.md", "cjs");
       write("jest.config.cjs", config.code);
       write("jest.setup.cjs", setup.code);
       write(

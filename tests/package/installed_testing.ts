@@ -1,5 +1,6 @@
 /** Checks of `dynamo-simulator/testing` and of the examples, in a project that has the package. */
 import assert from "node:assert/strict";
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { type Installed, outputOf } from "./installed_package.ts";
 import { isAlive, withDirectory } from "../support/live_cluster.ts";
@@ -163,6 +164,9 @@ async function runsManual(user: Installed, folder: string, TMPDIR: string): Prom
   const [shown] = error.split(folder === user.files ? "/tmp/" : /\d+ fails/);
   assert.ok(failing.stderr().includes(shown), failing.stderr());
   await assertPrint(user, [...others, ...await examplesOf(page("scenarios.md"))], TMPDIR);
+  // Manuals before 0.6.0 have no such page.
+  const reference = page("testing-reference.md");
+  if (existsSync(reference)) await assertPrint(user, await examplesOf(reference), TMPDIR);
 }
 
 export async function runsExamples(user: Installed): Promise<void> {
