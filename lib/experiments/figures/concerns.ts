@@ -1,13 +1,20 @@
 /**
- * Some warnings would be noise unless a question plots or checks a certain figure. For example, most
- * questions have no fault, and need not hear that `recoverMs` is empty.
+ * A *concern* is a result that an experiment plots or checks. Some warnings are shown only if the
+ * experiment has the matching concern, because they would be noise otherwise. For example, most
+ * experiments have no fault, and need no warning that `recoverMs` is empty.
  */
 import { type Figure, FIGURES } from "./figures.ts";
 
-/** `requests` stands for all figures that the clients measure. */
+/**
+ * The results that warnings depend on. `requests` covers every figure that the clients measure,
+ * such as latency. `lost of puts` is the figure `lost`, taken from the row of puts.
+ */
 export type Concern = "requests" | "recoverMs" | "convergeMs" | "lost of puts";
 
-/** `isOfAll`: the figure is taken from the row of all operations together. */
+/**
+ * Returns the concerns of an experiment that plots or checks `figure`. `isOfAllOperations` is true
+ * if the figure is taken from the row that combines gets, puts and deletes.
+ */
 export function concernsOfFigure(figure: Figure, isOfAll: boolean): Concern[] {
   if (figure === "recoverMs" || figure === "convergeMs") return [figure];
   if (figure === "lost") return isOfAll ? [] : ["lost of puts"];

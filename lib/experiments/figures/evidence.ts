@@ -1,11 +1,12 @@
 /**
- * How much independent evidence a figure rests on.
+ * Decides whether a figure rests on enough independent observations to be trusted.
  *
- * Usually each operation is one piece of evidence. Under recurring faults it is not: a thousand requests
- * that fail in one outage tell no more than that there was one outage. Nor does the number of crashes
- * tell, as it may take two at once to fail a request. Likewise, the requests that meet one long queue
- * are slow together. So such a run is cut into *periods* that are as long as a fault, or as the longest
- * wait, and each period is one piece.
+ * Usually each operation is one independent observation. Under recurring faults it is not: a
+ * thousand requests that fail in one outage only show that there was one outage. Counting crashes
+ * does not help either, because it may take two crashes at once to fail a request. Likewise, all
+ * requests that wait in one long queue are slow together. So a run with recurring faults or with
+ * queues is cut into *periods*, each as long as the longest fault or the longest wait, and each
+ * period counts as one observation.
  */
 import { endOf } from "../../faults/faults.ts";
 import { US_PER_MS, usOf } from "../../faults/link_rules.ts";
@@ -19,15 +20,27 @@ import type { LatencyRecorder } from "../../stats/histogram.ts";
 import { BEYOND_MIN } from "../report/estimates.ts";
 
 export interface Evidence {
-  /** The share of the keys that one recurring fault can reach; 0 if none recurs. */
+  /**
+   * The largest share of the keys, from 0 to 1, that one occurrence of a recurring fault can
+   * affect. It is 0 if no fault recurs.
+   */
   readonly reach: number;
-  /** The longest time that a repair may wait for its next round of work; 0 without faults. */
+  /**
+   * The longest time that a repair may wait for the next round of background work, such as handoff
+   * or anti-entropy. It is 0 in a run without faults.
+   */
   readonly roundMs: number;
-  /** The periods in which an operation began. Empty if the operations are independent. */
+  /**
+   * One entry for each period of the run in which an operation began. The list is empty if the
+   * operations are independent of each other, so that the run is not cut into periods.
+   */
   readonly periods: Period[];
 }
 
-/** Counts of the operations that began in one period, and the times of the successful ones. */
+/**
+ * A summary of the operations that began in one period of a run: how many succeeded, failed or read
+ * stale data, and the sum and maximum of the latencies of those that succeeded.
+ */
 export interface Period {
   readonly ok: number;
   readonly failed: number;
@@ -36,13 +49,17 @@ export interface Period {
   readonly maxMs: number;
 }
 
-/** So many periods without an outage show that outages take less than 0.4% of the time. */
+/**
+ * The number of periods without an outage that is needed to conclude that outages are negligible.
+ * 1,000 calm periods show that outages take less than 0.4% of the time.
+ */
 const CALM_PERIODS_MIN = 1_000;
-/** The runs that a figure needs if each gives only one piece of evidence. */
+/** The number of runs that a figure needs if each run yields only one observation of it. */
 export const RUNS_MIN = 20;
-/** Latencies are recorded to this share of their size. */
+/** The relative precision of recorded latencies: 0.1% of the value. */
 export const RESOLUTION = 0.001;
 
+/** Returns the evidence of one run. `stale` holds the ids of the gets that read stale data. */
 export function evidenceOf(
   scenario: Scenario,
   operations: readonly Operation[],
@@ -64,7 +81,8 @@ export function evidenceOf(
 function roundMsOf({ config, faults }: Scenario): number {
   if (faults.length === 0) return 0;
   const handoffMs = config.hintedHandoff ? config.handoffIntervalMs : 0;
-  // A call that a link has lost is repeated only after its timeout.
+  // A call that a faulty link has lost is repeated only after its timeout, so a repair may wait
+  // that long too.
   const retryMs = faults.some((fault) => !("node" in fault)) ? config.timeoutMs : 0;
   return Math.max(retryMs, handoffMs, config.antiEntropyIntervalMs, config.gossipIntervalMs);
 }
@@ -89,7 +107,10 @@ function periodOf(
   };
 }
 
-/** Whether too few periods show an effect to tell how often it comes. */
+/**
+ * Returns true if an effect, such as a failed request, occurs in too few periods to estimate how
+ * often it happens. `shows` tests whether one period has the effect.
+ */
 export function isRare(
   { reach, periods }: Evidence,
   shows: (period: Period) => boolean,
@@ -97,13 +118,15 @@ export function isRare(
   const faultsRecur = reach > 0;
   const showing = periods.filter(shows).length;
   if (showing === 0) return faultsRecur && periods.length < CALM_PERIODS_MIN;
-  // An outage usually touches two periods. A queue that is long most of the time is no rare event.
+  // An outage usually touches two periods, so recurring faults need twice as many. Without such
+  // faults the effect is a long queue, which is not rare if half of the periods have it.
   return showing < (faultsRecur ? 2 * BEYOND_MIN : Math.min(BEYOND_MIN, periods.length / 2));
 }
 
 /**
- * The share of all operations that one more outage could take. It is 0 for an effect that most periods
- * show, as the runs' own spread tells the size of that.
+ * Returns the share of all operations, from 0 to 1, that one additional outage could affect.
+ * Returns 0 if at least half of the periods show the effect, because the spread between the runs
+ * then already measures the uncertainty.
  */
 export function outageShare(
   { reach, periods }: Evidence,
@@ -113,8 +136,9 @@ export function outageShare(
 }
 
 /**
- * Whether the few slowest operations or periods make up more than `share` of the variance. Then the
- * tail is heavy: most runs have missed the rare large values, and agree on a mean that is too low.
+ * Returns true if the few slowest operations or periods account for more than `share` of the
+ * variance of the latency. With such a heavy tail, most runs miss the rare large values, and so
+ * agree on a mean that is too low.
  */
 export function hasHeavyTail(
   latency: LatencyRecorder,
@@ -130,8 +154,9 @@ export function hasHeavyTail(
 }
 
 /**
- * Whether an amount that each run has once, such as its bytes of repair, is 0 in some runs and above 0
- * in few. Three runs without a repair agree perfectly, even if every fifth run has one.
+ * Returns true if a per-run amount, such as the bytes of repair, is 0 in some runs and positive in
+ * too few to estimate its mean. For example, three runs without a repair agree perfectly, even if
+ * every fifth run has one.
  */
 export function isRareAmongRuns(amounts: readonly number[]): boolean {
   const showing = amounts.filter((amount) => amount > 0).length;
@@ -140,21 +165,28 @@ export function isRareAmongRuns(amounts: readonly number[]): boolean {
 }
 
 /**
- * Whether the times of a few repairs agree too well. Say five repairs in six take one round of a second,
- * and the sixth takes two. Three runs then often agree within milliseconds, and all miss the mean. So
- * the interval must have room for the share of longer repairs that all runs may have missed.
+ * Returns true if the confidence interval of a repair time is too narrow to be trusted, given the
+ * number of runs.
+ *
+ * Suppose that five repairs in six take one round of a second, and the sixth takes two rounds.
+ * Three runs then often agree within milliseconds, and yet all miss the mean. So the interval must
+ * be wide enough to allow for the share of longer repairs that all runs may have missed.
  */
 export function mayLackRound({ roundMs }: Evidence, runs: number, halfWidthMs: number): boolean {
   const missedShare = 1 - 0.05 ** (1 / runs);
   return runs > 1 && runs < RUNS_MIN && halfWidthMs < missedShare * roundMs;
 }
 
+/** The number of think times that are sampled to estimate their mean square. */
 const PAUSES_DRAWN = 5_000;
 
 /**
- * By how many requests a client with these pauses may be ahead of its mean rate, or behind it. Clients
- * that ask in step are off by up to one. If long pauses are rare, all clients are ahead until they meet
- * their first: by about the mean rest of a pause, E[x²] / 2E[x], counted in mean pauses.
+ * Returns the number of requests by which one client may be ahead of its mean rate, or behind it,
+ * when the measurement ends. `think` is the distribution of the client's pauses between requests.
+ *
+ * Clients that send in lockstep are off by up to one request. If long pauses are rare, every client
+ * is ahead until its first long pause. The lead is about the mean residual time of a pause, E[x²] /
+ * 2E[x], divided by the mean pause.
  */
 export function requestsAtEdge(think: string): number {
   const pause = parseDistribution(think);
@@ -163,7 +195,10 @@ export function requestsAtEdge(think: string): number {
   return Math.max(1, meanSquareOf(pause.shape) / (2 * pause.mean() ** 2));
 }
 
-/** Each part of a mix is drawn on its own, so that the rarest one counts too. */
+/**
+ * Estimates E[x²] of a distribution by sampling. Each component of a mixture is sampled separately,
+ * so that even the rarest component contributes.
+ */
 function meanSquareOf(shape: Shape): number {
   if (shape.kind === "mix") {
     const terms = shape.terms.filter(({ weight }) => weight > 0);
@@ -171,7 +206,8 @@ function meanSquareOf(shape: Shape): number {
   }
   const [pause, random] = [distributionOf(shape), SeededRandom.from("pauses")];
   const pausesMs = Array.from({ length: PAUSES_DRAWN }, () => pause.sample(random));
-  // The draws of a very heavy tail fall short of its mean, so they are scaled up to it.
+  // The mean of samples from a very heavy tail falls short of the true mean, so the samples are
+  // scaled up to match it.
   const scale = PAUSES_DRAWN * pause.mean() / sumOf(pausesMs) || 1;
   return scale ** 2 * sumOfSquares(pausesMs) / PAUSES_DRAWN;
 }

@@ -1,6 +1,7 @@
 /**
- * How much of a load has met its faults. Figures count the whole load, so an outage that fails every
- * request leaves 90% served if it meets a tenth of them.
+ * Measures *exposure*: the part of a run's load that was in progress during a fault. The other
+ * figures cover the whole load, and can hide a short fault. For example, an outage that fails every
+ * request still leaves 90% served if only a tenth of the requests fall into it.
  */
 import { type Fault, isMembershipFault } from "../../faults/faults.ts";
 import { US_PER_MS, usOf } from "../../faults/link_rules.ts";
@@ -10,29 +11,42 @@ import { type Engine, rounded, type Row } from "../experiment.ts";
 import type { MeasuredRun, Span } from "./measured_run.ts";
 import { faultEnds } from "./recovery_timer.ts";
 
-/** Of one run. */
+/** How many requests of one run, and how much of its time, overlapped with a fault. */
 export interface Exposure {
   readonly requests: number;
-  /** The requests that were in progress during a fault, and how many of these were served. */
+  /**
+   * The number of requests that were in progress during a fault. `served` counts the successful
+   * ones among them.
+   */
   readonly during: number;
   readonly served: number;
-  /** The sum of their latencies. */
+  /** The sum of the latencies of the requests that were in progress during a fault. */
   readonly waitedUs: number;
+  /** The length of the measured load. `faultyUs` is the part of it in which a fault was active. */
   readonly loadUs: number;
   readonly faultyUs: number;
-  /** In words, what does not count: faults that recur, last through the load, or have no known end. */
+  /**
+   * Descriptions, for the report, of the faults that are not counted: those that recur, last
+   * through the whole load, or have no known end.
+   */
   readonly leftOut: readonly string[];
 }
 
-/** The workbench knows a warning by these words. */
+/** The advice at the end of two warnings. The workbench recognises those warnings by this text. */
 export const GIVE_A_RATE = "give the workload a rate";
 
-/** With fewer requests due during the faults, half of them may be missing by chance. */
+/**
+ * The warning about coordinated omission needs at least this many requests to be expected during
+ * the faults. With fewer, half of them may be missing by chance.
+ */
 const DUE_MIN = 20;
-/** Lengths or shares whose ratio is below this count as alike. */
+/** Two lengths or shares count as similar if the larger is at most this multiple of the smaller. */
 const ALIKE = 1.25;
 
-/** Recurring faults are left out: they meet the same share of a load of any length. */
+/**
+ * Returns how much of a run's load overlapped with its faults. Recurring faults are left out,
+ * because they affect the same share of the load however long the load is.
+ */
 export function exposureOf(run: MeasuredRun, engine: Engine): Exposure {
   const { faults } = run.outcome.scenario;
   const exposure = exposureTo(faults, run);
@@ -46,7 +60,7 @@ export function exposureOf(run: MeasuredRun, engine: Engine): Exposure {
 }
 
 function exposureTo(faults: readonly Fault[], run: MeasuredRun): Exposure {
-  // A request that was never answered has no end.
+  // If a request was never answered, the load has no finite end, so the time of healing is used.
   const untilUs = Number.isFinite(run.idleFromUs) ? run.idleFromUs : run.outcome.healedAtUs;
   const ofFaults = spansOf(faults, run, untilUs);
   const spans = united(ofFaults.filter((span) => span !== null));
@@ -74,7 +88,10 @@ function exposureTo(faults: readonly Fault[], run: MeasuredRun): Exposure {
   };
 }
 
-/** For each fault its part of the load, or null. A change of the members lasts until the recovery. */
+/**
+ * Returns for each fault the part of the load in which it was active, or null if the fault is not
+ * counted. A membership change counts as active until the cluster has recovered from it.
+ */
 function spansOf(
   faults: readonly Fault[],
   { outcome, operations }: MeasuredRun,
@@ -87,18 +104,20 @@ function spansOf(
   const lastStartUs = operations.reduce((last, { startedAt }) => Math.max(last, startedAt), 0);
   return faults.map((fault) => {
     const startUs = usOf(fault.atMs);
-    // Only the recovery from the last fault is timed.
+    // The end of the recovery is known only for the last fault, because no other recovery is timed.
     const recoveredUs = fault.atMs === lastEndMs ? recovery.endUs : undefined;
     const endUs = isMembershipFault(fault) ? recoveredUs : usOf(endMsOf(fault));
     if (recurs(fault) || endUs === undefined || endUs === startUs) return null;
-    // A hold meets one message, however long it lasts.
+    // A `hold` fault delays a single message, so its duration says nothing about the load.
     if (fault.kind === "hold") return null;
     if (startUs <= measuredFrom && endUs >= lastStartUs) return null;
     return { fromUs: Math.max(startUs, measuredFrom), toUs: Math.min(endUs, untilUs) };
   });
 }
 
-/** In order, and without overlaps or empty ones. */
+/**
+ * Returns spans that cover the same time as the given ones, but are sorted, disjoint and not empty.
+ */
 function united(spans: readonly Span[]): Span[] {
   const apart: Span[] = [];
   for (const span of spans.toSorted((a, b) => a.fromUs - b.fromUs)) {
@@ -108,13 +127,17 @@ function united(spans: readonly Span[]): Span[] {
   return apart;
 }
 
-/** Coordinated omission: in a closed loop, a fault that makes clients wait also keeps requests away. */
+/**
+ * Warns of coordinated omission. In a closed loop, a client that waits for an answer sends nothing,
+ * so a fault that delays requests also reduces the number of requests that experience it.
+ */
 export function omissionWarnings(run: MeasuredRun): string[] {
   const { scenario, scenario: { workload }, healedAtUs } = run.outcome;
   if (workload.kind !== "mix" || workload.openLoop) return [];
   const { faults } = withOccurrences(scenario, healedAtUs / US_PER_MS);
   const { requests, during, waitedUs, loadUs, faultyUs } = exposureTo(faults, run);
-  // Clients may wait for a timeout long after the fault has ended.
+  // Clients may wait for a timeout long after the fault has ended, so the disturbed time is at
+  // least the mean time that a client spent waiting.
   const calmUs = loadUs - Math.max(faultyUs, waitedUs / workload.clients);
   const due = (requests - during) * faultyUs / calmUs;
   if (!(due >= DUE_MIN && during < due / 2)) return [];
@@ -123,7 +146,10 @@ export function omissionWarnings(run: MeasuredRun): string[] {
   ];
 }
 
-/** A point's row of the series `exposure`. Null if no request has met a fault that passes. */
+/**
+ * Combines the runs of one point of an experiment into its row of the series `exposure`. Returns
+ * null if no request was in progress during a temporary fault.
+ */
 export function exposureRow(runs: readonly Exposure[]): Row | null {
   const total = (name: Exclude<keyof Exposure, "leftOut">): number =>
     runs.reduce((sum, run) => sum + run[name], 0);
@@ -142,7 +168,10 @@ function endsOf(rows: readonly Row[], column: string): [least: number, most: num
   return [Math.min(...values), Math.max(...values)];
 }
 
-/** It follows the sentence of a figure that clients measure. Null if there are no rows. */
+/**
+ * Returns the sentence of a summary that says how much of the load overlapped with a fault. It is
+ * printed after the sentence about a figure that clients measure. Returns null without rows.
+ */
 export function exposureSentence(points: number, rows: readonly Row[] = []): string | null {
   if (rows.length === 0) return null;
   const [during, served] = ["during", "servedDuring"]
@@ -153,7 +182,11 @@ export function exposureSentence(points: number, rows: readonly Row[] = []): str
   return `The figures count the whole load: ${where}${during}% of its requests met a fault, and ${served}% of those were served.${others}`;
 }
 
-/** A load has a fixed number of requests, so at a higher rate it is shorter, and more of it meets a fault. */
+/**
+ * Warns if the points of an experiment differ both in the length of their load and in the share of
+ * it that overlaps with a fault. A load has a fixed number of requests, so at a higher rate it is
+ * shorter, and a larger share of it falls into the fault.
+ */
 export function exposureWarnings(rows: readonly Row[] = []): string[] {
   const differs = (column: string): boolean => {
     const [least, most] = endsOf(rows, column);

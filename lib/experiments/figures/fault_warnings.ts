@@ -1,4 +1,7 @@
-/** Where a fault has not met the load, or the figures, as its scenario seems to ask. */
+/**
+ * Warnings about faults that did not affect the load or the figures in the way that the author of
+ * the scenario probably intended, such as a fault that begins after the last request.
+ */
 import {
   ANY_NODE,
   type Fault,
@@ -14,15 +17,19 @@ import type { MeasuredRun } from "./measured_run.ts";
 import { faultEnds } from "./recovery_timer.ts";
 import { NOT_TIMED } from "./timing.ts";
 
-/** With fewer occurrences of a fault, all runs may miss its effect, and their interval is too narrow. */
+/**
+ * A recurring fault should occur at least this often in all runs together. Otherwise every run may
+ * miss its effect, and the confidence interval comes out too narrow.
+ */
 const OCCURRENCES_MIN = 10;
 
-/** The workbench knows some warnings by these words. */
+/** Parts of the texts of warnings. The workbench recognises the warnings by these four phrases. */
 export const NEVER_BEGAN = "never began, as the load was over by then";
 export const CUT_SHORT = "was cut short when the load ended";
 export const OVER_TOO_SOON = "was over before the measured load began";
 export const DURING_PRELOAD = "began during the preload";
 
+/** Returns all warnings about the faults of one run. `runs` is the number of runs of its point. */
 export function faultWarnings(
   run: MeasuredRun,
   runs: number,
@@ -39,6 +46,7 @@ export function faultWarnings(
   ];
 }
 
+/** Warns of each `hold` fault that began, but found no call or disk access to delay. */
 function holdWarnings({ scenario, healedAtUs, holdsFelt = [] }: ScenarioOutcome): string[] {
   return scenario.faults.flatMap((fault, i) => {
     if (fault.kind !== "hold" || usOf(fault.atMs) > healedAtUs) return [];
@@ -50,7 +58,11 @@ function holdWarnings({ scenario, healedAtUs, holdsFelt = [] }: ScenarioOutcome)
   });
 }
 
-/** Repairs and losses can be measured on an idle cluster, but the clients' figures need requests. */
+/**
+ * Warns of faults that came too early, too late or too seldom for the load. With `needsRequests`, a
+ * fault must begin before the last request, as the clients' figures require. Repairs and losses can
+ * also be measured on an idle cluster.
+ */
 function scheduleWarnings(
   { outcome, idleFromUs }: MeasuredRun,
   runs: number,
@@ -77,7 +89,10 @@ function scheduleWarnings(
   });
 }
 
-/** A change of the members, or a loss of data, goes on until the data has been copied. */
+/**
+ * Warns of a fault that ended before the measured load began. A membership change or a loss of data
+ * counts as going on until the data has been copied, so it may still overlap with the load.
+ */
 function earlyWarnings(
   name: string,
   fault: Fault,
@@ -87,7 +102,8 @@ function earlyWarnings(
   const { startUs = Infinity, endUs = Infinity } = recovery;
   if (!movesData(fault) || endUs < history.measuredFrom) return [warning];
   const wasRecovering = startUs < history.measuredFrom;
-  // Only the recovery from the last fault is timed, so the end of another one is not known.
+  // Only the recovery from the last fault is timed. An earlier fault may or may not have been
+  // repaired when the load began, so its warning is qualified.
   return wasRecovering ? [] : [`${warning}, unless the cluster still lacked copies then`];
 }
 
@@ -98,7 +114,10 @@ function cutShort({ kind }: Fault): string {
   return `(${kind}) ${CUT_SHORT}, so the repair ran without it: ${remedy}`;
 }
 
-/** A repair of a part of the keys is quicker than that of all. */
+/**
+ * Warns of a fault that moves or destroys data before the preload has written all keys. The repair
+ * then covers only some of the keys, and looks quicker than it is.
+ */
 function preloadWarnings({ scenario: { faults }, history }: ScenarioOutcome): string[] {
   const lastPutUs = history.operations[history.preloaded - 1]?.startedAt ?? 0;
   return faults.flatMap((fault, i) =>
@@ -112,7 +131,10 @@ function movesData(fault: Fault): boolean {
   return isMembershipFault(fault) || FAULTS[fault.kind].destroys;
 }
 
-/** The figures judge a copy by what its node reads, and a node with a cache still reads a damaged one. */
+/**
+ * Warns of a `disk-corrupt` fault with `cached` set. The figures judge a copy by what its node
+ * reads, and the node still reads the intact record from its cache, so the damage does not show.
+ */
 function cacheWarnings({ scenario }: ScenarioOutcome): string[] {
   const index = scenario.faults.findIndex((fault) => fault.kind === "disk-corrupt" && fault.cached);
   if (index < 0) return [];
@@ -121,7 +143,11 @@ function cacheWarnings({ scenario }: ScenarioOutcome): string[] {
   ];
 }
 
-/** Owners stay equal while a node joins or leaves, so `convergeMs` and the traffic do not wait for that. */
+/**
+ * Warns if a membership change outlasted the counting of traffic. The owners' copies stay equal
+ * while a node joins or leaves, so neither `convergeMs` nor the traffic figures wait for the change
+ * to end.
+ */
 function changeWarnings({ scenario, healedAtUs, work, recovery }: ScenarioOutcome): string[] {
   const countedUntilUs = work.at(-1)?.atUs ?? Infinity;
   const begun = scenario.faults.filter(({ atMs }) => usOf(atMs) <= healedAtUs);
@@ -135,8 +161,9 @@ function changeWarnings({ scenario, healedAtUs, work, recovery }: ScenarioOutcom
 }
 
 /**
- * All nodes start together, so their rounds of repair come at the same times with every seed. A fault
- * that ends later then waits less for the same round, and more runs do not average that out.
+ * Warns if a repair time mostly measures the wait for the next round of handoff or anti-entropy.
+ * All nodes start together, so the rounds come at the same times with every seed. A fault that ends
+ * later then waits less for the same round, and more runs do not average that out.
  */
 function roundWarnings(
   { scenario: { config, nodes, faults }, recovery, convergence }: ScenarioOutcome,
@@ -144,7 +171,8 @@ function roundWarnings(
 ): string[] {
   const handoffMs = config.hintedHandoff ? config.handoffIntervalMs : 0;
   const roundMs = Math.max(handoffMs, config.antiEntropyIntervalMs);
-  // Anti-entropy may need a round for each peer. Beside a longer repair, that wait matters little.
+  // Anti-entropy may need one round for each peer. If the repair takes longer than all those
+  // rounds, the wait for a round matters little, and no warning is needed.
   const mostMs = roundMs * (nodes.length + 1);
   const endMsOf = faultEnds(faults);
   const last = faults.toSorted((a, b) => endMsOf(a) - endMsOf(b)).at(-1);
@@ -158,7 +186,8 @@ function roundWarnings(
       `recoverMs depends on when the last fault ends, ${why}: vary ${name}.atMs to see how much`,
     );
   }
-  // Far below a round, convergeMs is only the time for the last puts to reach all owners.
+  // A `convergeMs` far below one round has not waited for a round. It is only the time that the
+  // last puts took to reach all owners.
   if (concerns.includes("convergeMs") && convergence.ms > roundMs / 10 && convergence.ms < mostMs) {
     warnings.push(
       `convergeMs depends on when the load ends, ${why}: vary its length to see how much`,
@@ -167,7 +196,11 @@ function roundWarnings(
   return warnings;
 }
 
-/** Say a node is replaced while a disk is slow for an hour. By the end of that hour, nothing is left to do. */
+/**
+ * Warns that `recoverMs` covers only the last fault. For example, a node is replaced while a disk
+ * is slow for an hour. The timer starts at the end of that hour, when the replacement is long
+ * complete.
+ */
 function earlierFaultWarnings({ scenario: { faults }, recovery }: ScenarioOutcome): string[] {
   const endMsOf = faultEnds(faults);
   const earlier = faults.find((fault) =>

@@ -1,6 +1,9 @@
 /**
- * The figures of a scenario's run, for both engines and all experiments. A new figure is one more entry
- * of `DEFINITIONS`. If it needs a count that `Sample` lacks, add that in `measured_run.ts`.
+ * Defines the *figures*: the numbers, such as `p99` or `served`, that are computed from a run of a
+ * scenario. All experiments use them, on the simulator and on real processes.
+ *
+ * To add a figure, add an entry to `DEFINITIONS`. If it needs a count that `Sample` lacks, add the
+ * count in `measured_run.ts`.
  */
 import { BEYOND_MIN } from "../report/estimates.ts";
 import {
@@ -14,26 +17,43 @@ import {
 import type { Sample } from "./measured_run.ts";
 
 interface Definition {
-  /** The title of its plot, the label of its axis, and the meaning of its column. */
+  /**
+   * The title of the figure's plot. `label` is the label of its axis, and `about` explains its
+   * column in a table.
+   */
   readonly title: string;
   readonly label: string;
   readonly about: string;
-  /** NaN if the sample does not tell. */
+  /** Computes the figure from a sample. Returns NaN if the sample lacks the data for it. */
   of(sample: Sample): number;
   /**
-   * What a plot over time shows: the figure's `value` in each interval; a `rate` per second, for a sum
-   * such as bytes; or `nothing`, if only a whole run has the figure.
+   * What a plot over time shows of the figure: its `value` in each interval; its `rate` per second,
+   * for a sum such as bytes; or `nothing`, if the figure exists only for a whole run.
    */
   readonly overTime: "value" | "rate" | "nothing";
-  /** Of a share in %: what it is a share of. */
+  /**
+   * Returns the denominator of a figure that is a percentage, such as the number of gets for
+   * `stale`. Absent for other figures.
+   */
   total?(sample: Sample): number;
-  /** Whether its value, and so its interval, rests on too little: see `evidence.ts`. */
+  /**
+   * Returns true if the sample has too few independent observations to trust the figure or its
+   * confidence interval. See `evidence.ts`.
+   */
   hasTooFew?(sample: Sample): boolean;
-  /** For a share in %: how much of it one more outage could take. */
+  /**
+   * Returns the percentage points by which one additional outage could move a figure that is a
+   * percentage.
+   */
   outage?(sample: Sample): number;
-  /** It is the time of a repair, which goes by the rounds of background work. */
+  /**
+   * True if the figure is the duration of a repair, which depends on when the rounds of background
+   * work happen.
+   */
   readonly goesByRounds?: true;
-  /** It is the same for all kinds of operations. */
+  /**
+   * True if the figure describes the whole cluster, and so is the same for gets, puts and deletes.
+   */
   readonly isOfCluster?: true;
 }
 
@@ -47,12 +67,18 @@ function percentile(percent: number, title: string, label: string): Definition {
   return { title, label, about: label, of, overTime: "value", hasTooFew };
 }
 
-/** For a count of the whole cluster. One that differs by operation needs its own `of`. */
+/**
+ * Defines a figure as the mean per run of a cluster-wide count. A count that differs between gets,
+ * puts and deletes needs its own `of` function instead.
+ */
 function meanOfRuns(count: keyof Sample["counts"]): Pick<Definition, "of" | "isOfCluster"> {
   return { of: ({ counts }) => counts[count] / counts.runs, isOfCluster: true };
 }
 
-/** For a share whose bad cases come together. `shows` tells whether a period has one. */
+/**
+ * Returns the uncertainty checks for a percentage whose bad cases come in bursts, as failures do in
+ * an outage. `shows` tests whether a period of the run has a bad case.
+ */
 function byOutages(shows: (period: Period) => boolean): Pick<Definition, "hasTooFew" | "outage"> {
   return {
     hasTooFew: ({ evidence }) => isRare(evidence, shows),
@@ -60,33 +86,46 @@ function byOutages(shows: (period: Period) => boolean): Pick<Definition, "hasToo
   };
 }
 
-/** Whether faults recur, but have seldom made a request fail or take twice the usual time. */
+/**
+ * Returns true if faults recur, but only seldom made a request fail or take more than twice the
+ * median latency.
+ */
 function isSeldomDisturbed({ tally, evidence }: Sample): boolean {
   const slowMs = 2 * (tally.latency.percentileMs(50) ?? 0);
   return evidence.reach > 0 &&
     isRare(evidence, ({ failed, maxMs }) => failed > 0 || maxMs > slowMs);
 }
 
-/** Whether requests wait for each other, in runs so short that filling and emptying the queues counts. */
+/**
+ * Returns true if requests queue behind each other, and the runs are so short that the time to fill
+ * and drain the queues distorts the throughput.
+ */
 function isShort({ tally, counts, evidence }: Sample): boolean {
   const runMs = 1_000 * counts.seconds / counts.runs;
   return evidence.periods.length > 0 && runMs < BEYOND_MIN * (tally.latency.percentileMs(50) ?? 0);
 }
 
+/** The largest share of the throughput that may depend on where the measurement begins and ends. */
 const EDGE_SHARE_MAX = 0.02;
 
-/** Whether the throughput depends on where the measured time happens to begin and end. */
+/** Returns true if the throughput depends on where the measured time happens to begin and end. */
 function dependsOnEdges({ counts }: Sample): boolean {
   return Math.abs(counts.edgeShare) / counts.runs > EDGE_SHARE_MAX;
 }
 
-/** `share`: the part of the variance that the slowest operations may make up. */
+/**
+ * Returns a test of whether a latency figure depends on a few slow operations. `share` is the
+ * largest part of the variance that the slowest operations may account for.
+ */
 function hasFewSlow(share: number): (sample: Sample) => boolean {
   return (sample) =>
     hasHeavyTail(sample.tally.latency, sample.evidence, share) || isSeldomDisturbed(sample);
 }
 
-/** However often a fault recurs, a run times only the repair after the last one. */
+/**
+ * Returns true if faults recur and there are too few runs to trust a repair time. However often a
+ * fault recurs, each run times only the repair after the last occurrence.
+ */
 function hasFewLastFaults({ counts, evidence }: Sample): boolean {
   return evidence.reach > 0 && counts.runs < RUNS_MIN;
 }
@@ -127,7 +166,8 @@ const DEFINITIONS = {
     about: "% of the copies of acknowledged puts that are missing after the faults have healed",
     of: ({ counts }) => 100 * counts.putsLost / counts.puts,
     total: ({ counts }) => counts.puts,
-    // One coincidence of faults loses many puts, and a run tells only their sum.
+    // One coincidence of faults loses many puts at once, and a run reports only their sum. So each
+    // run with a loss counts as a single observation.
     hasTooFew: ({ counts }) => counts.runsAtRisk > 0 && counts.runsWithLoss < BEYOND_MIN,
     overTime: "nothing",
   },
@@ -222,7 +262,10 @@ export type Figure = keyof typeof DEFINITIONS;
 export const FIGURES: Readonly<Record<Figure, Definition>> = DEFINITIONS;
 export const FIGURE_NAMES = Object.keys(FIGURES) as Figure[];
 
-/** The spans of two points differ in length, so a sum over a span is given for one second. */
+/**
+ * Returns the value of a figure for a sample. For a time interval of a run, a sum such as bytes is
+ * converted to a rate per second, because the intervals of two points may differ in length.
+ */
 export function valueOf(figure: Figure, sample: Sample): number {
   const { of, overTime } = FIGURES[figure];
   return overTime === "rate" ? of(sample) / (sample.spanSeconds ?? 1) : of(sample);
@@ -232,7 +275,7 @@ export function isFigure(name: string): name is Figure {
   return Object.hasOwn(FIGURES, name);
 }
 
-/** Figures that only one kind of operation has. */
+/** Maps each figure that exists for only one kind of operation to that kind. */
 export const ONLY_OF: Partial<Record<Figure, string>> = {
   stale: "get",
   siblings: "get",

@@ -1,25 +1,37 @@
 /**
- * Real processes share one machine. When it cannot keep up, their times are its own and not the
- * cluster's. `cluster/experiments/lag_probe.ts` measures that, and this file judges it.
+ * Decides whether an experiment on real processes was distorted by an overloaded machine. All the
+ * processes share one machine. When it cannot keep up, the measured times reflect the machine and
+ * not the cluster. `cluster/experiments/lag_probe.ts` measures this *lag*.
  */
 
-/** A row of the series `lag`, for each cluster that a point has started. */
+/** The lag that was measured on one cluster of real processes. It is a row of the series `lag`. */
 export type Lag = {
-  /** The mean time by which the clients' process was late. */
+  /** The mean time by which timers fired late in the process that runs the clients. */
   readonly clientLagMs: number;
-  /** The mean time that a node took to answer a request without any work. */
+  /** The mean time that a node took to answer a request that needs no work. */
   readonly nodeLagMs: number;
-  /** The 99th percentile of both together. */
+  /** The 99th percentile of the clients' lag and the nodes' lag together. */
   readonly lagP99Ms: number;
-  /** The mean round trip that the experiment injects, or its mean latency if that is shorter. */
+  /**
+   * The expected duration of a request: the mean round trip that the experiment injects, or the
+   * measured mean latency if that is shorter.
+   */
   readonly requestMs: number;
   readonly patienceMs: number;
 };
 
-/** What lag can spoil: all times and races, only the highest percentiles, or also what timeouts decide. */
+/**
+ * The kinds of results that lag can distort. `times`: latencies and the outcomes of races. `tails`:
+ * those, and also the highest percentiles. `timeouts`: whether nodes give up waiting for each
+ * other.
+ */
 export type Spoilable = "times" | "tails" | "timeouts";
 
-/** A request meets the lag at its client, its coordinator and a replica, so the delay is a multiple of it. */
+/**
+ * The largest tolerated lag, as a share of a request's duration or of the coordinator's patience.
+ * It is small because a request suffers the lag three times: at its client, its coordinator and a
+ * replica.
+ */
 const SHARE_MAX = 0.25;
 
 function spoils(
@@ -31,7 +43,10 @@ function spoils(
     (what === "tails" && lagP99Ms > requestMs);
 }
 
-/** Describes the worst of the lags that spoil it; null if none does. */
+/**
+ * Returns a description of the worst lag that distorts results of the kind `what`, or null if no
+ * lag does.
+ */
 export function whySpoiled(lags: readonly object[] | undefined, what: Spoilable): string | null {
   const [worst] = (lags as readonly Lag[] ?? []).filter((lag) => spoils(lag, what))
     .sort((a, b) => b.lagP99Ms - a.lagP99Ms);

@@ -1,4 +1,7 @@
-/** What was measured in a run of a scenario, on either engine. `figures.ts` makes figures of it. */
+/**
+ * Turns the outcome of one run, simulated or live, into *samples*: the raw counts from which
+ * `figures.ts` computes the figures.
+ */
 import { Causality } from "../../simulation/checkers/causality.ts";
 import { staleReads } from "../../simulation/checkers/quorum_reads.ts";
 import { FAULTS } from "../../faults/faults.ts";
@@ -16,18 +19,28 @@ export const KINDS = ["get", "put", "delete"] as const;
 export const ALL_KINDS = [...KINDS, "all"] as const;
 export type Kind = typeof ALL_KINDS[number];
 
-/** From the start of the run, without `toUs` itself. */
+/**
+ * A time interval, in microseconds since the start of the run. It includes `fromUs` and excludes
+ * `toUs`.
+ */
 export interface Span {
   readonly fromUs: number;
   readonly toUs: number;
 }
 
-/** Counts that add up over runs. One that was not measured is NaN. */
+/**
+ * The raw measurements of one or more runs. The counts of several runs can be added up. A count
+ * that was not measured is NaN.
+ */
 export interface Sample {
-  /** The length of the span that it covers in each run; absent for whole runs. */
+  /**
+   * The length of the time interval that the sample covers in each run. Absent if the sample covers
+   * whole runs.
+   */
   readonly spanSeconds?: number;
   readonly tally: Tally;
   readonly evidence: Evidence;
+  /** Sentences that explain why `convergeMs` or `recoverMs` has no value. */
   readonly whyEmpty: Set<string>;
   readonly counts: Record<
     | "runs"
@@ -52,16 +65,18 @@ export interface Sample {
 interface Losses {
   readonly puts: number;
   readonly putsLost: number;
-  /** The runs in which a recurring fault may destroy copies. */
+  /** The number of runs that have a recurring fault which can destroy copies. */
   readonly runsAtRisk: number;
   readonly runsWithLoss: number;
 }
 
+/** The throughput is the number of answers that arrived before `untilUs`, divided by `tookUs`. */
 interface Answers {
   readonly untilUs: number;
   readonly tookUs: number;
 }
 
+/** The operations that began in a span, and those that ended in it. */
 interface Near {
   readonly span: Span;
   readonly begun: readonly Operation[];
@@ -73,12 +88,18 @@ export class MeasuredRun {
   readonly causality: Causality;
   /** The ids of the gets that missed an acknowledged write. */
   readonly stale: ReadonlySet<number | undefined>;
-  /** When the last request ended. With `endWhenIdle` off, faults may go on long after that. */
+  /**
+   * The time at which the last request ended. With `endWhenIdle` off, faults may go on long after
+   * that.
+   */
   readonly idleFromUs: number;
   private readonly answers: Answers;
   private lastNear: Near | null = null;
 
-  /** `findsStale` is false for a caller without that figure, which is slow where many writes are lost. */
+  /**
+   * A caller that does not need the figure `stale` passes false for `findsStale`, because the
+   * search for stale reads is slow if many writes were lost.
+   */
   constructor(readonly outcome: ScenarioOutcome, private readonly findsStale: boolean = true) {
     const { history } = outcome;
     this.operations = measuredOperations(history);
@@ -89,7 +110,11 @@ export class MeasuredRun {
     this.idleFromUs = this.operations.reduce((last, { endedAt }) => Math.max(last, endedAt), 0);
   }
 
-  /** Of the whole run, or of a span. An operation counts where it began, and for the throughput where it ended. */
+  /**
+   * Returns the sample of one kind of operation, for the whole run or for one span of it. An
+   * operation belongs to the span in which it began, except that the throughput counts it in the
+   * span in which it ended.
+   */
   sample(kind: Kind, span?: Span): Sample {
     const { scenario, history, work: readings, convergence, recovery } = this.outcome;
     const { fromUs, toUs } = span ?? { fromUs: history.measuredFrom, toUs: Infinity };
@@ -133,7 +158,8 @@ export class MeasuredRun {
       if (this.stale.has(each.id)) counts.staleReads++;
     }
     if (span !== undefined) {
-      // A span shows what happened at that time, so it needs no more outages to be true.
+      // A span reports what happened at that time, and estimates no long-run average. So it gets
+      // empty evidence, which never marks a figure as having seen too few outages.
       const evidence = { reach: 0, roundMs: 0, periods: [] };
       return { tally, counts, evidence, whyEmpty: new Set(), spanSeconds: seconds };
     }
@@ -141,7 +167,10 @@ export class MeasuredRun {
     return { tally, counts, evidence, whyEmpty: new Set(whyEmpty(convergence, recovery)) };
   }
 
-  /** The operations that began in the span, and those that ended in it. Each kind asks for them in turn. */
+  /**
+   * Returns the operations that began in the span, and those that ended in it. The last result is
+   * cached, because the same span is sampled once for each kind of operation.
+   */
   private near(span: Span): Near {
     if (this.lastNear?.span === span) return this.lastNear;
     const isInside = (us: number): boolean => us >= span.fromUs && us < span.toUs;
@@ -150,13 +179,17 @@ export class MeasuredRun {
     return this.lastNear = { span, begun, ended };
   }
 
-  /** By what share the edges of the measured time may shift the throughput. Runs can cancel each other. */
+  /**
+   * Returns the share by which the throughput may be off because of where the measured time begins
+   * and ends. The share can be negative, so that the errors of several runs can cancel out.
+   */
   private edgeShare(): number {
     const { scenario: { workload }, history } = this.outcome;
     if (workload.kind !== "mix" || this.operations.length === 0) return 0;
     const openAt = (us: number): number =>
       history.operations.filter(({ startedAt, endedAt }) => startedAt < us && endedAt >= us).length;
-    // After a warm-up that was long enough, as many requests are open at the end as at the start.
+    // After a sufficient warm-up, as many requests are in flight at the end as at the start. Any
+    // difference is an error in the throughput.
     const growth = workload.warmUpMs
       ? openAt(this.answers.untilUs) - openAt(history.measuredFrom)
       : 0;
@@ -167,7 +200,11 @@ export class MeasuredRun {
     return Math.max(ofClients, Math.abs(growth)) / this.operations.length;
   }
 
-  /** The checker counts copies, but whole puts where the faults excuse a loss. That is a loss all the same. */
+  /**
+   * Counts the acknowledged puts and the lost ones, or returns NaNs unless `areWanted`. The checker
+   * counts missing copies, which are converted to puts here. It lists separately the puts whose
+   * loss the faults excuse, and those count as lost too.
+   */
   private losses(areWanted: boolean): Losses {
     const { checks, scenario: { config, nodes, faults } } = this.outcome;
     const check = checks.find(({ name }) => name === "no-lost-write");
@@ -183,16 +220,19 @@ export class MeasuredRun {
   }
 }
 
-/** So many answers at each end of a run tell its usual latency there. */
+/** The typical latency at the start or the end of a run is the median of this many answers. */
 const EDGE = 15;
 
 /**
- * The answers that count for the throughput, and the time that they took. The time until the last answer
- * would not do: one straggler could double a short run.
+ * Decides which answers count for the throughput, and by what time to divide them. The time until
+ * the last answer would not do, because one straggler could double the length of a short run.
  *
- * After a warm-up, answers flow from the beginning, and those until the last request count. Without one,
- * all count, and the time goes on for the usual latency at the end. But in an open loop, a steady latency
- * only shifts the answers. There only its growth is added, which is the backlog of a saturated cluster.
+ * - After a warm-up, answers arrive from the start. Those that arrive until the last request is
+ *   sent count.
+ * - Without a warm-up, all answers count. The time is that of sending, plus the typical latency at
+ *   the end.
+ * - In an open loop without a warm-up, a steady latency only shifts the answers. So only the growth
+ *   of the latency is added, which is the backlog of a saturated cluster.
  */
 function answersOf(
   operations: readonly Operation[],
@@ -208,8 +248,8 @@ function answersOf(
     .map(({ startedAt, endedAt }) => endedAt - startedAt);
   const medianOf = (some: readonly number[]): number => quantileOf(some, 0.5).measured || 0;
   const [firstUs, lastUs] = [medianOf(latencies.slice(0, EDGE)), medianOf(latencies.slice(-EDGE))];
-  // A burst that is over before its first answers come has no steady part. In an overload, even the
-  // first answers have waited in a backlog.
+  // Two loads have no steady latency: a burst that is over before its first answers arrive, and an
+  // overload, in which even the first answers have waited in a backlog.
   const isOverloaded = operations.some(({ reason }) => reason === "overloaded");
   const isSteady = "openLoop" in workload && sendingUs > firstUs && !isOverloaded;
   return {
@@ -218,11 +258,15 @@ function answersOf(
   };
 }
 
-/** A final wait below this share of the run is the usual latency, or as good as. */
+/**
+ * A wait at the end of a run counts as a stall only if it lengthens the measured time by more than
+ * this share. A shorter wait is ordinary latency.
+ */
 const STALL_MIN = 0.05;
 
 /**
- * The clients of a closed loop send nothing while they wait. If most of them still wait long after the last
+ * Extends the time over which the throughput is measured if the run ends in a stall. The clients of
+ * a closed loop send nothing while they wait. If most of them are still waiting long after the last
  * request, as in a partition that lasts to the end, that time belongs to the load.
  */
 function withFinalStall(
@@ -238,7 +282,10 @@ function withFinalStall(
   return hasStalled ? { untilUs: Math.max(answers.untilUs, endUs + 1), tookUs } : answers;
 }
 
-/** An operation that failed over counts once, from its first attempt to the end of its last. */
+/**
+ * Returns the gets, puts and deletes that began in the measured time. An operation that failed over
+ * to another node counts once, from the start of its first attempt to the end of its last.
+ */
 function measuredOperations(history: History): Operation[] {
   const repeated = new Set(history.operations.values().map(({ repeats }) => repeats));
   return history.operations.values()

@@ -1,8 +1,9 @@
 /**
- * The acknowledged writes that have not yet been seen on all their owners, for the figure `recoverMs`.
+ * Tracks the *owed* writes: those that were acknowledged, but have not yet been seen on all their
+ * owners. The figure `recoverMs` ends only when no write is owed.
  *
- * It would not do to wait until the owners are equal. While the load runs, the owners of a hot key may
- * never be equal, and owners that have all lost a write are equal too.
+ * Waiting until the owners' copies are equal would not do. While the load runs, the copies of a hot
+ * key may never be equal, and owners that have all lost a write are equal too.
  */
 import { compareDots } from "../../dynamo/versions/clock.ts";
 import { type Version, type Versioning, versioning } from "../../dynamo/versions/versions.ts";
@@ -23,18 +24,22 @@ import {
 export class OwedWrites {
   private readonly rules: Versioning;
   private readonly owed = new Map<string, Operation[]>();
-  /** The ids of each key's deletes, whatever their outcome. */
+  /** For each key, the operation ids of its deletes, whether or not they succeeded. */
   private readonly deletes = new Map<string, number[]>();
-  /** The ids of the writes that had not ended at `untilUs`. */
+  /** The ids of the writes that had not ended at `untilUs`, and so are not owed yet. */
   private later: number[] = [];
   private operationsRead = 0;
+  /** Writes that were acknowledged by this time are owed. */
   private untilUs = 0;
-  /** While no disk has lost anything, an owner's own acknowledgement shows that it has a write. */
+  /**
+   * True if an owner's acknowledgement proves that the owner has the write. That holds if
+   * acknowledgements wait for the commit, and until a disk may have lost something.
+   */
   private trustsAcks: boolean;
-  /** By how much the time in a version may be off. */
+  /** The largest possible error of a version's timestamp, caused by skewed clocks. */
   private readonly skewUs: number;
 
-  /** `clockStartUs` gives what the nodes' clocks showed at the start of the run. */
+  /** `clockStartUs` returns the time that the nodes' clocks showed at the start of the run. */
   constructor(
     private readonly scenario: Scenario,
     private readonly history: History,
@@ -46,7 +51,10 @@ export class OwedWrites {
     this.skewUs = order === undefined ? usOf(clocksMs(faults)) : Infinity;
   }
 
-  /** Call it when an owner may have lost what was verified. The next {@link extendTo} adds all writes. */
+  /**
+   * Forgets which writes were verified, because an owner may have lost them since. The next call of
+   * {@link extendTo} makes every acknowledged write owed again.
+   */
   startOver(): void {
     this.trustsAcks = false;
     this.owed.clear();
@@ -55,12 +63,15 @@ export class OwedWrites {
     this.operationsRead = 0;
   }
 
-  /** The keys that have an owed write. */
+  /** Returns the keys that have a write which has not yet been seen on all their owners. */
   keys(): MapIterator<string> {
     return this.owed.keys();
   }
 
-  /** Adds the writes that were acknowledged by that time. Those that were verified stay so. */
+  /**
+   * Adds the writes that were acknowledged by `untilUs` to the owed ones. A write that was already
+   * verified is not added again.
+   */
   extendTo(untilUs: number): void {
     this.untilUs = untilUs;
     this.readHistory();
@@ -71,7 +82,10 @@ export class OwedWrites {
     }
   }
 
-  /** Whether every owner holds the key's owed writes or their successors. Then they are owed no more. */
+  /**
+   * Returns true if every owner holds each owed write of the key, or a version that replaces it. In
+   * that case the key's writes stop being owed.
+   */
   verify(key: string, holdings: readonly Holding[]): boolean {
     this.readHistory();
     const writes = this.owed.get(key) ?? [];
@@ -106,9 +120,10 @@ export class OwedWrites {
   }
 
   /**
-   * The history does not list every successor: a tombstone does not tell which delete made it, and in
-   * the mode `lww` a put replaces values that its client never saw. In those cases, an owner passes if
-   * it lacks no version of another owner that could stand for the write.
+   * Returns true if the owner may hold a replacement of `write` that the history does not link to
+   * it. There are two such cases: a tombstone does not say which delete made it, and in the mode
+   * `lww` a put replaces values that its client never saw. The owner then passes, unless it lacks a
+   * version of another owner that could be the write or its replacement.
    */
   private holdsUnlistedSuccessor(
     { siblings }: Holding,
@@ -129,7 +144,10 @@ export class OwedWrites {
     return lacking.every((version) => !hasOnlyOlder && !this.mayBeOwed(version));
   }
 
-  /** Whether one of the values is still there although one of these writes has deleted it. */
+  /**
+   * Returns true if an owner still holds a value that one of the deletes among `writes` should have
+   * removed. `held` lists the ids of the puts whose values the owner holds.
+   */
   private hasDeletedValue(held: readonly number[], writes: readonly Operation[]): boolean {
     const deletes = writes.filter(({ kind }) => kind === "delete");
     const seen = pastOf(this.history, deletes.map(({ id }) => id), Math.min(...held));
@@ -145,14 +163,21 @@ export class OwedWrites {
     return version.stampUs - this.clockStartUs() + this.skewUs < write.startedAt;
   }
 
-  /** A tombstone tells only when it was made, so that of a delete in progress counts too. */
+  /**
+   * Returns true if the version may come from a write that was acknowledged by `untilUs`. A
+   * tombstone reveals only when it was made, so the tombstone of a delete that was still in
+   * progress counts too.
+   */
   private mayBeOwed(version: Version): boolean {
     const put = this.putOf(version);
     if (put !== undefined) return this.wasAcknowledged(put);
     return version.stampUs - this.clockStartUs() - this.skewUs <= this.untilUs;
   }
 
-  /** True also for a delete itself. */
+  /**
+   * Returns true if a delete of the same key may have taken effect after `write`, or if `write` is
+   * itself a delete.
+   */
   private mayBeDeleted(write: Operation): boolean {
     const found = this.deletes.get(write.key)?.findLast((id) => {
       const deletion = this.history.get(id);
@@ -165,7 +190,7 @@ export class OwedWrites {
     return outcome === "ok" && endedAt <= this.untilUs;
   }
 
-  /** Undefined for a tombstone. */
+  /** Returns the put that wrote the version, or undefined if the version is a tombstone. */
   private putOf({ value }: Version): Operation | undefined {
     const id = value === null ? undefined : this.history.writerOf(value);
     return id === undefined ? undefined : this.history.get(id);

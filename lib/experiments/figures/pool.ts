@@ -1,4 +1,6 @@
-/** The figures of several runs together, with their 95% intervals. */
+/**
+ * Combines the samples of several runs, and computes their figures with 95% confidence intervals.
+ */
 import { BUCKETS_MAX, type LatencyRecorder } from "../../stats/histogram.ts";
 import { type Estimate, overRuns, shareOf, upperEnd } from "../../stats/intervals.ts";
 import { type Cell, rounded, type Row } from "../experiment.ts";
@@ -11,7 +13,7 @@ class Pool {
   private total: Sample | null = null;
   private readonly runs: ReadonlyMap<Figure, number>[] = [];
 
-  /** The pool keeps the sample, and may change it. */
+  /** Adds the sample of one run. The pool takes ownership of the sample, and may change it. */
   add(sample: Sample): void {
     this.runs.push(new Map(FIGURE_NAMES.map((name) => [name, valueOf(name, sample)])));
     const { tally, counts, evidence, whyEmpty } = this.total ??= sample;
@@ -32,12 +34,15 @@ class Pool {
     return valueOf(figure, this.sample);
   }
 
-  /** Some of the figures, for a row. */
+  /** Returns a table row with the rounded values of the given figures. */
   pick(...figures: readonly Figure[]): Row {
     return Object.fromEntries(figures.map((name) => [name, shown(this.value(name))]));
   }
 
-  /** The share of the successful operations in each bucket, by its middle. */
+  /**
+   * Returns the latency histogram. Each row has the middle of a bucket, and the share of the
+   * successful operations that fall into that bucket.
+   */
   histogram(bucketMs: number): Row[] {
     const { latency } = this;
     return latency.buckets(BUCKETS_MAX, bucketMs).map(({ fromMs, toMs, count }) => ({
@@ -46,6 +51,7 @@ class Pool {
     }));
   }
 
+  /** Returns the figure's value over all runs, with its 95% confidence interval. */
   estimate(figure: Figure): Estimate {
     const measured = this.value(figure);
     const { low, high } = overRuns(measured, this.ofRuns(figure));
@@ -54,10 +60,12 @@ class Pool {
     if (total === undefined) {
       return { measured, low: Math.max(0, low), high: upperEnd(measured, half) };
     }
-    // Runs that have all missed a rare event agree with each other, but do not rule it out.
+    // Runs that have all missed a rare event agree with each other, but do not rule it out. So the
+    // interval is at least as wide as the binomial interval of the pooled counts.
     const least = shareOf(total * (measured / 100), total);
     const outage = FIGURES[figure].outage?.(this.sample);
-    // The rarer outcome is the one that comes in lumps.
+    // The rarer outcome comes in bursts, so the interval is widened on its side: downwards for 99%
+    // served, and upwards for 1% stale.
     const [from, to] = measured > 50
       ? [100 - upperEnd(100 - measured, half, outage), high]
       : [low, upperEnd(measured, half, outage)];
@@ -68,7 +76,10 @@ class Pool {
     };
   }
 
-  /** With several runs, `p99` has the interval from `p99Low` to `p99High`. A count of operations has none. */
+  /**
+   * Returns a table row with all figures. With several runs, each figure except `operations` also
+   * gets the ends of its confidence interval, such as `p99Low` and `p99High`.
+   */
   row(): Row {
     const isWhole = this.sample.spanSeconds === undefined;
     const rare = FIGURE_NAMES.filter((name) => isWhole && this.hasTooFewRuns(name));
@@ -106,7 +117,11 @@ export function newPools(): Pools {
   return { get: new Pool(), put: new Pool(), delete: new Pool(), all: new Pool() };
 }
 
-/** `rare`: further figures to mark, which only the single runs can tell. */
+/**
+ * Returns a table row with all figures of a sample, and with notes on those that are empty or rest
+ * on too few observations. `rare` names further figures to mark as unreliable, which the caller has
+ * found by comparing the single runs.
+ */
 export function figuresOf(sample: Sample, rare: readonly Figure[] = []): Row {
   const tooFew = FIGURE_NAMES.filter((name) =>
     Number.isFinite(valueOf(name, sample)) &&
@@ -128,7 +143,11 @@ export function figuresOf(sample: Sample, rare: readonly Figure[] = []): Row {
   };
 }
 
-/** Four digits, but all of a large count, and so many of 99.999% that it does not look like 100. */
+/**
+ * Rounds a figure for a table, or returns null if it is not finite. It keeps four significant
+ * digits, all whole digits of a large count, and six digits just below 100, so that 99.999% does
+ * not become 100%.
+ */
 function shown(value: number): number | null {
   if (!Number.isFinite(value)) return null;
   return value >= 1_000 ? Math.round(value) : rounded(value, value > 99.9 && value < 100 ? 6 : 4);

@@ -1,9 +1,10 @@
 /**
- * Times `recoverMs`, for both engines: from the end of the last fault until changes of the members are
- * complete, no hint is left, and every owner holds the writes that were acknowledged by that end.
+ * Measures `recoverMs`, in simulated and in live runs. It is the time from the end of the last
+ * fault until membership changes are complete, no hint is left, and every owner holds the writes
+ * that were acknowledged by the end of that fault.
  *
- * Nobody knows which fault is the last before the load has ended. So the timer starts again after each
- * fault. The engine looks at its cluster while the timer runs, and tells it what is still missing.
+ * Which fault is the last is not known until the load has ended, so the timer restarts after each
+ * fault. While the timer runs, the engine polls its cluster and reports what is still missing.
  */
 import type { Ring } from "../../dynamo/ring/ring.ts";
 import { endOf, type Fault, FAULTS, isMembershipFault } from "../../faults/faults.ts";
@@ -15,20 +16,24 @@ import type { History } from "../../simulation/workload/history.ts";
 import { OwedWrites } from "./owed_writes.ts";
 import { NOT_TIMED, type Timing } from "./timing.ts";
 
-/** What keeps a cluster from having recovered. */
+/** The reason why a cluster does not count as recovered yet. */
 export type Obstacle =
-  /** A change of the members is under way. */
+  /** A membership change is in progress. */
   | "change"
-  /** No change is under way, but the members are not those that the faults have asked for. */
+  /**
+   * No membership change is in progress, but the members are not those that the scenario's faults
+   * asked for.
+   */
   | "refusal"
-  /** An owner lacks a write that another one may have. */
+  /** An owner lacks an acknowledged write that another owner may have. */
   | "gap"
-  /** An owner cannot read its record. */
+  /** An owner cannot read its record of a key, because the record is damaged. */
   | "damage"
-  /** No owner has the write. */
+  /** An acknowledged write is on none of its owners. */
   | "loss"
   | "hints";
 
+/** For each obstacle, the result to report if the timer gives up because nothing is removing it. */
 const WHY_NEVER: Readonly<Record<Obstacle, Timing>> = {
   change: NOT_TIMED.late,
   refusal: NOT_TIMED.refused,
@@ -38,7 +43,10 @@ const WHY_NEVER: Readonly<Record<Obstacle, Timing>> = {
   hints: NOT_TIMED.undelivered,
 };
 
-/** The reason to give for a repair that has not ended, if more time would not have helped. */
+/**
+ * Returns the result to report if the obstacle can never go away because its repair is switched off
+ * in `config`. Returns null if more time might have helped.
+ */
 export function lackingSetting(config: Scenario["config"], obstacle: Obstacle): Timing | null {
   if (obstacle === "hints" && !config.hintedHandoff) return NOT_TIMED.undelivered;
   // The scrub finds a damaged record, and anti-entropy replaces it.
@@ -46,7 +54,10 @@ export function lackingSetting(config: Scenario["config"], obstacle: Obstacle): 
   return obstacle === "damage" && !repairsDamage ? NOT_TIMED.damaged : null;
 }
 
-/** Gives the end of a fault in ms. A node's fault ends early if the node dies for good meanwhile. */
+/**
+ * Returns a function that computes when a fault ends, in ms. A fault of a node ends early if a
+ * `replace` or `remove` stops that node for good in the meantime.
+ */
 export function faultEnds(faults: readonly Fault[]): (fault: Fault) => number {
   const deathsMs = new Map<string, number>();
   for (const change of faults.filter(isMembershipFault).sort((a, b) => a.atMs - b.atMs)) {
@@ -61,24 +72,32 @@ export function faultEnds(faults: readonly Fault[]): (fault: Fault) => number {
 }
 
 export class RecoveryTimer {
-  /** Null from the start of a fault until its recovery is timed or given up. */
+  /**
+   * The recovery time, or the reason why there is none. Null from the start of a fault until the
+   * cluster has recovered or the timer has given up.
+   */
   result: Timing | null = NOT_TIMED.noFault;
-  /** When the last of the faults that have begun ends. */
+  /** The time from which the recovery is measured: the latest end of any fault that has begun. */
   sinceUs = 0;
   private readonly owed: OwedWrites;
   private readonly endMsOf: (fault: Fault) => number;
-  /** The single faults that have not begun, the next one last. */
+  /**
+   * The non-recurring faults that have not begun yet, sorted so that `pop` returns the next one.
+   */
   private readonly toCome: Fault[];
   private readonly recurring: { readonly recurrence: Recurrence; begun: number }[];
-  /** For each node that a change has named: whether it should end as a member. */
+  /**
+   * For each node that a membership change has named so far: true if the node should end up as a
+   * member, and false if it should not.
+   */
   private readonly wanted = new Map<string, boolean>();
   private isRunning = false;
   private healedAtUs = Infinity;
-  /** When the recovery was last seen to go on. */
+  /** The last time at which the recovery was seen to make progress. */
   private progressUs = 0;
   private nowUs = 0;
 
-  /** `clockStartUs` gives what the nodes' clocks showed at the start of the run. */
+  /** `clockStartUs` returns the time that the nodes' clocks showed at the start of the run. */
   constructor(private readonly scenario: Scenario, history: History, clockStartUs: () => number) {
     this.owed = new OwedWrites(scenario, history, clockStartUs);
     this.endMsOf = faultEnds(scenario.faults);
@@ -86,12 +105,16 @@ export class RecoveryTimer {
     this.recurring = recurrencesOf(scenario).map((recurrence) => ({ recurrence, begun: 0 }));
   }
 
-  /** Whether a fault has asked for a change of the members. */
+  /** True if a fault that has begun asks for a membership change. */
   get hasChanges(): boolean {
     return this.wanted.size > 0;
   }
 
-  /** Returns whether the engine should look at the cluster. `healedAtUs` is infinite during the load. */
+  /**
+   * Moves the timer to `nowUs`. Returns true if a recovery is being timed, so that the engine
+   * should poll the cluster. `healedAtUs` is the time at which all faults were ended, and is
+   * infinite while the load runs.
+   */
   advance(nowUs: number, healedAtUs: number): boolean {
     this.nowUs = nowUs;
     this.healedAtUs = healedAtUs;
@@ -108,7 +131,10 @@ export class RecoveryTimer {
     return [...this.wanted].every(([id, isMember]) => ids.has(id) === isMember);
   }
 
-  /** The keys that the engine has yet to verify, once the changes of the members are complete. */
+  /**
+   * Returns the keys whose copies the engine still has to verify. The engine does so once the
+   * membership changes are complete.
+   */
   keys(): MapIterator<string> {
     return this.owed.keys();
   }
@@ -123,8 +149,10 @@ export class RecoveryTimer {
   }
 
   /**
-   * Takes what a look has found. After the load, the timer gives up if two timeouts pass in which
-   * nothing works on the obstacle. `isCopying` tells whether copies are on their way to a disk.
+   * Records the result of one poll of the cluster: the obstacle that was found, or null if the
+   * cluster has recovered. After the load, the timer gives up if two request timeouts pass in which
+   * nothing works on the obstacle. `isCopying` returns true while copies are on their way to a
+   * disk.
    */
   saw(atUs: number, obstacle: Obstacle | null, isCopying: () => boolean): void {
     const { config, convergeWithinMs } = this.scenario;
@@ -150,7 +178,7 @@ export class RecoveryTimer {
         return true;
       case "gap":
       case "damage":
-        // The load's own reads and writes repair too.
+        // Even without anti-entropy, the reads and writes of the load repair copies while it runs.
         return antiEntropyIntervalMs > 0 || this.healedAtUs === Infinity;
       case "hints":
         return hintedHandoff;

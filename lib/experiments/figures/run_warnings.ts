@@ -1,4 +1,7 @@
-/** Where a run has not measured what its scenario seems to ask. Only the run itself can tell. */
+/**
+ * Warnings about a run that did not measure what its scenario probably intended. These problems
+ * show only in the run's outcome, so checking the scenario beforehand cannot find them.
+ */
 import { US_PER_MS, usOf } from "../../faults/link_rules.ts";
 import { usualDurationMs } from "../../simulation/scenario/scenario.ts";
 import type { ScenarioOutcome } from "../engines/live_scenario.ts";
@@ -11,11 +14,16 @@ import type { MeasuredRun } from "./measured_run.ts";
 import { NOT_TIMED, whyEmpty } from "./timing.ts";
 
 const EXCESS_MAX = 0.1;
+/** `excessOfFailures` cuts a run into periods with about this many operations of each client. */
 const OPERATIONS_A_PERIOD = 10;
 const PERIODS_MAX = 50;
+/** The number of failures of one client within one millisecond that counts as a burst. */
 const BURST_MIN = 10;
 
-/** Warnings have no numbers of the run, so that those of all runs and points can be told once. */
+/**
+ * Returns all warnings about one run. Their texts contain no measured numbers, so that equal
+ * warnings of different runs and points can be merged into one.
+ */
 export function runWarnings(
   run: MeasuredRun,
   runs: number,
@@ -51,7 +59,10 @@ export function loadWarnings({ scenario, history, healedAtUs }: ScenarioOutcome)
   return warnings;
 }
 
-/** A put that has failed over counts by its last attempt. */
+/**
+ * Returns true if a put of the preload failed. If a put failed over to another node, only its last
+ * attempt counts.
+ */
 function hasFailedPreload({ operations, preloaded }: History): boolean {
   const puts = operations.slice(0, preloaded);
   const repeated = new Set(puts.map(({ repeats }) => repeats));
@@ -59,8 +70,9 @@ function hasFailedPreload({ operations, preloaded }: History): boolean {
 }
 
 /**
- * A delete without a context that got no answer may remove a value at any later time. So from then on,
- * no get of its key counts as stale for lacking a value. This warns if that excuses many gets.
+ * Warns if unanswered deletes hide many stale reads. A delete without a context that got no answer
+ * may remove a value at any later time. So from then on, no get of its key counts as stale for
+ * lacking a value.
  */
 function staleWarnings({ outcome: { history }, causality, stale }: MeasuredRun): string[] {
   const isOpen = ({ blind, outcome }: Operation): boolean => blind && outcome === "indeterminate";
@@ -85,8 +97,10 @@ function hasFound({ checks }: ScenarioOutcome, checker: string): boolean {
 }
 
 /**
- * For the figures, a put replaces only what its client has read. In the mode `lww` it replaces any older
- * value, and plain vector clocks may do so too. That value then counts as lost, and gets miss it.
+ * Warns that `stale` and `lost` may be higher than expected in the modes other than `dvv`. The
+ * figures assume that a put replaces only what its client has read. In the mode `lww` it replaces
+ * any older value, and with plain vector clocks it may do so too. The older value then counts as
+ * lost, and a get that misses it as stale.
  */
 function modeWarnings({ outcome, stale }: MeasuredRun): string[] {
   const { mode } = outcome.scenario.config;
@@ -116,7 +130,10 @@ function lostWarnings(
   return warnings;
 }
 
-/** The column `whyEmpty` has every reason. A warning repeats those that the question depends on. */
+/**
+ * Warns of empty repair times, mainly of those that the experiment plots or checks. The column
+ * `whyEmpty` lists the reasons for all of them.
+ */
 function repairWarnings(
   { convergence, recovery }: ScenarioOutcome,
   concerns: readonly Concern[],
@@ -134,7 +151,10 @@ function repairWarnings(
   return warnings;
 }
 
-/** Only a repair that could fill a link for a whole timeout can make its calls time out again and again. */
+/**
+ * Warns if a repair did not finish, and its data could fill a link for a whole timeout. Only then
+ * can limited bandwidth make the repair's calls time out again and again.
+ */
 function timeoutWarnings({ scenario, convergence, recovery, work }: ScenarioOutcome): string[] {
   const { network: { bytesPerSecond = Infinity }, config, workload } = scenario;
   const isLate = [convergence, recovery].includes(NOT_TIMED.late);
@@ -145,6 +165,10 @@ function timeoutWarnings({ scenario, convergence, recovery, work }: ScenarioOutc
   ];
 }
 
+/**
+ * Warns if the clients of a closed loop inflated the share of failures by retrying at once after
+ * each quick error.
+ */
 function servedWarnings({ operations, outcome }: MeasuredRun): string[] {
   const { workload } = outcome.scenario;
   const isClosed = workload.kind === "mix" && !workload.openLoop;
@@ -156,7 +180,11 @@ function servedWarnings({ operations, outcome }: MeasuredRun): string[] {
   ];
 }
 
-/** An update ends if its get fails, so fewer puts than gets meet an outage. Those of YCSB go on. */
+/**
+ * Warns if failed gets kept many puts from being sent. An update is a get followed by a put, and it
+ * ends if the get fails, so an outage hits fewer puts than gets. The updates of a YCSB workload
+ * send their put regardless.
+ */
 function updateWarnings({ operations }: MeasuredRun): string[] {
   const puts = operations.filter(({ kind }) => kind === "put");
   const gets = operations.filter(({ kind, act }) => kind === "get" && act === "update");
@@ -171,7 +199,10 @@ function updateWarnings({ operations }: MeasuredRun): string[] {
   ];
 }
 
-/** A refusal may take no time, so a client can use up any part of the load within one millisecond. */
+/**
+ * Returns true if one client had many failures within one millisecond. A refusal may take no time
+ * at all, so a client that retries at once can use up any part of the load in that time.
+ */
 function hasBurstOfFailures(operations: readonly Operation[]): boolean {
   const bursts = Map.groupBy(
     operations.filter(({ outcome }) => outcome !== "ok"),
@@ -181,9 +212,10 @@ function hasBurstOfFailures(operations: readonly Operation[]): boolean {
 }
 
 /**
- * By how much the share of failures would be lower if each client, in each period of the run, counted
- * alike. Say one of two clients gets 900 errors while the other is served 100 times. Then 90% of
- * the operations fail, but only 50% of the clients, and the excess is 0.4.
+ * Returns by how much the share of failures would be lower if each client had the same weight in
+ * each period of the run. For example, one of two clients gets 900 errors while the other is served
+ * 100 times. Then 90% of the operations fail, but only 50% of the clients do, and the excess is
+ * 0.4.
  */
 function excessOfFailures(operations: readonly Operation[], clients: number): number {
   const [fromUs = 0, toUs = 0] = [operations[0]?.startedAt, operations.at(-1)?.startedAt];

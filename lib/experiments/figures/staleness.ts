@@ -14,23 +14,29 @@ interface ReadSeen {
   readonly startedMs: number;
   /** The numbers of the versions returned; empty for an absent key. */
   readonly versions: readonly number[];
-  /** The R replies that the read waited for. */
+  /** A summary of the R replies that the read waited for. Absent if the engine cannot see them. */
   readonly replies?: Replies;
 }
 
 export interface Replies {
   readonly count: number;
-  /** How many held the newest version returned. */
+  /** The number of replies that held the newest of the versions that the read returned. */
   readonly withNewest: number;
 }
 
-/** What is known of one read. */
+/** How stale one read was, and how soon after the latest write it began. */
 export interface Judged {
-  /** From the acknowledgement of the newest earlier write to the start of the read, ms. */
+  /** The time from the acknowledgement of the newest earlier write to the start of the read. */
   readonly ageMs: number;
-  /** How many versions the newest one returned is behind; 0 means latest. */
+  /**
+   * The number of versions by which the read's newest version is behind the latest write. It is 0
+   * if the read was up to date.
+   */
   readonly behind: number;
-  /** The share of the R replies that held the latest version; null when they are not known. */
+  /**
+   * The share of the read's R replies that held the latest version, or null if the replies are not
+   * known.
+   */
   readonly latestReplies: number | null;
 }
 
@@ -42,7 +48,10 @@ interface Written {
 export class StalenessHistory {
   private readonly writes = new Map<string, Written[]>();
 
-  /** Notes an acknowledged write. The writes of a key must come in the order of acknowledgement. */
+  /**
+   * Records an acknowledged write. The writes of a key must be recorded in the order of their
+   * acknowledgements.
+   */
   acknowledged(key: string, version: number, ackedMs: number): void {
     let written = this.writes.get(key);
     if (written === undefined) this.writes.set(key, written = []);
@@ -53,7 +62,10 @@ export class StalenessHistory {
     written.push({ version, ackedMs });
   }
 
-  /** Judges a read that has ended; null when no write of its key had been acknowledged before. */
+  /**
+   * Returns how stale a finished read was, or null if no write of its key had been acknowledged
+   * when the read began.
+   */
   read({ key, startedMs, versions, replies }: ReadSeen): Judged | null {
     const written = this.writes.get(key) ?? [];
     const latest = written.findLast(({ ackedMs }) => ackedMs <= startedMs);
@@ -70,12 +82,18 @@ export class StalenessHistory {
   }
 }
 
-/** The share of reads that are at most `k` versions behind; NaN without reads. */
+/**
+ * Returns the share of the reads that are at most `k` versions behind, or NaN if there are no
+ * reads.
+ */
 export function shareWithin(reads: readonly Judged[], k: number): number {
   return reads.filter(({ behind }) => behind <= k).length / reads.length;
 }
 
-/** P(latest) by age of the read. `edgesMs` are the starts of the bins, ascending from 0. */
+/**
+ * Groups the reads by the time since the latest write, and returns for each bin the share `p` of
+ * reads that saw that write. `edgesMs` are the starts of the bins, ascending from 0.
+ */
 export function pLatestByAge(reads: readonly Judged[], edgesMs: readonly number[]): Row[] {
   const bins = edgesMs.map((t) => ({ t, reads: 0, latest: 0 }));
   for (const { ageMs, behind } of reads) {
@@ -89,8 +107,9 @@ export function pLatestByAge(reads: readonly Judged[], edgesMs: readonly number[
 }
 
 /**
- * t-visibility: the age from which a share `p` of reads is latest. It interpolates between the
- * points of a curve P(latest | t); null when the curve stays below `p`.
+ * Returns the t-visibility: the time after a write from which at least a share `p` of reads see it.
+ * It interpolates between the points of the curve P(latest | t). Returns null if the curve ends
+ * below `p`.
  */
 export function tVisibilityMs(
   curve: readonly { readonly t: number; readonly p: number }[],

@@ -1,12 +1,18 @@
-/** The time that a repair took, as `convergeMs` and `recoverMs` give it, or the reason for having none. */
+/**
+ * The time that a repair took, for the figures `convergeMs` and `recoverMs`, or the reason why it
+ * could not be measured.
+ */
 
 export interface Timing {
-  /** NaN if there is no time. */
+  /** The duration of the repair, or NaN if it was not measured. */
   readonly ms: number;
-  /** When a recovery began and ended, from the start of the run. */
+  /** The time at which the recovery began, since the start of the run. `endUs` is its end. */
   readonly startUs?: number;
   readonly endUs?: number;
-  /** Why there is none, and what to do. It has no comma, as scripts split `rows.csv` at commas. */
+  /**
+   * The reason why no time was measured, and the remedy. The text must contain no comma, because
+   * scripts split `rows.csv` at commas.
+   */
   readonly why?: string;
 }
 
@@ -14,6 +20,7 @@ function none(why: string): Timing {
   return { ms: NaN, why };
 }
 
+/** The results for a repair that never ended, one for each reason. */
 const UNENDED = {
   late: none("the repair did not end within convergeWithinMs"),
   unrepaired: none("nothing went on repairing the copies: set config.antiEntropyIntervalMs"),
@@ -25,6 +32,7 @@ const UNENDED = {
   refused: none("the cluster did not make a change of its members that a fault asked for"),
 } satisfies Record<string, Timing>;
 
+/** Every result without a time. Callers compare them by identity. */
 export const NOT_TIMED = {
   ...UNENDED,
   unasked: { ms: NaN },
@@ -33,13 +41,19 @@ export const NOT_TIMED = {
   unreadable: none("an owner did not answer when the copies were compared"),
 } satisfies Record<string, Timing>;
 
-/** A sentence for each of the two figures that is empty. It begins with the figure's name. */
+/**
+ * Returns a sentence for each of `convergeMs` and `recoverMs` that has no value, giving the reason.
+ * Each sentence begins with the figure's name.
+ */
 export function whyEmpty(convergence: Timing, recovery: Timing): string[] {
   return Object.entries({ convergeMs: convergence, recoverMs: recovery })
     .flatMap(([figure, timing]) => timing.why === undefined ? [] : sentenceOf(figure, timing));
 }
 
-/** Whether such sentences say that the repair did not end, rather than that it could not be timed. */
+/**
+ * Returns true if `sentences`, as made by `whyEmpty`, say that the repair behind `figure` never
+ * ended. Returns false if the repair merely could not be timed.
+ */
 export function saysNever(sentences: string, figure: string): boolean {
   return Object.values(UNENDED).some((timing) => sentences.includes(sentenceOf(figure, timing)));
 }

@@ -1,29 +1,38 @@
-/** What the nodes of a run have done. Both engines read these counters from time to time. */
+/**
+ * Counters of the work that the nodes of a run have done. The simulated and the live engine both
+ * read them periodically.
+ */
 
 interface Work {
-  /** Requests and replies that nodes have got from each other. */
+  /** The number of requests and replies that nodes have received from each other. */
   readonly messages: number;
   readonly bytes: number;
   readonly repairBytes: number;
   readonly hints: number;
   /**
-   * The events that each node, and then each spare, has handled. Timers are left out, because a process
-   * handles many of them as one.
+   * The number of events that each machine has handled: the founding nodes first, then the spares.
+   * Timers are not counted, because a real process handles many of them as one event.
    */
   readonly steps: readonly number[];
 }
 
-/** The work from the start of the run until `atUs`. */
+/** The counters of all work from the start of the run until `atUs`. */
 export interface WorkReading extends Work {
   readonly atUs: number;
 }
 
-/** Whether a call serves read repair, handoff, anti-entropy, or the copying of a range. */
+/**
+ * Returns true if a call between nodes serves read repair, handoff, anti-entropy, or the copying of
+ * a range.
+ */
 export function isRepair(method: string, purpose = "replicate"): boolean {
   return purpose !== "replicate" || method.startsWith("tree.") || method === "range.keys";
 }
 
-/** Work counts as even between two readings. Without any readings, all of it is NaN. */
+/**
+ * Returns the work done between two times, interpolating linearly between the readings. Without any
+ * readings, every counter is NaN.
+ */
 export function workBetween(readings: readonly WorkReading[], fromUs: number, toUs: number): Work {
   const at = (us: number, count: (work: Work) => number): number => {
     const last = Math.max(0, readings.findLastIndex(({ atUs }) => atUs <= us));
