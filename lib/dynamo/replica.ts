@@ -153,7 +153,7 @@ export class Replica {
 
   /** Whether a member has yet to answer the question about this disk that a start asks. */
   get awaitsPeers(): boolean {
-    return this.node.recovery.rollCall.progress === "open";
+    return this.node.recovery.rollCall.isUnderWay;
   }
 
   /** The name of the restore that this node waits for; null if there is none. */

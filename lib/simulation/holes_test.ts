@@ -188,7 +188,7 @@ Deno.test("holes: a lost fence is not excused if its node does not wait, or igno
     },
   });
   const impatient = alterReplica(({ node: { recovery: { rollCall } } }) => {
-    Object.defineProperty(rollCall, "clientsWaitUntil", { get: () => null, set: () => {} });
+    rollCall.block = () => {};
   });
   const deaf = alterReplica(({ parts: { recoveryDriver } }) => {
     recoveryDriver["lostFences"]["fence"] = () => {};

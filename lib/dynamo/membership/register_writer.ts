@@ -103,7 +103,7 @@ export class RegisterWriter {
     if (recovery.isUnregistered || membership.entry(self) === undefined) return false;
     if (membership.entry(self)?.epochsFrom === undefined) return true;
     return nodes.every((id) =>
-      id === self || !membership.isActive(id) || recovery.rollCall.knownBy.has(id)
+      id === self || !membership.isActive(id) || recovery.entryHolders.has(id)
     );
   }
 

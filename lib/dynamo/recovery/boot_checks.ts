@@ -30,18 +30,38 @@ export class BootCheck {
 export type BootAnswer = PeerReply & { readonly status: "boot" };
 
 export class BootChecks {
+  /** The peers to which a boot check is in flight. */
+  private readonly asked = new Set<NodeId>();
+  /** The peers that are owed another boot check, because this node has news for them. */
+  private readonly untold = new Set<NodeId>();
+
   constructor(private readonly node: NodeContext, private readonly disk: DiskStateKeeper) {}
 
-  /** Asks those of the peers to which no call is open. */
+  get areInFlight(): boolean {
+    return this.asked.size > 0;
+  }
+
+  /** The peers that have yet to get this node's news: see {@link tell}. */
+  get owedNews(): ReadonlySet<NodeId> {
+    return this.untold;
+  }
+
+  /** Forgets the news for nodes that are no longer members. */
+  onRing(): void {
+    const { peers } = this.node;
+    for (const peer of this.untold) if (!peers.includes(peer)) this.untold.delete(peer);
+  }
+
+  /** Sends a check to each of the peers, unless one is already in flight to it. */
   ask(peers: Iterable<NodeId>): void {
     const { node, disk } = this;
-    const { calls, config, out, recovery: { rollCall, doubts, suspicion } } = node;
+    const { calls, config, out, recovery: { doubts, suspicion } } = node;
     const { state } = node.registry.durable;
     if (node.recovery.restoring !== null) return;
     for (const peer of [...peers]) {
-      if (rollCall.asked.has(peer)) continue;
-      rollCall.asked.add(peer);
-      const hasNews = rollCall.untold.delete(peer);
+      if (this.asked.has(peer)) continue;
+      this.asked.add(peer);
+      const hasNews = this.untold.delete(peer);
       const check = new BootCheck(out.nextId(), peer, toldEpochOf(node), hasNews);
       const { record } = doubts;
       const request: RequestOf<"boot.check"> = {
@@ -63,18 +83,18 @@ export class BootChecks {
    * stays in `untold` and gets another check later.
    */
   tell(peers: readonly NodeId[]): void {
-    for (const peer of peers) this.node.recovery.rollCall.untold.add(peer);
+    for (const peer of peers) this.untold.add(peer);
     this.ask(peers);
   }
 
   /** Ends a call. Without gossip, news is sent again until the peer has the same membership. */
   end({ id, peer, hasNews }: BootCheck, answer: BootAnswer | null): void {
-    const { conversations, config, peers, recovery: { rollCall } } = this.node;
+    const { conversations, config, peers } = this.node;
     conversations.end(id);
-    rollCall.asked.delete(peer);
+    this.asked.delete(peer);
     const isTold = answer !== null && answer.membership === undefined;
     const mustRepeat = hasNews && !isTold && config.gossipIntervalMs === 0;
-    if (mustRepeat && peers.includes(peer)) rollCall.untold.add(peer);
+    if (mustRepeat && peers.includes(peer)) this.untold.add(peer);
   }
 
   private answerTo(from: NodeId, asked: RequestOf<"boot.check">): BootAnswer {

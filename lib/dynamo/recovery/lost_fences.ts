@@ -41,7 +41,7 @@ export class LostFences {
 
   onRing(before: Ring, after: Ring): void {
     const { recovery: { holdings, rollCall }, self } = this.node;
-    const mayLackFences = this.fences !== "kept" && rollCall.progress !== "complete";
+    const mayLackFences = this.fences !== "kept" && rollCall.state !== "closed";
     if (mayLackFences && this.fences === "not-needed") return this.setAgain();
     if (!mayLackFences && holdings.isAllComplete) return;
     for (const range of after.rangesOf(self)) {
@@ -61,7 +61,7 @@ export class LostFences {
   /** Whether the register writer has surely begun the epoch after this node's start. */
   private isNew(epoch: number, registerWriter: NodeId): boolean {
     const { membership, recovery, self } = this.node;
-    if (registerWriter !== self) return recovery.rollCall.heard.has(registerWriter);
+    if (registerWriter !== self) return recovery.rollCall.hasHeard(registerWriter);
     return !recovery.isUnregistered && epoch >= (membership.entry(self)?.epochsFrom ?? 1);
   }
 

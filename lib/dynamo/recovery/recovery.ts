@@ -47,6 +47,8 @@ export class Recovery {
   readonly holdings: Holdings;
   readonly doubts: Doubts;
   readonly rollCall = new RollCall();
+  /** The peers that have stored this node's present membership entry: see `registration.ts`. */
+  readonly entryHolders = new Set<NodeId>();
   /**
    * When a missing disk last came back. That disk may lack writes which other missing disks have,
    * so the eras stand still for another `tombstoneGraceMs`, in which those can return too.
@@ -92,12 +94,14 @@ export class Recovery {
   onRing(before: Ring, after: Ring): void {
     const stage = this.cause === null ? "done" : this.knowsItsRanges ? "filling" : "untold";
     this.holdings.onRing(before, after, stage);
-    this.rollCall.keepOnly(this.membership.peers);
+    const { peers } = this.membership;
+    this.rollCall.keepOnly(peers);
+    for (const peer of this.entryHolders) if (!peers.includes(peer)) this.entryHolders.delete(peer);
   }
 
   /** True if clients may ask: every peer has had its time to answer, or there was no need to. */
   get isReady(): boolean {
-    return this.rollCall.clientsWaitUntil === null;
+    return this.rollCall.state !== "blocking";
   }
 
   /** Why data is missing; null if none is known to be. */
@@ -158,7 +162,7 @@ export class Recovery {
   /** Whether the disk may be an outdated backup, and some peer could still say so. */
   private get isAgeOpen(): boolean {
     const { config, membership, rollCall } = this;
-    return this.current.age === "used" && rollCall.progress !== "complete" &&
+    return this.current.age === "used" && rollCall.state !== "closed" &&
       membership.peers.length > 0 && (config.reapIntervalMs !== 0 || membership.era > 0);
   }
 
@@ -183,7 +187,7 @@ export class Recovery {
   withholdsFrom(id: NodeId): boolean {
     const { rollCall, membership: { peers } } = this;
     return this.isAgeOpen &&
-      (!this.isReady || !rollCall.isAnswered || (peers.includes(id) && !rollCall.heard.has(id)));
+      (!this.isReady || !rollCall.isAnswered || (peers.includes(id) && !rollCall.hasHeard(id)));
   }
 
   /**

@@ -120,14 +120,15 @@ export class RecoveryDriver {
     if (recovery.trust.state === "replaced") this.carryOut("refill");
     this.evidence.judgeDirectory();
     if (recovery.trust.state !== "whole" && peers.length > 0) {
-      recovery.rollCall.clientsWaitUntil = out.now + config.patienceMs * MICROS_PER_MS;
+      this.callRoll();
+      recovery.rollCall.block(out.now + config.patienceMs * MICROS_PER_MS);
     }
     this.goOn();
   }
 
   private callRoll(): void {
     const { peers, recovery: { rollCall } } = this.node;
-    rollCall.progress = "open";
+    rollCall.open();
     this.checks.ask(rollCall.unheardOf(peers));
   }
 
@@ -136,7 +137,7 @@ export class RecoveryDriver {
     const { node, disk } = this;
     this.gossipDriver.describe(disk.life, disk.status);
     // At a directory's first start there is nothing to remember yet.
-    if (node.recovery.rollCall.progress !== "none") this.tellWithoutGossip(witnessesOf(node));
+    if (node.recovery.rollCall.state !== "idle") this.tellWithoutGossip(witnessesOf(node));
   }
 
   private tellWithoutGossip(peers: readonly NodeId[]): void {
@@ -150,6 +151,7 @@ export class RecoveryDriver {
    * `onMembershipSaved`.
    */
   onRing(before: Ring, after: Ring): void {
+    this.checks.onRing();
     this.lostFences.onRing(before, after);
     this.copying.onRing();
     this.evidence.judgeDirectory();
@@ -167,7 +169,7 @@ export class RecoveryDriver {
   /** A peer that calls or answers can be asked, and may be the only one to know of a later disk. */
   onContact(peer: NodeId): void {
     const { peers, recovery: { rollCall } } = this.node;
-    if (rollCall.progress === "open" && !rollCall.heard.has(peer) && peers.includes(peer)) {
+    if (rollCall.isUnderWay && !rollCall.hasHeard(peer) && peers.includes(peer)) {
       this.checks.ask([peer]);
     }
   }
@@ -192,11 +194,11 @@ export class RecoveryDriver {
   private onAnswer({ peer, toldEpoch }: BootCheck, answer: BootAnswer): void {
     const { node } = this;
     const { boot, config, membership, recovery: { rollCall, doubts } } = node;
-    rollCall.isAnswered = true;
+    rollCall.noteAnswer();
     if (answer.membership !== undefined) this.gossipDriver.reconcile(peer, answer.membership);
     const isMember = membership.isActive(peer);
     if (isMember) {
-      rollCall.heard.add(peer);
+      rollCall.noteMember(peer);
       doubts.onPeerW(peer, answer.w);
       // Only a member that is not blank knows the cluster's era. Former members stop adopting it.
       if (answer.blank !== true) this.on({ kind: "dated" });
@@ -276,13 +278,13 @@ export class RecoveryDriver {
     const { membership, recovery } = node;
     const { rollCall, holdings } = recovery;
     if (recovery.restoring !== null) return this.wake();
-    if (rollCall.progress === "none" && this.needsAnswers) this.callRoll();
-    this.endRollCall();
+    if (rollCall.state === "idle" && this.needsAnswers) this.callRoll();
+    this.advanceRollCall();
     if (node.removal.isOut) return this.wake();
     const isTold = rollCall.isAnswered || node.peers.length === 0;
     // The wait gives peers time to expose a backup. A `replaced` disk is exposed already and only
     // needs the membership, so it goes on once a peer has answered and no call is in flight.
-    const hasWaited = recovery.isReady || (recovery.trust.state === "replaced" && rollCall.isQuiet);
+    const hasWaited = recovery.isReady || (recovery.trust.state === "replaced" && this.isQuiet);
     if (hasWaited) this.on({ kind: isTold ? "told" : "unanswered" });
     if (membership.era > 0) this.on({ kind: "dated" });
     if (recovery.isUnregistered && node.isMember && unawareOf(node).length === 0) {
@@ -303,22 +305,36 @@ export class RecoveryDriver {
     this.wake();
   }
 
-  /**
-   * Ends the clients' wait when all peers have answered or `patienceMs` is over. The wait ends
-   * earlier if one peer has confirmed the disk and all other calls have been answered or failed.
-   */
-  private endRollCall(): void {
-    const { out, peers, removal, recovery: { rollCall, trust: { state } } } = this.node;
-    if (rollCall.progress === "open" && !removal.isOut && rollCall.unheardOf(peers).length === 0) {
-      rollCall.progress = "complete";
+  /** Closes the roll call once all peers have answered, or ends the clients' wait before that. */
+  private advanceRollCall(): void {
+    const { out, peers, removal, recovery: { rollCall } } = this.node;
+    const wasBlocking = rollCall.state === "blocking";
+    if (rollCall.isUnderWay && !removal.isOut && rollCall.unheardOf(peers).length === 0) {
+      rollCall.close();
       this.on({ kind: "all-answered" });
+    } else if (this.hasBlockedEnough) {
+      rollCall.unblock();
     }
-    if (rollCall.clientsWaitUntil === null) return;
-    const isEnough = rollCall.isQuiet && state === "remembered";
-    const isOver = rollCall.progress === "complete" || out.now >= rollCall.clientsWaitUntil;
-    if (!isEnough && !isOver && !removal.isOut) return;
-    rollCall.clientsWaitUntil = null;
-    out.emit({ type: "boot-checked", heard: [...rollCall.heard].toSorted() });
+    if (wasBlocking && rollCall.state !== "blocking") {
+      out.emit({ type: "boot-checked", heard: rollCall.heardMembers });
+    }
+  }
+
+  /**
+   * True if clients wait for the roll call, and should not wait any longer. That is so when
+   * `patienceMs` is over, when the node refuses all requests anyway, or when one peer remembers the
+   * disk and the calls to all others have been answered or have failed.
+   */
+  private get hasBlockedEnough(): boolean {
+    const { out, removal, recovery: { rollCall: { blocksUntil }, trust } } = this.node;
+    if (blocksUntil === null) return false;
+    return out.now >= blocksUntil || removal.isOut ||
+      (trust.state === "remembered" && this.isQuiet);
+  }
+
+  /** True if some node has answered a boot check, and no other check is in flight. */
+  private get isQuiet(): boolean {
+    return this.node.recovery.rollCall.isAnswered && !this.checks.areInFlight;
   }
 
   private wake(isNeeded = this.isWaiting): void {
@@ -326,7 +342,7 @@ export class RecoveryDriver {
     this.isTicking = true;
     const { deadlines, knobs, out, recovery: { rollCall } } = this.node;
     const tickAt = out.now + knobs.recoveryTickMs * MICROS_PER_MS;
-    const at = Math.min(tickAt, rollCall.clientsWaitUntil ?? Infinity);
+    const at = Math.min(tickAt, rollCall.blocksUntil ?? Infinity);
     deadlines.add(at, { kind: "recovery" });
   }
 
@@ -341,7 +357,7 @@ export class RecoveryDriver {
       this.age.goOn();
     } else if (!node.removal.isOut) {
       if (this.needsAnswers) checks.ask(rollCall.unheardOf(peers));
-      checks.ask([...rollCall.untold, ...unawareOf(node)]);
+      checks.ask([...checks.owedNews, ...unawareOf(node)]);
       this.copying.poll(doubts.areOpen || trust.age === "blank");
     }
     this.goOn();
@@ -355,14 +371,15 @@ export class RecoveryDriver {
 
   private get isWaiting(): boolean {
     const { node } = this;
-    const { trust, rollCall, holdings, doubts } = node.recovery;
+    const { trust, holdings, doubts } = node.recovery;
     if (node.removal.isOut) return trust.state === "suspect" || node.recovery.isApart;
     return this.needsAnswers || doubts.areOpen || holdings.copies.size > 0 ||
-      holdings.neverComplete.length > 0 || rollCall.untold.size > 0 || unawareOf(node).length > 0;
+      holdings.neverComplete.length > 0 || this.checks.owedNews.size > 0 ||
+      unawareOf(node).length > 0;
   }
 
   /** True if the node has recovered and has told every peer that must know. */
   get isAtRest(): boolean {
-    return !this.isWaiting && this.node.recovery.rollCall.asked.size === 0;
+    return !this.isWaiting && !this.checks.areInFlight;
   }
 }

@@ -19,7 +19,8 @@ import type { NodeId } from "../types/ids.ts";
 
 /** The peers that registration waits for: to answer (step 1), or to store the entry (step 3). */
 export function unawareOf(node: NodeContext): NodeId[] {
-  const { membership, ring, self, peers, recovery: { isUnregistered, rollCall } } = node;
+  const { membership, ring, self, peers, recovery: { isUnregistered, rollCall, entryHolders } } =
+    node;
   if (!node.isMember) return [];
   if (!isUnregistered && membership.entry(self)?.epochsFrom === undefined) return [];
   const owners = new Set(ring.rangesOf(self).flatMap((range) => ring.primaries(range)));
@@ -27,8 +28,8 @@ export function unawareOf(node: NodeContext): NodeId[] {
   // that knows of no range, and to one that is about to leave.
   const needsAll = owners.size === 0 ||
     (!isUnregistered && membership.memberStatus(self) === "leaving");
-  const aware = isUnregistered ? rollCall.heard : rollCall.knownBy;
-  return peers.filter((id) => (needsAll || owners.has(id)) && !aware.has(id));
+  const needed = peers.filter((id) => needsAll || owners.has(id));
+  return isUnregistered ? rollCall.unheardOf(needed) : needed.filter((id) => !entryHolders.has(id));
 }
 
 /**
@@ -58,13 +59,13 @@ export function onCompared(
   if (toldEpoch === undefined || toldEpoch !== membership.entry(self)?.epochsFrom) return;
   // A peer that has left during the call is not added, because nothing would remove it again.
   if (membership.isActive(peer) && !parts.includes(partOfId(self))) {
-    recovery.rollCall.knownBy.add(peer);
+    recovery.entryHolders.add(peer);
   }
 }
 
 /** Sets the first epoch that this node may begin. Its data need not be complete. */
 export function registerEpochs(node: NodeContext): void {
-  node.recovery.rollCall.knownBy.clear();
+  node.recovery.entryHolders.clear();
   change(node, { epochsFrom: epochsForNewLife(node.membership) });
 }
 

@@ -18,7 +18,7 @@ export const silenceCountsAsCaughtUp = () =>
     recoveryDriver.onReply = function (this: RecoveryDriver, check, reply) {
       const { rollCall, holdings } = this["node"].recovery;
       if (reply === null) {
-        rollCall.isAnswered = true;
+        rollCall.noteAnswer();
         for (const start of holdings.copies.keys()) holdings.onMerged(start, check.peer, true, []);
       }
       RecoveryDriver.prototype.onReply.call(this, check, reply);
