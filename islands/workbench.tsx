@@ -1,4 +1,19 @@
-/** The workbench: a view of an experiment's file, with its result. Without scripts it is a form for the JSON. */
+/**
+ * The workbench page, where a user edits an experiment and sees its result. Without scripts, the
+ * page is a form for the experiment's JSON.
+ *
+ * The terms of the folder `workbench`:
+ *
+ * - A *question* is the content of an experiment's file (`workbench/question.ts`).
+ * - A *control* is an input that edits one field of the question. The common controls are in the
+ *   sidebar, and the others in the *drawer* below them, "JSON and all settings".
+ * - A field with several values is *varied*. Each combination of varied values is a *point*.
+ * - A *figure* is a measured quantity, such as the p99 latency.
+ * - A *mistake* is an error that keeps the question from running. A *hint* is advice on a valid
+ *   question, and its *remedy* is a button that applies the advice.
+ * - The *original* is the original Dynamo Simulator. The page opens with a question that reproduces
+ *   its published table of latencies.
+ */
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { ProblemNote } from "../components/problem_note.tsx";
@@ -21,16 +36,16 @@ import { Settings } from "./workbench/views/settings.tsx";
 import type { SERVICES } from "./workbench/worker/services.ts";
 
 export interface WorkbenchProps {
-  /** The question, unless the address has one. */
+  /** The question as JSON text. A question in the page's URL takes precedence. */
   readonly text: string;
-  /** Its run on real processes. */
+  /** The question's run on real processes, or null if it has none. */
   readonly run: RunView | null;
-  /** Why the posted text was refused. */
+  /** The reason why the server rejected the posted text, or null if it rejected nothing. */
   readonly problem: Problem | null;
   readonly starts: readonly StartingPoint[];
-  /** The kept runs of own experiments; null on a static site. */
+  /** The dashboard's stored runs of user-defined experiments. Null on a static site. */
   readonly runs: readonly RunView[] | null;
-  /** The addresses of the workers' scripts; null if there are none. */
+  /** The URLs of the workers' scripts. Null if the page is served without scripts. */
   readonly scripts: { readonly services: string; readonly points: string } | null;
 }
 

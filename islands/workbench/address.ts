@@ -1,11 +1,14 @@
-/** The page's address holds the question, and each edit is a step in the browser's history. */
+/** Keeps the question in the page's URL, and makes each edit an entry of the browser's history. */
 import { effect, signal } from "@preact/signals";
 import type { RunView } from "../../contract/run_api.ts";
 import { LinkError, linkQuestion, readLinkedQuestion } from "../time_machine/link.ts";
 import { type Editor, readQuestion } from "./editor.ts";
 import { objectOf, type Question } from "./question.ts";
 
-/** A step also keeps what its address cannot: a long trace, and the run on real processes. */
+/**
+ * The state of one history entry. It holds what the URL cannot: a question with a long trace, and
+ * the question's run on real processes.
+ */
 interface Step {
   readonly question: Question;
   readonly run: RunView | null;
@@ -13,18 +16,25 @@ interface Step {
 }
 
 export class Address {
-  /** Why the address and the question differ. */
+  /** A message that says why the URL does not match the question shown. Null if it does match. */
   readonly note = signal<string | null>(null);
-  /** Steps are written one after the other, as compressing takes a moment. */
+  /**
+   * The queue of writes to the history. Compression is asynchronous, so they could overtake each
+   * other.
+   */
   private written: Promise<void> = Promise.resolve();
 
   constructor(readonly editor: Editor) {}
 
-  /** Shows what the address says, or else the text and the run that the page came with. */
+  /**
+   * Shows the question in the URL, or else the `text` and `run` that the server sent with the page.
+   * From then on, keeps the editor and the browser's history in step.
+   */
   async follow(text: string, run: RunView | null): Promise<void> {
     const { editor, editor: { bench } } = this;
     editor.onEdit = (continues) => this.write(continues);
-    // A jump within the page, as by "Skip to content", must not take the question from the address.
+    // A link within the page, such as "Skip to content", replaces the URL's fragment. In that case
+    // the question is written back into the URL.
     addEventListener("popstate", async () => await this.show() || this.write(true));
     effect(() => {
       const kept = bench.live.value?.kept.value;
@@ -37,7 +47,7 @@ export class Address {
     await editor.show(question, run);
   }
 
-  /** False if the address has no question. */
+  /** Shows the question of the current history entry or URL. Returns false if neither has one. */
   private async show(): Promise<boolean> {
     const step: Step | null = history.state;
     try {
@@ -57,7 +67,8 @@ export class Address {
     const tooLarge = "This question is too large for an address. To pass it on, save it as a file.";
     this.written = this.written.then(async () => {
       const fragment = await linkQuestion(question);
-      // After a quick Back, the present step is another question's.
+      // If the user has pressed Back meanwhile, the current entry belongs to another question, and
+      // must not be overwritten.
       if (continues && question !== this.editor.question.peek()) return;
       const note = this.note.value = fragment === null ? tooLarge : null;
       history[continues ? "replaceState" : "pushState"](

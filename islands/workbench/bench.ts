@@ -1,4 +1,4 @@
-/** Runs the question, and keeps what is shown of it. `editor.ts` keeps the question itself. */
+/** Checks and runs the question, and holds its results. `editor.ts` holds the question itself. */
 import { batch, computed, effect, signal } from "@preact/signals";
 import { type RunView, UNASKED_MS_MAX } from "../../contract/run_api.ts";
 import { isLarge, type Memory, whyTooLarge } from "../../lib/experiments/memory.ts";
@@ -11,36 +11,42 @@ import type { Drawing, Kept } from "./worker/draw.ts";
 import type { PointRuns } from "./worker/point_runs.ts";
 import type { SERVICES } from "./worker/services.ts";
 
-/** So many runs are kept for Back. */
+/** How many recent runs are cached, so that the Back button shows a result without a new run. */
 const RECENT_MAX = 20;
 
+/** The workers and the server API that do the bench's work. */
 interface Machinery {
   readonly services: Calls<typeof SERVICES>;
   readonly newWorker: () => Worker;
-  /** Null on a static site. */
+  /** The dashboard's API for runs on real processes. Null on a static site. */
   readonly api: RunsApi | null;
 }
 
 export class Bench {
-  /** Of the last question that had no mistake. */
+  /** The result of checking the last valid question. Null until a question has passed the check. */
   readonly checked = signal<Checked | null>(null);
   readonly mistake = signal<Mistake | null>(null);
   readonly running = signal<Measurement | null>(null);
   readonly showsBoth = signal(true);
   readonly showsPublished = signal(false);
   readonly drawing = signal<Drawing & { readonly of: Checked } | null>(null);
-  /** The runs of the point that was clicked, or why it has none to show. */
+  /**
+   * The runs of the point that the user clicked, or a message why it has none. Null while the
+   * dialog is closed.
+   */
   readonly opened = signal<PointRuns | string | null>(null);
-  /** The result that later ones are drawn beside. */
+  /** The result that the user has kept for comparison: later results are drawn beside it. */
   readonly kept = signal<Kept | null>(null);
   private readonly recent = signal<readonly Measurement[]>([]);
-  /** The question has changed, or has a mistake, so `checked` does not tell of it. */
+  /**
+   * True if `checked` does not describe the current question, which has changed or has a mistake.
+   */
   readonly isUnchecked = signal(true);
   readonly simulated = computed(() => this.latest("simulated") as Simulation | undefined);
   readonly live = computed(() => this.latest("live") as LiveRun | undefined);
-  /** The run on the question's own engine. */
+  /** The run on the engine that the question selects: simulated, or on real processes. */
   readonly main = computed(() => this[this.checked.value?.plan.engine ?? "simulated"].value);
-  /** Whether the drawing is of an earlier question or run. */
+  /** True if the drawing on the page may belong to an earlier question. */
   readonly isOutdated = computed(() =>
     this.isUnchecked.value || this.drawing.value?.of !== this.checked.value
   );
@@ -53,8 +59,10 @@ export class Bench {
   }
 
   /**
-   * Checks the question, and runs it if that is quick. Real processes need `live`: the choice of them
-   * by a person, or the run that they have made already. So no link starts any.
+   * Checks the question, and runs it at once if the run is expected to be quick.
+   *
+   * Real processes are used only if `live` is given. It is "chosen" if the user has just selected
+   * them, or an existing run to follow. So opening a link never starts processes.
    */
   async ask(question: Question, live: "chosen" | RunView | null = null): Promise<void> {
     const asked = this.expect();
@@ -90,7 +98,10 @@ export class Bench {
     } else await this.simulateIfQuick();
   }
 
-  /** Another question is on its way, so no earlier one counts. Returns its number. */
+  /**
+   * Notes that the question has changed, so that pending checks are ignored. Returns the new
+   * question's number.
+   */
   expect(): number {
     this.isUnchecked.value = true;
     return ++this.asked;
@@ -113,7 +124,7 @@ export class Bench {
     );
   }
 
-  /** Whether a whole result of the present question is shown. */
+  /** True if the page shows a finished result of the current question, which the user may keep. */
   get canKeep(): boolean {
     return !this.isOutdated.value && this.main.value?.status.value.state === "done";
   }
@@ -137,7 +148,10 @@ export class Bench {
     );
   }
 
-  /** Ends a simulation that nobody waits for. Real processes go on, as their run is dear. */
+  /**
+   * Stops and forgets the running simulation, if any. A run on real processes continues, because it
+   * is expensive to repeat.
+   */
   private abandon(): void {
     const running = this.running.value;
     if (running?.engine !== "simulated") return;
@@ -146,7 +160,10 @@ export class Bench {
     this.running.value = null;
   }
 
-  /** Not while real processes run: it would take their cores. */
+  /**
+   * Simulates the question if it has no simulation yet, and one would be quick and small. Does
+   * nothing during another run, because a simulation would take CPU time from real processes.
+   */
   private async simulateIfQuick(): Promise<void> {
     const checked = this.checked.value;
     if (checked === null || this.running.value || this.simulated.value || this.isUnchecked.value) {
@@ -167,7 +184,10 @@ export class Bench {
     await this.simulateIfQuick();
   }
 
-  /** One drawing at a time. Of those that are wanted meanwhile, only the last is made. */
+  /**
+   * Has the worker draw the current results. Drawings are made one at a time, and of those that are
+   * requested meanwhile, only the last is made.
+   */
   private redraw(): void {
     const of = this.checked.value;
     const measured = [...new Set([this.main.value, this.simulated.value, this.live.value])]
@@ -190,7 +210,11 @@ export class Bench {
   }
 }
 
-/** Only Chromium tells its limit, and not to workers. Its objects can be half as large as those of Deno. */
+/**
+ * Returns why a simulation cannot fit into this page's heap, or null if it may fit. Only Chromium
+ * reports its heap limit, and not to workers. Its objects can be half as large as Deno's, so the
+ * estimate is halved.
+ */
 function whyTooLargeForPage(memory: Memory): string | null {
   const { memory: heap } = performance as { memory?: { jsHeapSizeLimit: number } };
   const halved = memory

@@ -1,28 +1,43 @@
-/** A control shows one field of the question's file, or a part of it. */
+/** Describes an input of the workbench, which edits one field of the question, or a part of one. */
 import type { Value } from "../../lib/experiments/questions/varied.ts";
 import { type Question, valuesAt } from "./question.ts";
 
 export interface Control {
   readonly path: string;
-  /** No two controls of a question have the same. */
+  /** The control's label. It also identifies the control, so it is unique within a question. */
   readonly label: string;
   readonly about?: string;
-  /** Without it, a number. A `spec` is a latency, and a `sentence` has commas of its own. */
+  /**
+   * How the typed text is parsed; by default as numbers. A `spec` is a latency spec. A `sentence`
+   * is one value, and is not split at commas.
+   */
   readonly kind?: "spec" | "text" | "sentence";
   readonly options?: readonly Value[];
-  /** For options whose names do not explain themselves. */
+  /** The labels of options whose values do not explain themselves, by value. */
   readonly words?: Readonly<Record<string, string>>;
-  /** What it means to leave it empty, if that is no value. */
+  /** The placeholder that says what an empty control means, such as "unlimited". */
   readonly none?: string;
-  /** What the field holds while the control is empty. Without it, the field is removed. */
+  /** The value that the field gets when the control is emptied. If absent, the field is removed. */
   readonly empty?: Value | null;
-  /** What the button "vary" fills in. Without it, values around the present one. */
+  /**
+   * The values that the "vary" button fills in. By default, the options or multiples of the current
+   * value.
+   */
   readonly tries?: readonly Value[];
-  /** It belongs to the experiment and not to its scenario, so it cannot be varied. */
+  /**
+   * True if the field cannot be varied, because it belongs to the experiment and not to its
+   * scenario.
+   */
   readonly isFixed?: true;
-  /** The object that the field is in, for a question that lacks it. With `none`, emptying removes it. */
+  /**
+   * The object to create as the field's parent if the question has none. If the control also has an
+   * `emptyLabel`, emptying the control removes that whole object.
+   */
   readonly within?: Question;
-  /** For a part of a field: takes that part out of the field's values, and puts it back. */
+  /**
+   * Present if the control edits only a part of its field, such as the mean of a delay. `read`
+   * extracts that part from the field's values, and `write` puts it back.
+   */
   readonly part?: {
     readonly read: (whole: readonly Value[]) => Value[];
     readonly write: (part: readonly Value[], whole: readonly Value[]) => Value[];

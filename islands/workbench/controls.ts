@@ -1,4 +1,4 @@
-/** The workbench's controls. Each shows one field of the question's file. */
+/** The list of the workbench's controls, in their groups. Each edits one field of the question. */
 import { CONFIG_SETTINGS } from "../../lib/config/cluster_settings.ts";
 import { KEY_PATTERNS } from "../../lib/random/keys.ts";
 import type { Scenario } from "../../lib/simulation/scenario/scenario.ts";
@@ -161,7 +161,10 @@ const DRAWER: Groups = {
   ) as Groups,
 };
 
-/** The controls that are the same for every question. */
+/**
+ * The controls whose definition does not depend on the question, unlike those of faults and
+ * regions.
+ */
 export const FIXED_CONTROLS: readonly Control[] = [
   ...CLUSTER,
   QUEUE,
@@ -171,7 +174,10 @@ export const FIXED_CONTROLS: readonly Control[] = [
   ...Object.values(DRAWER).flat(),
 ];
 
-/** `usual` is the question's scenario. What the question varies is never in the drawer alone. */
+/**
+ * Returns the controls to show for a question. `scenario` is its first scenario, with all defaults.
+ * Every varied field gets a control in the sidebar, even if it has one in the drawer.
+ */
 export function controlsOf(question: Question, usual?: Scenario): Controls {
   const zones = Object.keys(usual?.network.zones ?? {});
   const zone: Control = {
@@ -181,7 +187,8 @@ export function controlsOf(question: Question, usual?: Scenario): Controls {
     none: "every region",
   };
   const faults = faultGroups(question, usual);
-  // In these questions, even a default can decide the answer.
+  // With a bandwidth limit, even the default value size can decide the result. With regions or
+  // faults, the default routing can. So the sidebar shows these controls then.
   const deciding = [
     ...valuesAt(question, BANDWIDTH.path).length > 0 ? [VALUE_BYTES] : [],
     ...zones.length + faults.length > 0 ? [ROUTING] : [],

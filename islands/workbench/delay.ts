@@ -1,16 +1,19 @@
-/** The delay between nodes as a shape and a mean. The question holds it as a latency spec. */
+/**
+ * Presents the delay between nodes as two controls: the shape of its distribution, and its mean.
+ * The question stores both in one latency spec, such as `all=uniform(0,10)`.
+ */
 import { rounded } from "../../lib/experiments/experiment.ts";
 import type { Value } from "../../lib/experiments/questions/varied.ts";
 import type { Control } from "./control.ts";
 
 export const DELAY_PATH = "network.latency";
-/** The default spec. It has no shape here, as it delays only some messages. */
+/** The default latency spec. It matches none of `SHAPES`, because it delays only some messages. */
 const USUAL = "1";
 
 interface Shape {
-  /** The spec with which a message takes so long on average. */
+  /** Returns the latency spec of this shape whose mean delay is `ms`. */
   readonly spec: (ms: number) => string;
-  /** The way back, from the first number of the spec that is not 0. */
+  /** The inverse of `spec`: returns the mean delay, given the first non-zero number in the spec. */
   readonly mean: (first: number) => number;
   readonly about: (ms: number) => string;
 }
@@ -54,20 +57,29 @@ interface Delay {
   readonly ms: number;
 }
 
-/** What is no positive number goes into the spec as it is, so that the file's reader judges it. */
+/**
+ * Returns the latency spec for a shape and a mean. A mean that is not a positive number goes into
+ * the spec unchanged, so that the question's parser accepts or reports it.
+ */
 export function specOf(shape: Value, ms: Value): string {
   const isPositive = typeof ms === "number" && ms > 0;
   return isPositive && SHAPES[`${shape}`]?.spec(rounded(ms, 6)) || `all=${ms}`;
 }
 
-/** Null for any other spec, such as a profile or a mixture. */
+/**
+ * Returns the shape and mean of a spec, or null if no shape produces it, as for a profile or a
+ * mixture.
+ */
 function delayOf(spec: Value): Delay | null {
   const first = `${spec}`.match(/[\d.]+/g)?.map(Number).find((each) => each > 0) ?? 0;
   return Object.entries(SHAPES).map(([shape, { mean }]) => ({ shape, ms: rounded(mean(first), 6) }))
     .find(({ shape, ms }) => specOf(shape, ms) === spec) ?? null;
 }
 
-/** Such as "uniform 5 ms". */
+/**
+ * Describes a latency spec in words, such as "uniform 5 ms". A spec of no known shape stays as it
+ * is.
+ */
 export function delayWords(spec: Value): string {
   const delay = delayOf(spec);
   return delay === null ? `${spec}` : `${delay.shape} ${delay.ms} ms`;
@@ -79,11 +91,14 @@ export function delayNote(spec: string): string | undefined {
   return delay === null ? undefined : SHAPES[delay.shape]?.about(delay.ms);
 }
 
-/** Each once. None if a spec has no shape. */
+/**
+ * Returns the distinct shapes or means of the specs, or an empty list if any spec has no known
+ * shape.
+ */
 export function partsOf(specs: readonly Value[], name: keyof Delay): Value[] {
   const delays = specs.map(delayOf).filter((delay) => delay !== null);
   if (delays.length < specs.length) return [];
-  // A delay of 0 has every shape.
+  // A delay of 0 fits every shape, so it adds no shape to those of the other delays.
   const telling = delays.filter(({ ms }) => name === "ms" || ms > 0 || delays.length === 1);
   return [...new Set(telling.map((delay) => delay[name]))];
 }

@@ -1,4 +1,4 @@
-/** The question while it is edited: by controls, as JSON, or by dropped files. */
+/** Holds the question while the user edits it: with controls, as JSON, or by dropping files. */
 import { batch, computed, signal } from "@preact/signals";
 import type { RunView } from "../../contract/run_api.ts";
 import { Fields, ScenarioError } from "../../lib/config/fields.ts";
@@ -21,8 +21,12 @@ import type { Engine } from "./worker/check.ts";
 import type { ReadOptions, Unread } from "./worker/dropped.ts";
 import type { Remedy } from "./worker/hints.ts";
 
+/** How long typing must pause before the question is checked and added to the history. */
 const TYPING_MS = 400;
-/** A text area with a long trace would freeze the page. */
+/**
+ * The JSON editor hides embedded files above this many characters: a long trace would freeze the
+ * page.
+ */
 const FILES_SHOWN_MAX = 20_000;
 
 export interface StartingPoint {
@@ -30,15 +34,20 @@ export interface StartingPoint {
   readonly question: Question;
 }
 
-/** What is being typed into a control, or without one into the JSON. */
+/**
+ * The text that the user is typing into a control, or into the JSON editor if `control` is null.
+ */
 interface Draft {
   readonly control: Control | null;
   readonly text: string;
-  /** Each keystroke edits this question, so that a half-typed list leaves no trace. */
+  /**
+   * The question before typing began. Each keystroke edits it afresh, so half-typed values leave no
+   * trace.
+   */
   readonly base: Question;
 }
 
-/** A question after an edit. The note tells what else the edit has changed. */
+/** The question after an edit, and a note to the user on what else the edit has changed. */
 interface Edited {
   readonly question: Question;
   readonly note: string | null;
@@ -47,7 +56,10 @@ interface Edited {
 export class Editor {
   readonly question = signal<Question>({});
   readonly flat = computed(() => flattened(this.question.value));
-  /** Some controls are there only for a value of the file. None may vanish while that is typed anew. */
+  /**
+   * The controls to show. Some exist only while their field has a value. If the user empties such a
+   * control to type a new value, the controls from before stay, so that it does not vanish.
+   */
   readonly controls = computed(() => {
     const usual = this.bench.checked.value?.usual;
     const draft = this.draft.value;
@@ -57,7 +69,10 @@ export class Editor {
   });
   readonly draft = signal<Draft | null>(null);
   readonly note = signal<Edited["note"]>(null);
-  /** While the JSON cannot be read, the controls rest, as they would overwrite it. */
+  /**
+   * True while the JSON text does not parse. The controls are disabled then, because they would
+   * overwrite it.
+   */
   readonly isUnreadable = signal(false);
   readonly unread = signal<Unread & { readonly retry: (options: ReadOptions) => void } | null>(
     null,
@@ -72,7 +87,10 @@ export class Editor {
       2,
     )
   );
-  /** The control that the mistake is about, if there is one. */
+  /**
+   * The control at which the current mistake is shown, or null if there is no mistake or no such
+   * control.
+   */
   readonly blamed = computed(() => {
     const path = this.bench.mistake.value?.path;
     const named = this.allControls.filter((each) => `${each.path}.`.startsWith(`${path}.`));
@@ -80,7 +98,10 @@ export class Editor {
     return named.find(({ label }) => label === typedIn?.label) ?? named.find(({ part }) => !part) ??
       (path === undefined ? null : typedIn);
   });
-  /** Is told of each edit. One that `continues` the last takes its place in the browser's history. */
+  /**
+   * Is called after each edit. If `continues` is true, the edit continues the previous one, and
+   * replaces it in the browser's history.
+   */
   onEdit: (continues: boolean) => void = () => {};
   private timer: ReturnType<typeof setTimeout> | undefined;
   private toldBase: Question | undefined;
@@ -95,7 +116,10 @@ export class Editor {
     return [...this.sideControls, ...Object.values(this.controls.value.drawer).flat()];
   }
 
-  /** Shows a question that is no edit, such as that of an address. */
+  /**
+   * Shows and checks a question without reporting an edit, for example a question read from the
+   * URL.
+   */
   show(question: Question, live: "chosen" | RunView | null = null): Promise<void> {
     clearTimeout(this.timer);
     this.toldBase = undefined;
@@ -124,7 +148,10 @@ export class Editor {
     return this.edit((question) => withFault(question, name, this.bench.checked.value));
   }
 
-  /** A setting that goes with the fault may have been the person's own, so the page names it. */
+  /**
+   * Removes a fault, and the settings that the fault menu adds with faults. The user may have
+   * chosen those settings, so a note lists them.
+   */
   removeFault(index: number): Promise<void> {
     const earlier = this.flat.value;
     const shown = this.edit((question) => withoutFault(question, index));
@@ -138,7 +165,7 @@ export class Editor {
 
   apply({ set = {}, fault }: Remedy): Promise<void> {
     if (fault !== undefined) return this.addFault(fault);
-    // A remedy gives whole values, so a control for a part of the field would misread them.
+    // A remedy sets whole fields, so it must not use a control that edits only a part of one.
     const controlAt = (path: string): Control =>
       this.allControls.find((each) => each.path === path && !each.part) ?? { path, label: path };
     return this.edit((question) =>
@@ -186,12 +213,16 @@ export class Editor {
     this.bench.refuse({ path: "", message: read });
   }
 
-  /** A question among the files is opened, and the others go into it. One bad file changes nothing. */
+  /**
+   * Reads dropped files. A file that holds a question replaces the current question, and the other
+   * files are embedded in the question. If any file is invalid, nothing changes.
+   */
   async drop(files: readonly File[], options: ReadOptions = {}): Promise<void> {
     const retry = (more: ReadOptions): void => void this.drop(files, { ...options, ...more });
     const named: NamedFile[] = [];
     let opened: Question | string | null = null;
-    // A list of nodes names its zones itself.
+    // Only a count of nodes limits a matrix's zones. A list of nodes gives each node its zone
+    // itself.
     const { nodes = 5 } = this.flat.value;
     const zonesMax = typeof nodes === "number" && files.length === 1 ? nodes : Infinity;
     for (const file of files) {
@@ -206,7 +237,8 @@ export class Editor {
     if (next === null) return;
     const earlier = this.question.value;
     const why = await this.whyUnusable(next.question, opened === null);
-    // An edit during the check would be lost.
+    // If the user has edited the question during the check, start again, or that edit would be
+    // lost.
     if (this.question.value !== earlier) return this.drop(files, options);
     if (why === null) await this.accept(next);
     else this.unread.value = { error: `Cannot use ${names}: ${why}`, retry };
@@ -219,7 +251,8 @@ export class Editor {
       : this.changed(base, (question) => withNamedFiles(question, files));
     if (next === null) return null;
     const flat = flattened(next.question);
-    // If the drop ends the original's settings, `next.note` says so, and they are not listed here.
+    // If the drop has removed the original's settings, `next.note` says so, so they are not listed
+    // again.
     const changes = changesOf(next.note === null ? base : withoutOriginal(base), flat);
     const versions = changedFiles(base, flat).map((name) => `the earlier ${name}`);
     const hasMatrix = files.some(({ kind }) => kind === "zones");
@@ -236,8 +269,11 @@ export class Editor {
   }
 
   /**
-   * Why a drop is refused. A question may name a file that is dropped later. And if the files go into
-   * the present question (`isPresent`), a mistake that it has already does not count against them.
+   * Returns why the question that results from a drop is rejected, or null if it is accepted. Two
+   * errors are tolerated:
+   *
+   * - The question names a file that is missing, because the user may drop it next.
+   * - The files go into the current question (`isPresent`), which already had the same mistake.
    */
   private async whyUnusable(question: Question, isPresent: boolean): Promise<string | null> {
     const { machinery: { services }, mistake } = this.bench;
@@ -254,13 +290,15 @@ export class Editor {
   }
 
   /**
-   * An edit by a control or a file, with all that follows from it: the original's settings end, there
-   * are enough runs for an interval, and the heading fits.
+   * Applies an edit by a control or a file, and the changes that follow from it: removes the
+   * settings that only the original's table needs, sets enough runs for a confidence interval, and
+   * updates the heading. Returns null if the edit cannot be applied.
    */
   private changed(base: Question, change: (question: Question) => Question): Edited | null {
     try {
       let next = change(base);
-      // Beside a kept result, an edit must change nothing else, or the two could not be compared.
+      // While a result is kept for comparison, an edit must change only its own field, or the two
+      // results would differ in more than that.
       const endsOriginal = this.bench.kept.value === null && leavesOriginal(base, next);
       if (endsOriginal) next = change(withoutOriginal(base));
       const isAnother = changesOf(base, next).length > 0 ||
@@ -270,12 +308,13 @@ export class Editor {
       return { question: this.reworded(next, base), note };
     } catch (error) {
       if (!(error instanceof ScenarioError)) throw error;
-      // The JSON has no place for the field, which is the mistake that is shown already.
+      // A parent of the field is not an object. The page already shows that as the question's
+      // mistake.
       return null;
     }
   }
 
-  /** The heading follows an edit, unless a person has written it. */
+  /** Returns `next` with a heading that describes it, unless the user has written the heading. */
   private reworded(next: Question, base: Question): Question {
     const isStated = base.title === STATED_TITLE;
     const isOutdated = isStated && changesOf(base, next).some(({ path }) => path !== "runs");
@@ -307,7 +346,10 @@ export class Editor {
   }
 }
 
-/** The object in a text, or why it has none. */
+/**
+ * Parses a text as a JSON object. Returns the object, or an error message that calls the text
+ * `name`.
+ */
 export function readQuestion(text: string, name: string): Question | string {
   try {
     const question = parseJsonText(text, name);

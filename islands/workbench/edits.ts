@@ -1,4 +1,6 @@
-/** What a control does to the question. */
+/**
+ * Parses the text of a control, and writes its values into the question, adjusting related fields.
+ */
 import original from "../../lib/experiments/data/original.json" with { type: "json" };
 import type { Value } from "../../lib/experiments/questions/varied.ts";
 import { durationMs } from "../../lib/random/duration.ts";
@@ -19,13 +21,22 @@ import {
   withVaried,
 } from "./question.ts";
 
-/** A comma between values: not within brackets, nor in a latency's list of legs such as `A,R,S=1`. */
+/**
+ * Matches a comma between two values, but none within parentheses or in a list of legs such as
+ * `A,R,S=1`.
+ */
 const BETWEEN_SPECS = /(?<!(?:^|[\s;,=])(?:[WARS]|other)),(?![^(]*\))/;
-/** Before three digits that begin with 0, or between one digit and three. "50,100" is a list. */
+/**
+ * Matches a thousands separator: before three digits that begin with 0 ("10,000"), or between one
+ * digit and three ("2,500"). It does not match in "50,100", which is a list.
+ */
 const WITHIN_THOUSANDS = /(?<=[1-9]|\d0)[, ](?=0\d\d\b)|(?<=(^|\s)[1-9]),(?=\d{3}\b)/g;
 const COUNTS = ["config.n", "config.r", "config.w"];
 
-/** The values in a control's text. What is no number stays text, so that the file's reader can name it. */
+/**
+ * Parses a control's text into distinct values. An invalid number stays text, so that the
+ * question's parser can quote it in its error.
+ */
 export function valuesIn(text: string, { kind, path, label }: Control): Value[] {
   if (kind === "sentence") return text === "" ? [] : [text];
   const parts = (kind === undefined ? numbersIn(text, path) : text.split(BETWEEN_SPECS))
@@ -40,20 +51,26 @@ export function valuesIn(text: string, { kind, path, label }: Control): Value[] 
   return [...new Set(values)];
 }
 
-/** A comma parts numbers, except in "10,000", in "2,500" and in a probability of "0,5". */
+/**
+ * Splits a text into numbers. A comma separates them, except in "10,000", in "2,500" and in a
+ * probability of "0,5".
+ */
 function numbersIn(text: string, path: string): string[] {
   if (path.endsWith("probability") && /^0,\d+$/.test(text)) return [text.replace(",", ".")];
   return text.replaceAll(WITHIN_THOUSANDS, "").split(/[,;]|\s+(?=[\d.])/);
 }
 
-/** Values to compare, for the button "vary". */
+/** Returns the values that the "vary" button fills in for a control whose value is `present`. */
 export function triesOf({ tries, options, kind }: Control, present: unknown): readonly Value[] {
   const number = Number(present);
   const around = number > 0 ? [number, 2 * number, 4 * number] : [1, 10, 100];
   return tries ?? options ?? (kind === undefined ? around : around.map(String));
 }
 
-/** No value is the default, and several are varied. `usual` is the scenario with its defaults. */
+/**
+ * Returns the question with the control's field set to `given`. An empty list restores the default,
+ * and several values vary the field. `scenario` is the question's scenario with all defaults.
+ */
 export function withValues(
   question: Question,
   control: Control,
@@ -64,7 +81,7 @@ export function withValues(
   const values = part?.write(given, valuesAt(question, path)) ?? given;
   const parent = parentOf(path);
   const quorums = valuesAt(question, QUORUMS.path);
-  // Another N keeps the pairs of R and W that are compared.
+  // If several N/R/W settings are compared, a new N goes into each of them, and R and W stay.
   if (path === "config.n" && quorums.length > 1 && /^\d+$/.test(values.join())) {
     const changed = quorums.map((each) => `${each}`.replace(/^\d+/, values.join()));
     return withValues(question, QUORUMS, [...new Set(changed)]);
@@ -79,7 +96,8 @@ export function withValues(
     return withFittingPlots(withoutField(next, within && none ? parent : path), question);
   }
   if (isFixed) return withField(next, path, values.length > 1 ? values : values[0]);
-  // One weight alone would turn the others off.
+  // The first weight of the request mix comes with the current other weights. Alone, it would set
+  // them to 0.
   const around = parent === "workload.acts" ? valueAt(usual, parent) : within;
   if (around && valueAt(next, parent) === undefined) next = withField(next, parent, around);
   if (path !== QUORUMS.path) next = withField(next, path, values[0] ?? empty);
@@ -89,7 +107,10 @@ export function withValues(
   return withFittingPlots(withVaried(next, varied), question);
 }
 
-/** One number resizes the list. Any other values go to `vary`, so that the list is there to return to. */
+/**
+ * Sets the node count of a question that lists its nodes. One valid number resizes the list. Any
+ * other values go into `vary` and leave the list alone, so that the user can return to it.
+ */
 function withListKept(question: Question, control: Control, values: readonly Value[]): Question {
   const resized = values.length === 1 ? resizedList(question, values[0]) : null;
   const next = withValues(without(question, "nodes"), control, values);
@@ -99,8 +120,9 @@ function withListKept(question: Question, control: Control, values: readonly Val
 }
 
 /**
- * The order of the varied fields decides on x axis, colour and small plots. A new field comes last, but
- * ahead of the opening question's quorums, which nobody has chosen.
+ * Returns the index that `path` gets among the varied fields, whose order assigns them to the x
+ * axis, the colour and the facets. A new field goes last, but ahead of the N/R/W settings unless
+ * the user has chosen those and put them on the x axis.
  */
 function placeFor(question: Question, path: string): number {
   const paths = variedOf(question).map(([each]) => each);
@@ -111,7 +133,10 @@ function placeFor(question: Question, path: string): number {
   return paths.length - (yields ? 1 : 0);
 }
 
-/** N, R and W are varied either one by one or together. The way that is given up leaves its first values. */
+/**
+ * N, R and W are varied either separately or together as "N/R/W". This stops varying them in the
+ * way that `path` does not use, and copies the first N/R/W setting into `config`.
+ */
 function withoutOtherQuorums(question: Question, path: string, values: readonly Value[]): Question {
   const isTogether = path === QUORUMS.path && values.length > 0;
   const [first] = isTogether ? values : valuesAt(question, QUORUMS.path);
@@ -122,14 +147,20 @@ function withoutOtherQuorums(question: Question, path: string, values: readonly 
   );
 }
 
-/** A scenario has no hinted handoff by default, but whoever asks for Dynamo's sloppy quorum expects it. */
+/**
+ * Turns hinted handoff on with sloppy quorums, unless the question sets it, and removes it with
+ * strict ones. It is off by default in a scenario, but users expect it of Dynamo's sloppy quorum.
+ */
 function withHandoff(question: Question, isSloppy: boolean): Question {
   const path = "config.hintedHandoff";
   if (!isSloppy) return withoutField(question, path);
   return valuesAt(question, path).length > 0 ? question : withField(question, path, true);
 }
 
-/** Clients that move into a region ask its nodes, and no node is nearest to clients without one. */
+/**
+ * Resets the routing to its default if it does not suit the clients' region. Clients that are given
+ * a region should ask that region's nodes, and "nearest" means nothing for clients without one.
+ */
 export function withFittingRouting(question: Question, hasRegion: boolean): Question {
   const routings = valuesAt(question, "workload.routing");
   const movesIn = valuesAt(question, "workload.zone").length === 0 && routings.length === 1;
@@ -142,7 +173,10 @@ function countsIn(quorums: Value | undefined): Question | null {
   return n === undefined ? null : { n, r, w };
 }
 
-/** While N/R/W is varied as a whole: the part of it that belongs to N, R or W. */
+/**
+ * Returns the distinct values of N, R or W (by `path`) in the varied N/R/W settings. Empty for
+ * other paths.
+ */
 export function pairedValues(question: Question, path: string): Value[] {
   const quorums = COUNTS.includes(path) ? valuesAt(question, QUORUMS.path) : [];
   return [...new Set(quorums.flatMap((each) => countsIn(each)?.[path.slice(-1)] as Value ?? []))];

@@ -1,4 +1,7 @@
-/** Each fault of the question as a group of controls, whether the menu has added it or a file. */
+/**
+ * Builds a group of controls for each fault of the question, whether it came from the menu or a
+ * file.
+ */
 import { ANY_NODE, DURATION_MS_MAX, type FaultKind, FAULTS } from "../../lib/faults/faults.ts";
 import type { Scenario } from "../../lib/simulation/scenario/scenario.ts";
 import type { Control } from "./control.ts";
@@ -6,7 +9,7 @@ import { listOf, type Question } from "./question.ts";
 
 export interface FaultGroup {
   readonly title: string;
-  /** The fields that have no control, in words. */
+  /** A description of the fault's fields that have no control. */
   readonly rest: string;
   readonly controls: readonly Control[];
 }
@@ -23,7 +26,9 @@ const TITLES = new Map<unknown, string>([
 
 const TO_THE_END = { none: "the rest of the load", empty: DURATION_MS_MAX };
 
-/** By a field's name, or by kind and name. */
+/**
+ * The controls of fault fields, by "FIELD", or by "KIND FIELD" where a kind of fault needs its own.
+ */
 const FIELDS = new Map<string, Omit<Control, "path">>([
   ["atMs", { label: "Begins at, ms", about: "from the start of the run, warm-up included" }],
   ["forMs", { label: "Lasts, ms", ...TO_THE_END, tries: [1_000, 2_000, 4_000] }],
@@ -69,7 +74,7 @@ export function faultGroups(question: Question, usual?: Scenario): FaultGroup[] 
       }
       const path = `faults[${i}].${name}${isNode && isList ? "[0]" : ""}`;
       const label = isNode && isList ? "Sent by" : known?.label ?? name;
-      // An emptied field stays as null, so that its control stays too.
+      // Emptying a control sets its field to null. Removing the field would remove the control too.
       controls.push({ empty: null, ...known, path, label: unique(label) });
     }
     const title = unique(titleOf(kind, fields));

@@ -1,4 +1,7 @@
-/** The faults that the workbench's menu adds, each with the settings without which it would mislead. */
+/**
+ * The faults that the "Add a fault" menu offers, each with the settings that it needs for a
+ * meaningful result.
+ */
 import { rounded } from "../../lib/experiments/experiment.ts";
 import type { Figure } from "../../lib/experiments/figures/figures.ts";
 import { DURATION_MS_MAX } from "../../lib/faults/faults.ts";
@@ -6,20 +9,29 @@ import type { Scenario } from "../../lib/simulation/scenario/scenario.ts";
 import { axisOf, withFigures, withFittingPlots } from "./plot_choice.ts";
 import { listOf, objectOf, type Question, valuesAt, withField, withoutField } from "./question.ts";
 
-/** Estimates for all points together: the latest start of the measuring, its warm-up, and the shortest load. */
+/**
+ * The estimated timing of the load over all points: the latest start of the measurement (`fromMs`),
+ * the longest warm-up, and the shortest duration (`forMs`).
+ */
 export type LoadTimes = Readonly<Record<"fromMs" | "warmUpMs" | "forMs", number>>;
 
-/** `usual` is the question's scenario with its defaults. */
+/**
+ * The parts of a checked question that place a fault: its first scenario, and the timing of its
+ * load.
+ */
 interface Checked {
   readonly usual: Scenario;
   readonly load: LoadTimes;
 }
 
-/** Where and when a new fault fits into the question. */
+/** The nodes and times that a new fault gets. */
 interface Place {
   readonly node: string;
   readonly spare: string;
-  /** A region, or a minority of the nodes. */
+  /**
+   * The side that a partition cuts off: the name of a region, or a number of nodes that is a
+   * minority.
+   */
   readonly cutOff: string | number;
   readonly atMs: number;
   readonly forMs: number;
@@ -27,19 +39,27 @@ interface Place {
 
 interface Entry {
   readonly fault: (place: Place) => Question;
-  /** What a question plots that has only had distributions. */
+  /**
+   * The figure to plot with this fault, if the question has plotted only latency distributions so
+   * far.
+   */
   readonly figure: Figure;
-  /** By path. A question's own values stay. */
+  /**
+   * The settings to add with the fault, by path. They do not overwrite what the question already
+   * sets.
+   */
   readonly needs?: Question;
 }
 
 const UNKNOWN_LOAD = { fromMs: 0, warmUpMs: 0, forMs: 10_000 };
 const WHOLE_LOAD = { atMs: 0, forMs: DURATION_MS_MAX };
-/** A client that asks a dead node fails with any N, R and W. */
+/** Sends clients only to running nodes. A request to a dead node would fail with any N, R and W. */
 const RUNNING_NODES = { "workload.routing": "balancer" };
-/** By gossip, members change, and nodes learn whom they cannot reach. */
+/** Turns gossip on, which nodes need to change the membership and to detect unreachable peers. */
 const GOSSIP = { "config.gossipIntervalMs": 200 };
-/** Only keys that were written have to be copied. */
+/**
+ * The settings for replacing a node. The preload writes every key, so that there is data to copy.
+ */
 const FOR_REPLACING = { ...RUNNING_NODES, ...GOSSIP, "workload.preload": true };
 
 export const FAULT_MENU = {
@@ -91,7 +111,7 @@ export function withFault(question: Question, name: FaultName, checked: Checked 
   }
   if ("by" in added) next = { ...next, spares: [...listOf(question.spares), { id: added.by }] };
   for (const [path, value] of Object.entries(needs)) {
-    // A balancer would send the clients of one region to all others.
+    // Clients in a region keep their routing, because a balancer would send them to all regions.
     const given = [path, ...path in RUNNING_NODES ? ["workload.zone"] : []];
     const isGiven = given.some((each) => valuesAt(question, each).some(Boolean));
     if (!isGiven) next = withField(next, path, value);
@@ -100,8 +120,10 @@ export function withFault(question: Question, name: FaultName, checked: Checked 
 }
 
 /**
- * A load begins when its preload ends, and that time is known too roughly to aim a fault at. So the load
- * gets a time of its own, well after the estimate. Null if it needs none, or would miss another fault then.
+ * Returns a fixed start time for a load that has a preload. By default such a load starts when the
+ * preload ends, which is known too roughly to time a fault. So the start is set well after the
+ * estimated end. Returns null if no start is needed, or if moving the load would make it miss an
+ * existing fault.
  */
 function startAfterPreload(question: Question, checked: Checked | null): number | null {
   const { preload, startMs } = objectOf(checked?.usual.workload);
@@ -110,7 +132,10 @@ function startAfterPreload(question: Question, checked: Checked | null): number 
   return Math.ceil(rounded(4 * (checked.load.fromMs - checked.load.warmUpMs), 1));
 }
 
-/** The spare goes with its fault. What else the menu sets goes with the last fault. */
+/**
+ * Removes a fault and its spare node. Removing the last fault also removes the settings that the
+ * menu adds.
+ */
 export function withoutFault(question: Question, index: number): Question {
   const spare = listOf(question.faults)[index]?.by;
   const isLast = listOf(question.faults).length === 1;
@@ -126,7 +151,10 @@ export function withoutFault(question: Question, index: number): Question {
   return { ...rest, spares: listOf(rest.spares).filter(({ id }) => id !== spare) };
 }
 
-/** A fault takes the first node that has none, and 40% of the shortest load, in its middle. */
+/**
+ * Places a new fault: on the first node that has no fault yet, and in the middle 40% of the
+ * shortest load.
+ */
 function placeIn(
   question: Question,
   usual: Scenario | undefined,

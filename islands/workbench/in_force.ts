@@ -1,4 +1,7 @@
-/** What is in force besides the controls at the side, so that nothing acts from within the drawer. */
+/**
+ * Lists the settings, faults and files that affect the result beyond what the sidebar shows, so
+ * that no setting takes effect unseen in the closed drawer.
+ */
 import { shownValues } from "./control.ts";
 import type { Editor } from "./editor.ts";
 import { fieldsOfFile, withoutNamedFile, withoutRegions } from "./named_files.ts";
@@ -21,7 +24,7 @@ export function alsoInForce(editor: Editor): Item[] {
     remove: () => editor.edit((each) => withoutNamedFile(each, name)),
   }));
   const isOriginal = hasOriginalSetup(question);
-  // A fault shows its spare, and takes it along when it is removed.
+  // A spare that replaces a node is shown and removed with its fault. Only other spares are listed.
   const replacing = listOf(question.faults).map(({ by }) => by);
   const hasIdleSpare = listOf(question.spares)
     .some(({ id, ...more }) => !replacing.includes(id) || Object.keys(more).length > 0);
@@ -44,7 +47,8 @@ export function alsoInForce(editor: Editor): Item[] {
   const original = isOriginal
     ? [{ name: ORIGINAL_WORDS, remove: () => editor.edit(withoutOriginal) }]
     : [];
-  // The controls of a fault may lie below the edge of the screen.
+  // Faults are listed although they have controls in the sidebar, because those may be scrolled out
+  // of view.
   const faults = settings.filter(({ path }) => path.startsWith("faults["))
     .map((fault, i): Item => ({
       name: wordsOfSetting(fault),

@@ -1,14 +1,20 @@
-/** A question may list its nodes, with zones and weights. The control "Nodes" gives only a number. */
+/**
+ * Reconciles the "Nodes" control, which holds a number, with a question that lists its nodes with
+ * zones and weights.
+ */
 import { NODES_MAX } from "../../lib/config/fields.ts";
 import { listed } from "../../lib/text/format.ts";
 import { listOf, type Question, valuesAt } from "./question.ts";
 
-/** Whether the question has a list that says more than a number. */
+/** True if the question lists its nodes with zones or weights, which a mere count would lose. */
 export function listsNodes(question: Question): boolean {
   return listOf(question.nodes).some(({ zone, weight = 1 }) => zone !== undefined || weight !== 1);
 }
 
-/** New nodes fill the zones in turn. Null if the list cannot have that length. */
+/**
+ * Returns the list of nodes cut or extended to `count`, or null if that is no valid count. New
+ * nodes go into the zones in turn.
+ */
 export function resizedList(question: Question, count: unknown): Question[] | null {
   const given = listOf(question.nodes);
   const isCount = typeof count === "number" && Number.isInteger(count) && count > 0;
@@ -23,7 +29,10 @@ export function resizedList(question: Question, count: unknown): Question[] | nu
   return nodes;
 }
 
-/** A zone that has lost its nodes does not come back when the list grows again. */
+/**
+ * Returns a note if an edit has removed a zone's last node, or else null. The user needs to know,
+ * because the zone does not come back when the list grows again.
+ */
 export function lostZonesNote(earlier: Question, later: Question): string | null {
   const lost = zonesOf(earlier).filter((zone) => zone && !zonesOf(later).includes(zone));
   if (lost.length === 0 || !Array.isArray(later.nodes)) return null;
@@ -36,7 +45,10 @@ export function isListUnused(question: Question): boolean {
   return listsNodes(question) && valuesAt(question, "nodes").length > 0;
 }
 
-/** Where the list does less than it seems to. The question must be `flattened`. */
+/**
+ * Returns a warning if the list of nodes is ignored, or if faults hit only a part of a zone.
+ * Otherwise returns null. The question must be `flattened`.
+ */
 export function listWarning(question: Question): string | null {
   if (!listsNodes(question)) return null;
   if (isListUnused(question)) {

@@ -1,4 +1,7 @@
-/** One run of a question: on workers of this page, or on real processes of the dashboard. */
+/**
+ * A measurement is one execution of a question: simulated in this page's workers, or on real
+ * processes that the dashboard starts.
+ */
 import { signal } from "@preact/signals";
 import type { Problem } from "../../contract/api.ts";
 import type { RunShare, RunState, RunView } from "../../contract/run_api.ts";
@@ -18,7 +21,7 @@ interface Status {
 export abstract class Measurement<Data extends Measured = Measured> {
   abstract readonly engine: Engine;
   readonly status;
-  /** Null until the first point is done. */
+  /** The results so far. Null until the first point is done. */
   readonly data = signal<Data | null>(null);
   protected readonly stopping = new AbortController();
 
@@ -27,13 +30,17 @@ export abstract class Measurement<Data extends Measured = Measured> {
     this.status = signal<Status>({ state: "running", progress, failure: null });
   }
 
-  /** Resolves when the run has ended, in whichever way. */
+  /** Runs the question. Resolves when the run is done, stopped or failed. */
   abstract run(): Promise<void>;
 
   stop(): void {
     this.stopping.abort();
   }
 
+  /**
+   * True if this measurement has all the data that the checked question needs, so no new run is
+   * needed.
+   */
   answers({ key, extras }: Checked): boolean {
     return key === this.of.key && extras.every((name) => this.of.extras.includes(name));
   }
@@ -71,10 +78,10 @@ export class Simulation extends Measurement<readonly PointResult[]> {
 
 export class LiveRun extends Measurement<Result> {
   readonly engine = "live";
-  /** The run as the dashboard keeps it; null until it has taken the run. */
+  /** The dashboard's record of this run. Null until the dashboard has accepted the run. */
   readonly kept;
 
-  /** With `kept`, it follows that run and starts none. */
+  /** If `record` is given, this object follows that existing run and starts no new one. */
   constructor(of: Checked, private readonly api: RunsApi, kept: RunView | null = null) {
     super(of);
     this.kept = signal(kept);

@@ -1,4 +1,7 @@
-/** Puts the files that somebody has dropped into the question, and takes them out again. */
+/**
+ * Embeds dropped files in the question, and removes them again. A field such as `workload.trace`
+ * names a file, and the question's `files` holds the parsed content under that name.
+ */
 import type { FileFields } from "../../lib/readers/file_fields.ts";
 import { FILE_FIELDS, type FileField } from "../../lib/readers/named_files.ts";
 import { withFittingRouting, withValues } from "./edits.ts";
@@ -12,7 +15,10 @@ export interface NamedFile extends FileFields {
 
 const KINDS = Object.keys(FILE_FIELDS) as FileField[];
 const OF_KEYS = ["ycsb", "trace", "pattern", "skew", "hotKeys", "hotShare", "inserts"];
-/** The fields of the workload that a file takes the place of, besides those that it has itself. */
+/**
+ * For each kind of file, the workload fields that it replaces in addition to those that it sets
+ * itself.
+ */
 const REPLACED: Readonly<Record<FileField, readonly string[]>> = {
   ycsb: [...OF_KEYS, "rate", "warmUpMs"],
   trace: [...OF_KEYS, "rate", "warmUpMs", "think", "acts", "keys", "operations"],
@@ -21,7 +27,10 @@ const REPLACED: Readonly<Record<FileField, readonly string[]>> = {
 
 const pathOf = (kind: FileField): string => `${FILE_FIELDS[kind]}.${kind}`;
 
-/** Several files of one kind are compared. A file that the question names already is only filled in. */
+/**
+ * Embeds the files in the question. Several files of one kind become the values of a varied field.
+ * If the question already names the files, only their content is updated.
+ */
 export function withNamedFiles(question: Question, files: readonly NamedFile[]): Question {
   let next = question;
   const carried = { ...objectOf(question.files) };
@@ -31,7 +40,8 @@ export function withNamedFiles(question: Question, files: readonly NamedFile[]):
       valuesAt(question, path).map(String).find((each) => each.split(/[/\\]/).at(-1) === name);
     const paths = own.map((file) => pathFor(file) ?? file.name);
     own.forEach(({ about, fields }, i) => carried[paths[i] as string] = { about, fields });
-    // The question's own fields would win over the file's.
+    // The question's own fields override a file's, so those that the new version changes are
+    // removed.
     if (own.every(pathFor)) {
       const renewed = own.flatMap((file) => renewedPaths(question, `${pathFor(file)}`, file));
       if (renewed.length > 0) next = withFittingPlots(renewed.reduce(withoutField, next), next);
@@ -45,14 +55,17 @@ export function withNamedFiles(question: Question, files: readonly NamedFile[]):
   return withoutUnnamed({ ...next, files: carried });
 }
 
-/** The paths of the workload's fields that a carried file gives, with their values. */
+/** Returns the workload fields that an embedded file sets, as a map from path to value. */
 export function fieldsOfFile(question: Question, name: string): Map<string, unknown> {
   const { fields } = objectOf(objectOf(question.files)[name]);
   const given = Object.entries(without(objectOf(fields), ...KINDS));
   return new Map(given.map(([field, value]) => [`workload.${field}`, value]));
 }
 
-/** The fields in which a file differs from the version that the question carries, if it has one. */
+/**
+ * Returns the paths of the fields in which `file` differs from its embedded version, if there is
+ * one.
+ */
 function renewedPaths(question: Question, name: string, file: NamedFile): string[] {
   const earlier = fieldsOfFile(question, name);
   if (earlier.size === 0) return [];
@@ -70,7 +83,10 @@ export function withoutNamedFile(question: Question, name: string): Question {
   return withoutUnnamed(withValues(freed, { path, label: path }, left));
 }
 
-/** Removes the fields that belong to the question's matrix. In place of a region, one node is cut off. */
+/**
+ * Removes the settings that depend on the latency matrix of regions. A partition that cuts off a
+ * region then cuts off one node.
+ */
 export function withoutRegions(question: Question): Question {
   const counted = listOf(question.faults).map((_, i) => `faults[${i}].cutOff`)
     .filter((path) => valuesAt(question, path).some((value) => typeof value === "string"))
@@ -79,12 +95,12 @@ export function withoutRegions(question: Question): Question {
     .reduce(withoutField, withFittingRouting(counted, false));
 }
 
-/** The files that the question names and does not carry. */
+/** Returns the names of the files that the question refers to but does not embed. */
 export function missingFiles(question: Question): string[] {
   return namesIn(question).filter((name) => !Object.hasOwn(objectOf(question.files), name));
 }
 
-/** The names that stand for other content in the later question. */
+/** Returns the names of the files that both questions embed, but with different content. */
 export function changedFiles(earlier: Question, later: Question): string[] {
   const [olds, news] = [objectOf(earlier.files), objectOf(later.files)];
   return Object.keys(olds).filter((name) => Object.hasOwn(news, name))
@@ -95,7 +111,10 @@ function namesIn(question: Question): string[] {
   return KINDS.flatMap((kind) => valuesAt(question, pathOf(kind))).map(String);
 }
 
-/** A trace's keys must not travel on in a link or a file that does not use them. */
+/**
+ * Removes embedded files that no field refers to, so that a link or a saved question does not leak
+ * the keys of an unused trace.
+ */
 function withoutUnnamed(question: Question): Question {
   const named = namesIn(question);
   const used = Object.entries(objectOf(question.files)).filter(([name]) => named.includes(name));

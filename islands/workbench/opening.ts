@@ -1,4 +1,8 @@
-/** The opening question, and those of its settings that only the original's table needs. */
+/**
+ * The workbench opens with a question that reproduces the table of the original Dynamo Simulator.
+ * Some of its settings, such as instant disks, would distort any other question. This file detects
+ * when an edit leaves that table behind, and removes them.
+ */
 import original from "../../lib/experiments/data/original.json" with { type: "json" };
 import { DELAY_PATH, specOf } from "./delay.ts";
 import { DISTRIBUTION, figuresOf } from "./plot_choice.ts";
@@ -15,14 +19,17 @@ export const ORIGINAL_WORDS = "The original's instant disks, 100-byte values and
 export const ORIGINAL_ENDED =
   "Removed what only the original's table needs, such as its instant disks and replies.";
 
-/** With other values for these, it is still that table. */
+/** Matches the paths that may change while the question still counts as the original's table. */
 const OF_TABLE = /^(quorums|config\.[nrw]|runs|seed|workload\.operations)$/;
 
 export function hasOriginalSetup(question: Question): boolean {
   return changesOf(original, question).every(({ path }) => OF_TABLE.test(path));
 }
 
-/** Instant replies and disks would change other figures, such as the share of stale reads. */
+/**
+ * True if the question plots only latencies. The original's instant replies and disks would distort
+ * other figures, such as the share of stale reads.
+ */
 function plotsLatency(question: Question): boolean {
   const latencies = [DISTRIBUTION, "mean", "sd", "p50", "p99", "p999"];
   return figuresOf(question).every((figure) => latencies.includes(figure));
@@ -31,14 +38,20 @@ function plotsLatency(question: Question): boolean {
 const isAsOriginal = (question: Question, path: string): boolean =>
   valuesAt(question, path).join() === valuesAt(original, path).join();
 
-/** Whether an edit would carry the original's settings into another question. */
+/**
+ * True if the edit from `base` to `next` would carry the original's settings into a different
+ * question.
+ */
 export function leavesOriginal(base: Question, next: Question): boolean {
   if (hasOriginalSetup(base)) return !(hasOriginalSetup(next) && plotsLatency(next));
   return [DELAY_PATH, "disk.load", "disk.store"].every((path) => isAsOriginal(base, path)) &&
     changesOf(base, next).some(({ path }) => path !== "runs" && path !== "seed");
 }
 
-/** The mean round trip stays at 10 ms, and faults keep the balancer, which they need too. */
+/**
+ * Removes the settings that only the original's table needs. The new delay keeps the mean round
+ * trip at 10 ms. A question with faults keeps the load balancer, because faults need it too.
+ */
 export function withoutOriginal(question: Question): Question {
   const needed = listOf(question.faults).length > 0 ? "workload.routing" : null;
   const ended = ORIGINAL_PATHS.filter((path) => path !== needed && isAsOriginal(question, path));

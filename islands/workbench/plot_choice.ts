@@ -1,13 +1,16 @@
-/** The question's `plots` as two choices: which figures, against what. */
+/** Reads and edits the question's `plots` as two choices: the figures to plot, and the x axis. */
 import { labelOf, stepsOf } from "../../lib/experiments/questions/varied.ts";
 import original from "../../lib/experiments/data/original.json" with { type: "json" };
 import { FIGURES, isFigure, ONLY_OF } from "../../lib/experiments/figures/figures.ts";
 import { listed, shorten } from "../../lib/text/format.ts";
 import { listOf, plainPath, type Question, variedOf, without } from "./question.ts";
 
-/** It is chosen like a figure, but has an x axis of its own. */
+/** The latency distribution. The user selects it like a figure, but its plot has its own x axis. */
 export const DISTRIBUTION = "distribution";
-/** Few enough to be quick, and enough for error bars. */
+/**
+ * The number of runs that an edited question gets: few enough to be quick, and enough for error
+ * bars.
+ */
 export const RUNS = 5;
 
 function plotsOf(question: Question): Question[] {
@@ -22,26 +25,38 @@ export function figuresOf(question: Question): string[] {
   return [...new Set(plotsOf(question).map(figureOf))];
 }
 
-/** The varied field that a plot means by this name. */
+/**
+ * Returns the path of the varied field that a plot refers to by `name`, a full path or its last
+ * part.
+ */
 function pathNamed(question: Question, name: unknown): string | undefined {
   return variedOf(question).find(([path]) => path === plainPath(`${name}`) || endOf(path) === name)
     ?.[0];
 }
 
-/** The first plot that could take the chosen x axis. */
+/**
+ * Returns the plot whose x axis counts as the question's: the first whose figure fits every plot's
+ * x axis.
+ */
 function leadingPlot(question: Question): Question | undefined {
   const plots = plotsOf(question).filter(({ x }) => x !== DISTRIBUTION);
   return plots.find((each) => plots.every(({ x }) => fitsAxis(figureOf(each), x))) ?? plots[0];
 }
 
-/** The path of a varied field, or what else is on the x axis. Null if there are only distributions. */
+/**
+ * Returns what the x axis shows: the path of a varied field, or a name such as "time". Returns null
+ * if the question plots only distributions.
+ */
 export function axisOf(question: Question): string | null {
   const plot = leadingPlot(question);
   if (plot === undefined) return null;
   return `${pathNamed(question, plot.x) ?? plot.x ?? variedOf(question)[0]?.[0] ?? "operation"}`;
 }
 
-/** Some figures are known only at the end of a run, so they cannot be drawn over time. */
+/**
+ * True if the figure can be plotted against `x`. A figure known only at a run's end cannot be
+ * plotted over time.
+ */
 export function fitsAxis(figure: string, x: unknown): boolean {
   return x !== "time" || isFigure(figure) && FIGURES[figure].overTime !== "nothing";
 }
@@ -57,14 +72,17 @@ export function withFigures(question: Question, figures: readonly string[]): Que
   });
   const isNew = (figure: string): boolean =>
     figures.includes(figure) && !figuresOf(question).includes(figure);
-  // The throughput of one kind of operation mostly tells its share of the mix.
+  // A new throughput plot shows all operations together. The throughput of one kind would mostly
+  // reflect its share of the mix.
   const operation = operationOf(question) || (isNew("throughput") ? "all" : "");
   return operation === ""
     ? { ...question, plots }
     : withOperation({ ...question, plots }, operation);
 }
 
-/** Whether the plot's figure differs by the kind of operation. */
+/**
+ * True if the plot's figure has a separate value for each kind of operation, such as gets and puts.
+ */
 function hasKinds({ y }: Question): boolean {
   const name = `${y}`;
   return !isFigure(name) || !(FIGURES[name].isOfCluster || name in ONLY_OF);
@@ -74,7 +92,10 @@ export function plotsKinds(question: Question): boolean {
   return plotsOf(question).some(hasKinds);
 }
 
-/** The one kind of operation that is plotted, or "all". Empty if the kinds are drawn apart. */
+/**
+ * Returns the one kind of operation that is plotted, "all" for their total, or "" if each is drawn
+ * separately.
+ */
 export function operationOf(question: Question): string {
   const kinds = new Set(plotsOf(question).filter(hasKinds).map(({ operation }) => operation));
   return kinds.size === 1 ? `${[...kinds][0] ?? ""}` : "";
@@ -83,7 +104,8 @@ export function operationOf(question: Question): string {
 export function withOperation(question: Question, operation: string): Question {
   const plots = plotsOf(question).map((plot) => {
     if (!hasKinds(plot) || plot.operation === operation) return plot;
-    // A title may name the kind that the plot has had.
+    // The plot stops being split by operation. It also loses a title that may name its previous
+    // operation.
     const outdated = ["color", "facet"].filter((name) => plot[name] === "operation");
     const rest = without(plot, "operation", ...outdated, ...plot.operation ? ["title"] : []);
     return operation === "" ? rest : { ...rest, operation };
@@ -92,10 +114,16 @@ export function withOperation(question: Question, operation: string): Question {
   return { ...question, plots: [...distinct.values()] };
 }
 
-/** For each plot, whether its axes are logarithmic. An x axis of names cannot be, and has null. */
+/**
+ * Says for each plot which axes are logarithmic. `x` is null for an axis of categories, which
+ * cannot be.
+ */
 export type LogAxes = readonly { readonly x: boolean | null; readonly y: boolean }[];
 
-/** `wanted` has the letters of the logarithmic axes. */
+/**
+ * Makes the axes in `wanted` ("", "x", "y" or "xy") logarithmic in every plot, and the others
+ * linear.
+ */
 export function withLogAxes(question: Question, wanted: string, present: LogAxes): Question {
   const plots = plotsOf(question).map((plot, i) =>
     (["x", "y"] as const).reduce((changed, axis) => {
@@ -117,7 +145,11 @@ export function withAxis(question: Question, x: string): Question {
   return x === "throughput" && operationOf(next) === "" ? withOperation(next, "all") : next;
 }
 
-/** Plots forget a field that is not varied any more, and a newly varied one gets an x axis to be on. */
+/**
+ * Adapts the plots to a change of the varied fields since `earlier`. Plots stop referring to fields
+ * that are not varied. If a field becomes varied and no plot has an x axis for it, such a plot is
+ * made.
+ */
 export function withFittingPlots(question: Question, earlier: Question): Question {
   const added = variedOf(question).find(([path]) => !pathNamed(earlier, path));
   if (added !== undefined && axisOf(question) === null) {
@@ -131,7 +163,7 @@ export function withFittingPlots(question: Question, earlier: Question): Questio
       ? without(plot, "color", "facet", ...isGone(plot.x) ? ["x", "xScale"] : [])
       : plot
   );
-  // A scale belongs to its field: the next one on the x axis may have names.
+  // If another field takes the x axis, the scale is reset, because that field may not be numeric.
   const next = { ...question, plots };
   if (axisOf(next) === axisOf(earlier)) return next;
   return { ...next, plots: plots.map((plot) => plot.x ? plot : without(plot, "xScale")) };
@@ -149,7 +181,7 @@ export function axisLabel(path: string): string {
   return endOf(path) === "latency" ? "delay" : labelOf(endOf(path));
 }
 
-/** A heading that says what the question plots. */
+/** Returns a heading that names the plotted figures and the fields that they are plotted by. */
 export function headingOf(question: Question): string {
   const titles = figuresOf(question).map(titleOf).map((title, i) =>
     i > 0 ? title.toLowerCase() : title

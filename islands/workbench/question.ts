@@ -1,6 +1,7 @@
 /**
- * A question is the content of an experiment's file, and the workbench's only description of a run. It
- * may be wrong in any way while somebody edits it, so nothing here relies on its form.
+ * Reads and edits the fields of a question by their paths. A question is the content of an
+ * experiment's file, and the workbench's only description of a run. It may be malformed in any way
+ * while the user edits it, so no function here relies on its structure.
  */
 import { stepsOf, type Value, withValue } from "../../lib/experiments/questions/varied.ts";
 
@@ -24,12 +25,15 @@ export function valueAt(root: unknown, path: string): unknown {
   return stepsOf(path).reduce((value, step) => objectOf(value)[step], root);
 }
 
-/** One spelling for `cluster.faults.0.atMs` and `faults[0].atMs`. */
+/** Normalises a path: for example, `cluster.faults.0.atMs` becomes `faults[0].atMs`. */
 export function plainPath(path: string): string {
   return stepsOf(path).join(".").replaceAll(/\.(\d+)(?=\.|$)/g, "[$1]");
 }
 
-/** The same question without the group `cluster`, so that each field has one path. */
+/**
+ * Returns the question with the fields of `cluster` moved to the top level, so that each field has
+ * one path.
+ */
 export function flattened(question: Question): Question {
   const flat = { ...without(question, "cluster"), ...objectOf(question.cluster) };
   return withVaried(flat, variedOf(flat).map(([path, values]) => [plainPath(path), values]));
@@ -47,18 +51,23 @@ export function withVaried(question: Question, varied: readonly VariedField[]): 
     : without(question, "vary");
 }
 
-/** None if the field has its default, and several if it is varied. */
+/**
+ * Returns the values of a field: none if it is left at its default, and several if it is varied.
+ */
 export function valuesAt(question: Question, path: string): Value[] {
   return [objectOf(question.vary)[path] ?? valueAt(question, path)].flat()
     .filter((value): value is Value => value !== undefined && typeof value !== "object");
 }
 
-/** Throws `ScenarioError` if something other than an object is in the way. */
+/**
+ * Returns the question with a field set. Throws `ScenarioError` if a parent of the field is not an
+ * object.
+ */
 export function withField(question: Question, path: string, value: unknown): Question {
   return withValue(question, { path, steps: stepsOf(path) }, value);
 }
 
-/** Removes a field, or a fault, with all that is varied in it. Later faults move up. */
+/** Removes a field or a fault, and every entry of `vary` within it. Later faults are renumbered. */
 export function withoutField(question: Question, path: string): Question {
   const varied = variedOf(question).filter(([each]) => !`${each}.`.startsWith(`${path}.`));
   if (valueAt(question, path) === undefined) return withVaried(question, varied);

@@ -1,4 +1,6 @@
-/** Every setting that a question gives, in words, and how two questions differ. */
+/**
+ * Describes a question's settings in words, and lists the settings in which two questions differ.
+ */
 import { rounded } from "../../lib/experiments/experiment.ts";
 import { FIGURES, isFigure } from "../../lib/experiments/figures/figures.ts";
 import type { Value } from "../../lib/experiments/questions/varied.ts";
@@ -16,13 +18,18 @@ interface Setting {
 }
 
 const WORDS_LENGTH_MAX = 120;
-/** Fields that change no row, or that are told in their own way. */
+/**
+ * The top-level fields that are not listed as settings: they do not affect the results, or are
+ * described separately.
+ */
 const NO_SETTINGS =
   "checks engine faults files format name plots question reading release title vary version"
     .split(" ");
 const SECTIONS = ["config", "network", "disk", "capacity", "knobs", "workload"];
 
-/** For fields without a control, or whose control's label needs its neighbours. */
+/**
+ * The labels of fields that have no control, or whose control's label is unclear out of context.
+ */
 const LABELS = new Map(Object.entries({
   "quorums": "N/R/W",
   "config.n": "N",
@@ -50,7 +57,10 @@ const LABELS = new Map(Object.entries({
   "workload.kind": "Kind of load",
 }));
 
-/** The question must be `flattened`. */
+/**
+ * Returns each setting and each fault that the question specifies. The question must be
+ * `flattened`.
+ */
 export function settingsOf(question: Question): Setting[] {
   const given = Object.keys(question).filter((name) => !NO_SETTINGS.includes(name))
     .flatMap((name) =>
@@ -59,7 +69,7 @@ export function settingsOf(question: Question): Setting[] {
         : name
     );
   const varied = variedOf(question).map(([path]) => path);
-  // While N/R/W is varied as a whole, the single counts do nothing.
+  // While N/R/W is varied as a whole, `config.n`, `config.r` and `config.w` have no effect.
   const leftOut = varied.includes("quorums") ? /^faults|^config\.[nrw]$/ : /^faults/;
   const fields = [...new Set([...given, ...varied])].filter((path) => !leftOut.test(path))
     .map((path) => settingAt(question, path, FIXED_CONTROLS.find((each) => each.path === path)));
@@ -75,11 +85,17 @@ export function settingsOf(question: Question): Setting[] {
   return [...fields.filter(({ value }) => value !== ""), ...faults];
 }
 
-/** A path in backquotes, or a word that can only be a path. */
+/**
+ * Matches a field's path in a message: any text in backquotes, or a word with dots or in camel
+ * case.
+ */
 const PATH =
   /`([^`]+)`|(?:cluster\.)?(faults\[\d+\](?:\.\w+)?|\b[a-z]+(?:\.[a-z]|[A-Z])\w*)(?: \([a-z-]+\))?/g;
 
-/** A hint or a warning with the labels of the page in place of the paths of the file. */
+/**
+ * Replaces the field paths in a hint or warning with the labels that the page shows for those
+ * fields.
+ */
 export function inPlainWords(text: string, question: Question): string {
   const ofFaults = faultGroups(question)
     .flatMap(({ title, controls }, i) => [{ path: `faults[${i}]`, label: title }, ...controls]);
@@ -142,7 +158,9 @@ export function changesOf(earlier: Question, later: Question): Change[] {
     .filter(({ from, to }) => from?.value !== to?.value || from?.label !== to?.label);
 }
 
-/** One side of the changes, as a list for a sentence. */
+/**
+ * Lists the old (`from`) or new (`to`) settings of the changes in words, separated by semicolons.
+ */
 export function wordsOfSide(changes: readonly Change[], side: "from" | "to"): string {
   return changes.flatMap((change) => change[side] ?? []).map(wordsOfSetting).join("; ");
 }

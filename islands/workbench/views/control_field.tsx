@@ -1,4 +1,4 @@
-/** One control: its label, its value or values, the button that varies it, and its mistake. */
+/** Renders one control: its label, its input, the button that varies it, and any error message. */
 import type { JSX } from "preact";
 import { useId, useRef } from "preact/hooks";
 import { QuietButton } from "../../../components/buttons.tsx";
@@ -16,7 +16,9 @@ interface ControlProps {
 
 const OWN_SPEC = "by a spec";
 
-/** The message with the control's label in place of the field's path. */
+/**
+ * Returns the mistake's message, with the control's label in place of the path that it begins with.
+ */
 export function mistakeText({ path, message }: Mistake, control: Control | null): string {
   const isNamed = control !== null && `${control.path}.`.startsWith(`${path}.`);
   return isNamed ? message.replace(/^\S+/, () => `“${control.label}”`) : message;
@@ -52,7 +54,8 @@ export function ControlField({ editor, control }: ControlProps): JSX.Element {
   const draft = editor.draft.value;
   const mistake = editor.blamed.value?.label === label ? editor.bench.mistake.value : null;
   const set = (next: readonly Value[]): void => void editor.set(control, next);
-  // "fix" takes "vary" back, unless the values have been changed since.
+  // Remembers the values from before "vary", so that "fix" restores them unless the user has edited
+  // the list.
   const before = useRef<Record<string, readonly Value[]>>({});
   const vary = (): void => {
     const tries = triesOf(control, values[0] ?? usual);
@@ -70,14 +73,15 @@ export function ControlField({ editor, control }: ControlProps): JSX.Element {
     ...shared,
     autoComplete: "off",
     spellcheck: false,
-    // The field then shows how its text was read.
+    // Dropping the draft on blur makes the input show the values as they were parsed.
     onBlur: () => mistake === null && (editor.draft.value = null),
     value: draft?.control?.label === label ? draft.text : values.join(", "),
     placeholder: `${isFixed ? none ?? "" : usual ?? none ?? ""}`,
     onInput: ({ currentTarget }: { currentTarget: { value: string } }) =>
       editor.type(control, currentTarget.value),
   };
-  // Of two controls for one field, the number has the note.
+  // If two controls share a field, as the delay's shape and mean do, only the numeric one shows the
+  // note.
   const isCurrent = !editor.bench.mistake.value && !(control.part && options);
   const note = isCurrent && editor.bench.checked.value?.notes[path];
   const chosen = options?.indexOf(values[0] ?? usual ?? false);

@@ -1,4 +1,4 @@
-/** What is wrong with a dropped file or a run, and what may mislead in the question. */
+/** Shows the errors of a dropped file or a run, and the hints on how the question may mislead. */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { QuietButton, SecondaryButton } from "../../../components/buttons.tsx";
@@ -10,7 +10,7 @@ export function Hints({ editor, editor: { bench } }: { readonly editor: Editor }
   const unread = editor.unread.value;
   const failure = bench.main.value?.status.value.failure;
   const hints = bench.mistake.value === null ? bench.checked.value?.hints ?? [] : [];
-  // The result may give a hint as the cause of a flat figure.
+  // The result may already quote a hint to explain a flat curve. That hint is not shown twice.
   const told = bench.isOutdated.value ? [] : bench.drawing.value?.hints ?? [];
   const untold = hints.filter(({ text }) => !told.some((each) => each.text.endsWith(text)));
   return (

@@ -1,4 +1,7 @@
-/** Above the result: the faults, the files, and the settings that no control at the side shows. */
+/**
+ * The list above the result that shows the faults, the files, and the settings that the sidebar
+ * does not show.
+ */
 import type { JSX } from "preact";
 import { QuietButton } from "../../../components/buttons.tsx";
 import type { Editor } from "../editor.ts";

@@ -1,4 +1,6 @@
-/** The answer, with the ways from it to the time machine and to files. */
+/**
+ * Shows the result, with the buttons that replay its runs in the time machine or save it to files.
+ */
 import type { Signal } from "@preact/signals";
 import type { JSX } from "preact";
 import { QuietButton, SecondaryButton } from "../../../components/buttons.tsx";
@@ -47,11 +49,11 @@ export function Results(
     const point = (target as Element).getAttribute("data-point");
     if (point !== null) void bench.open(Number(point));
   };
-  // A replay has every kind of operation, so one table's links are enough.
+  // Only the first table has replay links, because a replay includes every kind of operation.
   const all = drawing.tables.map((table, i) => (
     <ResultTable key={table.title} table={table} bench={i === 0 ? bench : null} />
   ));
-  // Two tables fit above the plots.
+  // Only two tables fit above the plots, so any others go below them.
   const later = isTableFirst ? all.splice(2) : [];
   const tables = (
     <div key="tables">
@@ -92,7 +94,7 @@ export function Results(
 
 interface TableProps {
   readonly table: Drawing["tables"][number];
-  /** With it, rows have a link to their runs. */
+  /** The bench that opens a row's runs. If null, the rows have no replay links. */
   readonly bench: Bench | null;
 }
 

@@ -1,4 +1,4 @@
-/** Above the result: where the question runs, how far it is, and what is plotted. */
+/** The bars above the result: the choice of engine, the run's progress, and the choice of plots. */
 import type { JSX } from "preact";
 import { RunProgress } from "../../../components/runs/run_parts.tsx";
 import { FIGURE_NAMES } from "../../../lib/experiments/figures/figures.ts";

@@ -1,4 +1,7 @@
-/** The side of the workbench: starting points, the plain controls, files, and the drawer. */
+/**
+ * The workbench's sidebar: the examples to start from, the common controls, faults, files, and the
+ * drawer.
+ */
 import type { JSX } from "preact";
 import { useEffect, useRef } from "preact/hooks";
 import { QuietButton } from "../../../components/buttons.tsx";
@@ -104,7 +107,10 @@ function Files({ editor }: Props): JSX.Element {
   );
 }
 
-/** It opens for a mistake that can be mended only in it, and stays open then. */
+/**
+ * The collapsible section with the JSON and all other settings. It opens by itself for a mistake
+ * that no control in the sidebar can correct, and then stays open.
+ */
 function Drawer({ editor }: Props): JSX.Element {
   const { drawer } = editor.controls.value;
   const [mistake, blamed] = [editor.bench.mistake.value, editor.blamed.value];

@@ -1,4 +1,6 @@
-/** Reads the question as the command line would, and says what its run would be. */
+/**
+ * Validates a question with the command line's parser, and estimates what running it would take.
+ */
 import {
   concernsOf,
   customExperiment,
@@ -40,9 +42,15 @@ export interface Mistake {
 
 export interface Checked {
   readonly plan: RunPlan & { readonly engine: Engine; readonly definition: string };
-  /** Questions with the same key have the same rows. */
+  /**
+   * The question's JSON without the fields that only affect presentation. Equal keys mean equal
+   * result rows.
+   */
   readonly key: string;
-  /** The series and the warnings that a run makes only if its plots need them. */
+  /**
+   * The names of the optional series and warnings that a run must compute for this question's
+   * plots.
+   */
   readonly extras: readonly string[];
   readonly pointCount: number;
   readonly runCount: number;
@@ -50,22 +58,27 @@ export interface Checked {
   readonly estimateMs: Readonly<Record<Engine, number>>;
   readonly mayEndSooner: boolean;
   readonly memory: Memory;
-  /** What all workers together are likely to need. */
+  /** The estimated peak memory of all workers together, in bytes. */
   readonly bytes: number;
-  /** The scenario of the first point, for the defaults of the controls. */
+  /**
+   * The scenario of the first point, with all defaults filled in. The controls show these defaults.
+   */
   readonly usual: Scenario;
   readonly load: LoadTimes;
-  /** The paths of the settings that only repeat their defaults. */
+  /** The paths of the settings that the question sets to their default values. */
   readonly defaults: readonly string[];
-  /** What stands below some controls, by their paths. */
+  /** The explanatory notes to show below controls, by the path of the control. */
   readonly notes: Readonly<Record<string, string | undefined>>;
   readonly logAxes: LogAxes;
   readonly hints: readonly Hint[];
 }
 
-/** The dashboard keeps a run's file in one value of Deno KV. */
+/**
+ * The largest question that can run on real processes: the dashboard stores it in one Deno KV
+ * value.
+ */
 const KEPT_BYTES_MAX = 60_000;
-/** In Chromium, the workers of a page share this much. */
+/** The memory that all workers of a page share in Chromium. */
 const PAGE_BYTES = 4 * 2 ** 30;
 
 export function check(question: Question): Checked | Mistake {
@@ -82,7 +95,7 @@ export function check(question: Question): Checked | Mistake {
       seed,
       given: {},
     };
-    // One core is left for the page, unless that would be half of them.
+    // One core is left free for the page, except on a machine with two cores or fewer.
     const cores = Math.max(2, navigator.hardwareConcurrency - 1);
     const memory = memoryOf(definition, points);
     const tasks = points.length * definition.runs;
@@ -125,7 +138,8 @@ export function check(question: Question): Checked | Mistake {
     const field = error.issues[0]?.parameter ?? "";
     const flat = flattened(question);
     const path = plainPath(field.replace(/^experiment\.(cluster\.)?(vary\.)?/, ""));
-    // A fault may name a node or a zone that only the list has.
+    // If the list of nodes is ignored, the error may be that a fault names a node or zone from that
+    // list.
     const isOfName = path.startsWith("faults") && typeof valueAt(flat, path) === "string";
     const cause = isOfName && isListUnused(flat) ? `. ${listWarning(flat)}` : "";
     return { path, message: error.message + cause };
@@ -141,7 +155,10 @@ function commonLoad({ scenarios }: Asked): LoadTimes {
   };
 }
 
-/** What the controls can get wrong. A run names any other obstacle as soon as it starts. */
+/**
+ * Returns why the question cannot run on real processes, or null. Only obstacles that the controls
+ * can cause are checked here. The run reports any other when it starts.
+ */
 function whyNotLive({ capacity }: Scenario, definition: string): Mistake | null {
   if (capacity !== undefined) {
     return {

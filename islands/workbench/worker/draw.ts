@@ -1,4 +1,4 @@
-/** Makes the workbench's sentence, tables and plots from what has been measured so far. */
+/** Builds the workbench's summary sentence, tables and plots from the results so far. */
 import { plotViews } from "../../../contract/report_views.ts";
 import type { PlotView } from "../../../contract/run_api.ts";
 import {
@@ -47,7 +47,9 @@ import { Asked, type Hint } from "./hints.ts";
 import { withoutExpectedWarnings, withRemedy } from "./warnings.ts";
 import { worded } from "./worded.ts";
 
-/** The points of a run in the page, or the result of one on the dashboard. */
+/**
+ * The results of a run: the finished points of a simulation in the page, or the dashboard's result.
+ */
 export type Measured = readonly PointResult[] | Result;
 
 export interface Kept {
@@ -55,33 +57,46 @@ export interface Kept {
   readonly measured: Measured;
 }
 
-/** A result with its question. Definition and result are {@link worded}. */
+/**
+ * A result and its question, ready to draw. `definition` and `result` have passed through {@link
+ * withReadableDelays}.
+ */
 interface Shown {
   readonly question: Question;
   readonly asked: Asked;
   readonly definition: Definition;
   readonly result: Result & Drawn;
   readonly answer: string;
-  /** With the rows of all operations together, after those of the kinds. */
+  /**
+   * The rows of the CSV file: those for each kind of operation, then those for all operations
+   * together.
+   */
   readonly savedRows: readonly Row[];
 }
 
 interface Table {
   readonly title: string;
   readonly heads: readonly string[];
-  /** Only a simulated row has a `point` that can be replayed. */
+  /**
+   * The table's rows. `point` is the index of the point to replay, or null if the row was not
+   * simulated.
+   */
   readonly rows: readonly { readonly cells: readonly Cell[]; readonly point: number | null }[];
 }
 
 export interface Drawing extends Pick<Result, "engine" | "checks"> {
   readonly notChecked: NonNullable<Result["notChecked"]>;
   readonly answer: string;
-  /** The answer of the kept result, and how its question differs. */
+  /**
+   * The summary of the kept result, and how its question differs. Null if no kept result is drawn.
+   */
   readonly ofKept: string | null;
   readonly warnings: readonly string[];
-  /** The settings that move nothing, and the warnings with their remedies. */
+  /** Hints on varied settings that have no effect, then the run's warnings with their remedies. */
   readonly hints: readonly Hint[];
-  /** One for each kind of operation, as in the original, and one for all together. */
+  /**
+   * One table for each kind of operation, as the original has, and one for all operations together.
+   */
   readonly tables: readonly Table[];
   readonly legend: string;
   readonly plots: readonly PlotView[];
@@ -90,7 +105,7 @@ export interface Drawing extends Pick<Result, "engine" | "checks"> {
   readonly csv: string;
 }
 
-/** Two plots, or a plot and a table, stand side by side. */
+/** The width of a plot in pixels, so that two plots, or a plot and a table, fit side by side. */
 const PLOT_WIDTH = 480;
 const TITLES: Row = { get: "Gets", put: "Puts", delete: "Deletes", all: "All requests" };
 const ZERO_NOTE = "At 0 ms, the node that was asked needed only its own copy.";
@@ -99,7 +114,11 @@ const PUBLISHED_NOTE =
     Math.round(FITTED_PROCESSING_MS)
   } ms by our fit, so compare the differences between the rows.`;
 
-/** The first of `measured` is the main result. The second, or else the kept one, has dashes. */
+/**
+ * Builds everything that the page shows of a result. `measured[0]` is the main result.
+ * `measured[1]`, from the other engine, or else the kept result `beside`, is drawn with dashed
+ * lines.
+ */
 export function draw(
   plan: Checked["plan"],
   measured: readonly Measured[],
@@ -122,7 +141,8 @@ export function draw(
   const legend = legendOf(rows.map((row) => readable(row, plottedFigures(plots))));
   const warnings = [...new Set(all.flatMap(({ result }) => result.warnings ?? []))];
   const { done, total } = result.environment.points;
-  // The opening question repeats a published table of one run, so it needs no hint of that.
+  // The opening question reproduces a published table that had one run, so it gets no hint to make
+  // more runs.
   const isJudged = done === total && !(hasOriginalSetup(main.question) && definition.runs === 1);
   return {
     engine: result.engine,
@@ -145,11 +165,14 @@ export function draw(
   };
 }
 
-/** A kept plan that plots the question's figures. Its x axis is its own first varied field. */
+/**
+ * Returns the kept result's plan, changed to plot the figures of `question` if it lacks any of
+ * them. The new plots use the kept plan's first varied field as their x axis.
+ */
 function withFiguresOf(question: Question, plan: Checked["plan"]): Checked["plan"] {
   const file = JSON.parse(plan.definition);
   const hasAll = figuresOf(question).every((figure) => figuresOf(file).includes(figure));
-  // A distribution cannot be made from the rows afterwards.
+  // Distributions are left out, because they cannot be computed from the kept rows.
   const plots = listOf(question.plots).filter(({ x }) => x !== DISTRIBUTION)
     .map(({ y, operation, yScale }) => ({ y, operation, yScale }));
   if (hasAll || plots.length === 0) return plan;
@@ -187,7 +210,10 @@ function shownOf({ definition: text, seed }: Checked["plan"], measured: Measured
   };
 }
 
-/** A kept result shares the plots if it has the same points, and otherwise brings its own. */
+/**
+ * Returns the plots to show. A kept result is drawn into the main plots if it has the same points
+ * and no other result is overlaid. Otherwise it gets plots of its own.
+ */
 function plotsOf(main: Shown, other: Shown | undefined, kept: Shown | null): PlotView[] {
   const { definition, result } = main;
   const plots = definition.plots.map((spec) => ({
@@ -229,7 +255,10 @@ function keptSentence(kept: Shown, main: Shown, keptPlan: Checked["plan"]): stri
   ].filter(Boolean).join(" ");
 }
 
-/** The plotted rows, and their totals if those say more. */
+/**
+ * Returns the rows for the tables: the plotted rows, and their totals if they cover several kinds
+ * of operation.
+ */
 function tabledRows({ plots }: Definition, result: Result, source: string): Row[] {
   const rows = plottedRows(plots, result);
   const isSplit = new Set(rows.map(({ operation }) => operation)).size > 1;
@@ -239,7 +268,7 @@ function tabledRows({ plots }: Definition, result: Result, source: string): Row[
 
 function resultFrom(measured: Measured, experiment: Experiment, seed: string): Result {
   if ("rows" in measured) return measured;
-  // This result is only drawn, so it needs no record of where and when it was made.
+  // This result is only drawn and never saved, so its environment and start time can stay blank.
   const environment = { version: RELEASE, runtime: "", os: "", cores: 1, command: "", shard: null };
   return resultOf(experiment.prepare("simulated", {}), measured, {
     seed,
@@ -287,7 +316,10 @@ function publishedRows(definition: Definition): Row[] {
     .filter((row) => pointOf(definition, row) >= 0);
 }
 
-/** Whether the question has the original's cluster, and asks for a figure that it has published. */
+/**
+ * True if the question has the original's cluster, and plots a figure that the original has
+ * published.
+ */
 function isOriginal(definition: Definition): boolean {
   const { nodes, network, faults, capacity } = definition.scenario(definition.points[0] ?? {}, 1);
   return nodes.length === 8 && network.latency === ONE_LEG && !network.zones && !capacity &&

@@ -1,4 +1,7 @@
-/** Reads a file that was dropped on the page. Its content says what it is. */
+/**
+ * Reads a file that was dropped on the page. The kind of file is detected from its content, not its
+ * name.
+ */
 import type { FileFields } from "../../../lib/readers/file_fields.ts";
 import type { FileField } from "../../../lib/readers/named_files.ts";
 import { KIND_WORDS, kindOfFile } from "../../../lib/readers/file_kind.ts";
@@ -18,15 +21,18 @@ import { without } from "../question.ts";
 
 export interface ReadOptions extends CurveOptions {
   readonly zonesAre?: "round-trips" | "one-way";
-  /** If a matrix has more zones than this, the person is asked which to keep. */
+  /** If a latency matrix has more zones than this, the user is asked which zones to keep. */
   readonly zonesMax?: number;
-  /** The zones that the person has chosen. */
+  /** The zones of the latency matrix that the user has chosen to keep. */
   readonly only?: readonly string[];
 }
 
+/**
+ * The reason why a dropped file was not used, and what the user can choose before it is read again.
+ */
 export interface Unread {
   readonly error: string;
-  /** Answers to what the file leaves open. */
+  /** If the file is ambiguous, the ways to read it. The page offers a button for each. */
   readonly choices?: readonly ReadOptions[];
   readonly zones?: readonly string[];
 }

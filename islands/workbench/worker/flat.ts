@@ -1,4 +1,7 @@
-/** Tells of each varied setting that moves no shown figure beyond chance, and of the likely cause. */
+/**
+ * Explains flat curves: makes a hint for each varied setting that has no significant effect on any
+ * figure shown, with the likely cause.
+ */
 import type { Row } from "../../../lib/experiments/experiment.ts";
 import { type Figure, FIGURES } from "../../../lib/experiments/figures/figures.ts";
 import { type Definition, RUNS_MAX } from "../../../lib/experiments/questions/definition.ts";
@@ -18,11 +21,17 @@ import {
   VALUES_PER_SECOND,
 } from "./hints.ts";
 
-/** A difference that is as likely by chance as `none` counts as none, and below `sure` as real. */
+/**
+ * The thresholds for the p-value of a difference. From `none` up, the setting counts as having no
+ * effect. Below `sure`, the effect counts as real. In between, the hint says that it may be chance.
+ */
 const CHANCE = { none: 0.05, sure: 0.005 };
-/** The most pairs that the level is divided by: 100 values give 4,950, but they are not independent. */
+/**
+ * The cap on the number of comparisons in the Bonferroni correction. 100 values make 4,950 pairs,
+ * but those are not independent.
+ */
 const PAIRS_MAX = 50;
-/** With an interval that is wider than this share of its figure, a large effect could hide. */
+/** A confidence interval wider than this share of its value could hide a large effect. */
 const WIDTH_MAX = 0.25;
 
 const FOR_CAPACITY = /^(nodes|workload\.(rate|clients|think|keys|pattern|skew|hot|acts|ycsb))/;
@@ -32,7 +41,10 @@ const OF_FAULTS: readonly Figure[] = ["served", "stale", "lost", "hints", ...OF_
 
 type Pair = readonly [lower: Estimate, higher: Estimate];
 
-/** `rows` are the plotted ones of a whole run. A hint names a field by its path. */
+/**
+ * Returns the hints on varied settings without a clear effect. `rows` are the plotted rows of a
+ * finished run. The hints name fields by their paths.
+ */
 export function flatHints(
   asked: Asked,
   { varied, plots, runs }: Definition,
@@ -45,7 +57,7 @@ export function flatHints(
     const pairs = figures.flatMap((figure) => pairsOf(rows, figure, field, varied));
     const unequal = pairs.filter(([lower, higher]) => lower.measured !== higher.measured);
     if (runs === 1 && unequal.length > 0) return [ONE_RUN];
-    // The chance is NaN if only one of the two has a value, and that is a difference too.
+    // The p-value is NaN if only one row of a pair has a value. That counts as a real difference.
     const chance = Math.min(PAIRS_MAX, pairs.length) *
       unequal.reduce((least, pair) => Math.min(least, chanceOfDifference(...pair, runs)), 1);
     if (pairs.length === 0 || !(chance >= CHANCE.sure)) return [];
@@ -65,7 +77,10 @@ const ONE_RUN: Hint = {
   remedy: { label: `Make ${RUNS} runs`, set: { runs: [RUNS] } },
 };
 
-/** The figures of each two rows that differ only in this field, unless both are empty. */
+/**
+ * Returns the figure's estimates for each pair of rows that differ only in `field`. Curves with no
+ * value at all are skipped.
+ */
 function pairsOf(
   rows: readonly Row[],
   figure: Figure,

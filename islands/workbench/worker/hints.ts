@@ -1,4 +1,4 @@
-/** Why a question may not show what it seems to ask, as far as that is known before its run. */
+/** Finds, before a run, the reasons why a question may not measure what it seems to ask. */
 import type { Figure } from "../../../lib/experiments/figures/figures.ts";
 import type { Definition } from "../../../lib/experiments/questions/definition.ts";
 import { plottedFigures } from "../../../lib/experiments/questions/summary.ts";
@@ -10,7 +10,7 @@ import type { FaultName } from "../fault_menu.ts";
 
 export interface Remedy {
   readonly label: string;
-  /** The new values of fields, by their paths. */
+  /** The values to give to fields, by path. An empty list restores a field's default. */
   readonly set?: Readonly<Record<string, readonly Value[]>>;
   readonly fault?: FaultName;
 }
@@ -20,7 +20,7 @@ export interface Hint {
   readonly remedy?: Remedy | undefined;
 }
 
-/** A question with the scenarios of all its points. */
+/** A valid question's definition, with the scenario of each of its points. */
 export class Asked {
   readonly scenarios: readonly Scenario[];
 
@@ -43,9 +43,14 @@ export class Asked {
 
 export const OF_LOAD: readonly Figure[] = ["mean", "sd", "p50", "p99", "p999", "throughput"];
 export const OF_REPAIR: readonly Figure[] = ["recoverMs", "convergeMs"];
-/** On a link for so many values a second, their size shows, and the usual loads still fit. */
+/**
+ * A suggested bandwidth carries this many values a second: few enough for the value size to matter,
+ * and enough for the usual loads.
+ */
 export const VALUES_PER_SECOND = 100;
-/** A narrower link would be filled by the messages' envelopes. */
+/**
+ * The lowest bandwidth to suggest. On a slower link, the overhead of messages alone would fill it.
+ */
 const BYTES_PER_SECOND_MIN = 100_000;
 
 export function hintsOf(asked: Asked): Hint[] {
@@ -105,7 +110,10 @@ function forwardHint(asked: Asked): Hint | null {
   };
 }
 
-/** A crashed node refuses a call at once. These faults leave it unanswered. */
+/**
+ * The faults that leave calls unanswered. A crash is not among them: a crashed node refuses calls
+ * at once.
+ */
 const SILENT_FAULTS = ["partition", "partition-oneway", "pause", "clog"];
 
 function gossipHint(asked: Asked): Hint | null {
@@ -165,7 +173,10 @@ function loadHint(asked: Asked): Hint | null {
   return variesLoad ? capacityHint(asked) : null;
 }
 
-/** Null if the nodes' speed has a limit. */
+/**
+ * Returns a hint that the simulated nodes are infinitely fast, or null if the nodes' speed is
+ * limited.
+ */
 export function capacityHint({ definition, first: { capacity, faults } }: Asked): Hint | null {
   const isLimited = capacity !== undefined || faults.some(({ kind }) => kind === "slow-node");
   if (definition.engine === "live" || isLimited) return null;
@@ -178,7 +189,10 @@ export function capacityHint({ definition, first: { capacity, faults } }: Asked)
   };
 }
 
-/** Null if a link is narrow for the largest value. */
+/**
+ * Returns a hint to limit the bandwidth, or null if some link is already slow for the largest
+ * value.
+ */
 export function bandwidthHint({ scenarios }: Asked): Hint | null {
   const largest = Math.max(...scenarios.map(({ workload }) => workload.valueBytes));
   const narrow = Math.max(BYTES_PER_SECOND_MIN, VALUES_PER_SECOND * largest);

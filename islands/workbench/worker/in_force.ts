@@ -1,4 +1,7 @@
-/** What a question's settings come to: which of them are defaults, and what their numbers mean. */
+/**
+ * Works out what a question's settings amount to: which ones equal their defaults, and what their
+ * numbers imply.
+ */
 import { requestsPerSecondOf } from "../../../lib/choose/load.ts";
 import { ParameterError } from "../../../lib/config/parameters.ts";
 import { rounded } from "../../../lib/experiments/experiment.ts";
@@ -18,9 +21,9 @@ import {
 import { settingsOf } from "../settings.ts";
 
 /**
- * The paths of the settings that only repeat their defaults. A default may depend on other fields:
- * `routing` is `any`, but `nearest` for clients in a region. So the scenario must also stay the same
- * without the setting.
+ * Returns the paths of the settings that only repeat their defaults. A default may depend on other
+ * fields: `routing` defaults to `any`, but to `nearest` for clients in a region. So a setting
+ * counts only if removing it also leaves the scenario unchanged.
  */
 export function repeatedDefaults(experiment: Question): string[] {
   const flat = without(flattened(experiment), "plots", "checks");
@@ -46,7 +49,9 @@ function scenarioText(question: Question): string | null {
   }
 }
 
-/** What stands below some controls, by their paths. `scenarios` are those of all points. */
+/**
+ * Returns the notes to show below controls, by path. `scenarios` has the scenario of every point.
+ */
 export function controlNotes(scenarios: readonly Scenario[]): Record<string, string | undefined> {
   const [{ capacity, config, network, workload, faults }] = scenarios as [Scenario];
   const range = (of: (scenario: Scenario) => number): string => {
@@ -106,7 +111,10 @@ function delayNoteOf({ network: { latency, zones } }: Scenario): string | undefi
     : "Only within a region. The matrix gives the rest.";
 }
 
-/** A trace or a script counts as half writes. */
+/**
+ * Estimates the requests a second that the cluster can serve if each node does `stepsPerSecond`. A
+ * trace or a script is assumed to be half writes.
+ */
 function requestsOf({ nodes, config: { n }, workload }: Scenario, stepsPerSecond: number): number {
   const isMix = workload.kind === "mix";
   const { get, update, ...writes } = isMix && !workload.trace

@@ -1,4 +1,6 @@
-/** The way from a point of a plot to its runs in the time machine. */
+/**
+ * Lists the runs behind one point of a plot, each with a link that replays it in the time machine.
+ */
 import type { Cell } from "../../../lib/experiments/experiment.ts";
 import { FIGURES } from "../../../lib/experiments/figures/figures.ts";
 import { readDefinition } from "../../../lib/experiments/questions/definition.ts";
@@ -12,14 +14,23 @@ import type { Checked } from "./check.ts";
 export interface PointRuns {
   readonly place: string;
   readonly heads: readonly string[];
-  /** `fragment` opens the run in the time machine; null if the scenario is too large for that. */
+  /**
+   * One row for each run. `fragment` is the URL fragment that replays the run, or null if its
+   * scenario is too large for a link.
+   */
   readonly runs: readonly { readonly cells: readonly Cell[]; readonly fragment: string | null }[];
 }
 
-/** This link is only clicked, never pasted, so it may be as long as a browser allows. */
+/**
+ * The longest replay link. The link is clicked and not pasted, so it may be as long as a browser
+ * allows.
+ */
 const LINK_CHARACTERS_MAX = 1_000_000;
 
-/** The single runs of a simulated point, each with its first plotted figure and its slowest request. */
+/**
+ * Returns the runs of a simulated point, each with its first plotted figure and its slowest
+ * request.
+ */
 export async function runsOf(
   plan: Checked["plan"],
   { index, rows, series = {} }: PointResult,

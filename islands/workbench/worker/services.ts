@@ -1,4 +1,7 @@
-/** What a worker does for the workbench, as it takes large libraries or much time. It keeps no state. */
+/**
+ * The stateless functions that the workbench calls in a worker, because they are slow or need large
+ * libraries.
+ */
 import { check } from "./check.ts";
 import { draw } from "./draw.ts";
 import { readDropped } from "./dropped.ts";

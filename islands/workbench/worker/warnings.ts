@@ -1,4 +1,7 @@
-/** A question's warnings as the workbench shows them: with a button where a control is the remedy. */
+/**
+ * Prepares a run's warnings for the workbench: drops expected ones, and adds a remedy where a
+ * setting can fix one.
+ */
 import { GIVE_A_RATE } from "../../../lib/experiments/figures/exposure.ts";
 import {
   CUT_SHORT,
@@ -20,8 +23,9 @@ const HOUR_MS = 3_600_000;
 const LATER_MS = 60_000;
 
 /**
- * A fault for the whole load is meant to end with it. That matters only for the figures of the cluster,
- * which go on into the repair.
+ * Removes the warning that a fault was cut short, for faults that are meant to last for the whole
+ * load. The warning stays if a cluster-wide figure is plotted, because those also cover the repair
+ * after the load.
  */
 export function withoutExpectedWarnings(result: Result, asked: Asked): Result {
   if (asked.plots(...FIGURE_NAMES.filter((name) => FIGURES[name].isOfCluster))) return result;
@@ -67,7 +71,10 @@ export function withRemedy(text: string, asked: Asked): Hint {
   return { text, remedy: remedies.find(([words]) => words && text.includes(words))?.[1] };
 }
 
-/** A remedy that changes each value of some fields, also if they are varied. */
+/**
+ * Returns a remedy that applies `change` to each value of the fields at `paths`, whether varied or
+ * not.
+ */
 function changed(
   { scenarios }: Asked,
   label: string,

@@ -1,4 +1,7 @@
-/** Varied delays as their controls give them: a number if all have one shape, and otherwise in words. */
+/**
+ * Rewrites varied latency specs in a result as the controls show them: as mean delays if all have
+ * the same shape, and otherwise in words such as "uniform 5 ms".
+ */
 import { Fields } from "../../../lib/config/fields.ts";
 import type { Row } from "../../../lib/experiments/experiment.ts";
 import type { Definition } from "../../../lib/experiments/questions/definition.ts";
@@ -8,7 +11,10 @@ import { DELAY_PATH, delayWords, partsOf } from "../delay.ts";
 import { plainPath, type Question } from "../question.ts";
 
 interface Worded {
-  /** For plots, tables and sentences. Its points make no scenarios. */
+  /**
+   * The definition with the rewritten delays. It is for display only: its points cannot be turned
+   * into scenarios.
+   */
   readonly definition: Definition;
   readonly rowsOf: (measured: readonly Row[]) => Row[];
 }
