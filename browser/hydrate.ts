@@ -1,4 +1,7 @@
-/** Hydrates the island that the server rendered, with the same props. `_app.tsx` has the elements. */
+/**
+ * Hydrates the island that the server rendered, with the same props. `_app.tsx` writes the elements
+ * read here.
+ */
 import { h, hydrate } from "preact";
 import { allowTranslation } from "./translation.ts";
 

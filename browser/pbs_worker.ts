@@ -1,4 +1,4 @@
-/** Entry of the worker that draws and simulates for the PBS page. */
+/** The entry point of the worker that draws plots and runs simulations for the PBS page. */
 import { PBS_SERVICES } from "../islands/pbs/pbs_services.ts";
 import { serve } from "../lib/worker_calls.ts";
 

@@ -1,4 +1,4 @@
-/** Entry of the workers that compute the points of an experiment in a page. */
+/** The entry point of the workers that compute an experiment's points in the browser. */
 import { preparePlan } from "../lib/experiments/prepare.ts";
 import { PointsWorker } from "../lib/experiments/workers.ts";
 import { serve } from "../lib/worker_calls.ts";

@@ -1,4 +1,7 @@
-/** Entry of the worker that runs experiments for a page without a dashboard. */
+/**
+ * The entry point of the worker that runs experiments on a static site, which has no dashboard
+ * server.
+ */
 import { RunServer } from "../islands/experiments/page_runs/server.ts";
 import { serve } from "../lib/worker_calls.ts";
 

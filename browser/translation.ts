@@ -1,20 +1,21 @@
 /**
  * Keeps a page up to date after the browser has translated it.
  *
- * Chrome's translation merges text nodes, replaces them by <font> elements and reorders inline
- * elements. Preact then writes to nodes that are no longer in the page. So when a render changes what
- * is directly in an element, that element gets Preact's own nodes back, and the browser translates
- * them again. All other elements keep their translation.
+ * Chrome's translation merges text nodes, replaces them with <font> elements and reorders inline
+ * elements. Preact then writes to nodes that have left the page. So when a render changes an
+ * element's direct children, this file puts Preact's own nodes back into that element, and the
+ * browser translates them again. All other elements keep their translation.
  */
 import { options } from "preact";
 
-/** Commands, names, keys, values and clocks, which mean the same in every language. */
+/** Selects the elements that must not be translated: commands, names, keys, values and clocks. */
 const UNTRANSLATED = "pre, code, kbd, time, .clock, .node-name, .feed-node, .key-list li, " +
   ".key-place li, .cluster-head h1, .clusters li > a";
 
 /**
- * A vnode with its parent, children and DOM node. Preact keeps these short names stable, because its
- * own add-ons use them. The props of a text are the text itself.
+ * A Preact vnode with its parent (`__`), children (`__k`) and DOM node (`__e`). Preact keeps these
+ * short names stable, because its own add-ons use them. For a text node, `props` is the text
+ * itself.
  */
 interface Rendered {
   readonly type: unknown;
@@ -26,13 +27,13 @@ interface Rendered {
 
 interface Child {
   readonly node: ChildNode;
-  /** Null for an element. */
+  /** The content of a text node, or null if the child is an element. */
   readonly text: string | null;
 }
 
 const lastChildren = new WeakMap<Element, readonly Child[]>();
 
-/** Call this before the first render. */
+/** Hooks into Preact's rendering to repair translated elements. Call it before the first render. */
 export function allowTranslation(): void {
   const touched = new Map<ChildNode, Rendered>();
   const updateAll = () => {
@@ -42,7 +43,8 @@ export function allowTranslation(): void {
   const { diffed } = options;
   options.diffed = (vnode) => {
     diffed?.(vnode);
-    // A component can render alone, and then changes the content of the element around it.
+    // A component can render without its parent, and then changes the children of the enclosing
+    // element.
     let host = vnode as unknown as Rendered | null;
     while (host && typeof host.type !== "string") host = host.__;
     if (!host?.__e) return;
@@ -67,8 +69,9 @@ function update(vnode: Rendered): void {
 }
 
 /**
- * Preact leaves out the attribute `value` of an option whose text is the same. The translated text would
- * then become the value. Such a text is a key or a name, so it is not translated either.
+ * Gives an option an explicit `value` attribute. Preact omits it if it equals the option's text, so
+ * the translated text would become the value. Such a text is a key or a name, so it is not
+ * translated either.
  */
 function pinValue(option: HTMLOptionElement): void {
   const { value, text } = option;
@@ -76,7 +79,10 @@ function pinValue(option: HTMLOptionElement): void {
   if (value === text) option.translate = false;
 }
 
-/** What Preact has put directly into the element, also through components. */
+/**
+ * Returns the DOM nodes that Preact has rendered as the element's direct children, looking through
+ * components.
+ */
 function childrenOf(vnode: Rendered): Child[] {
   return (vnode.__k ?? []).flatMap((child) => {
     if (!child?.__e) return [];
@@ -85,7 +91,10 @@ function childrenOf(vnode: Rendered): Child[] {
   });
 }
 
-/** Moves only the nodes that are out of place, because an element that is moved loses the focus. */
+/**
+ * Makes `children` the element's children again. Only misplaced nodes move, because a moved element
+ * loses focus.
+ */
 function restore(element: Element, children: readonly Child[]): void {
   const own = new Set(children.map(({ node }) => node));
   for (const node of [...element.childNodes]) if (!own.has(node)) node.remove();

@@ -1,4 +1,4 @@
-/** Entry of the worker that runs WARS trials for the PBS page. */
+/** The entry point of the worker that runs WARS trials for the PBS page. */
 import { WarsWorker } from "../lib/wars/pool.ts";
 import { serve } from "../lib/worker_calls.ts";
 

@@ -1,13 +1,18 @@
-/** A form that is posted without scripts. With scripts the page stays, and `onAct` does the same. */
+/**
+ * A form for an action. Without scripts, the browser posts it. With scripts, `onAct` performs the
+ * action, and the page is not reloaded.
+ */
 import type { ComponentChildren } from "preact";
 
 type HiddenValues = Readonly<Record<string, string | number | undefined>>;
 
 interface ActFormProps {
   readonly action: string;
-  /** Hidden inputs, before the children. */
+  /** The names and values of hidden inputs, which are rendered before the children. */
   readonly fields?: HiddenValues;
-  /** Gets what the form would have posted, with the button that was pressed. */
+  /**
+   * Is called with the data that the form would have posted, including the button that was pressed.
+   */
   readonly onAct: (form: FormData) => void;
   readonly class?: string;
   readonly children: ComponentChildren;

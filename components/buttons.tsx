@@ -1,8 +1,8 @@
-/** Buttons that run a script and submit no form. `/style` shows their looks. */
+/** Buttons that run a script and submit no form. The page `/style` shows how they look. */
 import type { ButtonHTMLAttributes } from "preact";
 
 interface ButtonProps extends Omit<ButtonHTMLAttributes<HTMLButtonElement>, "type" | "class"> {
-  /** Classes besides that of the look. */
+  /** CSS classes to add to the button's own. */
   readonly class?: string;
 }
 
@@ -10,7 +10,7 @@ export function SecondaryButton({ class: more = "", ...props }: ButtonProps) {
   return <button type="button" class={`secondary ${more}`.trim()} {...props} />;
 }
 
-/** Looks like a link, for what is done in passing. */
+/** A button that looks like a link, for minor actions. */
 export function QuietButton({ class: more = "", ...props }: ButtonProps) {
   return <button type="button" class={`quiet ${more}`.trim()} {...props} />;
 }

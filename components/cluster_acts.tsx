@@ -1,4 +1,7 @@
-/** Actions on a whole cluster. They are plain forms, so they work without scripts. */
+/**
+ * The buttons that stop, restart, delete or detach a cluster. They are plain forms, so they work
+ * without scripts.
+ */
 import type { ClusterAct, ClusterSummary } from "../contract/api.ts";
 import { plural } from "../lib/text/format.ts";
 
@@ -6,14 +9,18 @@ interface FormEvent {
   readonly currentTarget: HTMLFormElement;
 }
 
-/** Nodes take seconds to stop and to start. */
+/**
+ * Shows a spinner on the submitted form's button, because nodes take seconds to stop and to start.
+ */
 function markBusy(event: FormEvent): void {
   event.currentTarget.querySelector("button")?.setAttribute("aria-busy", "true");
 }
 
 interface ClusterActsProps {
   readonly cluster: ClusterSummary;
-  /** Stops or restarts all nodes without leaving the page; without it the forms are sent. */
+  /**
+   * Stops or restarts all nodes without leaving the page. If absent, the forms are posted normally.
+   */
   readonly onAct?: (act: ClusterAct) => void;
 }
 

@@ -1,4 +1,4 @@
-/** A cluster's configuration, each value with an explanation. */
+/** Shows a cluster's configuration, and explains its N, R and W. */
 import type { ClusterSummary } from "../contract/api.ts";
 import { changedSettings } from "../contract/forms/launch_fields.ts";
 import { formatShare } from "../lib/text/format.ts";

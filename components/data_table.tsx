@@ -1,15 +1,15 @@
-/** A table of rows that scrolls in its own frame. Columns of numbers are set to the right. */
+/** A table of data that scrolls in its own frame. Columns of numbers are right-aligned. */
 import type { VNode } from "preact";
 import { TableHead } from "./table.tsx";
 
 type TableCell = string | number | boolean | null | VNode;
 
 interface DataTableProps {
-  /** Names the table. */
+  /** The table's accessible name. */
   readonly label: string;
   readonly columns: readonly string[];
   readonly rows: readonly (readonly TableCell[])[];
-  /** What each column holds, shown as a tooltip of its head. */
+  /** A description of each column, shown as the tooltip of its header. */
   readonly abouts?: readonly (string | undefined)[];
 }
 

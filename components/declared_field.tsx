@@ -1,6 +1,6 @@
 /**
- * A form field drawn from its declaration: label with unit, control, explanation, range, and the error
- * at the field. Fields that are rarely needed are folded by theme.
+ * Renders form fields from their declarations, each with its label and unit, input, explanation,
+ * allowed range and error message. Rarely needed fields go into collapsed groups.
  */
 import type { ComponentChildren, JSX } from "preact";
 import { useRef } from "preact/hooks";
@@ -18,7 +18,9 @@ interface DeclaredFieldProps {
   readonly onValue: (value: string) => void;
 }
 
-/** A longer text would be cut off beside its label, so it gets a line of its own. */
+/**
+ * The longest text that fits beside its label. The input of a longer one gets a line of its own.
+ */
 const ROW_CHARACTERS_MAX = 20;
 
 function helpOf({ field, field: { why, input, options }, value }: DeclaredFieldProps): string {
@@ -34,7 +36,10 @@ function DeclaredField(props: DeclaredFieldProps & { readonly isRow?: boolean })
   const notes = (
     <>
       {error !== undefined && <p class="field-error" id={`${name}-error`}>{error}</p>}
-      {/* A screen reader finds a description that is hidden, but not one in a closed fold. */}
+      {
+        /* The help is repeated, because screen readers find a hidden description, but not one in
+         a closed <details>. */
+      }
       <small id={`${name}-why`} hidden={isRow}>{help}</small>
       {isRow && (
         <details class="control-help">
@@ -82,7 +87,7 @@ function Control(props: DeclaredFieldProps) {
     "aria-describedby": describedBy(props),
     "aria-invalid": error === undefined ? undefined : true,
   };
-  // A time is entered as text, because a number field refuses the unit in "10 ms".
+  // A time is entered as text, because a number input would reject the unit in "10 ms".
   if (input.kind === "number" && unit !== "ms") {
     return (
       <input
@@ -182,7 +187,9 @@ export function DeclaredFields(props: FieldsProps): JSX.Element {
   return <div class="fields">{drawn(props, false)}</div>;
 }
 
-/** A group of settings at the side of a `Frame`: a row for each field, with its help folded. */
+/**
+ * A group of settings in the sidebar of a `Frame`: one row for each field, with its help collapsed.
+ */
 export function FieldRows(props: FieldsProps & { readonly title: string }): JSX.Element {
   return (
     <fieldset>
@@ -192,14 +199,15 @@ export function FieldRows(props: FieldsProps & { readonly title: string }): JSX.
   );
 }
 
-/** Fields behind a summary that says how many of them are not at their default. */
+/** A collapsible group of fields, whose summary says how many differ from their defaults. */
 export function FoldedFields(
   props: FieldsProps & { readonly title: string; readonly children?: ComponentChildren },
 ) {
   const { title, fields, values, errors, children } = props;
   const changed = Object.keys(changedValues(fields, values)).length;
   const hasError = fields.some(({ name }) => errors[name] !== undefined);
-  // It must not close under the cursor when the error is corrected.
+  // An error opens the group. The ref keeps it open, so that it does not close while the user
+  // corrects the error.
   const fold = useRef<HTMLDetailsElement>(null);
   return (
     <details class="more" ref={fold} open={hasError || fold.current?.open}>

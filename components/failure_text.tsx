@@ -1,6 +1,6 @@
 /**
- * Why a start failed, in the format of `cluster/launcher/start_failures.ts`: a line with the reason, a
- * line with what to do, an empty line, and the output of the process itself.
+ * Shows why a start failed. The text has the format of `cluster/launcher/start_failures.ts`: a line
+ * with the reason, a line with what to do, an empty line, and the process's own output.
  */
 
 export function FailureText({ text }: { readonly text: string }) {
@@ -18,7 +18,9 @@ export function FailureText({ text }: { readonly text: string }) {
   );
 }
 
-/** A line of text. A command at its end is set as code, so that it is easy to copy. */
+/**
+ * Renders a line of text. A command at its end is formatted as code, so that it is easy to copy.
+ */
 function Line({ text }: { readonly text: string }) {
   const [, before, command] = /^(.* run: )(.+)$/.exec(text) ?? [];
   if (command === undefined) return <>{text}</>;

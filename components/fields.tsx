@@ -1,4 +1,4 @@
-/** Form fields: a label, a control, and a one-line explanation. */
+/** Form fields, each with a label, an input and a one-line explanation. */
 import { useState } from "preact/hooks";
 import { durationMs, inMs } from "../lib/random/duration.ts";
 
@@ -10,7 +10,7 @@ export interface FieldProps<Value> {
   readonly onValue: (value: Value) => void;
 }
 
-/** A whole number. */
+/** A form field for an integer. */
 export function NumberField(
   props: FieldProps<number> & { readonly min?: number; readonly max: number },
 ) {
@@ -37,13 +37,13 @@ interface DurationInputProps {
   readonly initialMs: number;
   readonly minMs?: number;
   readonly maxMs: number;
-  /** The unit of a bare number. */
+  /** The unit of a number that is typed without one. The default is "ms". */
   readonly unit?: "ms" | "s";
-  /** Called with valid times only. */
+  /** Is called with the duration in milliseconds, but only when the typed text is valid. */
   readonly onValue: (ms: number) => void;
 }
 
-/** A time, with or without a unit. */
+/** An input for a duration, which may be typed with a unit ("2 s") or without. */
 export function DurationInput(props: DurationInputProps) {
   const { name, initialMs, minMs = 1, maxMs, unit = "ms", onValue } = props;
   const inUnit = (ms: number) => ms / inMs(1, unit);
@@ -69,7 +69,7 @@ export function DurationInput(props: DurationInputProps) {
   );
 }
 
-/** A value that is its own text, or a value with its text. */
+/** An option of a select: a value that is also its label, or a pair of value and label. */
 export type Option<Value> = Value | readonly [value: Value, text: string];
 
 interface SelectFieldProps<Value> {
@@ -100,7 +100,7 @@ export function SelectField<Value extends string>(props: SelectFieldProps<Value>
   );
 }
 
-/** The options 1 … max. */
+/** Returns the options "1" to `max` for a select. */
 export function countOptions(max: number): string[] {
   return Array.from({ length: max }, (_, i) => String(i + 1));
 }

@@ -1,6 +1,9 @@
-/** What the pages that move share. */
+/** Helpers for the pages that are animated. */
 
-/** Calls back for each frame of the screen, with the time since the last one, ms. */
+/**
+ * Calls `tick` on every animation frame, with the milliseconds since the last. Returns a function
+ * that stops it.
+ */
 export function everyFrame(tick: (ms: number) => void): () => void {
   let last = performance.now();
   let id = requestAnimationFrame(function next(now) {

@@ -1,9 +1,12 @@
 /**
- * A node's mark: one of eight colours with one of eight patterns. The first eight nodes can be told apart
- * without colours, and 64 with them. Ring, tables and lists show the same mark.
+ * Draws a node's *mark*, which identifies it in the ring, in tables and in lists: one of eight
+ * colours with one of eight patterns. The first eight nodes can be told apart by pattern alone, and
+ * 64 with colours.
  */
 const COLOURS = 8;
-/** Each pattern is a path on a tile of 6 × 6: none, slashes, dots, rows, columns, and so on. */
+/**
+ * The SVG paths of the patterns, on a tile of 6 × 6: none, slashes, dots, rows, columns, and so on.
+ */
 const PATTERNS = [
   "",
   "M-1 1L1 -1M0 6L6 0M5 7L7 5",
@@ -24,14 +27,16 @@ function patternOf(index: number): string | undefined {
 }
 
 /**
- * The SVG fill for the node with this mark. A negative mark is a node that is no longer a member. The
- * page needs an {@link OwnerPatterns} somewhere.
+ * Returns the SVG fill for the node with this mark. A negative mark means a former member. The page
+ * must render {@link OwnerPatterns} somewhere.
  */
 export function ownerFill(index: number): string {
   return index < 0 ? "url(#owner-gone)" : `url(#owner-${index})`;
 }
 
-/** One SVG pattern for each node: its colour, with lines or dots in the paper's colour. */
+/**
+ * Defines one SVG pattern for each node: its colour, with lines or dots in the background colour.
+ */
 export function OwnerPatterns({ marks }: { readonly marks: readonly number[] }) {
   return (
     <defs>
@@ -54,7 +59,7 @@ export function OwnerPatterns({ marks }: { readonly marks: readonly number[] }) 
   );
 }
 
-/** A small square with a node's mark. */
+/** A small square in a node's colour and pattern. */
 export function Swatch({ index }: { readonly index: number }) {
   return (
     <svg class="swatch" width="12" height="12" aria-hidden="true" focusable="false">

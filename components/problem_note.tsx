@@ -1,11 +1,14 @@
-/** A problem report (RFC 9457). A missed quorum shows the replies needed and received. */
+/**
+ * Shows a problem report (RFC 9457). For a missed quorum, it adds how many replies were needed and
+ * received.
+ */
 import type { Problem } from "../contract/api.ts";
 import { FailureText } from "./failure_text.tsx";
 
 export function ProblemNote({ problem }: { readonly problem: Problem | null }) {
   if (problem === null) return null;
   const { title, detail, needed, got, unreachable, definite } = problem;
-  // The API keeps its released word for the nodes of a quorum.
+  // The API's quorum errors say "replica", for compatibility. The pages say "node".
   const reworded = (text: string) =>
     needed === undefined ? text : text.replace(/\breplica(s?)\b/g, "node$1");
   return (

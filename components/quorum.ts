@@ -5,7 +5,7 @@
 import { plural } from "../lib/text/format.ts";
 
 interface QuorumMeaning {
-  /** Whether every read quorum overlaps every write quorum. */
+  /** True if every read quorum overlaps every write quorum. */
   readonly overlapping: boolean;
   readonly rule: string;
   readonly meaning: string;
@@ -13,8 +13,8 @@ interface QuorumMeaning {
 }
 
 /**
- * Explains whole numbers 1 ≤ R, W ≤ N; null for others. With fewer nodes than N a key has as many
- * replicas as there are nodes, and only those can overlap.
+ * Explains N, R and W. Returns null unless they are integers with 1 ≤ R, W ≤ N. If the cluster has
+ * fewer than N nodes, a key has one replica on each node, and the overlap is judged by that number.
  */
 export function explainQuorum(
   n: number,

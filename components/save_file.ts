@@ -1,6 +1,6 @@
 /**
- * Downloads made in the page. A saved drawing loses the page's style sheet, so the copy gets the
- * computed style of each shape as attributes.
+ * Saves files that the page generates. A saved SVG loses the page's style sheet, so each shape of
+ * the copy gets its computed style as attributes.
  */
 
 const STYLES = [
@@ -25,13 +25,13 @@ export function saveText(text: string, fileName: string, type: string): void {
   saveBlob(new Blob([text], { type: `${type};charset=utf-8` }), fileName);
 }
 
-/** Enough pixels for print. */
+/** A PNG is rendered at this multiple of the SVG's size, which gives enough pixels for print. */
 const PNG_SCALE = 3;
 
-/** Saves the text of a self-contained SVG as a picture on white. */
+/** Renders the source text of a self-contained SVG on a white background, and saves it as a PNG. */
 export async function savePng(svg: string, fileName: string): Promise<void> {
   const image = new Image();
-  // The pages' policy allows `data:` for pictures, but not `blob:`.
+  // The Content Security Policy allows `data:` URLs for images, but not `blob:` URLs.
   image.src = `data:image/svg+xml,${encodeURIComponent(svg)}`;
   await image.decode();
   const canvas = new OffscreenCanvas(PNG_SCALE * image.width, PNG_SCALE * image.height);
@@ -48,7 +48,7 @@ function saveBlob(blob: Blob, fileName: string): void {
   link.href = url;
   link.download = fileName;
   link.click();
-  // By the next task the download has its own reference to the data.
+  // The URL can be revoked in the next task, when the download has its own reference to the data.
   setTimeout(() => URL.revokeObjectURL(url), 0);
 }
 
@@ -65,7 +65,8 @@ function standaloneSvg(svg: SVGSVGElement): string {
     if (target === undefined) continue;
     const computed = getComputedStyle(original);
     for (const name of STYLES) target.setAttribute(name, computed.getPropertyValue(name));
-    // In a page with our style sheet, its classes would override the copy's attributes.
+    // If the copy were embedded in a page with our style sheet, its classes would override these
+    // attributes.
     for (const name of ["class", "tabindex", "role"]) target.removeAttribute(name);
   }
   const { width, height } = svg.getBoundingClientRect();

@@ -1,9 +1,9 @@
-/** The navigation of every page. */
+/** The header with the site's navigation, at the top of every page. */
 
 interface Section {
   readonly title: string;
   readonly href: string;
-  /** The beginnings of the paths of its pages. */
+  /** The path prefixes of the pages that belong to this section. */
   readonly paths: readonly string[];
 }
 

@@ -1,9 +1,10 @@
 /**
- * What stands in the place of content that does not exist yet. An error is a `ProblemNote`.
+ * Placeholders for content that is empty, loading or in progress. Errors are shown by
+ * `ProblemNote`.
  */
 import type { ComponentChildren } from "preact";
 
-/** Nothing is there: says so, and what to do about it. */
+/** Tells the user that there is nothing to show, and what to do about it. */
 export function EmptyState(
   { title, children }: { readonly title: string; readonly children?: ComponentChildren },
 ) {
@@ -15,7 +16,9 @@ export function EmptyState(
   );
 }
 
-/** Something is on its way. Without scripts the page does not change by itself. */
+/**
+ * Tells the user that content is loading. Without scripts, it also asks them to reload the page.
+ */
 export function LoadingState({ children }: { readonly children: ComponentChildren }) {
   return (
     <p class="loading-state" role="status">
@@ -26,11 +29,11 @@ export function LoadingState({ children }: { readonly children: ComponentChildre
 }
 
 interface ProgressStateProps {
-  /** Names what progresses. */
+  /** The accessible name of the progress bar. */
   readonly label: string;
-  /** 0 … 1. */
+  /** The share that is done, from 0 to 1. */
   readonly share: number;
-  /** What is done and what is left, as text. */
+  /** The text below the bar, which says what is done and what is left. */
   readonly children: ComponentChildren;
 }
 

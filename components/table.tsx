@@ -1,23 +1,25 @@
-/** The frame and the head of a table. Its user draws the rows. */
+/** The scrolling frame and the header row of a table. The caller renders the other rows. */
 import type { ComponentChildren } from "preact";
 
 interface Head {
   readonly title: ComponentChildren;
   readonly class?: string | undefined;
-  /** What the column holds, shown as a tooltip. */
+  /** A description of the column, shown as a tooltip. */
   readonly about?: string | undefined;
 }
 
-/** A string is a title alone. Null is the empty corner above the heads of the rows. */
+/**
+ * A column's header. A string is just a title. Null is the empty corner cell above the row headers.
+ */
 type Column = Head | string | null;
 
-/** A column that is set to the right. */
+/** Returns the header of a right-aligned column of numbers. */
 export function numberColumn(title: string, about?: string): Head {
   return { title, class: "number", about };
 }
 
 interface TableProps {
-  /** Names the table. */
+  /** The table's accessible name. */
   readonly label: string;
   readonly class?: string;
   readonly caption?: string;

@@ -1,18 +1,18 @@
 /**
- * Tabs (WAI-ARIA's pattern: arrow keys, Home and End select). Without scripts there are no tabs, and all
- * panels are shown one below the other, each with its title.
+ * Tabs that follow the WAI-ARIA pattern: the arrow keys, Home and End select a tab. Without
+ * scripts, all panels are shown one below the other, each with its title.
  */
 import type { ComponentChildren } from "preact";
 
 interface Tab {
-  /** Also the id of the panel, for links to it. */
+  /** The tab's id. It is also the HTML id of its panel, so that links can point to the panel. */
   readonly id: string;
   readonly title: string;
   readonly content: ComponentChildren;
 }
 
 interface TabsProps {
-  /** Names the list of tabs. */
+  /** The accessible name of the tab list. */
   readonly label: string;
   readonly tabs: readonly Tab[];
   readonly selected: string;
@@ -63,7 +63,7 @@ export function Tabs({ label, tabs, selected, onSelect }: TabsProps) {
   );
 }
 
-/** The tab that a key selects; null for other keys. */
+/** Returns the index of the tab that a key press selects, or null if the key selects none. */
 function nextIndex(key: string, now: number, count: number): number | null {
   switch (key) {
     case "ArrowRight":

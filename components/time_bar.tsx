@@ -1,4 +1,7 @@
-/** The one bar for time, below every picture that moves: play, step, and scrub along what happened. */
+/**
+ * The time bar below every animated picture, with which the user plays, steps and scrubs through a
+ * run.
+ */
 import type { ComponentChildren } from "preact";
 import { useMemo } from "preact/hooks";
 import { SecondaryButton } from "./buttons.tsx";
@@ -10,40 +13,57 @@ export interface TimeMark {
   readonly at: number;
   readonly kind: keyof typeof SHAPES;
   readonly text: string;
-  /** For a write, the mark of its chip. */
+  /**
+   * The number of the version that a write created. It gives the mark the colour of that version's
+   * chip.
+   */
   readonly version?: number;
 }
 
-/** A square like a chip, a ring, a triangle that warns, and a tick. */
+/**
+ * The SVG path of each kind of mark: a square like a chip, a circle, a warning triangle, and a
+ * check mark.
+ */
 const SHAPES = {
   write: "M-5 2h10v10h-10Z",
   read: "M0 3a4 4 0 1 0 0.01 0Z",
   trouble: "M0 1l6 11h-12Z",
   repair: "M-5 7l4 4l6 -9",
 };
-/** The width of a mark, as a share of the bar. Of marks that would meet, only one is drawn. */
+/**
+ * The width of a mark, as a share of the bar. If marks would overlap, only one of them is drawn.
+ */
 const MARK_WIDTH = 0.025;
-/** Requests stand above the slider, and events below it. Each row has its more urgent kind first. */
+/**
+ * The kinds of marks above and below the slider. If two marks overlap, the kind listed first is
+ * drawn.
+ */
 const ROWS: readonly (readonly TimeMark["kind"][])[] = [["write", "read"], ["trouble", "repair"]];
 
-/** All instants are in one unit, which the page chooses. */
+/** The props of the time bar. All times are in the same unit, which the page chooses. */
 interface TimeBarProps {
   readonly steps: Steps;
-  /** In the order of time. */
+  /** The marks to draw along the bar, in order of time. */
   readonly marks: readonly TimeMark[];
-  /** Instants that are finer than the steps, for the keys `,` and `.`. */
+  /**
+   * The times that the keys `,` and `.` move between, which are finer than `steps`. By default, the
+   * steps.
+   */
   readonly events?: ArrayLike<number>;
   readonly at: number;
-  /** The shown instant in words. */
+  /** The current time, formatted for display. */
   readonly now: string;
   readonly isPlaying: boolean;
   readonly isBusy?: boolean;
-  /** The bar's keys work on the whole page. */
+  /**
+   * True if the bar's keyboard shortcuts work anywhere on the page, and not only while the bar has
+   * the focus.
+   */
   readonly isForPage?: boolean;
   readonly onToggle: () => void;
-  /** Pauses, and shows that instant. */
+  /** Is called to pause and jump to the time `at`. */
   readonly onSeek: (at: number) => void;
-  /** Stands after the time, such as a choice of speed. */
+  /** Extra controls to show after the current time, such as a choice of speed. */
   readonly children?: ComponentChildren;
 }
 

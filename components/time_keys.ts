@@ -1,4 +1,4 @@
-/** The keys that drive the time bar. */
+/** The keyboard shortcuts of the time bar. */
 import { useEffect, useRef } from "preact/hooks";
 
 export type TimeMove = "step" | "mark" | "event";
@@ -6,7 +6,10 @@ export type TimeMove = "step" | "mark" | "event";
 interface TimeKeys {
   readonly onToggle: () => void;
   readonly onMove: (by: TimeMove, way: 1 | -1) => void;
-  /** If false, the keys work only while the focus is in the bar. */
+  /**
+   * True if the shortcuts work anywhere on the page. If false, they work only while the focus is in
+   * the bar.
+   */
   readonly isForPage: boolean;
 }
 
@@ -17,7 +20,10 @@ const MOVES: Partial<Record<string, readonly [TimeMove, 1 | -1]>> = {
   ".": ["event", 1],
 };
 
-/** The slider's own step is too small to be seen, so its other keys move like these. */
+/**
+ * The slider's other native keys. Their native step is too small to see, so they move by steps and
+ * marks too.
+ */
 const SLIDER_MOVES: typeof MOVES = {
   ArrowDown: ["step", -1],
   ArrowUp: ["step", 1],
@@ -28,8 +34,9 @@ const SLIDER_MOVES: typeof MOVES = {
 const FIELDS = "input:not([type=checkbox], .time-bar *), select, textarea, [role=dialog]";
 
 /**
- * Fields keep all their keys. A button keeps Space, and a tab the arrows, only if the keyboard has put
- * the focus there: a lecturer who clicks "Add an item" and presses Space wants to pause, not to add.
+ * Installs the time bar's shortcuts. They never apply in form fields. A focused button keeps Space,
+ * and a focused tab keeps the arrow keys, only if the keyboard moved the focus there: a lecturer
+ * who clicks "Add an item" and then presses Space wants to pause, not to add another.
  */
 export function useTimeKeys(keys: TimeKeys): void {
   const latest = useRef(keys);

@@ -1,32 +1,41 @@
 /**
- * The scale of the time bar. Its steps are the instants at which the picture changes, in order, and each
- * is equally far from the next. So a request of 30 ms is wide, and an idle second is narrow.
+ * The scale of the time bar. Its *steps* are the times at which the picture changes, in order, and
+ * they are spaced evenly on the bar. So a busy request of 30 ms is wide, and an idle second is
+ * narrow.
  */
 import { lastIndexWhere } from "../lib/dynamo/util/search.ts";
 
 export type Steps = readonly number[];
 
-/** The instants that lie between `from` and `to`, each once and in order, with those two at the ends. */
+/**
+ * Returns the steps from `from` to `to`: these two, and the distinct `instants` between them, in
+ * order.
+ */
 export function stepsBetween(from: number, to: number, instants: readonly number[]): Steps {
   const inside = instants.filter((at) => from < at && at < to);
   return [...new Set([from, ...inside, to])].toSorted((a, b) => a - b);
 }
 
-/** The place of an instant on the bar, in steps: 2.5 is half way from step 2 to step 3. */
+/**
+ * Converts a time to its position on the bar, in steps: 2.5 is halfway between step 2 and step 3.
+ */
 export function placeOf(steps: Steps, at: number): number {
   const index = Math.max(0, lastIndexWhere(steps.length, (i) => (steps[i] as number) <= at));
   const [last = at, next = Infinity] = [steps[index], steps[index + 1]];
   return index + Math.max(0, at - last) / (next - last);
 }
 
-/** The instant at a place on the bar. */
+/** Converts a position on the bar, in steps, to a time. */
 export function instantAt(steps: Steps, place: number): number {
   const index = Math.min(steps.length - 1, Math.floor(place));
   const last = steps[index] ?? 0;
   return last + (place - index) * ((steps[index + 1] ?? last) - last);
 }
 
-/** The first of the instants after `at`, or the last before it. */
+/**
+ * Returns the first of the sorted `instants` after `at` if `direction` is 1, or the last before
+ * `at` if it is -1.
+ */
 export function neighbourOf(
   instants: ArrayLike<number>,
   at: number,

@@ -1,4 +1,4 @@
-/** Warns of the settings in a file that have no effect. */
+/** Shows a warning for each setting in a file that has no effect. */
 export function UnusedSettingsNote({ warnings }: { readonly warnings: readonly string[] }) {
   return (
     <>

@@ -1,11 +1,13 @@
 /**
- * A browser opens at most six connections to one server, for all of its tabs together. Six tabs that
- * each hold a stream would block every other request, so a page follows a stream only while it is seen.
+ * A browser opens at most six connections to one server, for all of its tabs together. Six tabs
+ * that each hold a stream would block every other request, so a page follows a stream only while it
+ * is visible.
  */
 
 /**
- * Calls `start` whenever the page is shown, and the function that it returned when the page is hidden.
- * A page in the back/forward cache is hidden too. Returns a function that ends it.
+ * Calls `start` whenever the page becomes visible, and the function that `start` returned when the
+ * page is hidden. A page in the back/forward cache counts as hidden. Returns a function that stops
+ * all this.
  */
 export function whileVisible(start: () => () => void): () => void {
   let stop: (() => void) | null = null;

@@ -11,14 +11,14 @@ import { saveSvg, saveText } from "../save_file.ts";
 
 interface PlotFrameProps {
   readonly title: string;
-  /** One line that says what the plot shows. */
+  /** A one-line description of what the plot shows. */
   readonly caption: ComponentChildren;
   /** The name of the downloaded files, without extension. */
   readonly fileName: string;
   readonly columns: readonly string[];
   readonly rows: readonly (readonly (string | number)[])[];
   readonly children: ComponentChildren;
-  /** The level of the heading; it depends on where the plot is. */
+  /** The level of the title's heading element, h2 or h3, to suit the page. The default is 3. */
   readonly level?: 2 | 3;
 }
 

@@ -1,9 +1,10 @@
 /**
- * Small plots above each other on one time axis, with markers through all of them. The lines'
- * names, colours and values stand beside each plot: the last values, or those at the cursor. The
- * cursor follows the pointer, and with the keyboard it is a slider that says the values too.
+ * Small plots stacked on one time axis, with markers that cross all of them. A legend beside each
+ * plot shows the lines' latest values, or their values at the cursor. The cursor follows the
+ * pointer. For the keyboard and screen readers it is a slider, which announces the values.
  *
- * It is drawn anew every second, so it is only a few paths, as wide as the drawing's place.
+ * The plots are redrawn every second, so each is only a few paths, stretched to the available
+ * width.
  */
 import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
@@ -11,42 +12,46 @@ import type { Marker } from "../../contract/api.ts";
 import { lastIndexWhere } from "../../lib/dynamo/util/search.ts";
 import { formatClock, formatSpan } from "../../lib/text/format.ts";
 
-/** One line. Its values belong to the times of the plots; null where there is none. */
+/**
+ * One line of a plot. It has a value for each of the plots' `times`, or null where there is none.
+ */
 interface TimeLine {
   readonly label: string;
   readonly kind: "first" | "second" | "bad";
   readonly values: readonly (number | null)[];
 }
 
-/** Lines with a common axis. */
+/** One plot: lines that share a y axis. */
 export interface TimePlot {
   readonly lines: readonly TimeLine[];
   readonly format: (value: number) => string;
-  /** A logarithmic axis, for values that differ by orders of magnitude. */
+  /** True if the y axis is logarithmic, for values that differ by orders of magnitude. */
   readonly isLog?: boolean;
-  /** The top of the axis where all values are lower; default 1. */
+  /** The y axis reaches at least this value, even if all values are lower. The default is 1. */
   readonly topMin?: number;
 }
 
 interface TimePlotsProps {
-  /** Names the drawing. */
+  /** The accessible name of the plots. */
   readonly label: string;
-  /** ms since 1970, ascending. */
+  /** The times of the samples in ascending order, in milliseconds since 1970. */
   readonly times: readonly number[];
   readonly plots: readonly TimePlot[];
   readonly markers: readonly Marker[];
-  /** The ends of the time axis, ms since 1970. */
+  /** `from` and `to` are the ends of the time axis, in milliseconds since 1970. */
   readonly from: number;
   readonly to: number;
-  /** Controls, below the values. */
+  /** Controls to show below the legend. */
   readonly children?: ComponentChildren;
 }
 
-/** The coordinates of a plot's lines, which are stretched to its size. */
+/**
+ * The width and height of a plot's SVG coordinate system, which is stretched to the plot's size.
+ */
 const UNITS = 1_000;
-/** A pause longer than this is a gap in the line, ms. */
+/** A line is interrupted between two samples that are more than this many milliseconds apart. */
 const GAP_MS = 5_000;
-/** Markers this near to the cursor are named, as a share of the axis. */
+/** A marker's text is shown if it is within this distance of the cursor, as a share of the axis. */
 const NEAR = 0.012;
 
 const GLYPHS: Readonly<Record<Marker["kind"], string>> = {
@@ -57,7 +62,7 @@ const GLYPHS: Readonly<Record<Marker["kind"], string>> = {
 
 export function TimePlots(props: TimePlotsProps) {
   const { label, times, plots, markers, from, to, children } = props;
-  /** The time at the cursor; null: the latest. */
+  /** The time under the cursor. While it is null, the latest values are shown. */
   const cursor = useSignal<number | null>(null);
   const share = (at: number) => (at - from) / (to - from);
   const first = times.findIndex((at) => at >= from);
@@ -148,7 +153,7 @@ function Values({ plot, index }: { readonly plot: TimePlot; readonly index: numb
 interface LinesProps {
   readonly plot: TimePlot;
   readonly times: readonly number[];
-  /** The first time that is drawn. */
+  /** The index of the first of the `times` that is drawn. */
   readonly first: number;
   readonly share: (at: number) => number;
 }
@@ -194,14 +199,15 @@ function pathOf(
     }
     const x = (UNITS * share(at)).toFixed(1);
     const y = (UNITS * (1 - height(value))).toFixed(0);
-    // A value between two gaps is a dot, which round line ends make visible.
+    // After a gap, the line restarts with a segment of length 0, so that a lone value shows as a
+    // dot.
     path += at - before > GAP_MS ? `M${x} ${y}h0` : `L${x} ${y}`;
     before = at;
   }
   return path;
 }
 
-/** The index of the last time that is not after `at`; 0 if there is none. */
+/** Returns the index of the last time that is not after `at`, or 0 if there is none. */
 function indexAt(times: readonly number[], at: number): number {
   return Math.max(0, lastIndexWhere(times.length, (i) => (times[i] as number) <= at));
 }
@@ -211,7 +217,7 @@ function valueOf({ format }: TimePlot, { values }: TimeLine, index: number): str
   return value === null ? "–" : format(value);
 }
 
-/** The values at one time, and what was done then, for people who do not see the plots. */
+/** Describes the values and the markers at one time, for screen readers. */
 function inWords(
   plots: readonly TimePlot[],
   index: number,
@@ -227,7 +233,9 @@ function inWords(
 
 const percent = (share: number) => `${(100 * share).toFixed(2)}%`;
 
-/** The smallest 1, 2 or 5 times a power of ten that is at least `min`. */
+/**
+ * Returns the smallest number of the form 1, 2 or 5 times a power of ten that is at least `min`.
+ */
 function niceStep(min: number): number {
   const power = 10 ** Math.floor(Math.log10(min));
   const step = [1, 2, 5, 10].find((candidate) => candidate * power >= min * (1 - 1e-9)) ?? 10;

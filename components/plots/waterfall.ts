@@ -1,6 +1,6 @@
 /**
- * One request, replica by replica: when the coordinator asked each one, when each one answered, and
- * when enough had answered for the client to get its answer.
+ * The timing of one request: when the coordinator asked each replica, when each answered, and when
+ * the client got its answer. All times are in milliseconds from the start of the request.
  */
 import type { ReplicaTrace } from "../../lib/dynamo/types/client_messages.ts";
 import type { ProtocolEvent } from "../../contract/api.ts";
@@ -11,11 +11,11 @@ export interface WaterfallBar {
   readonly primary: boolean;
   readonly outcome: ReplicaTrace["outcome"];
   readonly fromMs: number;
-  /** Null: no answer before the request ended. */
+  /** When the replica answered, or null if it did not answer before the request ended. */
   readonly toMs: number | null;
-  /** Of a read that it answered: the versions that it had. */
+  /** The dots of the versions that the replica returned. Present only if it answered a read. */
   readonly dots?: ReplicaTrace["dots"];
-  /** A description of this bar for people. */
+  /** The replica's role and outcome in words, such as "owner, no answer yet". */
   readonly note: string;
 }
 
@@ -24,15 +24,18 @@ export interface Waterfall {
   readonly key: string;
   readonly coordinator: string;
   readonly needed: number;
-  /** When the client got its result or error. */
+  /** When the client got its result or its error. */
   readonly servedMs: number;
-  /** A little after the last answer. A replay ends a call without an answer here. */
+  /** A time shortly after the last answer. In a replay, unanswered calls end at this time. */
   readonly endMs: number;
   readonly outcome: string;
   readonly bars: readonly WaterfallBar[];
 }
 
-/** The complete request. The coordinator reports it when every replica has answered or failed. */
+/**
+ * Returns the timing of a complete request, from the event that its coordinator reports when every
+ * replica has answered or failed.
+ */
 export function waterfallOf(event: Extract<ProtocolEvent, { type: "request" }>): Waterfall {
   const { method, key, node, needed, outcome, replicas } = event;
   const servedMs = servedUs(event) / 1000;
@@ -40,8 +43,9 @@ export function waterfallOf(event: Extract<ProtocolEvent, { type: "request" }>):
 }
 
 /**
- * When the client was answered. The event itself comes later, when the last replica has answered. A
- * successful request was answered when the last of the needed replicas had answered.
+ * Returns when the client was answered, in microseconds from the start of the request. For a
+ * successful request, that is when the last needed replica answered. The event itself comes only
+ * after all replicas have.
  */
 export function servedUs(event: Extract<ProtocolEvent, { type: "request" }>): number {
   if (event.outcome !== "ok" && event.outcome !== "absent") return event.tookUs;
@@ -52,8 +56,8 @@ export function servedUs(event: Extract<ProtocolEvent, { type: "request" }>): nu
 }
 
 /**
- * The request as far as the client's answer shows it. The answer was sent when the last of the needed
- * replicas had answered, so the others are still pending.
+ * Returns the timing of a request from the reply that its client got. The reply was sent when the
+ * last needed replica had answered, so the other replicas are still pending.
  */
 export function waterfallOfReply(
   reply: {
@@ -108,12 +112,16 @@ function noteOf(
     : "stand-in";
   if (trace.outcome === "failed") return `${role}, failed: ${trace.reason ?? "no reason given"}`;
   if (toMs === null) return `${role}, no answer yet`;
-  // All times count from the beginning of the request, so a note says when, not how long.
+  // Times count from the start of the request, so the note says when the answer came, not how long
+  // it took.
   const at = `answered at ${formatMs(toMs)}`;
   return toMs > servedMs ? `${role}, ${at}, after the client` : `${role}, ${at}`;
 }
 
-/** "2 needed, client answered at 2.10 ms"; after an error, also how many answers there were. */
+/**
+ * Summarises a request, as in "2 needed, client answered at 2.10 ms". After an error, it also says
+ * how many replicas answered.
+ */
 export function describeAnswer({ needed, servedMs, outcome, bars }: Waterfall): string {
   const at = formatMs(servedMs);
   if (outcome === "ok" || outcome === "absent") return `${needed} needed, client answered at ${at}`;
@@ -124,7 +132,7 @@ export function describeAnswer({ needed, servedMs, outcome, bars }: Waterfall): 
   return `${needed} needed, ${got} answered: error at ${at}`;
 }
 
-/** Round ticks for an axis from 0, with at most `stepsMax` steps. */
+/** Returns round tick values for an axis from 0 to `end`, with at most `stepsMax` intervals. */
 export function axisTicks(end: number, stepsMax: number): number[] {
   if (!(end > 0)) return [0];
   const raw = end / stepsMax;

@@ -1,4 +1,7 @@
-/** A part of the stage's band from near: each range with its number, and on each track with its owner. */
+/**
+ * A magnified part of the ring's tracks, in which each range is labelled with its number and its
+ * owners.
+ */
 import { useMemo } from "preact/hooks";
 import { at, SIZE } from "../stage/layout.ts";
 import { BAND, radiusOf, Tracks, type TracksProps } from "../stage/partitions.tsx";

@@ -1,6 +1,6 @@
 /**
- * The geometry of the ring's drawing. Positions are measured in turns, 0 … 1 clockwise from the top,
- * for hash values from 0 to 2^128.
+ * The geometry of the ring's drawing. Angles are measured in *turns*, from 0 to 1 clockwise from
+ * the top, which correspond to the hash values from 0 to 2^128.
  */
 import { type Position, positionOf } from "../../lib/dynamo/ring/position.ts";
 import type { Ring } from "../../lib/dynamo/ring/ring.ts";
@@ -25,7 +25,10 @@ export interface KeyOnRing {
   readonly preferenceList: readonly RankedNode[];
 }
 
-/** A position as a share of the circle. A double holds 52 bits, which is enough for a drawing. */
+/**
+ * Converts a ring position to turns, from 0 to 1. It uses the first 52 bits, which is enough for a
+ * drawing.
+ */
 export function turnOf(position: Position): number {
   return parseInt(position.slice(0, 13), 16) / 2 ** 52;
 }
@@ -34,7 +37,10 @@ function ownerOf(ring: Ring, range: number): NodeId {
   return ring.primaries(range)[0] ?? "";
 }
 
-/** Each node's share of the ring as first owner, 0 … 1, and its number of such ranges. */
+/**
+ * Returns for each node the share of the ring (0 to 1) and the number of ranges of which it is the
+ * first owner.
+ */
 export function sharesOf(ring: Ring): Map<NodeId, { share: number; ranges: number }> {
   const shares = new Map(
     ring.state.members.map((member) => [member.id, { share: 0, ranges: 0 }]),
@@ -48,16 +54,22 @@ export function sharesOf(ring: Ring): Map<NodeId, { share: number; ranges: numbe
   return shares;
 }
 
-/** A node as the ring shows it. */
+/** A node as the drawing of the ring shows it. */
 export interface RingNode {
   readonly id: NodeId;
-  /** `elsewhere`: a member that this launcher did not start, so it does not know its state. */
+  /**
+   * The node's state. `elsewhere` means that the launcher did not start this member, so its state
+   * is unknown.
+   */
   readonly state: NodeState | "elsewhere";
-  /** Index of its colour and pattern. */
+  /** The index of the node's colour and pattern. */
   readonly mark: number;
 }
 
-/** The launcher's nodes, then the members that were started by hand or on other machines. */
+/**
+ * Returns the launcher's nodes, followed by the members that were started by hand or on other
+ * machines.
+ */
 export function nodesOnRing(ring: Ring, nodes: readonly RingNode[]): RingNode[] {
   const others = ring.state.members.map(({ id }) => id)
     .filter((id) => nodes.every((node) => node.id !== id));
@@ -68,7 +80,7 @@ export function nodesOnRing(ring: Ring, nodes: readonly RingNode[]): RingNode[] 
   ];
 }
 
-/** A key's position and preference list. The page computes it without asking a node. */
+/** Computes a key's position and preference list in the page, without asking a node. */
 export function placeOf(ring: Ring, key: string): KeyOnRing {
   const position = positionOf(key);
   const partition = ring.rangeAt(position);
@@ -88,7 +100,7 @@ export function pointAt(turn: number, radius: number, centre: number): Point {
   };
 }
 
-/** The SVG path of a segment of the band between two radii. */
+/** Returns the SVG path of the segment of a ring between the radii `inner` and `outer`. */
 export function bandPath(
   arc: { readonly fromTurn: number; readonly toTurn: number },
   inner: number,

@@ -1,4 +1,4 @@
-/** What the ring's caption and labels say about a key's owners, and about hints. */
+/** The texts of the ring's caption and labels, about a key's owners and about hints. */
 import type { NodeState } from "../../contract/api.ts";
 import type { HintQueue } from "../../contract/cluster/repairs.ts";
 import { stateWord } from "../../contract/cluster/state_word.ts";
@@ -11,7 +11,10 @@ export function isDown({ state }: RingNode): boolean {
   return state !== "running" && state !== "elsewhere";
 }
 
-/** The ring shows where a key belongs. Whether an owner has the key is not known here. */
+/**
+ * Says in a sentence which nodes own the key, and which of them are down. It does not say that they
+ * hold the key, because that is not known here.
+ */
 export function describeOwners(
   { key, preferenceList }: Pick<KeyOnRing, "key" | "preferenceList">,
   nodes: readonly RingNode[],
@@ -28,13 +31,16 @@ export function describeOwners(
   return `“${shorten(key, 20)}” belongs to ${listed(owners)}${but}.`;
 }
 
-/** How to read the striped rings, of which there are `n`. */
+/** Returns the caption that explains the ring's `n` concentric tracks. */
 export function describeTracks(n: number): string {
   const tracks = n === 1 ? "The track shows" : "Each track shows one copy and";
   return `Outside: the hashes from 0 to 2¹²⁸, clockwise. ${tracks} who owns it.`;
 }
 
-/** Who keeps hints for whom, of all keys; null if nobody does. */
+/**
+ * Says in a sentence which nodes keep hints for which, over all keys. Returns null if there are no
+ * hints.
+ */
 export function describeHolders(hints: HeldHints): string | null {
   if (hints.length === 0) return null;
   const holders = [...new Set(hints.map(({ holder }) => holder))];
@@ -48,7 +54,7 @@ export function describeHolders(hints: HeldHints): string | null {
   return `${who} ${what} to hand to ${listed(targets)} when ${when} back.`;
 }
 
-/** `4 hints for n2`; null if it keeps no hint. */
+/** Returns a node's label such as "4 hints for n2", or null if the node keeps no hints. */
 export function hintLabel(hints: HeldHints, id: string): string | null {
   const own = hints.filter(({ holder }) => holder === id);
   if (own.length === 0) return null;

@@ -1,34 +1,42 @@
 /**
- * The replicas of the ring's ranges as concentric tracks: as many as there are replicas, and in each
- * place of the circle one owner on each. An owner stays on its track from range to range, so that what
- * it holds is a few long arcs instead of many short ones.
+ * Lays out the owners of the ring's ranges on N concentric *tracks*, so that each range has one
+ * owner on each track. An owner stays on its track from range to range, so that its data shows as a
+ * few long arcs instead of many short ones.
  */
 import type { Ring } from "../../lib/dynamo/ring/ring.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import { turnOf } from "./ring_geometry.ts";
 
-/** The maximum number of places. A ring of more ranges is sampled: thinner arcs would not be visible. */
+/**
+ * The most segments that a track is divided into. A ring with more ranges is sampled, because
+ * thinner arcs would be invisible.
+ */
 const PLACES_MAX = 1_024;
 
-/** A part of the circle, in turns. `toTurn` is larger, also where the part lies over the top. */
+/**
+ * A part of the circle, in turns. `toTurn` is always the larger: it exceeds 1 if the span crosses
+ * the top.
+ */
 export interface Span {
   readonly fromTurn: number;
   readonly toTurn: number;
 }
 
-/** One range, or one sample of many. */
+/**
+ * A segment of the circle with its owners: one range, or one sample of a ring with too many ranges.
+ */
 interface Place extends Span {
   readonly owners: readonly NodeId[];
 }
 
-/** Neighbouring ranges with one owner on one track. */
+/** An arc on one track, which covers adjacent ranges with the same owner. */
 interface TrackArc extends Span {
-  /** 0 is the outermost. */
+  /** The index of the track. Track 0 is the outermost. */
   readonly track: number;
   readonly owner: NodeId;
 }
 
-/** The arcs of all tracks, in ring order. */
+/** Returns the arcs of all tracks, in clockwise order. */
 export function tracksOf(ring: Ring): TrackArc[] {
   const arcs: TrackArc[] = [];
   let open: (TrackArc | null)[] = Array.from({ length: ring.n }, () => null);
@@ -45,7 +53,10 @@ export function tracksOf(ring: Ring): TrackArc[] {
     .toSorted((a, b) => a.fromTurn - b.fromTurn || a.track - b.track);
 }
 
-/** The owners on their tracks: who was there before stays, the others take the free ones in order. */
+/**
+ * Assigns a range's owners to tracks. Owners of the previous range keep their tracks, and the
+ * others fill the free tracks in order.
+ */
 function seat(
   owners: readonly NodeId[],
   before: readonly (NodeId | null)[],
@@ -84,14 +95,20 @@ export function isWithinSpan(turn: number, { fromTurn, toTurn }: Span): boolean 
   return (turn >= fromTurn && turn < toTurn) || turn + 1 < toTurn;
 }
 
-/** Names an arc: two drawings of a ring have the same arc where nothing has changed. */
+/**
+ * Returns a string that identifies an arc, so that an unchanged arc has the same key in two
+ * drawings.
+ */
 export function arcKey({ track, owner, fromTurn, toTurn }: TrackArc): string {
   return `${track} ${owner} ${fromTurn} ${toTurn}`;
 }
 
 // Zoom --------------------------------------------------------------------------------------------
 
-/** The part of the ring that is drawn: everything at 1, the surroundings of a place above. */
+/**
+ * The part of the ring that is drawn: the whole ring if `factor` is 1, or else the area around
+ * `turn`, magnified.
+ */
 export interface RingZoom {
   readonly factor: number;
   readonly turn: number;
@@ -100,20 +117,25 @@ export interface RingZoom {
 export const WHOLE_RING: RingZoom = { factor: 1, turn: 0 };
 const FACTOR_MAX = 32;
 
-/** Twice as near, or half. At 2 nothing would be gained, so the first step is 4. */
+/**
+ * Doubles or halves the zoom factor. A factor of 2 would gain nothing, so the first step is from 1
+ * to 4.
+ */
 export function zoomed({ factor, turn }: RingZoom, isNearer: boolean, place: number): RingZoom {
   if (factor === 1) return isNearer ? { factor: 4, turn: place } : WHOLE_RING;
   const next = isNearer ? Math.min(FACTOR_MAX, factor * 2) : factor / 2;
   return next < 4 ? WHOLE_RING : { factor: next, turn };
 }
 
-/** Along the ring, by a third of what is seen. */
+/** Pans the zoomed view along the ring by about a third of its width. */
 export function moved({ factor, turn }: RingZoom, isClockwise: boolean): RingZoom {
   const step = 0.12 / factor;
   return { factor, turn: (turn + (isClockwise ? step : -step) + 1) % 1 };
 }
 
-/** The ranges that are seen, with their spans; none if they would be too many to name. */
+/**
+ * Returns the ranges in the zoomed view with their spans, or none if there are too many to label.
+ */
 export function rangesInView(ring: Ring, { factor, turn }: RingZoom): (Span & { range: number })[] {
   if (factor === 1) return [];
   const half = 0.2 / factor;
@@ -128,10 +150,10 @@ export function rangesInView(ring: Ring, { factor, turn }: RingZoom): (Span & { 
   return ring.rangeCount <= NAMED_MAX ? seen : [];
 }
 
-/** More names at once would lie over each other. */
+/** The most ranges that are labelled at once. More labels would overlap. */
 const NAMED_MAX = 24;
 
-/** The beginning of the position at this place of the circle, in turns. */
+/** Converts turns to a ring position. Only the position's first 52 bits are set. */
 export function positionAt(turn: number): string {
   const wrapped = (turn % 1 + 1) % 1;
   return Math.floor(wrapped * 2 ** 52).toString(16).padStart(13, "0").padEnd(32, "0");

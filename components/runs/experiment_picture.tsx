@@ -1,4 +1,4 @@
-/** The shape of an experiment's result as a small drawing, made from a real run. */
+/** A thumbnail of an experiment's plot, drawn from the data of an actual run. */
 import type { Picture } from "../../lib/experiments/report/picture.ts";
 import { ownerClass } from "../owner.tsx";
 

@@ -1,11 +1,14 @@
-/** The frame of the laboratory's pages. On a narrow screen the settings follow the answer. */
+/**
+ * The layout of the laboratory's pages: a result with a sidebar of settings. On a narrow screen,
+ * the settings come below the result.
+ */
 import type { ComponentChildren, JSX } from "preact";
 
 interface FrameProps {
   readonly title: ComponentChildren;
-  /** A finished run has nothing to set, so its report gets the whole width. */
+  /** The content of the sidebar. A finished run has none, so its report gets the whole width. */
   readonly settings?: ComponentChildren;
-  /** A `.bench-bar` of actions, and then a `.bench-result`. */
+  /** The main content: a `.bench-bar` with the actions, then a `.bench-result`. */
   readonly children: ComponentChildren;
 }
 

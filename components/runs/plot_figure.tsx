@@ -1,4 +1,4 @@
-/** A plot of a result, with its data and its downloads. */
+/** Shows one plot of a result, with a table of its data and links to download it. */
 import type { JSX } from "preact";
 import type { PlotView, TableView } from "../../contract/run_api.ts";
 import { DataTable } from "../data_table.tsx";
@@ -8,7 +8,7 @@ import { savePng, saveText } from "../save_file.ts";
 interface PlotFigureProps {
   readonly plot: PlotView;
   readonly table?: TableView | undefined;
-  /** The URL of the run's files, which a browser without scripts gets. */
+  /** The base URL of the run's files, from which a browser without scripts downloads the plot. */
   readonly files?: string | undefined;
 }
 
@@ -28,7 +28,7 @@ export function PlotFigure({ plot, table, files }: PlotFigureProps): JSX.Element
   };
   return (
     <figure class="plot-frame report-plot">
-      {/* The server draws the plot and escapes its text. */}
+      {/* Inserting the SVG as HTML is safe: the code that draws the plot escapes all text. */}
       <div class="plot-wide" dangerouslySetInnerHTML={{ __html: svg }} />
       <div class="plot-narrow" dangerouslySetInnerHTML={{ __html: narrowSvg }} />
       <div class="row plot-tools">

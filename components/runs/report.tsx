@@ -1,4 +1,4 @@
-/** The report of a run: what it found first, then the data, then how it was made. */
+/** The report of a run: first its findings, then the data, then how to repeat it. */
 import type { ReportView, TableView } from "../../contract/run_api.ts";
 import { CHECK_HEADS, checkRows, verdictOf } from "../../lib/experiments/report/verdict.ts";
 import { formatCount, plural } from "../../lib/text/format.ts";
@@ -11,7 +11,10 @@ interface ReportProps {
   /** The URL of the run's files, with a slash at the end. */
   readonly files: string;
   readonly command: string;
-  /** Whether the experiment is in a file, which the command needs. */
+  /**
+   * True if the experiment is user-defined. The command that repeats the run then needs the
+   * experiment's file.
+   */
   readonly isOwn: boolean;
 }
 

@@ -1,4 +1,6 @@
-/** The parts of every result page: notices, a plot beside the main table, and folds for the rest. */
+/**
+ * The parts of every result page: notices, a plot beside the main table, and collapsible sections.
+ */
 import type { ComponentChildren } from "preact";
 import { type Checked, noticesOf } from "../../lib/experiments/report/verdict.ts";
 
@@ -11,7 +13,10 @@ interface PartProps {
   readonly children: ComponentChildren;
 }
 
-/** `title` and `children` are those of the table. */
+/**
+ * Shows the main plot beside the main table. `title` is the table's heading, and `children` is the
+ * table.
+ */
 export function Lead({ plot, title, children }: PartProps & { readonly plot: ComponentChildren }) {
   return (
     <div class="report-lead">

@@ -1,4 +1,7 @@
-/** How a run is shown wherever it appears: its state, its progress, its checks. */
+/**
+ * Small components that show a run's state, progress, checks and settings, wherever the run
+ * appears.
+ */
 import { ENGINE_WORDS } from "../../lib/experiments/experiment.ts";
 import { type Checked, verdictOf } from "../../lib/experiments/report/verdict.ts";
 import type { RunState, RunView } from "../../contract/run_api.ts";
@@ -38,14 +41,14 @@ export function RunProgress(
   );
 }
 
-/** "✓ 7 checks passed", "✗ 2 of 7 checks failed"; nothing until the run is done. */
+/** Shows "✓ 7 checks passed" or "✗ 2 of 7 checks failed", or nothing until the run is done. */
 export function Verdict({ of }: { readonly of: Checked & { readonly state: RunState } }) {
   if (of.state !== "done") return null;
   const { kind, text } = verdictOf(of);
   return <span class={`verdict-${kind}`}>{text}</span>;
 }
 
-/** The parameters that were given, as on the command line. */
+/** Shows a run's engine, seed and given parameters, the latter written as on the command line. */
 export function RunSettings({ run }: { readonly run: RunView }) {
   const settings = Object.entries(run.set);
   return (

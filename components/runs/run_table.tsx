@@ -1,4 +1,4 @@
-/** Runs as a table. Two of them can be chosen and compared; that is a plain form. */
+/** A table of runs. It is a plain form, in which the user can select two runs to compare. */
 import type { RunView } from "../../contract/run_api.ts";
 import { formatAbout } from "../../lib/text/format.ts";
 import { numberColumn, Table } from "../table.tsx";
@@ -6,7 +6,10 @@ import { RunSettings, RunStateMark, Verdict } from "./run_parts.tsx";
 
 interface RunTableProps {
   readonly runs: readonly RunView[];
-  /** Whether to name the experiment of each run. */
+  /**
+   * True if the runs belong to different experiments, so the table needs a column for the
+   * experiment.
+   */
   readonly isMixed?: boolean;
 }
 
@@ -61,7 +64,10 @@ export function RunTable({ runs, isMixed = false }: RunTableProps) {
   );
 }
 
-/** "2026-12-18 15:20 UTC": server and browser must render the same text. */
+/**
+ * Formats a time as "2026-12-18 15:20 UTC". It uses UTC so that server and browser render the same
+ * text.
+ */
 function startOf(iso: string): string {
   return `${iso.slice(0, 10)} ${iso.slice(11, 16)} UTC`;
 }

@@ -1,7 +1,7 @@
 import type { Point } from "../ring/ring_geometry.ts";
 
 interface ArrowheadProps {
-  /** A point in the direction from which its line comes. */
+  /** A point that the arrow comes from. It sets only the direction of the head. */
   readonly from: Point;
   readonly to: Point;
   readonly size: number;

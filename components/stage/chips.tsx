@@ -1,15 +1,24 @@
-/** Versions as things: a chip has a colour and a number, wherever it is. */
+/**
+ * Draws versions as *chips*: small squares whose colour and number identify a version wherever it
+ * appears.
+ */
 import type { Point } from "../ring/ring_geometry.ts";
 import { at, type Layout, RING_RADIUS, rowAround } from "./layout.ts";
 import { type Chip, chipName, type Copy, type SceneNode } from "./scene.ts";
 
 const CHIP_SIZE = 40;
 const CHIPS_MAX = 3;
-/** In a large cluster the copies of neighbours rather touch than become unreadable. */
+/**
+ * The smallest scale of a chip. In a large cluster, neighbours' chips may touch rather than become
+ * unreadable.
+ */
 const SCALE_MIN = 0.4;
 const TAG = { height: 48, letter: 10.5 };
 
-/** Versions take turns at the colours `--v1` to `--v5`. Blue, green and red have other meanings. */
+/**
+ * Versions cycle through the CSS colours `--v1` to `--v5`. Blue, green and red are reserved for
+ * other meanings.
+ */
 const COLOURS = 5;
 
 export function chipClass({ mark }: Pick<Chip, "mark">): string {
@@ -21,7 +30,9 @@ interface ChipProps extends Point {
   readonly size?: number;
 }
 
-/** A merge stands on the colours of the siblings that it has joined. */
+/**
+ * Draws a chip. A version that merges siblings has a stripe in their colours along its bottom edge.
+ */
 export function ChipShape({ chip, x, y, size = CHIP_SIZE }: ChipProps) {
   const { mark, parents } = chip;
   const joined = parents.length > 1 ? parents.slice(-CHIPS_MAX) : [];
@@ -49,7 +60,7 @@ export function ChipShape({ chip, x, y, size = CHIP_SIZE }: ChipProps) {
   );
 }
 
-/** A chip in a line of text. */
+/** Draws a chip within a line of text. */
 export function InlineChip({ chip }: Pick<ChipProps, "chip">) {
   return (
     <svg class="inline-chip" viewBox="-21 -21 42 42" role="img" aria-label={chipName(chip)}>
@@ -58,7 +69,7 @@ export function InlineChip({ chip }: Pick<ChipProps, "chip">) {
   );
 }
 
-/** A version that a node holds, with its value and its clock. */
+/** Shows one version that a node holds: its chip, its value and its clock. */
 export function VersionLine({ clock, ...chip }: Copy["versions"][number]) {
   return (
     <p class="version-line">
@@ -67,7 +78,10 @@ export function VersionLine({ clock, ...chip }: Copy["versions"][number]) {
   );
 }
 
-/** A word, a second line below it, and a name for its colour if that is not the word. */
+/**
+ * A label beside a node's chips: a word, an optional second line, and the name of its colour (by
+ * default, the word).
+ */
 type Tag = readonly [word: string, more?: string | undefined, tone?: string];
 
 function tagsOf({ copy, hintsFor, repairedBy }: SceneNode): Tag[] {
@@ -91,7 +105,10 @@ interface CopyProps {
   readonly layout: Layout;
 }
 
-/** A node's copy, outside the ring: a chip for each sibling, and a word for what is special. */
+/**
+ * Draws a node's copy of the key outside the ring: a chip for each sibling, and tags such as
+ * "stale" or "hint".
+ */
 export function CopyChips({ node, layout }: CopyProps) {
   const { id, copy } = node;
   const { versions = [], isStale = false } = copy ?? {};
@@ -102,7 +119,8 @@ export function CopyChips({ node, layout }: CopyProps) {
     ...faultTagsOf(node),
   ];
   const turn = layout.turnOf(id);
-  // The row runs along the ring. Squares need most room where it is slanted, and words where it is level.
+  // The row follows the ring. Square chips need the most room where it runs diagonally, and words
+  // where it runs horizontally.
   const slant = Math.abs((turn + 0.125) % 0.25 - 0.125) * 2 * Math.PI;
   const chipRoom = 1.08 * CHIP_SIZE / Math.cos(Math.min(Math.PI / 4, slant + 0.2));
   const level = Math.abs(Math.cos(2 * Math.PI * turn));
@@ -164,7 +182,10 @@ export function CopyChips({ node, layout }: CopyProps) {
   );
 }
 
-/** What the chips stand for. */
+/**
+ * The legend of the chips: each version's value, its writer, and the versions that the writer had
+ * read.
+ */
 export function ChipList({ chips }: { readonly chips: readonly Chip[] }) {
   return (
     <ul class="chip-list" aria-label="Versions">

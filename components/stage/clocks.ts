@@ -1,4 +1,4 @@
-/** The one way in which pages write a version's clock, and the rule by which they compare two. */
+/** Formats and compares the clocks of versions, in the same way on every page. */
 import {
   type Actor,
   type Clock,
@@ -11,7 +11,10 @@ import {
 } from "../../lib/dynamo/versions/clock.ts";
 import { hasSeen, type VersionMode } from "../../lib/dynamo/versions/versions.ts";
 
-/** What a page knows of a version's past. A real node does not tell its timestamp. */
+/**
+ * What a page knows of a version's causal history. `stampUs` is absent for real nodes, which do not
+ * report it.
+ */
 export interface Clocked {
   readonly dot: Dot;
   readonly clock: Clock;
@@ -19,13 +22,19 @@ export interface Clocked {
   readonly stampUs?: number;
 }
 
-/** The writes that a version includes: all up to each counter of `clock`, and each of `dots` alone. */
+/**
+ * The writes that a version includes: all writes up to each counter of `clock`, and the single
+ * writes in `dots`.
+ */
 interface Included {
   readonly clock: Clock;
   readonly dots: readonly Dot[];
 }
 
-/** A dotted version keeps its own write apart from its clock. Where no gap is left, it joins the clock. */
+/**
+ * Returns the writes that a version includes. A dotted version stores its own dot outside its
+ * clock. Here each dot that follows the clock without a gap is merged into the clock.
+ */
 export function includedIn({ dot, clock: seen, dots = [] }: Clocked): Included {
   let clock = seen.reduce<Clock>(withEntry, []);
   const apart: Dot[] = [];
@@ -36,7 +45,10 @@ export function includedIn({ dot, clock: seen, dots = [] }: Clocked): Included {
   return { clock, dots: apart };
 }
 
-/** Whether a node that has both versions drops `other`. The nodes decide by the same rules. */
+/**
+ * True if a node that has both versions keeps `one` and drops `other`. These are the rules that the
+ * nodes use.
+ */
 export function replaces(mode: VersionMode, one: Clocked, other: Clocked): boolean {
   switch (mode) {
     case "dvv":
@@ -48,14 +60,14 @@ export function replaces(mode: VersionMode, one: Clocked, other: Clocked): boole
   }
 }
 
-/** The clocks of one key. */
+/** Formats the clocks of one key's versions, with a short and stable name for each actor. */
 export class ClockNotation {
-  /** The short name of each actor: `n1`, and `n1′` for the next counter of the same node. */
+  /** The short name of each actor: `n1` for a node's first actor, and `n1′` for its next. */
   readonly names = new Map<Actor, string>();
 
   /**
-   * `versions` are all that are known of the key, the oldest first, so that a later one renames no
-   * actor. Timestamps are counted from `startUs`.
+   * `versions` are all known versions of the key, oldest first, so that a later version never
+   * changes an actor's name. Timestamps are shown relative to `startUs`.
    */
   constructor(readonly mode: VersionMode, versions: readonly Clocked[], private startUs = 0) {
     for (const { dot, clock, dots = [] } of versions) {
@@ -63,12 +75,15 @@ export class ClockNotation {
     }
   }
 
-  /** `n1:3`: the third write of the key that n1 coordinated. */
+  /** Formats a dot. For example, `n1:3` is the third write of the key that n1 coordinated. */
   write([actor, counter]: ClockEntry): string {
     return `${this.nameOf(actor)}:${counter}`;
   }
 
-  /** `[n1:2, n3:1]`, or with a write whose predecessor is not included, `[n1:2] + n1:4`. */
+  /**
+   * Formats a version's clock, such as `[n1:2, n3:1]`. A write whose predecessor is not included is
+   * appended, as in `[n1:2] + n1:4`. In the mode `lww`, formats the timestamp instead.
+   */
   of(version: Clocked): string {
     const { stampUs } = version;
     if (this.mode === "lww") {
@@ -102,7 +117,9 @@ export function nodeOf(actor: Actor): string {
   return actor.split("/")[0] ?? actor;
 }
 
-/** How to read these clocks, with no more rules than they need. */
+/**
+ * Explains the notation of clocks to the user, mentioning only the signs that occur in `clocks`.
+ */
 export function describeNotation(mode: VersionMode, clocks: readonly string[]): string {
   if (mode === "lww") return "The time is that of the coordinator’s clock.";
   const has = (sign: string) => clocks.some((clock) => clock.includes(sign));

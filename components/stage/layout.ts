@@ -1,37 +1,49 @@
 /**
- * Where things are on the stage. From the outside in: copies, the ring with its nodes, the quorums, the
- * clients.
+ * Computes positions on the stage. From the outside in, it has the nodes' copies, the ring with the
+ * nodes, the quorums, and the clients.
  */
 import { type Point, pointAt } from "../ring/ring_geometry.ts";
 import type { Seats } from "./seats.ts";
 
-/** The stage is a square of this size. */
+/** The width and height of the stage, in SVG units. */
 export const SIZE = 600;
 export const CENTRE = SIZE / 2;
 export const RING_RADIUS = 205;
 export const CLIENT_RADIUS = 29;
 export const NODE_RADIUS_MAX = 38;
-/** A node with its number needs this much room, in turns. With less, it is drawn smaller. */
+/**
+ * The room that a node and its rank need at full size, in turns. A node with less room is drawn
+ * smaller.
+ */
 const ROOM_FULL = 0.083;
-/** Messages bend away from the straight line, so that a request and its answer do not overlap. */
+/**
+ * How far a message's path bends, as a share of its length, so that a request and its reply do not
+ * overlap.
+ */
 const BEND = 0.12;
 
 export class Layout {
-  /** Clockwise. */
+  /** The ids of the nodes in clockwise order. */
   readonly ids: readonly string[];
 
   constructor(private readonly seats: Seats, private readonly clients: number) {
     this.ids = [...seats.keys()];
   }
 
-  /** From the node to its nearest neighbour or to the top, in turns. */
+  /**
+   * Returns the distance from the node to its nearest neighbour or to the top of the ring, in
+   * turns.
+   */
   roomOf(id: string): number {
     const [i, turn] = [this.ids.indexOf(id), this.turnOf(id)];
     const [last, next] = [i - 1, i + 1].map((each) => this.seats.get(this.ids[each] ?? ""));
     return Math.min(turn - (last ?? 0), (next ?? 1) - turn);
   }
 
-  /** How much smaller the things at a node are, so that those of neighbours do not meet. */
+  /**
+   * Returns the factor, at most 1, by which a node and its labels shrink so that they do not
+   * overlap a neighbour's.
+   */
   scaleOf(id: string): number {
     return Math.min(1, this.roomOf(id) / ROOM_FULL);
   }
@@ -44,13 +56,15 @@ export class Layout {
     return this.seats.get(id) ?? 0;
   }
 
-  /** Of a node, or of the client with that index. */
+  /** Returns the centre of a node, given its id, or of a client, given its index. */
   pointOf(end: string | number): Point {
     if (typeof end === "string") return at(this.turnOf(end), RING_RADIUS);
     return at(0.1 + end / 2, this.clients === 1 ? 0 : CLIENT_RADIUS + 5);
   }
 
-  /** A curve from one rim to the other, as its three points. */
+  /**
+   * Returns the quadratic Bézier curve from the edge of one node or client to the edge of another.
+   */
   way(from: string | number, to: string | number): Way {
     const [a, b] = [this.pointOf(from), this.pointOf(to)];
     const middle = {
@@ -69,7 +83,7 @@ export function at(turn: number, radius: number): Point {
   return pointAt(turn, radius, CENTRE);
 }
 
-/** The SVG path clockwise from one turn to another. */
+/** Returns the SVG path of the arc that runs clockwise from `fromTurn` to `toTurn`. */
 export function arcPath(fromTurn: number, toTurn: number, radius: number): string {
   const [a, b] = [at(fromTurn, radius), at(toTurn, radius)];
   return `M${a.x} ${a.y}A${radius} ${radius} 0 ${Number(toTurn - fromTurn > 0.5)} 1 ${b.x} ${b.y}`;
@@ -79,7 +93,7 @@ export function wayPath([a, b, c]: Way): string {
   return `M${a.x} ${a.y}Q${b.x} ${b.y} ${c.x} ${c.y}`;
 }
 
-/** The point at a share of the way, 0 … 1. */
+/** Returns the point on the curve at `share`, which is 0 at the curve's start and 1 at its end. */
 export function along([from, middle, to]: Way, share: number): Point {
   const rest = 1 - share;
   const mix = (a: number, b: number, c: number) =>
@@ -88,8 +102,8 @@ export function along([from, middle, to]: Way, share: number): Point {
 }
 
 /**
- * The turns of things that stand in a row on a circle, around `turn`, in the order of reading. Each is
- * given by its length along the row.
+ * Places items in a row along a circle, centred on `turn` and in reading order. Takes each item's
+ * length along the row, and returns the turn of each item's centre.
  */
 export function rowAround(turn: number, radius: number, lengths: readonly number[]): number[] {
   const direction = turn > 0.3 && turn < 0.8 ? -1 : 1;

@@ -1,11 +1,17 @@
-/** What lies between the nodes: the walls of a split, the ways of repairs, and messages in flight. */
+/**
+ * Draws what lies between the nodes: the walls of a network split, the arrows of repairs, and
+ * messages in flight.
+ */
 import { Arrowhead } from "./arrowhead.tsx";
 import { ChipShape } from "./chips.tsx";
 import { along, arcPath, at, CENTRE, CLIENT_RADIUS, type Layout, wayPath } from "./layout.ts";
 import { reaches, TRAYS_END } from "./quorums.tsx";
 import type { Flight, Scene } from "./scene.ts";
 
-/** The clients in the middle reach every side. */
+/**
+ * The radius at which a wall begins. The centre stays open, because the clients there reach every
+ * side.
+ */
 const WALL_FROM = 2 * CLIENT_RADIUS + 10;
 const FLYING_CHIP = 28;
 
@@ -14,12 +20,18 @@ interface NetworkProps {
   readonly layout: Layout;
 }
 
-/** A wall between neighbours that cannot reach each other, and a shade on every second side. */
+/**
+ * Draws a network split: a wall between neighbours that cannot reach each other, and shading on
+ * every other side.
+ */
 export function Walls({ scene: { sides, quorums }, layout }: NetworkProps) {
   if (sides.length === 0) return null;
   const sideOf = layout.ids.map((id) => sides.findIndex((side) => side.includes(id)));
   const turns = layout.ids.map((id) => layout.turnOf(id));
-  /** Half way to the next node, but not through the key's label. */
+  /**
+   * Returns the turn halfway between node `i` and the next. It stops at the top, so as not to cross
+   * the key's label.
+   */
   const after = (i: number) =>
     i === -1
       ? 0
@@ -30,7 +42,7 @@ export function Walls({ scene: { sides, quorums }, layout }: NetworkProps) {
   const shades = sideOf.map((side, i) =>
     side % 2 === 1 ? arcPath(after(i - 1), after(i), (WALL_FROM + CENTRE) / 2) : ""
   );
-  // A node that is on no side reaches all, so it stands behind no wall of its own.
+  // A node that is on no side of the split reaches all nodes, so it gets no wall.
   const walls = sideOf.map((side, i) => {
     const next = [...sideOf.slice(i + 1), ...sideOf].find((each) => each !== -1);
     if (side === -1 || side === next) return "";
@@ -50,7 +62,7 @@ interface WayArrowProps {
   readonly from: string;
   readonly to: string;
   readonly layout: Layout;
-  /** Its class. */
+  /** The arrow's CSS class. */
   readonly kind: string;
   readonly words: string;
 }
@@ -66,7 +78,10 @@ export function WayArrow({ from, to, layout, kind, words }: WayArrowProps) {
   );
 }
 
-/** An arrow from each stand-in to the owner that it keeps a hint for, and one for each read repair. */
+/**
+ * Draws an arrow from each stand-in to the owner that it keeps a hint for, and an arrow for each
+ * read repair.
+ */
 export function RepairWays({ scene: { nodes }, layout }: NetworkProps) {
   const arrow = (from: string, to: string, kind: string, words: string) => (
     <WayArrow key={words} from={from} to={to} layout={layout} kind={kind} words={words} />
@@ -85,7 +100,10 @@ export function Flights({ scene: { flights }, layout }: NetworkProps) {
   );
 }
 
-/** A message with versions is their chips. Any other is a dot, hollow if it is an answer. */
+/**
+ * Draws a message in flight: as the chips of the versions that it carries, or else as a dot, hollow
+ * for a reply.
+ */
 function FlightShape({ flight, layout }: { readonly flight: Flight; readonly layout: Layout }) {
   const { from, to, share, isReply, isLost, chips, isFaint } = flight;
   const way = layout.way(from, to);

@@ -1,4 +1,4 @@
-/** What can be done to a node, in the order of its menu. A page offers those that suit the node's state. */
+/** The actions in a node's menu, in order. A page offers those that suit the node's state. */
 export const MENU_ACTS = {
   crash: { title: "Crash", why: "Its process ends at once; its disk stays" },
   stop: { title: "Stop", why: "It finishes its requests, then ends" },
@@ -18,8 +18,11 @@ export type NodeAct = keyof typeof MENU_ACTS;
 export interface NodeActs {
   readonly offered: (id: string) => readonly NodeAct[];
   readonly apply: (act: NodeAct, id: string) => void;
-  /** What an act would destroy for good. Such an act has to be confirmed. */
+  /**
+   * Returns a warning if the action would destroy data for good, or else null. The user must
+   * confirm such an action.
+   */
   readonly lossBy?: (act: NodeAct, id: string) => string | null;
-  /** An earlier act is not done yet. */
+  /** True while an earlier action is still in progress. The buttons are disabled then. */
   readonly isBusy?: boolean;
 }

@@ -1,4 +1,7 @@
-/** The menu of a node, the same on every page: what the node holds, and what can be done to it. */
+/**
+ * The menu of a node, the same on every page. It shows the node's versions and the actions on the
+ * node.
+ */
 import type { ButtonHTMLAttributes } from "preact";
 import { useEffect, useRef } from "preact/hooks";
 import { listed } from "../../lib/text/format.ts";
@@ -11,7 +14,7 @@ interface NodeMenuProps {
   readonly node: SceneNode;
   readonly acts: NodeActs | undefined;
   readonly onClose: () => void;
-  /** The person has turned to something else. */
+  /** Is called when the user clicks or moves the focus outside the menu. */
   readonly onLeave: () => void;
 }
 
@@ -20,10 +23,11 @@ export function NodeMenu({ node, acts, onClose, onLeave }: NodeMenuProps) {
   const menu = useRef<HTMLDivElement>(null);
   useEffect(() => menu.current?.querySelector<HTMLElement>("button:enabled")?.focus(), [id]);
   useEffect(() => {
-    // A node opens and closes its menu by itself.
+    // A click on a node does not count as leaving, because the node's own handler toggles the menu.
     const leave = ({ target }: Event) =>
       target instanceof Element && target.closest(".node-menu, .stage-node") === null && onLeave();
-    // Captured, so that the same click can open the menu of another node.
+    // The listeners run in the capture phase, so that the same click can then open another node's
+    // menu.
     for (const type of ["click", "focusin"]) addEventListener(type, leave, true);
     return () => ["click", "focusin"].forEach((type) => removeEventListener(type, leave, true));
   }, []);

@@ -1,4 +1,4 @@
-/** A layer around the stage: the hash space, turned so that the key is on top. */
+/** Draws the hash space as a band around the stage, rotated so that the key is at the top. */
 import type { ComponentChildren } from "preact";
 import { useMemo, useRef } from "preact/hooks";
 import { positionOf } from "../../lib/dynamo/ring/position.ts";
@@ -11,7 +11,9 @@ import { CENTRE, type Layout } from "./layout.ts";
 /** The band's inner and outer radius. */
 export const BAND = [CENTRE + 2, CENTRE + 40] as const;
 
-/** So few ranges can be counted, and neighbours of one owner are drawn apart. */
+/**
+ * Up to this many ranges, a gap is drawn between adjacent ranges, so that the user can count them.
+ */
 const EDGES_MAX = 32;
 const GAP = 2;
 
@@ -19,7 +21,10 @@ export function degreesOf(key: string | null): number {
   return key === null ? 0 : -360 * turnOf(positionOf(key));
 }
 
-/** `name` is the key. The children are drawn with the hash 0 on top. */
+/**
+ * Rotates its children, which are drawn with hash 0 at the top, so that the key `name` is at the
+ * top.
+ */
 export function Band({ name, children }: { name: string | null; children: ComponentChildren }) {
   return (
     <>
@@ -31,12 +36,12 @@ export function Band({ name, children }: { name: string | null; children: Compon
 
 export interface TracksProps {
   readonly ring: Ring;
-  /** The colour and pattern of each node. */
+  /** The index of each node's colour and pattern, by node id. */
   readonly marks: ReadonlyMap<string, number>;
-  /** The node whose partitions stand out. */
+  /** The node whose partitions are highlighted, or null. */
   readonly selected: string | null;
   readonly marked: Span | null;
-  /** A place on the tracks was chosen, in turns. */
+  /** Is called when the user clicks the tracks, with the position of the click in turns. */
   readonly onSelectTurn?: (turn: number) => void;
 }
 
@@ -46,7 +51,7 @@ interface PartitionsProps extends TracksProps {
   readonly children?: ComponentChildren;
 }
 
-/** The tracks, and around each node a rim of its colour and pattern. */
+/** Draws the tracks of owners, and around each node a rim in its colour and pattern. */
 export function Partitions({ layout, name, children, ...tracks }: PartitionsProps) {
   return (
     <g aria-hidden="true">
@@ -73,12 +78,18 @@ export function Partitions({ layout, name, children, ...tracks }: PartitionsProp
   );
 }
 
-/** The middle of a track, of which the band has `count`. Track 0 is the outermost. */
+/**
+ * Returns the radius of a track's centre line, in a band of `count` tracks. Track 0 is the
+ * outermost.
+ */
 export function radiusOf(track: number, count: number): number {
   return BAND[1] - (track + 0.5) * (BAND[1] - BAND[0]) / count;
 }
 
-/** A track for each copy. Arcs that are new appear slowly, so that the eye finds the change. */
+/**
+ * Draws one track for each of the N copies. New arcs fade in, so that a change of owners is easy to
+ * see.
+ */
 export function Tracks({ ring, marks, selected, marked, onSelectTurn }: TracksProps) {
   const shown = useRef<ReadonlySet<string> | null>(null);
   const arcs = useMemo(() => {
@@ -88,7 +99,8 @@ export function Tracks({ ring, marks, selected, marked, onSelectTurn }: TracksPr
     return all.map((arc) => ({ ...arc, isNew: before?.has(arc.key) === false }));
   }, [ring]);
   const half = ((BAND[1] - BAND[0]) / ring.n - GAP) / 2;
-  // The stage is drawn many times a second, and the ring hardly ever changes.
+  // The tracks are memoised, because the stage is redrawn many times a second and the ring rarely
+  // changes.
   const tracks = useMemo(() => (
     <g class={selected !== null ? "tracks-dimmed" : ""}>
       <OwnerPatterns marks={[...marks.values()]} />
@@ -117,7 +129,7 @@ export function Tracks({ ring, marks, selected, marked, onSelectTurn }: TracksPr
   );
 }
 
-/** Where the pointer is on the circle, in turns. */
+/** Returns the pointer's angle around the centre of the stage, in turns. */
 function turnUnder(event: MouseEvent & { readonly currentTarget: SVGGElement }): number {
   const toDrawing = event.currentTarget.getScreenCTM()?.inverse();
   const { x, y } = new DOMPoint(event.clientX, event.clientY).matrixTransform(toDrawing);

@@ -1,24 +1,28 @@
-/** How the slots of a request fill, from its coordinator's account. Times are in any one unit. */
+/**
+ * Works out which of a request's R or W slots are filled at a given time, from its coordinator's
+ * record of the request. Times may be in any unit, as long as all use the same.
+ */
 import type { Answer, Quorum } from "./scene.ts";
 
 interface Arrival extends Answer {
   readonly isOwner: boolean;
   readonly at: number;
-  /** It came after the coordinator had answered. */
+  /** True if this answer arrived after the coordinator had answered the client. */
   readonly isLate: boolean;
 }
 
 interface Account extends Pick<Quorum, "kind" | "coordinator" | "client"> {
   readonly needed: number;
   readonly isServed: boolean;
-  /** When it was served, or had failed. */
+  /** The time at which the request was served or failed. */
   readonly endedAt: number;
   readonly arrivals: readonly Arrival[];
 }
 
 /**
- * The last slot fills exactly when the request is served, and never if it fails. A coordinator may have R
- * or W answers and still wait: for its own disk, or for an owner where a stand-in has nothing.
+ * Returns the state of a request's quorum at the time `at`. The last slot fills exactly when the
+ * request is served, and never if it fails. That may be later than the Rth or Wth answer: a
+ * coordinator may still wait for its own disk, or for an owner if a stand-in has nothing.
  */
 export function quorumAt(account: Account, at: number): Quorum {
   const { kind, coordinator, client, needed, isServed, endedAt } = account;

@@ -1,10 +1,16 @@
-/** A request's quorum: a tray of R or W slots at its coordinator, which answers fill as they arrive. */
+/**
+ * Draws a request's quorum as a *tray* of R or W slots beside its coordinator. Answers fill the
+ * slots as they arrive.
+ */
 import type { Point } from "../ring/ring_geometry.ts";
 import { chipClass } from "./chips.tsx";
 import { arcPath, at, type Layout, rowAround } from "./layout.ts";
 import { type Answer, describeQuorum, type Quorum } from "./scene.ts";
 
-/** The radius of the trays, and that of a second one which would cover the first. */
+/**
+ * The radius at which trays are drawn, and a smaller one for a second tray that would overlap the
+ * first.
+ */
 const LANES = [138, 91] as const;
 const SLOT_RADIUS = 18;
 export const TRAYS_END = LANES[0] + SLOT_RADIUS + 10;
@@ -29,18 +35,21 @@ export function Trays({ quorums, layout }: TraysProps) {
   );
 }
 
-/** Whether the tray comes within `margin` of that turn. */
+/** True if the quorum's tray comes within `margin` of `turn`. Both are in turns. */
 export function reaches(quorum: Quorum, turn: number, layout: Layout, margin: number = 0): boolean {
   const apart = Math.abs(layout.turnOf(quorum.coordinator) - turn);
   return Math.min(apart, 1 - apart) < reachOf(quorum) + margin;
 }
 
-/** Half of the tray's length, in turns. */
+/** Returns half the length of the quorum's tray, in turns. */
 function reachOf(quorum: Quorum): number {
   return lengthsOf(quorum).reduce((sum, length) => sum + length, 8) / (4 * Math.PI * LANES[0]);
 }
 
-/** The letter, the slots, and the answers beside the tray. */
+/**
+ * Returns the lengths of a tray's items: the letter R or W, the slots, and the extra answers beside
+ * the tray.
+ */
 function lengthsOf({ slots, others }: Quorum): number[] {
   return [
     STEP - 8,

@@ -1,28 +1,34 @@
-/** What the stage draws: a cluster at one instant, as plain data, seen from one key. */
+/**
+ * A *scene* is the data that the stage draws: a cluster at one instant, as it concerns one key.
+ * `stage.tsx` defines the stage's terms.
+ */
 import { listed, plural } from "../../lib/text/format.ts";
 import type { Seats } from "./seats.ts";
 
-/** A version of the key. */
+/** A version of the key, which the stage draws as a numbered, coloured square. */
 export interface Chip {
-  /** The number of its write among those of the key. It picks the colour. 0: a tombstone, -1: unknown. */
+  /**
+   * The version's number among the key's writes, which also selects its colour. 0 is a tombstone,
+   * and -1 is unknown.
+   */
   readonly mark: number;
   readonly text: string;
-  /** The marks of the versions that its writer had read. */
+  /** The `mark` of each version that this version's writer had read. */
   readonly parents: readonly number[];
   readonly writer: string;
 }
 
 export const UNKNOWN_CHIP: Chip = { mark: -1, text: "unknown", parents: [], writer: "" };
 
-/** `version 3`, for a sentence. */
+/** Returns the name of a version for use in a sentence, such as "version 3" or "the delete". */
 export function chipName({ mark }: Pick<Chip, "mark">): string {
   return mark > 0 ? `version ${mark}` : mark === 0 ? "the delete" : "an unknown version";
 }
 
 export interface Copy {
-  /** One for each sibling, with its clock in words. */
+  /** The siblings in this copy, each with its formatted clock. */
   readonly versions: readonly (Chip & { readonly clock: string })[];
-  /** Another node has all that this copy has, and more. */
+  /** True if another node's copy includes everything in this copy, and more. */
   readonly isStale: boolean;
   readonly isUnreadable: boolean;
   readonly hintFor: readonly string[];
@@ -30,57 +36,61 @@ export interface Copy {
 
 export interface SceneNode {
   readonly id: string;
-  /** `up`, or a word for anything else. */
+  /** The node's state as shown to the user: "up", or another word such as "down" or "paused". */
   readonly state: string;
-  /** False if it answers nobody. */
+  /** False if the node answers no requests. */
   readonly isRunning: boolean;
   readonly role: "owner" | "stand-in" | null;
-  /** Null if it neither holds the key nor should. */
+  /** The node's copy of the key. Null if the node neither holds the key nor should hold it. */
   readonly copy: Copy | null;
-  /** The nodes that it is shown to keep hints for. */
+  /** The nodes to which the stage draws a hint arrow from this node. */
   readonly hintsFor: readonly string[];
-  /** The coordinator of the latest read, if that has repaired this node's copy. */
+  /** The coordinator of the latest read, if that read has repaired this node's copy. */
   readonly repairedBy?: string | undefined;
-  /** The faults that were injected into its disk or its links, each in one word or two. */
+  /** The faults that were injected into this node's disk or links, each in one or two words. */
   readonly faults?: readonly string[];
-  /** Stands in its disc in place of its role. */
+  /** A word to show in the node's circle in place of its role. */
   readonly word?: string;
-  /** What else is said of it, such as its hints of other keys. */
+  /** Further facts about the node for its menu and label, such as its hints for other keys. */
   readonly notes: readonly string[];
   readonly isMarked: boolean;
 }
 
+/** One replica's answer to the coordinator of a request. */
 export interface Answer {
   readonly node: string;
-  /** What it stored, or what it had. */
+  /** The versions that the replica stored for a write, or returned for a read. */
   readonly chips: readonly Chip[];
 }
 
-/** A request at its coordinator. */
+/** The progress of one request at its coordinator: which answers have arrived. */
 export interface Quorum {
   readonly kind: "R" | "W";
   readonly coordinator: string;
-  /** The index of its client in {@link Scene.clients}; null for a client that is not drawn. */
+  /**
+   * The index of the request's client in {@link Scene.clients}, or null if that client is not
+   * drawn.
+   */
   readonly client: number | null;
-  /** R or W places; null while one is empty. */
+  /** One slot for each of the R or W answers needed. A slot is null until its answer arrives. */
   readonly slots: readonly (Answer | null)[];
-  /** Answers that fill no slot. */
+  /** The answers that arrived but did not count towards the quorum. */
   readonly others: readonly (Answer & { readonly isLate: boolean })[];
   readonly state: "waiting" | "served" | "failed";
 }
 
-/** A message on its way. An end is a node's id, or the index of a client. */
+/** A message in flight. `from` and `to` are each a node's id or a client's index. */
 export interface Flight {
   readonly id: number;
   readonly from: string | number;
   readonly to: string | number;
-  /** The part of the way that it has come, 0 … 1. */
+  /** The share of its path that the message has travelled, from 0 to 1. */
   readonly share: number;
   readonly kind: string;
   readonly isReply: boolean;
   readonly isLost: boolean;
   readonly chips: readonly Chip[];
-  /** It is about another key. */
+  /** True if the message is about another key, so it is drawn faintly. */
   readonly isFaint: boolean;
 }
 
@@ -89,21 +99,23 @@ export interface Scene {
   /** The key's preference list. */
   readonly walk: readonly string[];
   /**
-   * The key's place among the seats, in turns. Null unless each node has one token: with more, or with
-   * partitions, no order of the seats is true to the ring.
+   * The key's position among the nodes' seats, in turns. Null unless each node has exactly one
+   * token: with more tokens, or with partitions, no order of the seats matches the ring.
    */
   readonly keyTurn: number | null;
   readonly nodes: readonly SceneNode[];
   readonly seats: Seats;
-  /** At most two names. */
+  /** The names of the clients that are drawn, at most two. */
   readonly clients: readonly string[];
-  /** The sides of a split; none while the network is whole. */
+  /** The node ids on each side of a network split. Empty if the network is not split. */
   readonly sides: readonly (readonly string[])[];
   readonly quorums: readonly Quorum[];
   readonly flights: readonly Flight[];
 }
 
-/** `n4, up, stand-in, holds milk, as a hint for n2` */
+/**
+ * Describes a node for screen readers, such as "n4, up, stand-in, holds milk, as a hint for n2".
+ */
 export function describeNode({ id, state, role, copy, notes }: SceneNode): string {
   return [id, state, ...role === null ? [] : [role], ...copyWords(copy), ...notes].join(", ");
 }
@@ -120,7 +132,9 @@ function copyWords(copy: Copy | null): string[] {
   ];
 }
 
-/** `A write at n1 has 2 of the 2 answers that it needs, from n1 and n2. Late: n3.` */
+/**
+ * Describes a quorum, such as "A write at n1 has 2 of 2 answers needed, from n1 and n2. Late: n3."
+ */
 export function describeQuorum({ kind, coordinator, slots, others, state }: Quorum): string {
   const filled = slots.flatMap((answer) => answer?.node ?? []);
   const late = others.filter(({ isLate }) => isLate).map(({ node }) => node);
@@ -131,7 +145,7 @@ export function describeQuorum({ kind, coordinator, slots, others, state }: Quor
     (late.length === 0 ? "" : ` Late: ${listed(late)}.`);
 }
 
-/** Every version that is to be seen, the oldest first. */
+/** Returns every version that is visible in the scene, oldest first. */
 export function chipsIn({ nodes, quorums }: Scene): Chip[] {
   const all = [
     ...nodes.flatMap(({ copy }) => copy?.versions ?? []),

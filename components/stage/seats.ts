@@ -1,30 +1,40 @@
 /**
- * Where nodes stand on the stage's ring, in turns from the top. A seat never depends on the key that is
- * shown, and a node that comes or goes leaves the others where they are.
+ * Assigns *seats*: the nodes' positions on the stage's ring, in turns from the top. A seat does not
+ * depend on the key that is shown, and a node that joins or leaves does not move the others unless
+ * space runs out.
  */
 
-/** Clockwise. */
+/** The position of each node in turns, by node id, in clockwise order. */
 export type Seats = ReadonlyMap<string, number>;
 
-/** The key's label keeps the founders this far from the top. */
+/**
+ * The least distance of the initial nodes from the top, in turns. It leaves room for the key's
+ * label.
+ */
 const KEY_GAP = 0.055;
-/** Nodes that are closer could not be read, or would touch the key's label. */
+/**
+ * The least distances in turns between two nodes, and from the key's label, at which they are still
+ * legible.
+ */
 const GAP_MIN = 0.03;
 const KEY_GAP_MIN = 0.04;
 
-/** The top stays free for the key's label. It is as wide as a seat, since newcomers land beside it. */
+/**
+ * Spaces the nodes evenly, leaving the top free for the key's label. That gap is as wide as a seat,
+ * because nodes that join are placed next to it.
+ */
 export function evenSeats(ids: readonly string[]): Seats {
   const gap = Math.max(KEY_GAP, 1 / (ids.length + 1));
   const step = (1 - 2 * gap) / Math.max(1, ids.length - 1);
   return new Map(ids.map((id, i) => [id, gap + i * step]));
 }
 
-/** The seats, with one more for each newcomer among the nodes that must stand in this order. */
+/** Adds a seat for each node of `order` that has none, right after its predecessor in `order`. */
 export function seatsInOrder(seats: Seats, order: readonly string[]): Seats {
   return order.reduce((all, id, i) => all.has(id) ? all : withSeat(all, id, order[i - 1]), seats);
 }
 
-/** The seats, with one more for each newcomer among these nodes, wherever there is most room. */
+/** Adds a seat for each of the nodes that has none, in the widest gap. */
 export function seatsAnywhere(seats: Seats, ids: readonly string[]): Seats {
   return ids.reduce(
     (all, id) => all.has(id) ? all : withSeat(all, id, beforeWidestGap(all)),
@@ -32,21 +42,27 @@ export function seatsAnywhere(seats: Seats, ids: readonly string[]): Seats {
   );
 }
 
-/** The seats of these nodes alone. */
+/** Returns the seats without those of nodes that are not in `ids`. */
 export function seatsOnlyOf(ids: readonly string[], seats: Seats): Seats {
   return new Map([...seats].filter(([id]) => ids.includes(id)));
 }
 
-/** The node after which the widest gap begins; undefined if that gap begins at the top. */
+/**
+ * Returns the node after which the widest gap begins, or undefined if that gap begins at the top.
+ */
 function beforeWidestGap(seats: Seats): string | undefined {
   const turns = [0, ...seats.values(), 1];
   const gaps = turns.slice(1).map((turn, i) => turn - (turns[i] as number));
-  // Equal gaps differ by rounding. The last one wins, so that n6 follows n5.
+  // Equal gaps may differ by rounding errors. The last of them is chosen, so that n6 comes after
+  // n5.
   const widest = Math.max(...gaps) - 1e-9;
   return [...seats.keys()][gaps.findLastIndex((gap) => gap > widest) - 1];
 }
 
-/** Half way from its predecessor to the next node. If that gap is full, neighbours give way. */
+/**
+ * Adds a seat halfway between `predecessor` and the next node. If that gap is too small, neighbours
+ * move aside.
+ */
 function withSeat(seats: Seats, id: string, predecessor: string | undefined): Seats {
   const [ids, turns] = [[...seats.keys()], [...seats.values()]];
   const place = ids.indexOf(predecessor ?? "") + 1;

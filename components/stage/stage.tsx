@@ -1,6 +1,15 @@
 /**
- * The stage: a cluster as in Figure 2 of the paper, seen from one key. The walk from the key meets its
- * owners and their stand-ins.
+ * The *stage* is the picture of a cluster that all pages share. Like Figure 2 of the Dynamo paper,
+ * it shows the nodes on a ring, and the owners and stand-ins of one key. Its terms:
+ *
+ * - A *turn* is the unit of angle: 0 is the top, and 1 is a full circle clockwise.
+ * - A *seat* is a node's position on the ring, in turns.
+ * - A *chip* is a numbered square that represents one version of the key.
+ * - A *tray* is the row of R or W slots that the answers to a request fill.
+ * - A *flight* is a message on its way, and a *wall* separates the sides of a network split.
+ * - The *walk* is the key's preference list.
+ * - The *band* is the hash space around the picture, with a *track* of owners for each of the N
+ *   copies.
  */
 import { type Signal, useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
@@ -16,22 +25,30 @@ import { chipsIn, describeNode, type Scene, type SceneNode } from "./scene.ts";
 import { svgButton } from "./svg_button.ts";
 import { Ranks, Walk } from "./walk.tsx";
 
-/** The list below the picture names the latest versions. A node's menu names all that it holds. */
+/**
+ * How many of the latest versions the legend below the picture lists. A node's menu lists all of
+ * its own.
+ */
 const LISTED_MAX = 4;
 const BAND_MARGIN = 54;
 
 interface StageProps {
   readonly scene: Scene;
   readonly acts?: NodeActs | undefined;
-  /** The node whose menu is open, for a page that also opens it from elsewhere. */
+  /**
+   * The id of the node whose menu is open. A page passes it in if it also opens the menu from
+   * outside the stage.
+   */
   readonly menu?: Signal<string | null>;
-  /** Is told of the node whose menu opens. */
+  /** Is called with the id of a node that the user clicks. */
   readonly onSelect?: (id: string) => void;
-  /** Without it, every node has a menu. */
+  /** Returns false for a node that has no menu. If absent, every node has one. */
   readonly hasMenu?: (id: string) => boolean;
-  /** Leaves room around the picture for a band of the layer, whose colours are those of the nodes. */
+  /**
+   * True to leave a margin around the picture, in which `layer` draws a band in the nodes' colours.
+   */
   readonly hasBand?: boolean;
-  /** What a page draws over or around the picture, in SVG. */
+  /** Renders the page's own SVG elements over or around the picture. */
   readonly layer?: ((layout: Layout) => ComponentChildren) | undefined;
 }
 
@@ -84,7 +101,10 @@ export function Stage(
           {layer?.(layout)}
           <Ranks scene={scene} layout={layout} />
         </svg>
-        {/* Apart, so that what moves does not make the browser paint the rest again. */}
+        {
+          /* Messages have their own SVG, so that their movement does not make the browser
+           repaint the rest. */
+        }
         <svg class="flights" viewBox={viewBox} aria-hidden="true">
           <Flights scene={scene} layout={layout} />
         </svg>
@@ -113,7 +133,9 @@ function Client({ name, x, y }: { name: string; x: number; y: number }) {
 
 interface DiscProps {
   readonly node: SceneNode;
-  /** The node's place in the preference list, from 1; 0 if it has none. */
+  /**
+   * The node's rank in the key's preference list, counted from 1, or 0 if it is not in the list.
+   */
   readonly rank: number;
   readonly layout: Layout;
   readonly isOpen: boolean;
@@ -140,10 +162,10 @@ function Disc({ node, rank, layout, isOpen, onOpen }: DiscProps) {
         <circle r={NODE_RADIUS_MAX} />
         <text y={word === null ? 0 : -11} font-size={Math.min(26, 110 / id.length)}>{id}</text>
       </g>
-      {/* The disc's label says all of this. */}
+      {/* Hidden from screen readers, because the label of the node's circle says the same. */}
       <g aria-hidden="true">
         <text class="disc-word" transform={place} y="12">{word}</text>
-        {/* A click on a chip leads to its clock. */}
+        {/* A click on a chip opens the node's menu, which shows the version's clock. */}
         <g onClick={onOpen}>
           <CopyChips node={node} layout={layout} />
         </g>

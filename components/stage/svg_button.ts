@@ -1,10 +1,10 @@
 import type { SVGAttributes } from "preact";
 
-/** The attributes that make a group of shapes a button, for pointer and keyboard. */
+/** Returns the attributes that make an SVG group act as a button, for both pointer and keyboard. */
 export function svgButton(onPress: () => void): SVGAttributes<SVGGElement> {
   return {
     role: "button",
-    // In lower case: SVG attributes are case-sensitive, and "tabIndex" is not one.
+    // The name must be in lower case, because SVG attributes are case-sensitive.
     tabindex: 0,
     onClick: onPress,
     onKeyDown(event) {

@@ -1,4 +1,7 @@
-/** The five views, one for each protocol. They have the same names on every page. */
+/**
+ * The titles of the five views of a cluster, one for each protocol. Every page uses the same
+ * titles.
+ */
 export const VIEW_TITLES = {
   "quorums": "Quorums and hints",
   "hashing": "Consistent hashing",

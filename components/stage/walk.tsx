@@ -1,9 +1,15 @@
-/** The key on the stage, and its preference list: a number at each node, and where it is true, an arc. */
+/**
+ * Draws the key and its preference list: each node's rank, and an arc from the key to its owners if
+ * the seats match the ring.
+ */
 import { shorten } from "../../lib/text/format.ts";
 import { arcPath, at, type Layout, RING_RADIUS } from "./layout.ts";
 import type { Scene, SceneNode } from "./scene.ts";
 
-/** A key without a place among the seats is written above the ring, like a title. */
+/**
+ * The radius at which a key without a position among the seats is written: above the ring, like a
+ * title.
+ */
 const TITLE_RADIUS = RING_RADIUS + 48;
 const RANK_RADIUS = 14;
 
@@ -27,8 +33,9 @@ export function Walk({ scene, layout }: WalkProps) {
 }
 
 /**
- * Solid as far as the last owner, and dotted on to the last stand-in. The arc is left out while it would
- * pass a node that is no owner, as when zones skip a node or a newcomer still waits for its copies.
+ * Draws the clockwise walk from the key: solid up to the last owner, then dotted up to the last
+ * stand-in. Draws nothing if the arc would pass a running node that is not an owner, as when zones
+ * skip a node or a joining node still waits for its data.
  */
 function Arc({ scene: { nodes }, layout, from }: WalkProps & { readonly from: number }) {
   const wayTo = ({ id }: SceneNode) => (layout.turnOf(id) - from + 1) % 1;
@@ -48,7 +55,10 @@ function Arc({ scene: { nodes }, layout, from }: WalkProps & { readonly from: nu
   );
 }
 
-/** Each node's place in the preference list. It stands on the ring, where no chip or tray can be. */
+/**
+ * Draws each node's rank in the preference list. The numbers sit on the ring, where no chip or tray
+ * covers them.
+ */
 export function Ranks({ scene: { walk, nodes }, layout }: WalkProps) {
   return (
     <g aria-hidden="true">
