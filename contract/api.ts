@@ -1,6 +1,7 @@
 /**
- * The JSON of the dashboard's API as its pages read it: the shapes under `/api/clusters`, and of the
- * events of `/api/clusters/{id}/events`. A name ends with its unit.
+ * The JSON types of the dashboard's API, as its pages read them: the resources under
+ * `/api/clusters`, and the events of `/api/clusters/{id}/events`. The name of a quantity ends with
+ * its unit.
  */
 import type { AutoscaleSettings, LiveDecision } from "../lib/autoscale/live_settings.ts";
 import type { Finding } from "../lib/health/findings.ts";
@@ -20,7 +21,10 @@ import type { LinkFault } from "../lib/faults/faults.ts";
 
 export type ClusterState = "starting" | "running" | "failed" | "ending";
 
-/** `unreachable`: a member that was started by hand does not answer; nobody here knows why. */
+/**
+ * A node's state. `unreachable` means that a member started by hand does not answer, for unknown
+ * reasons.
+ */
 export type NodeState =
   | "starting"
   | "running"
@@ -30,11 +34,11 @@ export type NodeState =
   | "crashed"
   | "unreachable";
 
-/** Actions on a node's process. */
+/** The actions that the dashboard can perform on a node's process. */
 export const NODE_ACTS = ["kill", "stop", "pause", "resume", "restart", "wipe"] as const;
 export type NodeAct = typeof NODE_ACTS[number];
 
-/** Actions on all nodes of a cluster. */
+/** The actions that the dashboard can perform on all nodes of a cluster at once. */
 export const CLUSTER_ACTS = ["stop", "restart"] as const;
 export type ClusterAct = typeof CLUSTER_ACTS[number];
 
@@ -52,14 +56,17 @@ type ShownField =
 export interface NodeStatus
   extends Omit<MemberReport, "hints" | "peers" | "warnings">, Pick<StatusAnswer, ShownField> {
   readonly repairs: RepairView;
-  /** Client requests per second since the previous status; 0 in the first one. */
+  /** The client requests a second since the node's previous status. It is 0 in the first status. */
   readonly servedPerSecond: number;
 }
 
-/** Anti-entropy of one node, with what it has done since its process started. */
+/** A node's anti-entropy state, with its totals since its process started. */
 interface RepairView extends AntiEntropyState {
   readonly keysRepaired: number;
-  /** Bytes of comparing Merkle trees, and of copying records from one replica to another. */
+  /**
+   * The bytes spent on comparing Merkle trees. `copiedBytes` counts the records copied between
+   * replicas.
+   */
   readonly comparedBytes: number;
   readonly copiedBytes: number;
 }
@@ -67,102 +74,117 @@ interface RepairView extends AntiEntropyState {
 interface NodeExit {
   readonly code: number;
   readonly signal: string | null;
-  /** The end of what it wrote on stderr. */
+  /** The last part of what the process wrote to stderr. */
   readonly stderrTail: string;
 }
 
 export interface NodeView {
   readonly id: NodeId;
   readonly url: string;
-  /** Whether the dashboard started it. It cannot end or restart the process of another one. */
+  /**
+   * True if the dashboard started this node. It cannot stop or restart any other node's process.
+   */
   readonly isLaunched: boolean;
-  /** Null if it has no process. */
+  /** The id of the node's process, or null if it has none. */
   readonly pid: number | null;
   readonly state: NodeState;
-  /** How its last process ended; null if none has ended. */
+  /** How the node's last process ended, or null if none has ended. */
   readonly exit: NodeExit | null;
-  /** The last status that the node sent; null if it has not sent one. */
+  /** The last status that the node sent, or null if it has sent none. */
   readonly status: NodeStatus | null;
-  /** Index of its colour and pattern. It never changes, and no other node of the cluster gets it. */
+  /** The index of the node's colour and pattern. It never changes, and is unique in the cluster. */
   readonly mark: number;
 }
 
-/** Changes of a cluster's membership. */
+/** The ways in which a cluster's membership can be changed. */
 export const CHANGE_KINDS = ["add", "remove", "replace"] as const;
 export type ChangeKind = typeof CHANGE_KINDS[number];
 
-/** The effects of a change of the membership, planned or committed. */
+/** The effects of a planned or committed membership change. */
 export interface ChangePlan
   extends Pick<Shape<"Plan">, "planId" | "moves" | "bytes" | "lost" | "balance"> {
   readonly act: Shape<"Plan">["act"]["kind"];
-  /** The node that is added; null if none is. */
+  /** The node that joins, or null if none does. */
   readonly comes: NodeId | null;
-  /** The node that goes; null if none does. */
+  /** The node that leaves, or null if none does. */
   readonly goes: NodeId | null;
-  /** Of a plan that is not committed: what it can destroy, and what it may wait for. */
+  /**
+   * Warnings about data that the change can destroy, and what it may wait for. Only before the
+   * commit.
+   */
   readonly warnings?: readonly string[];
 }
 
-/** The ranges that are lost, or those that are in doubt. */
+/** A summary of either the lost ranges or the ranges in doubt. */
 export interface LostRanges {
-  /** Accepts the loss of exactly the ranges of both kinds. */
+  /**
+   * The id to send to accept the loss. It identifies the current lost and doubtful ranges together.
+   */
   readonly planId: string;
   readonly ranges: number;
-  /** Their part of the ring, 0 to 1. */
+  /** The share of the ring that these ranges cover, from 0 to 1. */
   readonly share: number;
-  /** The members whose earlier disks would help. Of lost ranges, their owners. */
+  /**
+   * The members whose previous disks would bring the data back. For lost ranges, these are the
+   * owners.
+   */
   readonly waitingFor: readonly NodeId[];
-  /** The missing disks of both kinds, as far as the nodes can name them. */
+  /** The missing disks of both lost and doubtful ranges, as far as the nodes can identify them. */
   readonly missing: readonly MissingDisk[];
 }
 
 export interface ClusterSummary {
   readonly id: string;
   readonly state: ClusterState;
-  /** True if it runs elsewhere: the dashboard shows it, gets and puts keys, and does nothing else. */
+  /**
+   * True if the cluster was started elsewhere. The dashboard then only shows it, and gets and puts
+   * keys.
+   */
   readonly isAttached: boolean;
-  /** Why it failed to start; null if it did not fail. */
+  /** Why the cluster failed to start, or null if it did not fail. */
   readonly failure: string | null;
   readonly startedAt: string;
   readonly config: ClusterConfig;
-  /** The specification of the injected latency; null if there is none. */
+  /** The spec of the injected latency, or null if none is injected. */
   readonly latency: string | null;
-  /** The share of messages between nodes that are lost on purpose. */
+  /** The share of the messages between nodes that are dropped on purpose, from 0 to 1. */
   readonly loss: number;
-  /** Settings that work badly together, as sentences. */
+  /** Warnings about settings that work badly together, one sentence each. */
   readonly warnings: readonly string[];
   readonly nodes: readonly NodeView[];
-  /** Null if no range is known to be lost. */
+  /** The lost ranges, or null if no range is known to be lost. */
   readonly lost: LostRanges | null;
-  /** Null if none is known to be in doubt. */
+  /** The ranges in doubt, or null if no range is known to be in doubt. */
   readonly doubtful: LostRanges | null;
-  /** What `admin status` would say, the gravest first. */
+  /** The health findings that `admin status` would print, the most severe first. */
   readonly findings: readonly Finding[];
 }
 
 export type Diagnosis = Pick<ClusterSummary, "lost" | "doubtful" | "findings">;
 
 export interface ClusterDetail extends ClusterSummary {
-  /** Tokens and owners as one of the nodes reports them; null until the cluster runs. */
+  /**
+   * The ring's tokens and owners, as one of the nodes reports them. Null until the cluster runs.
+   */
   readonly ring: RingState | null;
   readonly transfers: TransfersView;
-  /** The faults that the dashboard has injected and not ended. */
+  /** The faults that the dashboard has injected and that are still active. */
   readonly faults: readonly ActiveFault[];
   readonly autoscale: AutoscaleView;
 }
 
 export interface AutoscaleView {
-  /** Null while the autoscaler is off. */
+  /** The autoscaler's settings, or null while it is off. */
   readonly settings: AutoscaleSettings | null;
-  /** The last ones, oldest first. */
+  /** The autoscaler's most recent decisions, oldest first. */
   readonly decisions: readonly LiveDecision[];
 }
 
-/** The part of the transfers that a page follows. */
+/** The progress of the range transfers after a membership change. */
 export interface TransfersView {
-  /** Owner changes that are still to be made. */
+  /** The number of ownership changes that are still pending. */
   readonly left: number;
-  /** The highest `left` since it was last 0. */
+  /** The highest value of `left` since it was last 0. */
   readonly most: number;
   /** Nodes that are transferring their data to others in order to leave. */
   readonly leaving: readonly NodeId[];
@@ -172,32 +194,32 @@ export interface TransfersView {
 
 /** What the whole cluster did during one second. */
 export interface Sample {
-  /** The end of the second, ms since 1970. */
+  /** The end of that second, in milliseconds since 1970. */
   readonly at: number;
-  /** Requests of clients that were served. */
+  /** The number of client requests served in that second. */
   readonly opsPerSecond: number;
   readonly failedPerSecond: number;
-  /** Percentiles of the latencies of all served requests; null without any. */
+  /** The median latency of the served requests. It and `p99Ms` are null if none was served. */
   readonly p50Ms: number | null;
   readonly p99Ms: number | null;
-  /** The nodes that are running. */
+  /** The number of running nodes. */
   readonly nodes: number;
-  /** The hints that all running nodes keep. */
+  /** The total number of hints on the running nodes. */
   readonly hints: number;
-  /** Keys whose replicas on running nodes differ; null if it is not known. */
+  /** The number of keys whose replicas on running nodes differ, or null if it is unknown. */
   readonly divergentKeys: number | null;
 }
 
-/** Something that was done to the cluster, to be seen beside its effects. */
+/** An action on the cluster, such as a fault, which the plots mark on their time axis. */
 export interface Marker {
-  /** ms since 1970. */
+  /** When the action happened, in milliseconds since 1970. */
   readonly at: number;
   readonly kind: "fault" | "healed" | "membership";
-  /** A short sentence, such as "n3 crashed". */
+  /** A short description of the action, such as "n3 crashed". */
   readonly text: string;
 }
 
-/** The last minutes, oldest first. */
+/** A cluster's samples and markers of the last minutes, oldest first. */
 export interface ClusterHistory {
   readonly samples: readonly Sample[];
   readonly markers: readonly Marker[];
@@ -205,7 +227,7 @@ export interface ClusterHistory {
 
 // Faults --------------------------------------------------------------------------------------------
 
-/** Faults of the links between nodes; the others are faults of a node's disk. */
+/** The kinds of faults that affect the links between nodes. */
 export const LINK_FAULTS = ["cut", "delay", "loss"] as const;
 export const DISK_FAULTS = ["slow-disk", "full-disk", "failing-disk"] as const;
 export type FaultKind = typeof LINK_FAULTS[number] | typeof DISK_FAULTS[number];
@@ -213,35 +235,47 @@ export type FaultKind = typeof LINK_FAULTS[number] | typeof DISK_FAULTS[number];
 /** Which messages of a link a fault affects: all, those that `node` sends, or those that it gets. */
 export const DIRECTIONS = ["both", "out", "in"] as const;
 
-/** A fault as the API takes it. */
+/** A request to inject a fault, as the API accepts it. */
 export interface FaultOrder {
-  /** A link fault of a scenario that is no {@link FaultKind} has the scenario's fields too. */
+  /**
+   * The kind of fault. A scenario's link fault that is not a {@link FaultKind} also has its
+   * scenario fields.
+   */
   readonly kind: FaultKind | LinkFault["kind"];
   readonly node: NodeId;
-  /** `cut`: further nodes that are at this end, with `node`. */
+  /** For a `cut`, the other nodes that are on the same side as `node`. */
   readonly side?: readonly NodeId[] | undefined;
-  /** The other end of the link; undefined: every other node. */
+  /**
+   * The node at the other end of the link. If absent, the fault affects the links to all other
+   * nodes.
+   */
   readonly peer?: NodeId | undefined;
-  /** Of a link; default: both. */
+  /** The direction of the messages that a link fault affects. The default is "both". */
   readonly direction?: typeof DIRECTIONS[number] | undefined;
-  /** `delay`: of each message; `slow-disk`: of each access. */
+  /**
+   * The added milliseconds: for each message with `delay`, and for each disk access with
+   * `slow-disk`.
+   */
   readonly ms?: number | undefined;
-  /** `loss`: of a message; `failing-disk`: that an access fails. 0 to 1. */
+  /**
+   * The probability, from 0 to 1, that a message is lost (`loss`) or a disk access fails
+   * (`failing-disk`).
+   */
   readonly probability?: number | undefined;
 }
 
 export interface ActiveFault extends FaultOrder {
-  /** Numbered from 1 within the cluster. */
+  /** The fault's number within its cluster, counted from 1. */
   readonly id: number;
-  /** ms since 1970. */
+  /** When the fault was injected, in milliseconds since 1970. */
   readonly since: number;
 }
 
 /** An observation as a node's `/events` sends it. */
 export type ProtocolEvent = Observation & {
-  /** The node that observed it. */
+  /** The node that observed the event. */
   readonly node: NodeId;
-  /** ms since 1970. */
+  /** When the event happened, in milliseconds since 1970. */
   readonly at: number;
 };
 
@@ -249,23 +283,25 @@ export type ProtocolEvent = Observation & {
 export type LiveMessage =
   | { readonly event: "cluster"; readonly data: ClusterDetail }
   | { readonly event: "nodes"; readonly data: readonly NodeView[] }
-  /** Owners of ranges have changed. */
+  /** Sent when the owners of ranges have changed. */
   | { readonly event: "ring"; readonly data: RingState }
   | { readonly event: "transfers"; readonly data: TransfersView }
-  /** Other ranges are lost or in doubt, or the findings have changed. */
+  /** Sent when the lost or doubtful ranges, or the health findings, have changed. */
   | { readonly event: "lost"; readonly data: Diagnosis }
-  /** All of it, once at the beginning. */
+  /** The cluster's whole history, sent once at the start of the stream. */
   | { readonly event: "history"; readonly data: ClusterHistory }
   | { readonly event: "sample"; readonly data: Sample }
   | { readonly event: "marker"; readonly data: Marker }
-  /** All active faults, after a change. */
+  /** All active faults, sent whenever they change. */
   | { readonly event: "faults"; readonly data: readonly ActiveFault[] }
   | { readonly event: "autoscale"; readonly data: AutoscaleView }
   | { readonly event: "protocol"; readonly data: ProtocolEvent }
-  /** Protocol events omitted since the last such message, because there were too many to send. */
+  /**
+   * How many protocol events were skipped since the last such message, because there were too many.
+   */
   | { readonly event: "dropped"; readonly data: { readonly count: number } }
   | { readonly event: "load"; readonly data: LoadRunView }
-  /** These loads were deleted. */
+  /** The numbers of the load runs that were deleted. */
   | { readonly event: "load-cleared"; readonly data: { readonly runs: readonly number[] } }
   | { readonly event: "ended"; readonly data: Record<string, never> };
 
@@ -298,57 +334,59 @@ export const KEY_CHOICES = [
 ] as const;
 export type KeyChoice = typeof KEY_CHOICES[number];
 
-/** What a load does. Fields that are undefined have no limit or the cluster's default. */
+/** The settings of a load test. An undefined field means no limit, or the cluster's default. */
 export interface LoadPlan {
-  /** A YCSB mix (`A` … `F`), `gets` or `puts`. */
+  /** The mix of requests: a YCSB workload (`A` to `F`), `gets` or `puts`. */
   readonly workload: string;
-  /** The same for a load of one kind; undefined for a mix. */
+  /** The operation of a workload that has only gets or only puts. Undefined for a mix. */
   readonly operation?: "get" | "put" | undefined;
-  /** It ends after so many requests, after so many seconds, or at whichever comes first. */
+  /** The load ends after `count` requests or after `seconds`, whichever comes first. */
   readonly count?: number | undefined;
   readonly seconds?: number | undefined;
-  /** Open loop: requests a second. Undefined: a closed loop. */
+  /** The requests a second of an open loop. Undefined means a closed loop. */
   readonly ratePerSecond?: number | undefined;
-  /** Number of clients; in an open loop, the highest number of requests in flight. */
+  /** The number of clients, or in an open loop, the most requests in flight. */
   readonly concurrency: number;
   readonly rampUpSeconds: number;
   readonly keys: KeyChoice;
-  /** Number of different keys. */
+  /** The number of distinct keys. */
   readonly keyCount: number;
   readonly valueBytes: number;
-  /** Whether each key is written once beforehand. */
+  /** True if each key is written once before the load starts. */
   readonly fill: boolean;
-  /** A node's id, `any` (round robin) or `partition-aware` (a replica of the key). */
+  /**
+   * Where requests go: a node's id, `any` (round robin) or `partition-aware` (an owner of the key).
+   */
   readonly to: string;
   readonly r?: number | undefined;
   readonly w?: number | undefined;
-  /** Limits such as `p99<50ms`. */
+  /** The limits that the results are checked against, such as `p99<50ms`. */
   readonly thresholds: readonly string[];
 }
 
 export interface LoadRunView {
-  /** Numbered from 1 within the cluster. */
+  /** The load run's number within its cluster, counted from 1. */
   readonly run: number;
   readonly name: string;
-  /** Kept runs are not replaced by newer ones. */
+  /** True if the user has kept this run, so that newer runs do not evict it. */
   readonly kept: boolean;
   readonly state: "running" | "done" | "stopped" | "failed";
   readonly plan: LoadPlan;
   readonly cluster: LoadedCluster & { readonly id: string };
   readonly startedAt: string;
-  /** Keys written so far, while they are written before the load. */
+  /** The number of keys written so far during the fill before the load. Null at other times. */
   readonly filled: number | null;
   readonly done: number;
   readonly failed: number;
   readonly failure: string | null;
-  /** All requests together; null while it runs. */
+  /** The final figures over all requests. Null while the load runs. */
   readonly result: LoadFigures | null;
   /**
-   * The figures so far, once a second; null before the first ones. The list of all loads has the
-   * points in time of the newest load only.
+   * The figures so far, updated once a second, or null before the first. In the list of all loads,
+   * only the newest load includes its time series.
    */
   readonly findings: LoadFindings | null;
-  /** Faults and membership changes since it began. */
+  /** The faults and membership changes since the load began. */
   readonly moments: readonly LoadMoment[];
 }
 
@@ -365,14 +403,16 @@ export interface Problem {
   readonly definite?: boolean | undefined;
   readonly unreachable?: readonly string[] | undefined;
   readonly errors?: readonly { readonly field: string; readonly message: string }[] | undefined;
-  /** Of a listing: what it cannot read, and the cursor behind that. */
+  /**
+   * For a failed listing, the range that cannot be read. `skip` is the cursor just past that range.
+   */
   readonly range?: Shape<"Span"> | undefined;
   readonly skip?: string | null | undefined;
 }
 
 export type SiblingView = Omit<Shape<"Version">, "stampUs">;
 
-/** A node's answer to a read, if the request accepts JSON. An absent key has no context. */
+/** A node's answer to a read, if the request accepts JSON. `context` is null for an absent key. */
 export interface ReadEnvelope extends Partial<Pick<Shape<"Read">, "coordinator" | "replicas">> {
   readonly key: string;
   readonly context: string | null;
@@ -382,5 +422,5 @@ export interface ReadEnvelope extends Partial<Pick<Shape<"Read">, "coordinator" 
 /** A node's answer to a write. */
 export type WriteEnvelope = Shape<"Written">;
 
-/** Versions, as a vector clock and single dots. */
+/** A set of versions, written as a vector clock plus single dots. */
 export type SeenVersions = NonNullable<WriteEnvelope["seen"]>;

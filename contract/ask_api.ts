@@ -1,6 +1,6 @@
 /**
- * Requests to the dashboard's JSON API. Problems are returned as values, not thrown: the page shows what
- * was refused, and why.
+ * Sends requests to the dashboard's JSON API. Problems are returned as values and not thrown, so
+ * that a page can show what was refused, and why.
  */
 import { commandLine } from "../lib/text/command.ts";
 import type { Problem } from "./api.ts";
@@ -47,7 +47,7 @@ export async function askApi<T>(
   return { ok: true, status: response.status, value: json as T, node };
 }
 
-/** The init of a request with a JSON body. */
+/** Returns the `fetch` options for a request with a JSON body. */
 export function jsonInit(method: string, body: unknown): RequestInit {
   return { method, headers: { "Content-Type": "application/json" }, body: JSON.stringify(body) };
 }

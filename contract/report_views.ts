@@ -1,4 +1,7 @@
-/** Reports and comparisons as the pages show them: plots as SVG, and tables cut to their first rows. */
+/**
+ * Prepares reports and comparisons for the pages: renders plots as SVG, and cuts tables to their
+ * first rows.
+ */
 import { formatSeconds } from "../lib/text/format.ts";
 import type { ComparisonView, PlotView, ReportView, TableView } from "./run_api.ts";
 import type { Experiment, Row } from "../lib/experiments/experiment.ts";
@@ -17,7 +20,7 @@ import {
 } from "../lib/experiments/report/result.ts";
 import { type Drawn, type Overlay, savedRows } from "../lib/experiments/report/plot_data.ts";
 
-/** The files have all rows. */
+/** The most rows of a table that a page shows. The downloadable files have all rows. */
 const ROWS_SHOWN_MAX = 200;
 
 export function reportView(

@@ -1,4 +1,4 @@
-/** The JSON of the API's experiments and runs, as the pages read it. */
+/** The JSON types of the API's experiments and runs, as the pages read them. */
 import type { ExperimentDescription } from "../lib/experiments/catalogue/description.ts";
 import type {
   Cell,
@@ -17,30 +17,30 @@ export interface RunView {
   readonly title: string;
   readonly engine: Engine;
   readonly seed: string;
-  /** The parameters that were given; others have their defaults. */
+  /** The parameters that were set for this run. All others have their defaults. */
   readonly set: Readonly<Record<string, string>>;
   readonly state: RunState;
   readonly progress: RunShare;
-  /** Empty until every point is done. */
+  /** The results of the experiment's checks. Empty until every point is done. */
   readonly checks: readonly Check[];
   readonly notChecked: readonly NotChecked[];
   readonly createdAt: string;
-  /** Null until it has begun. */
+  /** When the run started, or null if it has not started. */
   readonly startedAt: string | null;
-  /** How long it has been running in all. */
+  /** The total time that the run has spent running. */
   readonly durationMs: number;
-  /** Why it failed; null if it did not. */
+  /** Why the run failed, or null if it did not fail. */
   readonly failure: string | null;
-  /** Repeats the run on the command line. */
+  /** The shell command that repeats the run. */
   readonly command: string;
-  /** What can be asked for and done now. */
+  /** The URLs of the resources and actions that the run's current state allows. */
   readonly links: RunLinks;
 }
 
 interface RunLinks {
   readonly self: string;
   readonly page: string;
-  /** The page of its experiment, with the form. */
+  /** The URL of the page with the form of the run's experiment. */
   readonly experiment: string;
   readonly events: string;
   readonly stop?: string;
@@ -51,29 +51,37 @@ interface RunLinks {
 }
 
 export interface RunShare {
-  /** Points that are done, with the begun part of others. */
+  /** The number of finished points, plus the finished fraction of each running point. */
   readonly done: number;
   readonly total: number;
-  /** Estimated; null if nothing is known yet. */
+  /** The estimated time left, or null if there is no estimate yet. */
   readonly leftMs: number | null;
-  /** What real processes are doing, in words. */
+  /** A description of what the real processes are doing at the moment. */
   readonly activity?: string;
 }
 
-/** A run whose estimate is longer waits for a click on Run. */
+/**
+ * The longest estimated run that starts automatically, by engine. A longer one waits for a click on
+ * Run.
+ */
 export const UNASKED_MS_MAX = { simulated: 30_000, live: 60_000 };
 
-/** What a run would do. */
+/** A preview of a run that has not been started: its size and its estimated cost. */
 export interface RunOutlook {
   readonly points: number;
-  /** Roughly, on this machine. */
+  /** A rough estimate of the run's duration on this machine. */
   readonly estimateMs: number;
-  /** Of a simulated question: the memory of all its workers, roughly. */
+  /**
+   * A rough estimate of the memory of all workers. Present only for a simulated, user-defined
+   * experiment.
+   */
   readonly estimateBytes?: number;
-  /** Why that may be too much. */
+  /** A warning that the run may need more memory than there is. */
   readonly warning?: string;
   readonly command: string;
-  /** Only some experiments can state themselves as a question. */
+  /**
+   * The experiment as a question for the workbench. Only some experiments can be written as one.
+   */
   readonly workbench?: StatedQuestion | undefined;
 }
 
@@ -81,10 +89,10 @@ export interface RunOutlook {
 export interface TableView {
   readonly name: string;
   readonly columns: readonly string[];
-  /** The columns in words, with their units. */
+  /** The readable header of each column, with its unit. */
   readonly heads: readonly string[];
   readonly rows: readonly (readonly Cell[])[];
-  /** Of the whole table. */
+  /** The number of rows in the whole table, of which `rows` may have only the first. */
   readonly rowCount: number;
 }
 
@@ -94,28 +102,31 @@ export interface PlotView {
   readonly svg: string;
   /** The same plot, laid out for a phone. */
   readonly narrowSvg: string;
-  /** The table behind the plot. */
+  /** The name of the table that holds the plot's data. */
   readonly from: string;
-  /** All rows of the plot, the dashed ones too. */
+  /** The plot's data as CSV, including that of an overlaid (dashed) result. */
   readonly csv: string;
 }
 
-/** The report of a run, or of its points so far. */
+/** The report of a run. If the run is unfinished, it covers the points that are done. */
 export interface ReportView {
   readonly points: { readonly done: number; readonly total: number };
-  /** The sentences that the report opens with; may be empty. */
+  /** The summary of the findings that opens the report. It may be empty. */
   readonly answer: string;
   readonly warnings: readonly string[];
-  /** The main table and further ones, each named by its title. */
+  /**
+   * The summary tables, the main one first, each with its explanation. A table's `name` is its
+   * title.
+   */
   readonly summary: readonly { readonly text: string; readonly table: TableView }[];
   readonly plots: readonly PlotView[];
   readonly tables: readonly TableView[];
-  /** What the columns of the table `rows` hold. */
+  /** A description of each column of the table named "rows", by column name. */
   readonly columns: Readonly<Record<string, string>>;
   readonly reading: string;
   readonly checks: readonly Check[];
   readonly notChecked: readonly NotChecked[];
-  /** Published figures beside the measured ones; null if there are none. */
+  /** The published figures beside the measured ones, or null if the experiment has none. */
   readonly published: {
     readonly source: string;
     readonly note: string | null;
@@ -123,12 +134,14 @@ export interface ReportView {
   } | null;
   /** The name, value and meaning of each parameter. */
   readonly parameters: readonly (readonly [string, string, string])[];
-  /** Where and how the run was made. */
+  /**
+   * Pairs of label and value that say where and how the run was made, such as its seed and runtime.
+   */
   readonly facts: readonly (readonly [string, string])[];
   readonly workbench?: StatedQuestion | undefined;
 }
 
-/** Two runs of one experiment, `a` and `b`. */
+/** A comparison of two runs of one experiment, `a` and `b`. */
 export interface ComparisonView {
   readonly warnings: { readonly a: readonly string[]; readonly b: readonly string[] };
   readonly plots: readonly PlotView[];
@@ -140,14 +153,17 @@ export interface ComparisonView {
   /** The name and value of each parameter that is the same in both runs. */
   readonly shared: readonly (readonly [string, string])[];
   readonly figures: TableView;
-  /** Figures that both runs have, and rows that only one of them has. */
+  /**
+   * The number of figures that both runs have. `onlyA` and `onlyB` count the rows that only one run
+   * has.
+   */
   readonly compared: number;
   readonly onlyA: number;
   readonly onlyB: number;
 }
 
 export interface ExperimentView extends ExperimentDescription {
-  /** How long a run with the defaults takes on this machine, roughly, by engine. */
+  /** The estimated duration of a run with the default parameters on this machine, by engine. */
   readonly estimateMs: Readonly<Partial<Record<Engine, number>>>;
 }
 
@@ -155,14 +171,19 @@ export interface ExperimentCard {
   readonly name: string;
   readonly question: string;
   readonly engines: readonly Engine[];
-  /** With the defaults and the first engine. */
+  /**
+   * The estimated duration of a run with the default parameters on the experiment's first engine.
+   */
   readonly estimateMs: number;
   readonly picture: Picture | null;
-  /** What the picture shows. */
+  /** A description of what the card's picture shows. */
   readonly caption: string;
 }
 
-/** A chapter of the catalogue. The first one leads, and the others are folded. */
+/**
+ * A chapter of the catalogue of experiments. The page shows the first chapter, and collapses the
+ * others.
+ */
 export interface ChapterView {
   readonly title: string;
   readonly experiments: readonly ExperimentCard[];

@@ -1,4 +1,4 @@
-/** What is asked for when a run is started, and the plan that is made from it. */
+/** Turns a request to start a run into the run's plan. */
 import { formatValue, type ParameterError, type ParameterValue } from "../lib/config/parameters.ts";
 import { experimentNamed } from "../lib/experiments/catalogue/catalogue.ts";
 import type { Engine } from "../lib/experiments/experiment.ts";
@@ -6,15 +6,17 @@ import { customExperiment } from "../lib/experiments/questions/custom_experiment
 import type { RunPlan } from "../lib/experiments/run_plan.ts";
 
 interface PlanRequest {
-  /** A name of the catalogue, or an experiment as data. */
+  /** The name of an experiment in the catalogue, or the JSON definition of a user's experiment. */
   readonly experiment: unknown;
-  /** By default the experiment's first one. */
+  /** The engine to run on. The default is the experiment's first engine. */
   readonly engine?: Engine | undefined;
   readonly seed: string | number;
   readonly set: Readonly<Record<string, ParameterValue>>;
 }
 
-/** Throws `ParameterError`. */
+/**
+ * Returns the plan for a request. Throws `ParameterError` if the experiment is unknown or invalid.
+ */
 export function planOf({ experiment: asked, engine, seed, set }: PlanRequest): RunPlan {
   const isNamed = typeof asked === "string";
   const experiment = isNamed ? experimentNamed(asked) : customExperiment(asked);
@@ -29,7 +31,10 @@ export function planOf({ experiment: asked, engine, seed, set }: PlanRequest): R
   };
 }
 
-/** The errors by the names of the request's fields. */
+/**
+ * Returns the issues of a `ParameterError`, each with the name of the request's field that it
+ * concerns.
+ */
 export function fieldErrorsOf({ issues }: ParameterError) {
   return issues.map(({ parameter, message }) => ({ field: fieldOf(parameter), message }));
 }

@@ -1,7 +1,7 @@
-/** Which actions on a node its state allows: the server and every page follow the same rule. */
+/** The rule, shared by the server and the pages, for which actions a node's state allows. */
 import type { NodeAct, NodeState } from "../api.ts";
 
-/** The actions that make sense in a state; the buttons of the others are disabled. */
+/** Returns the actions that are allowed on a node in this state. */
 export function allowedActs(state: NodeState): readonly NodeAct[] {
   switch (state) {
     case "starting":

@@ -1,7 +1,10 @@
-/** The last minutes of a cluster, as the server keeps them and every page has a copy of them. */
+/**
+ * Appends to a cluster's recent history and drops old entries, in the same way on the server and in
+ * pages.
+ */
 import type { ClusterHistory, Marker, Sample } from "../api.ts";
 
-/** A quarter of an hour. */
+/** The history keeps 15 minutes, at one sample a second. */
 const SAMPLES_MAX = 900;
 const MARKERS_MAX = 200;
 

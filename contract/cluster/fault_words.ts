@@ -1,11 +1,13 @@
-/** Faults in words, for the list of active faults, the marks on the plots, and messages. */
+/**
+ * Describes faults in words, for the list of active faults, the markers on the plots, and messages.
+ */
 import type { Fault } from "../../lib/faults/faults.ts";
 import { faultSentence } from "../../lib/simulation/time_machine/fault_sentence.ts";
 import { listed, wordFor } from "../../lib/text/format.ts";
 import type { FaultOrder } from "../api.ts";
 import { ownSide } from "./splits.ts";
 
-/** "n1 and n4 are cut off from each other", "every disk access of n3 takes 50 ms longer". */
+/** Describes a fault, as in "n1 and n4 are cut off from each other" or "the disk of n3 is full". */
 export function describeFault(fault: FaultOrder): string {
   const { kind, node, ms = 0, probability = 0 } = fault;
   switch (kind) {
@@ -22,7 +24,8 @@ export function describeFault(fault: FaultOrder): string {
     case "failing-disk":
       return `${percentOf(probability)} of the disk accesses of ${node} fail`;
     default:
-      // The other link faults have the scenario's fields, and no ends.
+      // Any other kind is a scenario's link fault. Its sentence names no nodes, so the link is put
+      // in.
       return faultSentence({ how: "drop", ...fault } as unknown as Fault)
         .replace("between nodes", () => linkOf(fault));
   }
@@ -47,13 +50,15 @@ function describeCut(fault: FaultOrder): string {
     : `${node} and ${peer} are cut off from each other`;
 }
 
-/** "between n1 and n4", "from n1 to n4". */
+/** Names the link that a fault affects, as in "between n1 and n4" or "from n1 to n4". */
 function linkOf({ node, peer = "all other nodes", direction = "both" }: FaultOrder): string {
   if (direction === "out") return `from ${node} to ${peer}`;
   return direction === "in" ? `from ${peer} to ${node}` : `between ${node} and ${peer}`;
 }
 
-/** What the ring shows of a fault: "✕", "+50 ms", "−10%", "slow disk". */
+/**
+ * Returns a fault's short label for the ring, such as "cut", "+50 ms", "10% loss" or "slow disk".
+ */
 export function shortFault({ kind, ms = 0, probability = 0 }: FaultOrder): string {
   switch (kind) {
     case "cut":
@@ -73,7 +78,9 @@ export function shortFault({ kind, ms = 0, probability = 0 }: FaultOrder): strin
   }
 }
 
-/** As somebody has chosen it, so without rounding to few digits. */
+/**
+ * Formats a share as a percentage with up to six digits, so that it reads as the user entered it.
+ */
 function percentOf(share: number): string {
   return `${Number((100 * share).toPrecision(6))}%`;
 }

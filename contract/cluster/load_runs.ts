@@ -1,10 +1,18 @@
-/** Which loads of a cluster are kept: the server and every page follow the same rule. */
+/**
+ * The rule, shared by the server and the pages, for which of a cluster's load runs are retained.
+ */
 import type { LoadRunView } from "../api.ts";
 
-/** The number of finished runs that are kept for each cluster, beside those that a person keeps. */
+/**
+ * How many finished runs are retained for each cluster, in addition to those that the user has
+ * kept.
+ */
 export const RUNS_KEPT = 12;
 
-/** The runs with the latest report on one of them, ordered by number, without those that are too old. */
+/**
+ * Returns the runs with `run` added or updated, sorted by number, and without the oldest beyond the
+ * limit.
+ */
 export function withRun(runs: readonly LoadRunView[], run: LoadRunView): readonly LoadRunView[] {
   const known = runs.filter((other) => other.run !== run.run);
   const all = [...known, run].sort((a, b) => a.run - b.run);

@@ -1,4 +1,7 @@
-/** Which ranges are lost or in doubt, or would be lost, by the verdict that `admin` and the simulator use. */
+/**
+ * Finds the ranges that are lost, in doubt, or would be lost, by the same rules as `admin` and the
+ * simulator.
+ */
 import {
   type ClusterView,
   lossOf,
@@ -29,7 +32,10 @@ export function shownLosses(losses: Losses): Pick<ClusterSummary, "lost" | "doub
   return { lost: shown(lost, lost.waitingFor), doubtful: shown(doubtful, awaitedNodes(losses)) };
 }
 
-/** The ranges that only this node's disk has complete; null if there are none. */
+/**
+ * Returns the ranges that wiping this node would lose, because only its disk has them complete.
+ * Null if none.
+ */
 export function lossByWipe(
   ring: Ring,
   nodes: readonly NodeView[],
@@ -37,7 +43,7 @@ export function lossByWipe(
 ): Pick<LostRanges, "ranges" | "share"> | null {
   const neverComplete = ring.rangesOf(id).map((range) => ring.range(range).start);
   const wiped = { ready: true, recovery: { status: "recovering", neverComplete }, peers: {} };
-  // A node that is down still has the disk that its last status describes.
+  // A node that is down counts with its last status, because it still has that disk.
   const before = lossOf(clusterViewOf(ring, nodes, ({ status }) => status));
   const after = lossOf(clusterViewOf(ring, nodes, (node) => node.id === id ? wiped : node.status));
   const ranges = after.starts.length - before.starts.length;

@@ -1,20 +1,26 @@
-/** How replicas are brought up to date: hints that wait for their targets, and comparisons of trees. */
+/**
+ * Summarises the nodes' repair work: hints that wait for their targets, and Merkle tree
+ * comparisons.
+ */
 import type { ExchangeReport } from "../../lib/dynamo/types/admin.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { NodeView } from "../api.ts";
 
-/** Hints that one node keeps for another. */
+/** The hints that one node, the holder, keeps for another, the target. */
 export interface HintQueue {
   readonly holder: NodeId;
   readonly target: NodeId;
   readonly count: number;
-  /** The most that there were since the queue was empty. */
+  /** The highest count since the queue was last empty. */
   readonly peak: number;
-  /** The change since the statuses before. */
+  /** The change of the count since the previous status. */
   readonly change: number;
 }
 
-/** The queues that are not empty; `before` are those of the statuses before. */
+/**
+ * Returns the non-empty hint queues of the running nodes. `before` is the previous result of this
+ * function.
+ */
 export function hintQueues(
   nodes: readonly NodeView[],
   before: readonly HintQueue[],
@@ -29,12 +35,12 @@ export function hintQueues(
   );
 }
 
-/** A comparison of trees, with the node that began it. */
+/** A comparison of Merkle trees, with the node that started it. */
 export interface Exchange extends ExchangeReport {
   readonly node: NodeId;
 }
 
-/** The latest comparisons of the running nodes, newest first. */
+/** Returns the running nodes' latest Merkle tree comparisons, newest first. */
 export function lastExchanges(nodes: readonly NodeView[], most: number): Exchange[] {
   return nodes.filter(({ state }) => state === "running")
     .flatMap(({ id: node, status }) =>
@@ -44,7 +50,7 @@ export function lastExchanges(nodes: readonly NodeView[], most: number): Exchang
     .slice(0, most);
 }
 
-/** What all nodes together have done since their processes started. */
+/** Returns the anti-entropy totals of all nodes, counted since each node's process started. */
 export function repairTotals(nodes: readonly NodeView[]) {
   const sum = (field: "keysRepaired" | "comparedBytes" | "copiedBytes") =>
     nodes.reduce((total, { status }) => total + (status?.repairs[field] ?? 0), 0);

@@ -1,16 +1,22 @@
-/** The splits among a cluster's faults: cuts between some nodes and all others, in both directions. */
+/**
+ * True if the fault is a network split: a cut between some nodes and all others, in both
+ * directions.
+ */
 import type { FaultOrder } from "../api.ts";
 
 export function isSplit({ kind, peer, direction = "both" }: FaultOrder): boolean {
   return kind === "cut" && peer === undefined && direction === "both";
 }
 
-/** The nodes at the order's own end of a link. */
+/** Returns the nodes at the near end of a link fault: `node`, and the nodes on its side. */
 export function ownSide({ node, side = [] }: FaultOrder): string[] {
   return [...new Set([node, ...side])];
 }
 
-/** The groups of nodes that reach each other, the uncut ones first; none while the network is whole. */
+/**
+ * Returns the groups of nodes that can reach each other, the nodes outside any cut first. Empty
+ * without a split.
+ */
 export function sidesOf(faults: readonly FaultOrder[], ids: readonly string[]): string[][] {
   const cuts = faults.filter(isSplit).map(ownSide);
   const sides = Map.groupBy(ids, (id) => cuts.map((side) => Number(side.includes(id))).join());

@@ -1,4 +1,4 @@
-/** The word that every page shows for the state of a node. The API keeps its own values. */
+/** The word that the pages show for each node state of the API. */
 import type { NodeState } from "../api.ts";
 
 const WORDS: Readonly<Record<NodeState, string>> = {

@@ -1,17 +1,20 @@
-/** What the running nodes believe about each other. Suspicion is local: nodes can disagree. */
+/**
+ * Summarises what the running nodes believe about a node. Failure detection is local, so they can
+ * disagree.
+ */
 import { describeDownCause, type DownCause } from "../../lib/dynamo/gossip/down_cause.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import { formatCount, listed, plural, wordFor } from "../../lib/text/format.ts";
 import type { NodeView } from "../api.ts";
 
 export interface Suspicion {
-  /** The highest phi for the node among the others; null if none reports one. */
+  /** The highest phi that another node reports for this node, or null if none reports one. */
   readonly phi: number | null;
-  /** The nodes that believe it is down. */
+  /** The nodes that believe that this node is down. */
   readonly downBy: readonly NodeId[];
-  /** Their reasons, each once. */
+  /** The distinct reasons for which other nodes believe that this node is down. */
   readonly causes: readonly DownCause[];
-  /** How many of the other nodes reported. */
+  /** The number of other nodes that have reported on this node. */
   readonly reports: number;
 }
 
@@ -21,7 +24,7 @@ export function suspicionOf(nodes: readonly NodeView[], id: NodeId): Suspicion {
   const causes = new Set<DownCause>();
   let reports = 0;
   for (const { id: other, state, status } of nodes) {
-    // The last report of a node that was killed or paused is out of date.
+    // Only running nodes count, because the last report of a killed or paused node is out of date.
     const report = other === id || state !== "running" ? undefined : status?.peers[id];
     if (report === undefined) continue;
     reports++;
@@ -32,7 +35,10 @@ export function suspicionOf(nodes: readonly NodeView[], id: NodeId): Suspicion {
   return { phi, downBy, causes: [...causes], reports };
 }
 
-/** "n1 and n2 believe it is down (a call was refused)"; null if no node does. */
+/**
+ * Returns a text such as "n1 and n2 believe it is down (a call was refused)", or null if no node
+ * does.
+ */
 export function describeSuspicion({ phi, downBy, causes, reports }: Suspicion): string | null {
   if (downBy.length === 0) return null;
   const who = downBy.length === reports && reports > 2
@@ -42,7 +48,10 @@ export function describeSuspicion({ phi, downBy, causes, reports }: Suspicion): 
   return `${who} it is down${why === "" ? "" : ` (${why})`}`;
 }
 
-/** "12 hints: 10 for n3 and 2 for n4"; null if it keeps none. */
+/**
+ * Describes a node's hints, as in "12 hints: 10 for n3 and 2 for n4". Returns null if there are
+ * none.
+ */
 export function describeHints(hints: Readonly<Record<NodeId, number>>): string | null {
   const held = Object.entries(hints).filter(([, count]) => count > 0);
   if (held.length === 0) return null;

@@ -1,6 +1,6 @@
 /**
- * Form fields as data. A form is drawn from its declarations, so that a new setting needs one entry
- * and no markup. All values are text, as in the form's own request and on the command line.
+ * Declares form fields as data. A form is rendered from its declarations, so a new setting needs
+ * one entry and no markup. All values are strings, as in a submitted form and on the command line.
  */
 import type { ParameterInput } from "../../lib/config/parameter_input.ts";
 import type { Problem } from "../api.ts";
@@ -10,11 +10,11 @@ export interface FieldDeclaration {
   readonly label: string;
   /** One line that explains the field. */
   readonly why: string;
-  /** Shown next to the label, such as `ms`. */
+  /** The unit to show next to the label, such as `ms`. */
   readonly unit?: string | undefined;
   readonly input: ParameterInput;
   readonly default: string;
-  /** What each choice means; said of the chosen one. */
+  /** An explanation of each choice, by value. The help shows that of the selected choice. */
   readonly options?: Readonly<Record<string, string>> | undefined;
 }
 
@@ -24,7 +24,7 @@ export function defaultsOf(fields: readonly FieldDeclaration[]): FieldValues {
   return Object.fromEntries(fields.map((field) => [field.name, field.default]));
 }
 
-/** The values that differ from the defaults. */
+/** Returns only the values that differ from their fields' defaults. */
 export function changedValues(
   fields: readonly FieldDeclaration[],
   values: FieldValues,
@@ -37,7 +37,7 @@ export function changedValues(
   );
 }
 
-/** Reads a submitted form. Fields that it does not have get their defaults. */
+/** Reads the values of a submitted form. Fields that are missing from it get their defaults. */
 export function valuesOf(
   fields: readonly FieldDeclaration[],
   form: URLSearchParams,
@@ -45,7 +45,8 @@ export function valuesOf(
   return Object.fromEntries(fields.map(({ name, input, default: usual }) => {
     const sent = form.getAll(name);
     if (sent.length === 0) return [name, usual];
-    // A hidden field before the check boxes says that they were there, even if none is checked.
+    // Check boxes come with an empty hidden input, so that the field is sent even if none is
+    // checked.
     const text = input.kind === "choices"
       ? sent.filter((each) => each !== "").join(",")
       : sent.at(-1) as string;
@@ -53,14 +54,14 @@ export function valuesOf(
   }));
 }
 
-/** What a problem says about each field. */
+/** Returns the first error message for each field that a problem report names. */
 export function errorsByField(problem: Problem | null): FieldValues {
   const errors: Record<string, string> = {};
   for (const { field, message } of problem?.errors ?? []) errors[field] ??= message;
   return errors;
 }
 
-/** "warmUp" becomes "Warm up"; a single letter such as `n` becomes "N". */
+/** Turns a name into a label: "warmUp" becomes "Warm up", and "n" becomes "N". */
 export function labelOf(name: string): string {
   const words = name.replace(/([a-z])([A-Z])/g, "$1 $2").toLowerCase();
   return words.charAt(0).toUpperCase() + words.slice(1);

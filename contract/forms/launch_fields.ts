@@ -16,7 +16,9 @@ import { commandLine, quoted } from "../../lib/text/command.ts";
 import type { Problem } from "../api.ts";
 import { errorsByField, type FieldDeclaration, type FieldValues } from "./fields.ts";
 
-/** Limits of the dashboard, where its pages can show less than a cluster can have. */
+/**
+ * The dashboard's own limits, which are lower than a cluster's because its pages cannot show more.
+ */
 export const LAUNCH_LIMITS: Readonly<Record<string, number>> & { readonly nodes: number } = {
   nodes: 32,
   partitions: 4_096,
@@ -51,7 +53,7 @@ function textField(name: string, label: string, why: string, unit?: string): Fie
   return { name, label, why: sentence(why), unit, input: { kind: "text" }, default: "" };
 }
 
-/** The fields that most people need, then all others by group. */
+/** The fields that most users need, which are always visible. `FOLDED_FIELDS` has the others. */
 export const FIRST_FIELDS: readonly FieldDeclaration[] = [
   NODES,
   ...configFields("Cluster"),
@@ -92,12 +94,15 @@ function sentence(text: string): string {
   return text.charAt(0).toUpperCase() + text.slice(1);
 }
 
-/** Always sent, because they are what a reader looks for. Others are sent if they are changed. */
+/**
+ * The fields that are sent even at their defaults, because readers of the request or command look
+ * for them.
+ */
 const ALWAYS: readonly string[] = ["nodes", "n", "r", "w"];
 
 /**
- * The body of `POST /api/clusters`. Text that is not what its field needs stays text, so that the error
- * shows what was typed.
+ * Returns the body of `POST /api/clusters`. Text that is invalid for its field is sent as text, so
+ * that the error quotes what was typed.
  */
 export function launchBodyOf(values: FieldValues): Readonly<Record<string, unknown>> {
   const body: Record<string, unknown> = {};
@@ -118,7 +123,7 @@ export function launchBodyOf(values: FieldValues): Readonly<Record<string, unkno
 const itemsOf = (text: string) => text.split(",").map((item) => item.trim());
 const numberOr = (text: string) => /^-?\d+(\.\d+)?$/.test(text) ? Number(text) : text;
 
-/** The command that starts the same cluster. */
+/** Returns the shell command that starts the same cluster as this request body. */
 export function launchCommandOf(body: Readonly<Record<string, unknown>>): string {
   const flags = Object.entries(body).map(([name, value]) =>
     `${flagOf(name)} ${quoted(`${value}`)}`
@@ -126,7 +131,10 @@ export function launchCommandOf(body: Readonly<Record<string, unknown>>): string
   return [commandLine("cluster"), ...flags].join(" ");
 }
 
-/** What a problem says about each field; about an item of a list, at the field of the list. */
+/**
+ * Returns a problem's error message for each field. An error in an item of a list goes to the
+ * list's field.
+ */
 export function launchErrorsOf(problem: Problem | null): FieldValues {
   const errors: Record<string, string> = {};
   for (const [path, message] of Object.entries(errorsByField(problem))) {
@@ -135,10 +143,13 @@ export function launchErrorsOf(problem: Problem | null): FieldValues {
   return errors;
 }
 
-/** Named above: the quorums, and what the page says in words. */
+/** The settings that `changedSettings` omits, because the cluster's page always shows them. */
 const SHOWN_APART: readonly string[] = ["n", "r", "w", "partitioning", "mode", "coordinator"];
 
-/** The settings of a running cluster that differ from their defaults, as label and text. */
+/**
+ * Returns the label and the value of each setting of a running cluster that differs from its
+ * default.
+ */
 export function changedSettings(config: ClusterConfig): (readonly [string, string])[] {
   // The default patience depends on the timeout.
   const { patienceMs } = clusterConfig({ timeoutMs: config.timeoutMs });

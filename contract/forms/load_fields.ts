@@ -1,8 +1,8 @@
-/** The fields of the load form, and the request that they make. */
+/** The fields of the form that starts a load test, and their conversion to an API request. */
 import type { KeyChoice } from "../api.ts";
 
 export interface LoadFields {
-  /** A name of {@link WORKLOAD_CHOICES}. */
+  /** The workload's name, one of {@link WORKLOAD_CHOICES}. */
   readonly workload: string;
   readonly loop: "closed" | "open";
   readonly concurrency: number;
@@ -11,15 +11,15 @@ export interface LoadFields {
   readonly seconds: number;
   readonly count: number;
   readonly rampUpSeconds: number;
-  /** Empty: the workload's own way. */
+  /** How keys are chosen. Empty means the workload's own distribution. */
   readonly keys: KeyChoice | "";
   readonly keyCount: number;
   readonly valueBytes: number;
   readonly to: string;
-  /** Empty: the cluster's own. */
+  /** The R and W of the load's requests. Empty means the cluster's default. */
   readonly r: string;
   readonly w: string;
-  /** Separated by commas. */
+  /** The limits to check, such as `p99<50ms`, separated by commas. */
   readonly thresholds: string;
   readonly name: string;
 }
@@ -43,7 +43,7 @@ export const LOAD_DEFAULTS: LoadFields = {
   name: "",
 };
 
-/** The body of `POST /api/clusters/{id}/load`. */
+/** Returns the body of `POST /api/clusters/{id}/load`. */
 export function loadBody(fields: LoadFields): Readonly<Record<string, unknown>> {
   const { workload, loop, ends, name, keys, r, w, rampUpSeconds, keyCount, valueBytes, to } =
     fields;

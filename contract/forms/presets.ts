@@ -8,16 +8,17 @@ import { LAUNCH_FIELDS } from "./launch_fields.ts";
 import type { LoadFields } from "./load_fields.ts";
 
 /**
- * "10 ms" in the original: a uniform delay with that mean, on requests to a replica, not on replies. A
- * forward has two messages, each with half of that. These are the delays of `table-1`.
+ * What "10 ms" means in the original simulator: a uniform delay with that mean on requests to a
+ * replica, and none on replies. Each of the two messages of a forward has half that delay. The
+ * experiment `table-1` uses the same delays.
  */
 const ORIGINAL_LATENCY = "W=uniform(0,20);A=0;R=uniform(0,20);S=0;other=uniform(0,10)";
 
-/** The load that belongs to a preset. */
+/** The initial settings of the load form for a cluster that matches a preset. */
 interface PresetLoad {
   readonly fields: Partial<LoadFields>;
   readonly about: string;
-  /** The name of the experiment that measures the same. */
+  /** The name of the catalogue's experiment that makes the same measurement. */
   readonly experiment: string;
 }
 
@@ -40,7 +41,7 @@ interface Preset {
   readonly id: string;
   readonly label: string;
   readonly why: string;
-  /** Those that differ from the defaults. */
+  /** The values of the form fields in which the preset differs from the defaults. */
   readonly fields: FieldValues;
   readonly load?: PresetLoad;
 }
@@ -82,15 +83,19 @@ export const PRESETS: readonly Preset[] = [
   },
 ];
 
-/** The form's values for a preset; the defaults for an unknown id. */
+/** Returns the form's values for a preset, or the defaults if the id is unknown. */
 export function presetValues(id: string | undefined): FieldValues {
   const preset = PRESETS.find((candidate) => candidate.id === id);
   return { ...defaultsOf(LAUNCH_FIELDS), ...preset?.fields };
 }
 
-/** The load of the preset whose nodes, quorums and latency the cluster has; null if there is none. */
+/**
+ * Returns the load of the preset that matches the cluster's size, quorums and latency, or null if
+ * there is none.
+ */
 export function presetLoadOf({ nodes, config, latency }: ClusterSummary): PresetLoad | null {
-  // A cluster that is starting lists no nodes yet, and its page is made then.
+  // The size is ignored while the cluster lists no nodes, because its page is rendered while it
+  // starts.
   const size = nodes.length === 0 ? {} : { nodes: nodes.length };
   const has = { ...size, n: config.n, r: config.r, w: config.w, latency };
   const preset = PRESETS.find(({ fields }) =>

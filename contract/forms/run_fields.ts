@@ -1,8 +1,10 @@
-/** The parameters of an experiment as the fields of a form, and the settings that the fields make. */
+/**
+ * Turns an experiment's parameters into form fields, and the form's values back into parameters.
+ */
 import type { ExperimentView } from "../run_api.ts";
 import { changedValues, type FieldDeclaration, type FieldValues, labelOf } from "./fields.ts";
 
-/** The fields of the parameters are named as in the API's errors. */
+/** The prefix of a parameter's field name, which makes it match the name in the API's errors. */
 const PREFIX = "set.";
 
 export function fieldsOf({ parameters }: ExperimentView): readonly FieldDeclaration[] {
@@ -16,7 +18,7 @@ export function fieldsOf({ parameters }: ExperimentView): readonly FieldDeclarat
   }));
 }
 
-/** Names end with their unit, if they have one. */
+/** Matches the unit at the end of a parameter's name. */
 const UNIT = /(Ms|Bytes|PerSecond)$/;
 
 function unitOf(name: string): string | undefined {
@@ -32,7 +34,10 @@ function sentence(text: string): string {
   return text.charAt(0).toUpperCase() + text.slice(1);
 }
 
-/** The parameters to send: only those that differ from the defaults, so that the command is short. */
+/**
+ * Returns the parameters to send: only those that differ from the defaults, so that the run's
+ * command is short.
+ */
 export function settingsOf(
   fields: readonly FieldDeclaration[],
   values: FieldValues,
