@@ -1,4 +1,4 @@
-/** The cluster that `simulate` and `fuzz` give to a user's function. */
+/** The `Cluster` object that `simulate` and `fuzz` pass to the user's function. */
 import { routerOf } from "../client/ambient.ts";
 import {
   clientOn,
@@ -23,76 +23,84 @@ import type { Surroundings } from "./surroundings.ts";
 
 type SimulatedClientOptions = Partial<Omit<ClientOptions, "fetch" | "ca">>;
 
-/** A cluster in virtual time. Its nodes are named by their ids: `n1`, `n2`, … */
+/** A simulated cluster that runs in virtual time. Its nodes have the ids `n1`, `n2`, and so on. */
 export interface Cluster {
-  /** The members, without those that leave. */
+  /** The ids of the cluster's members. A node that is leaving is not listed. */
   readonly nodes: string[];
-  /** Their URLs, for HTTP clients. They need `import "dynamo-simulator/globals"`. */
+  /** The members' URLs. HTTP clients reach them after `import "dynamo-simulator/globals"`. */
   readonly urls: string[];
-  /** The virtual time since the start. */
+  /** The virtual time since the start of the run, in milliseconds. */
   readonly nowMs: number;
-  /** A client whose `nodes` are ids. Default: all present members. */
+  /** Creates a client. The option `nodes` takes node ids, and defaults to all current members. */
   client(options: SimulatedClientOptions & WithResolver): DynamoClient<"resolve">;
   client(options?: SimulatedClientOptions): DynamoClient;
   /**
-   * Runs a part of your application as a process, with all timers, requests and servers that `start` sets
-   * going. `start` is called at once, and again after each crash. Needs `import "dynamo-simulator/globals"`.
+   * Runs a part of your application as a simulated process, which can crash, pause and restart. The
+   * process owns all timers, requests and servers that `start` creates. `start` is called at once,
+   * and again after each crash. Requires `import "dynamo-simulator/globals"`.
    */
   process<T>(name: string, start: () => T, options?: ProcessOptions): Process<Awaited<T>>;
   /**
-   * Calls `cleanUp` when the calling process crashes or exits, or else when the run ends. It is for state in
-   * a module, such as a scheduler's list of tasks. It can send nothing, and its timers never fire.
+   * Calls `cleanUp` when the calling process crashes or exits, or at the latest when the run ends.
+   * Use it to reset state that a module keeps, such as a scheduler's list of tasks. `cleanUp`
+   * cannot send anything, and its timers never fire.
    */
   onEnd(cleanUp: () => unknown): void;
-  /** Refuses a process's requests to these nodes, or to all, until `heal` or `settle`. */
+  /** Refuses the process's requests to `nodes` (default: all nodes) until `heal` or `settle`. */
   cutOff(name: string, nodes?: readonly string[]): void;
-  /** Stops a node or a process for so long, or until `heal` or `settle`. Its clocks go on. */
+  /** Freezes a node or a process for `ms`, or until `heal` or `settle`. Its clocks keep running. */
   pause(id: string, ms?: number): void;
-  /** Sets the date of a process so far ahead of the true one, or behind it. */
+  /** Sets a process's clock `ms` ahead of the true time, or behind it if `ms` is negative. */
   skewClock(name: string, ms: number): void;
   /**
-   * Refuses all messages between the groups, in place of an earlier partition. Nodes that are not
-   * named form one more group. Clients reach every group.
+   * Splits the network so that all messages between the groups are refused. This replaces any
+   * earlier call's partition. Nodes that are not named form one more group. Clients reach every
+   * group.
    */
   partition(...groups: readonly (readonly string[])[]): void;
-  /** Ends all faults but your own crashes and the wrong clocks of processes. `fuzz` draws no more. */
+  /**
+   * Ends all faults, except crashes that you caused with `crash` and the skewed clocks of
+   * processes. Once your function has sent a request, this also stops `fuzz` from drawing more
+   * faults.
+   */
   heal(): void;
-  /** Ends a node or a process until `restart` or `settle`. A node's disk stays. */
+  /** Crashes a node or a process, which stays down until `restart` or `settle`. Disks are kept. */
   crash(id: string): void;
-  /** The same, as in `startCluster`: the node's `restart` then resolves when it serves. */
+  /** Like `crash`, but as with `startCluster`, the node's `restart` then waits until it serves. */
   kill(id: string): Promise<void>;
-  /** Starts it again, after a crash or in place of one. */
+  /** Starts a crashed node or process again. If it is running, it is crashed first. */
   restart(id: string): Promise<void>;
-  /** Adds a node, and resolves with its id when it is a member. Its data moves in the background. */
+  /** Adds a node, and resolves with its id once it is a member. Data moves in the background. */
   join(): Promise<string>;
-  /** Resolves when the node has begun to hand its data over. It is switched off after that. */
+  /** Resolves when the node has begun to hand over its data. It shuts down when that is done. */
   leave(id: string): Promise<void>;
   /**
-   * Ends all faults, and resolves when all nodes are up, no data moves and all replicas are equal. It
-   * accepts the loss of ranges that stay in doubt.
+   * Ends all faults, and resolves when all nodes are up, no data is moving and all replicas are
+   * equal. If ranges are still in doubt by then, `settle` accepts their loss.
    */
   settle(): Promise<void>;
+  /** Resolves after `ms` of virtual time. */
   sleep(ms: number): Promise<void>;
-  /** Like `Math.random`, but from the seed. */
+  /** Returns a number like `Math.random`, but the run's seed determines it. */
   random(): number;
-  /** The N nodes that own the key, in the order of its preference list. */
+  /** Returns the ids of the N nodes that own the key, in the order of its preference list. */
   owners(key: string): string[];
   status(id: string): NodeStatus;
 }
 
 export interface ProcessOptions {
-  /** Starts it again after an exit with a code other than 0, which otherwise fails the seed. */
+  /** If true, the process restarts after a non-zero exit. By default, that exit fails the seed. */
   readonly restart?: boolean;
 }
 
 export interface Process<Started> {
-  /** The code of its last `process.exit` or `Deno.exit`; null if it has never exited. */
+  /** The code of the last `process.exit` or `Deno.exit`; null if the process has never exited. */
   readonly exitCode: number | null;
-  /** Resolves with the code of its next exit, or at once if it has exited and stays down. */
+  /** Resolves with the next exit code, or at once if the process has exited and stays down. */
   exited(): Promise<number>;
   /**
-   * Waits until the process is up, and calls `work` in it with what `start` has returned. Rejects with the
-   * code `crashed` or `exited` if the process dies first.
+   * Waits until the process is up, and then calls `work` inside it with the result of `start`.
+   * Rejects with the code `crashed` or `exited` if the process dies before `work` has finished.
    */
   run<T>(work: (started: Started) => T | PromiseLike<T>): Promise<T>;
 }
@@ -100,12 +108,12 @@ export interface Process<Started> {
 export interface NodeStatus {
   readonly up: boolean;
   readonly ready: boolean;
-  /** The records on its disk, with tombstones and hints. */
+  /** The number of records on the node's disk, including tombstones and hinted copies. */
   readonly keys: number;
-  /** The hints that it holds, by their target. */
+  /** The number of hints that the node holds, by the id of the node that they are meant for. */
   readonly hints: Readonly<Record<string, number>>;
   readonly requestsInFlight: number;
-  /** As in a real node's `/status`. They begin at 0 with each start. */
+  /** The counters that a real node shows in `/status`. They restart from 0 when the node does. */
   readonly counters: Readonly<Counters>;
 }
 
@@ -125,18 +133,19 @@ const CLIENT_OPTIONS: readonly string[] = [
 const URLS_UNROUTED =
   'HTTP clients reach cluster.urls only after import "dynamo-simulator/globals"';
 
+/** The methods that accept the name of a process, as an error message lists them. */
 const PROCESS_ACTS = "for crash, restart, pause, cutOff and skewClock";
 
-/** The pause between two looks at the cluster grows from the first to the second. */
+/** The first and the longest pause between two polls of the cluster. Each pause doubles. */
 const LOOK_MS = [5, 1_000] as const;
-/** So long do `restart` and `settle` wait for a process's `start`, which may be a worker's endless loop. */
+/** How long `restart` and `settle` wait for a process's `start`, which may be an endless loop. */
 const START_MS = 10_000;
-/** Within this time, clients have heard that a process has closed their connections. */
+/** The time after which clients have noticed that a process closed their connections. */
 const CLOSE_MS = 2;
 
 export type RepairCall = "heal" | "settle";
 
-/** Told when a call that ends the faults begins, and when it returns. */
+/** Is notified when a call of `heal` or `settle` begins, and again when the call returns. */
 interface RepairObserver {
   begins(call: RepairCall): void;
   returns(): void;
@@ -170,7 +179,7 @@ export function clusterOf(
     if (process !== undefined) return process;
     throw new RangeError(`There is no process ${JSON.stringify(name)}. ${namesOf(processes)}`);
   };
-  /** What a fault calls the node or the process. */
+  /** Returns the id by which a fault refers to the given node or process. */
   const targetOf = (id: string): string => processes.find(id) ? processId(id) : machineOf(id).id;
   const begin = (fault: Untimed<Fault>): Fault =>
     processOf(fault) === undefined ? live.begin(fault) : processes.begin(fault);
@@ -180,7 +189,7 @@ export function clusterOf(
     }
     throw new RangeError(`sleep needs a number of milliseconds from 0: it got ${String(ms)}`);
   };
-  /** Waits until nothing is in the way. */
+  /** Polls until `obstacle` returns nothing. Throws if that takes over `convergeWithinMs`. */
   const until = async (what: string, obstacle: () => string | undefined): Promise<void> => {
     if (live.isOver) await sleep(0);
     const endMs = cluster.nowMs + convergeWithinMs;
@@ -192,7 +201,8 @@ export function clusterOf(
       if (cluster.nowMs > endMs) {
         throw new Error(`${what} has not ended after ${formatSpan(convergeWithinMs)}: ${found}`);
       }
-      // Even pauses could meet the requests of a heartbeat every time.
+      // While requests arrive, the pauses are random. Regular polls could coincide with the
+      // application's heartbeat every time, and never find the cluster idle.
       await sleep(history.size === requestsBefore ? pauseMs : pauseMs * looks.float());
     }
   };
@@ -216,7 +226,8 @@ export function clusterOf(
       return world.now / 1_000;
     },
     client(given: SimulatedClientOptions = {}) {
-      // With a misspelt `nodes`, a client would silently reach both sides of a partition.
+      // Unknown options throw: with a misspelt `nodes`, the client would silently reach both sides
+      // of a partition.
       const odd = Object.keys(given).find((name) => !CLIENT_OPTIONS.includes(name));
       if (odd !== undefined) {
         throw new TypeError(
@@ -293,7 +304,7 @@ export function clusterOf(
     restart(id) {
       const process = processes.find(id);
       if (process !== undefined) {
-        // Read first, as the new start may exit at once.
+        // `afterExit` is read before the restart, because the restarted process may exit at once.
         const hasExited = process.afterExit !== null;
         begin({ kind: "restart", node: processId(id) });
         process.faults.end(isCrash);
@@ -304,7 +315,7 @@ export function clusterOf(
       const ended = live.end((fault) => "downMs" in fault && "node" in fault && fault.node === id);
       if (ended === 0) live.begin({ kind: "restart", node: id });
       if (!killed.delete(id)) return Promise.resolve();
-      // A fault may keep it from its peers, or end it again.
+      // Do not wait during a fault: it may cut the node off from its peers, or crash it again.
       const isHindered = () =>
         [...world.faults.active.values()].some((fault) => !crashes.has(fault));
       return until(
@@ -335,7 +346,7 @@ export function clusterOf(
       const startedByMs = cluster.nowMs + Math.min(START_MS, convergeWithinMs / 2);
       let calmAtMs = processes.declared.length > 0 ? cluster.nowMs + CLOSE_MS : 0;
       await until("settle()", () => {
-        // The scenario may list faults that begin meanwhile.
+        // Faults that the scenario lists may begin while `settle` waits, so end those too.
         if ([...world.faults.active.values()].some(({ kind }) => kind !== "leave")) {
           live.end(() => true);
         }
@@ -347,7 +358,7 @@ export function clusterOf(
         const isStarting = processes.declared.some(({ isExpected }) => isExpected);
         if (isStarting && cluster.nowMs < startedByMs) return "a process is starting";
         const why = whyUnsettled(live, underWay);
-        // Every disk that will ever return is back, and nobody else could end the doubt.
+        // Every disk that will ever return is back, so only accepting the loss can end the doubt.
         if (why === IN_DOUBT) live.begin({ kind: "accept-loss" });
         return why;
       });
@@ -366,7 +377,7 @@ export function clusterOf(
       return { up, ready, keys: disk.size, hints, requestsInFlight, counters: { ...counters } };
     },
   };
-  // A copy of the cluster does not use the URLs yet.
+  // Reading `urls` may print a warning. It is not enumerable, so that `{ ...cluster }` prints none.
   return Object.defineProperty(cluster, "urls", { enumerable: false });
 }
 

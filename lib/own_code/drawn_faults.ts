@@ -1,6 +1,11 @@
 /**
- * The faults that `fuzz` draws. Nobody knows how long a program runs, or when it matters. So each fault
- * hangs on a request: it begins with that request or just after it, and stays with it when others go.
+ * The faults that `fuzz` draws at random.
+ *
+ * Faults cannot be drawn for fixed times, because nobody knows in advance how long the user's
+ * program runs or which moments matter. So each fault is tied to an *anchor*: a request of the
+ * program, or an event of one of its processes. The fault begins at its anchor or just after it.
+ * When shrinking removes other faults and the timing changes, the fault still meets the same
+ * anchor.
  */
 import { pick, shuffled } from "../dynamo/types/random.ts";
 import { CLIENTS, type Fault, FAULT_KINDS, type FaultKind, FAULTS } from "../faults/faults.ts";
@@ -15,63 +20,84 @@ import { drawingFor, type ProcessDraw } from "./processes/drawn_process_faults.t
 import { processOf } from "./processes/process_faults.ts";
 import type { Occasion, Processes } from "./processes/processes.ts";
 
-/** `atMs` of the fault counts from the request with this index, or from that occasion of its process. */
+/** A drawn fault and its anchor. The fault's `atMs` counts from the time of the anchor. */
 export interface Hung {
   readonly request: number;
+  /** The fault, with its start relative to the anchor. */
   readonly fault: Fault;
-  /** It ends with this request, if it lasts that long. */
+  /** The index of the request at which the fault ends, unless its duration has run out earlier. */
   readonly until?: number;
 }
 
-/** A request that is about to be sent, and what the program has used until then. */
+/** A request that the program is about to send, and at which faults can be drawn. */
 interface Scene {
   readonly request: number;
   readonly isWrite: boolean;
-  /** The nodes that were asked, this request's first. */
+  /**
+   * The nodes that the program has asked so far, most recent first, starting with this request's.
+   */
   readonly asked: readonly string[];
-  /** Those of the request's key. */
+  /** The ids of the nodes that own the request's key. */
   readonly owners: readonly string[];
   readonly members: () => readonly string[];
 }
 
-/** An occasion for a fault of a process. Each process counts its own. */
+/** An event at which a fault can be drawn for a process. Each process numbers its own events. */
 interface ProcessScene extends Pick<Scene, "request" | "members"> {
   readonly process: string;
   readonly occasion: Occasion;
 }
 
-/** The faults that hang on a request or an occasion. */
+/** Returns the faults to inject at one anchor. Most anchors get none. */
 export type Draw<At = Scene | ProcessScene> = (scene: At) => Hung[];
 
-/** The faults that destroy no copy and that `heal()` can end. The program decides on the members. */
+/**
+ * The default kinds of faults: those that destroy no copy and that `heal()` can end. Changes of
+ * membership are left to the user's program.
+ */
 export const HARMLESS_KINDS: readonly FaultKind[] = FAULT_KINDS.filter((kind) =>
   !FAULTS[kind].destroys && FAULTS[kind].group !== "membership" &&
   !["priorities", "hold", "repair"].includes(kind)
 );
 export const DRAWABLE_KINDS: readonly FaultKind[] = [...HARMLESS_KINDS, "wipe"];
 
-/** What breaks most programs comes more often than the rest. */
+/** The kinds of faults that break most programs. They are drawn more often than the others. */
 const COMMON_KINDS: readonly FaultKind[] = ["partition", "crash", "pause"];
-/** Twice the longest duration: within a request, past a node's patience, past its timeout, past gossip. */
+/**
+ * The time scales of faults. Each value is twice the longest duration on its scale. The four scales
+ * give faults that end within a request, that outlast a coordinator's patience, that outlast its
+ * timeout, and that last long enough for gossip to notice them.
+ */
 const HORIZONS_MS = [20, 800, 10_000, 60_000];
-/** The chance of a fault falls with the number of its request, so long programs get few more. */
+/**
+ * Each seed picks one intensity. The probability of a fault is the intensity divided by roughly the
+ * request's index, so a long program gets only a few more faults than a short one.
+ */
 const INTENSITIES = [0.5, 1.5, 4];
 const CHANCE_MAX = 0.6;
-/** The share of seeds that split the network again and again. Most of them have no other fault. */
+/** The share of seeds that partition the network again and again, mostly with no other fault. */
 const SPLITTING = 0.4;
-/** Of the other faults, the share at a node that the request needs. */
+/** The share of mixed faults that hit a node which the request needs, rather than any node. */
 const AIMED = 0.7;
 /**
- * What a seed that does not split does to the nodes once there are processes. Some spare them, so that the
- * processes get far. Some split after all, which makes up for the splits that a stopped process misses.
+ * What happens to the nodes once the program has processes, in a seed that does not partition
+ * repeatedly. The seed picks one entry:
+ *
+ * - `keep`: the nodes get the same faults as without processes.
+ * - `spare`: the nodes get no faults, so that the processes get far in their work.
+ * - `split`: repeated partitions after all, to make up for those that stopped processes miss.
  */
 const BESIDE_PROCESSES = ["keep", "keep", "keep", "spare", "split"] as const;
 /**
- * A wrong merge needs several writes in a row while the replicas differ. Each stop of a process breaks that
- * row: a crash ends a write, and the nodes repair while it lasts. So a seed that splits has few stops.
+ * The most crashes, pauses and cut-offs of processes in a seed that partitions repeatedly.
+ *
+ * A wrong merge shows only after several writes in a row while the replicas differ. Stopping a
+ * process interrupts that row: a crash ends a write, and the nodes repair while the process is
+ * down.
  */
 const STOPS_WHILE_SPLITTING = 1;
 
+/** Returns the function that draws all faults of one seed, using only the given kinds. */
 export function drawing(seed: number, kinds: readonly FaultKind[]): Draw {
   const random = SeededRandom.from(seed).child("drawn faults");
   const splits = kinds.includes("partition") && chance(random, SPLITTING);
@@ -99,7 +125,7 @@ export function drawing(seed: number, kinds: readonly FaultKind[]): Draw {
   };
 }
 
-/** Draws just these faults again. */
+/** Returns a `Draw` that injects exactly the given faults, each at its anchor. */
 export function redrawing(faults: readonly Hung[]): Draw {
   return (scene) => {
     const process = "process" in scene ? scene.process : undefined;
@@ -109,7 +135,10 @@ export function redrawing(faults: readonly Hung[]): Draw {
   };
 }
 
-/** Each seed has only some kinds, so that they do not hide each other (swarm testing). */
+/**
+ * Draws faults of various kinds at requests. Each seed uses only a random subset of the kinds, so
+ * that one kind does not always hide the effects of another (swarm testing).
+ */
 function harming(random: SeededRandom, kinds: readonly FaultKind[]): Draw<Scene> {
   const some = kinds.filter((kind) => chance(random, COMMON_KINDS.includes(kind) ? 0.6 : 0.15));
   const chosen = some.length > 0 ? some : kinds;
@@ -120,7 +149,7 @@ function harming(random: SeededRandom, kinds: readonly FaultKind[]): Draw<Scene>
     const { request, isWrite } = scene;
     const probability = Math.min(CHANCE_MAX, intensity * (isWrite ? 2 : 1) / (request + 2));
     const faults: Fault[] = [];
-    // A short program gets a fault too.
+    // Until the first fault, a write very likely gets one, so that short programs are tested too.
     while (chosen.length > 0 && chance(random, isSpared && isWrite ? 0.9 : probability)) {
       isSpared = false;
       const kind = pick(random, chosen);
@@ -140,12 +169,12 @@ function drawnAt(
 ): Fault[] {
   const [nodes, horizonMs] = [members(), pick(random, HORIZONS_MS)];
   if (kind === "wipe" || nodes.length < 2 || !chance(random, AIMED)) {
-    // With one fragile node, no range loses all its copies.
+    // Only one node may be wiped, so that no range loses all its copies.
     const fragile = kind === "wipe" ? nodes.slice(0, 1) : [];
     const dice = { ...plainDice(random, nodes, horizonMs), ends: [...nodes, ...clients], fragile };
     return drawFault(kind, dice, atUs / US_PER_MS);
   }
-  // The first owner mostly coordinates what the asked node does not own.
+  // The first owner is a likely target, as it mostly coordinates if the asked node is no owner.
   const node = pick(random, [asked[0], asked[0], owners[0], pick(random, owners)]) as string;
   const span = { atUs, forUs: integer(random, 1, horizonMs / 2) * US_PER_MS };
   const cluster = { nodes: nodes.map((id) => ({ id })), spares: [] };
@@ -154,8 +183,9 @@ function drawnAt(
 }
 
 /**
- * Splits the network anew every few requests. Each side has an owner of the key, so both can read and
- * write it, and the last two nodes that were asked are apart. Splits grow with the program's length.
+ * Draws a new partition every few requests. Each side gets an owner of the request's key, so both
+ * sides can read and write it. If possible, the two nodes that were asked last are on different
+ * sides. The longer the program has run, the longer a partition may last.
  */
 function splitting(random: SeededRandom): Draw<Scene> {
   const steps = pick(random, [2, 6, 12]);
@@ -181,16 +211,16 @@ function splitting(random: SeededRandom): Draw<Scene> {
   };
 }
 
-/** Brings drawn faults into a run. */
+/** Calls a `Draw` at each anchor of a run, and schedules the faults that it returns. */
 export class DrawnFaults {
-  /** Each drawn fault with its time in the run. */
+  /** Maps each scheduled fault, whose `atMs` counts from the run's start, to its anchored form. */
   readonly timed = new Map<Fault, Hung>();
   isStopped = false;
-  /** Those that wait for the request that ends them. */
+  /** The scheduled faults that a later request will end, with their anchored forms. */
   private readonly ending = new Map<Fault, Hung>();
   private requests = 0;
   private asked: readonly string[] = [];
-  /** By process. */
+  /** The number of events that each process has had so far, by the name of the process. */
   private readonly occasions = new Map<string, number>();
   private hasBegun = false;
 
@@ -236,7 +266,10 @@ export class DrawnFaults {
     }
   }
 
-  /** Does nothing before the first request: a program may begin with `settle()`. */
+  /**
+   * Stops drawing, and cancels the drawn faults that have not begun. Does nothing before the first
+   * request or message, because a program may begin with `settle()`.
+   */
   stop(): void {
     if (this.isStopped || !this.hasBegun) return;
     this.isStopped = true;

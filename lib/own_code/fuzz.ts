@@ -1,4 +1,4 @@
-/** `fuzz`: a user's function under drawn faults, for many seeds. */
+/** `fuzz` runs the user's function once for each of many seeds, under randomly drawn faults. */
 import { routerOf } from "../client/ambient.ts";
 import type { Fault, FaultKind } from "../faults/faults.ts";
 import { formatCount } from "../text/format.ts";
@@ -15,50 +15,58 @@ import { verdictOf } from "./verdict/strict.ts";
 import { Tally } from "./verdict/tally.ts";
 
 export interface FuzzOptions<Fixture = undefined> extends Omit<SimulateOptions<Fixture>, "seed"> {
-  /** How many seeds to run. Default: 100, or as many as `timeLimitMs` allows. */
+  /** The number of seeds to run. Default: 100, or as many as fit if `timeLimitMs` is given. */
   readonly seeds?: number;
-  /** The first seed. Default: 1. */
+  /** The first seed to run. The following seeds count up from it. Default: 1. */
   readonly from?: number;
-  /** The kinds of faults to draw. Default: those that destroy no copy. */
+  /** The kinds of faults to draw. Default: the kinds that destroy no stored copy. */
   readonly kinds?: readonly FaultKind[];
-  /** In real time. After it no further seed begins, and a failure is shrunk no further. */
+  /** A limit in real time. Once it has passed, no new seed starts and shrinking stops. */
   readonly timeLimitMs?: number;
-  /** Stops `fuzz`, which rejects with the signal's reason unless a seed has failed. */
+  /**
+   * Aborts `fuzz`, which then rejects with the signal's reason, unless a seed has already failed.
+   */
   readonly signal?: AbortSignal | undefined;
 }
 
 export interface FuzzResult {
-  /** How many have run. */
+  /** The number of seeds that were run. */
   readonly seeds: number;
-  /** The seeds in which no write was acknowledged, so that they show little. */
+  /** The number of seeds in which no write was acknowledged. Such a seed tests little. */
   readonly unproven: number;
-  /** The seeds in which no fault met a process or a request of the function, other than its fixture. */
+  /**
+   * The number of seeds in which no fault hit a process or overlapped a request of your function.
+   * Requests that only write a fixture do not count.
+   */
   readonly unfaulted: number;
-  /** What may make this result mean little. It was also printed with `console.warn`. */
+  /** Reasons why this pass may prove little. Each was also printed with `console.warn`. */
   readonly warnings: readonly string[];
-  /** The drawn faults and the clients' requests of all seeds. */
+  /** The number of faults that were drawn, summed over all seeds. */
   readonly faults: number;
+  /** The number of client requests by outcome, summed over all seeds. */
   readonly operations: Readonly<Record<"total" | "ok" | "failed" | "indeterminate", number>>;
 }
 
-/** What `fuzz` rejects with: the error of your function, with these fields. */
+/**
+ * The error with which `fuzz` rejects: the one that your function threw, with these fields added.
+ */
 export interface FuzzError extends Error {
   readonly seed: number;
-  /** The fewest drawn faults that were found to cause it. `simulate` takes them, with the seed. */
+  /** The smallest set of faults found to cause the failure. Pass it to `simulate` with the seed. */
   readonly faults: readonly Fault[];
-  /** All gets, puts and deletes of the run with these faults. */
+  /** All gets, puts and deletes of the failing run, after its faults were shrunk to `faults`. */
   readonly history: readonly HistoryEntry[];
-  /** The run as the text of a scenario file, for the time machine. */
+  /** The failing run as the text of a scenario file, which the time machine can open. */
   readonly scenario: string;
-  /** In Node.js and Deno: a temporary file with that text. */
+  /** The path of a temporary file that holds `scenario`. Only Node.js and Deno write one. */
   readonly file?: string;
 }
 
 const SEEDS_MAX = 2 ** 32;
 
 /**
- * Runs the function for each seed under drawn faults. Rejects with a {@link FuzzError} at the first
- * seed in which it throws, or in which the store violates a guarantee.
+ * Runs the function once for each seed, under randomly drawn faults. Rejects with a {@link
+ * FuzzError} at the first seed in which the function throws or the store violates a guarantee.
  */
 export function fuzz<Fixture = undefined>(
   options: FuzzOptions<Fixture>,
@@ -105,7 +113,8 @@ export async function fuzzOn(
     return trial;
   };
   const repeat = async (trial: Trial<unknown>): Promise<void> => {
-    // Without the import nothing is promised, and a program may count its runs.
+    // Runs need only repeat with `dynamo-simulator/globals`. Without that import, skip the second
+    // run: a program may be counting its runs.
     if (routerOf() === undefined) return;
     const { seed } = trial.scenario;
     const again = await passed(seed);
@@ -129,7 +138,8 @@ export async function fuzzOn(
     }
   } while (tally.seeds < wanted && !isStopped());
   const { seeds, unproven, unfaulted, faults, operations } = tally;
-  // State may take many runs to show, as that of a limiter does.
+  // Repeat the first seed once more. Leaked state, such as a rate limiter's, may take many runs to
+  // have an effect.
   if (seeds > 2) await repeat(first);
   if (seeds < wanted && fields.has("seeds")) {
     const share = `${formatCount(seeds)} of ${formatCount(wanted)}`;

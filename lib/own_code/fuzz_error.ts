@@ -1,4 +1,6 @@
-/** The error of a seed that has failed: its faults are shrunk, and told with its requests. */
+/**
+ * Builds the error for a failed seed: shrinks the faults, and lists them with the run's requests.
+ */
 import { routerOf } from "../client/ambient.ts";
 import type { Violation } from "../simulation/checkers/checker.ts";
 import { formatScenario } from "../simulation/scenario/scenario.ts";
@@ -24,7 +26,10 @@ import { type Program, runTrial, type Trial } from "./trial.ts";
 import { LATE_MS, waitForRace } from "./verdict/late_races.ts";
 
 const NAME_LENGTH_MAX = 100;
-/** By how many messages a fault is moved at most, for each other fault that this may save. */
+/**
+ * When shrinking moves a process's fault to a neighbouring message, it tries this many messages in
+ * each direction for each other fault that the move could make unnecessary.
+ */
 const MOVES_PER_FAULT = 10;
 const UNLIKE_THE_WORLD =
   "If it passes outside a run: here the year is 2025, but files have real dates, and a timeout overtakes real work " +
@@ -33,10 +38,10 @@ const STARTED_AGAIN =
   "If a process works only when it first starts, look for state in a module, which survives a crash and a run.";
 const NOT_SHRUNK = "The search for fewer faults was stopped, so not all of them may be needed.";
 
-/** How far `fuzz` has come. */
+/** The progress of `fuzz` through its seeds at the time of the failure. */
 interface Search {
   readonly from: number;
-  /** How many seeds have passed. */
+  /** The number of seeds that passed before the failure. */
   readonly passed: number;
   readonly drawingOf: (seed: number) => Draw;
   readonly isStopped: () => boolean;
@@ -50,7 +55,8 @@ export async function errorOf(
 ): Promise<Error> {
   const { realWork } = first;
   await waitForRace(setting, LATE_MS.failedSearch, () => realWork.race !== null);
-  // A seed that has raced may fail in a second run without any state, so seeds that passed prove nothing.
+  // After a race with real work, a second run can fail even if no state has leaked. So the seeds
+  // that passed are not used to test for leaked state.
   const known = realWork.race === null ? search : { ...search, passed: 0 };
   const error = await explained(first, setting, run, known);
   return realWork.race === null ? error : introduced(error, realWork.race);
@@ -64,7 +70,7 @@ async function explained(
 ): Promise<Error> {
   const { seed } = first.scenario;
   const { from, passed, drawingOf, isStopped } = search;
-  // What earlier runs have left behind fails with any faults, so there is nothing to shrink.
+  // State that leaked from earlier runs fails under any faults, so this error skips shrinking.
   const blamingState = (finding: string): Error =>
     errorWith(first, setting, (faults, requests) => [
       finding,
@@ -78,7 +84,8 @@ async function explained(
   }
   if (passed > 0) {
     const control = await runTrial(withSeed(setting, from), run, drawingOf(from));
-    // Another error tells nothing: a real failure may have skipped the function's own clean-up.
+    // Only the same error points to leaked state. A different error may just mean that the real
+    // failure skipped the function's own clean-up.
     if (failureOf(control) === failureOf(first)) {
       return blamingState(
         `Seed ${seed} fails. Seed ${from} passed earlier, but fails in the same way in a second run.`,
@@ -91,9 +98,11 @@ async function explained(
   const repeats = isRepeatOf(again, first);
   const trial = repeats ? await shrunk(first, runWith, isStopped) : first;
   const isUnfinished = isStopped() && trial.drawn.size > 0;
-  // Shrinking ends with runs that pass. The application's last logs must be those of the failure.
+  // The last runs of shrinking pass. Run the failing case once more, so that the application's
+  // latest logs are those of the failure.
   if (repeats && first.drawn.size > 0) await runWith(hungOf(trial));
-  // No seed has passed that could tell whether a restart, or an earlier test, has left something behind.
+  // The first seed fails without faults. No passing seed can rule out that a restart or an earlier
+  // test left state behind, so the error mentions that cause.
   const mayBeState = repeats && passed === 0 && trial.drawn.size === 0 &&
     trial.processes.length > 0 && first.realWork.race === null;
   return errorWith(trial, setting, (faults, requests) => [
@@ -111,7 +120,10 @@ function rerunLine(from: number, seeds: number): string {
   return `To run it again: fuzz({ from: ${from}, seeds: ${seeds} }, …)`;
 }
 
-/** The trial's error with the fields of a `FuzzError`. `linesOf` gets its faults and requests in words. */
+/**
+ * Returns the trial's error with the fields of a `FuzzError` and a longer message. `linesOf` builds
+ * the added lines from the descriptions of the trial's faults and requests.
+ */
 function errorWith(
   trial: Trial<unknown>,
   setting: Setting,
@@ -142,15 +154,18 @@ function errorWith(
   return annotated(error, lines.join("\n"), { seed, faults, history, scenario: text, file });
 }
 
-/** In the order in which they were drawn. At one request, a split comes first. */
+/** Returns a trial's faults in drawing order: by anchor, and repeated partitions first at each. */
 function hungOf({ drawn }: Trial<unknown>): Hung[] {
   const rankOf = ({ until }: Hung): number => until === undefined ? 1 : 0;
   return [...drawn.values()].sort((a, b) => a.request - b.request || rankOf(a) - rankOf(b));
 }
 
 /**
- * Drops smaller and smaller groups of faults, until each one that is left is needed. A single fault
- * among those that went may still do alone.
+ * Shrinks the faults of a failed trial, and returns the smallest trial that fails the same way.
+ *
+ * 1. Remove smaller and smaller groups of faults, until each remaining fault is needed.
+ * 2. Try each original fault alone, since a removed one may cause the failure by itself.
+ * 3. Try the latest faults of processes alone, moved to nearby messages.
  */
 async function shrunk(
   first: Trial<unknown>,
@@ -172,8 +187,9 @@ async function shrunk(
     if (size > 1 || best === before) size >>= 1;
   }
   for (const hung of first.drawn.values()) if (best.drawn.size > 1) await stillFails([hung]);
-  // The others may only add retries or end work early, which moves the decisive message of a process. So
-  // its latest faults are tried alone, at the messages nearest to their own.
+  // The other faults may matter only because they add retries or end work early, which changes the
+  // index of a process's decisive message. So try each process's latest fault of each kind alone,
+  // first at its own message and then further and further away from it.
   const latest = hungOf(best).filter(({ fault }) => processOf(fault) !== undefined).reverse();
   const kindOf = ({ fault }: Hung): string => `${fault.kind} ${processOf(fault)}`;
   const candidates = latest.filter((hung) =>

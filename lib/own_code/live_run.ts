@@ -1,6 +1,8 @@
 /**
- * A run whose script a program writes while it goes on. Each act of the program takes a microsecond of
- * its own and is added to the scenario, so the scenario repeats the run without the program.
+ * A simulated run that the user's program drives while it goes on.
+ *
+ * Each request or fault of the program gets a microsecond of its own, and is appended to the run's
+ * scenario. The finished scenario therefore replays the run without the program.
  */
 import { routerOf } from "../client/ambient.ts";
 import { Fields } from "../config/fields.ts";
@@ -19,41 +21,44 @@ import type { Warnings } from "./warnings.ts";
 type Ended = (operation: Operation, outcome: ClientOutcome | null) => void;
 export type Untimed<T> = T extends unknown ? Omit<T, "atMs" | "atUs"> : never;
 
-/** A request or a timer of the program. */
+/** A handle to a pending request or timer of the program. */
 export interface Wait {
   readonly cancel: () => void;
-  /** Whether the run goes on for it when the function has returned. At first it does. */
+  /**
+   * Sets whether the run stays alive for this wait after the user's function has returned, like
+   * `ref` and `unref` of a Node.js timer. A new wait keeps the run alive.
+   */
   readonly keep: (isKept: boolean) => void;
 }
 
 const NEVER: Wait = { cancel: () => {}, keep: () => {} };
 
 export class LiveRun {
-  /** Complete after {@link finish}. */
+  /** The scenario that replays this run. It is complete only after {@link finish}. */
   readonly scenario: Scenario;
   readonly run: Run;
   readonly world: Simulation;
   beforeRequest: (request: ScriptedOperation) => void = () => {};
-  /** From then on, whatever the program calls does nothing and never settles. */
+  /** True once the run has finished. Later calls of the program do nothing and never settle. */
   isOver = false;
-  /** The requests and timers so far. */
+  /** The number of requests and timers that the program has started so far. */
   waits = 0;
-  /** For each fault that was ended early, the one that the scenario has in its place. */
+  /** Maps each fault that was ended early to a copy with the duration that it really had. */
   readonly shortened = new Map<Fault, Fault>();
-  /** The calls of a process's `run` that have not ended. The run goes on for them. */
+  /** The number of unfinished calls of `Process.run`. They keep the run alive. */
   openCalls = 0;
-  /** Of the nodes and the spares. */
+  /** The ids of all machines: the founding nodes, then the spares. */
   readonly ids: readonly string[];
   private readonly faults: Fault[];
   private readonly operations: ScriptedOperation[] = [];
-  /** By their start. */
+  /** The callbacks of the requests in flight, by each request's start time in µs. */
   private readonly requests = new Map<number, Ended>();
-  /** The program's timers stay out of the simulation, where a replay would lack them. */
+  /** The program's timers. They have their own queue, because a replay runs without them. */
   private readonly timers = new EventQueue<() => void>();
   private readonly uncancelled = new Set<() => void>();
-  /** Those of them that only limit a client's wait for the program's own promise. */
+  /** The pending timers that are only a client's deadline for a promise of the program. */
   private readonly limits = new Set<() => void>();
-  /** The timers and requests that the run does not go on for. */
+  /** The pending timers and requests that do not keep the run alive. */
   private readonly loose = new Set<Ended>();
   private clients = 0;
 
@@ -74,12 +79,12 @@ export class LiveRun {
     };
   }
 
-  /** The program waits for nothing in the simulation, though a client's limit may end its wait. */
+  /** True if the program has no request in flight, and no pending timer but clients' deadlines. */
   get isIdle(): boolean {
     return this.requests.size + this.uncancelled.size === this.limits.size;
   }
 
-  /** The requests and timers that the run goes on for. */
+  /** The number of requests, timers and `Process.run` calls that keep the run alive. */
   get openWaits(): number {
     return this.requests.size + this.uncancelled.size - this.loose.size + this.openCalls;
   }
@@ -88,7 +93,7 @@ export class LiveRun {
     return this.limits.size > 0;
   }
 
-  /** The earliest time at which the program can be woken, µs. */
+  /** The earliest virtual time at which an answer or a timer can wake the program, in µs. */
   get nextWakeUs(): number {
     return this.requests.size > 0 ? this.world.now : this.nextTimerUs;
   }
@@ -97,14 +102,14 @@ export class LiveRun {
     return this.timers.nextAt ?? Infinity;
   }
 
-  /** Lets time pass until a timer or an answer is due. False if one is due already. */
+  /** Runs the simulation until a timer or an answer is due. Returns true if any time passed. */
   passTime(): boolean {
     const { now } = this.world;
     this.runThrough(() => this.nextTimerUs);
     return this.world.now > now;
   }
 
-  /** Hands over the timer or answer that is due. False if it was cancelled. */
+  /** Calls the program's next due timer or answer callback. Returns false if it was cancelled. */
   wakeNext(): boolean {
     const act = this.timers.pop() as () => void;
     this.limits.delete(act);
@@ -124,7 +129,7 @@ export class LiveRun {
     return this.clients++;
   }
 
-  /** Throws `ScenarioError` if no node would take the request. */
+  /** Sends a request in the next microsecond. Throws `ScenarioError` if the request is invalid. */
   request(given: Untimed<ScriptedOperation>, ended: Ended): Wait {
     if (this.isTooLate()) return NEVER;
     const atUs = this.world.now + 1;
@@ -138,7 +143,7 @@ export class LiveRun {
     return { ...NEVER, keep: (isKept) => this.keep(ended, isKept, this.requests.has(atUs)) };
   }
 
-  /** Adds a fault that begins later. */
+  /** Adds a fault to the scenario, and schedules it to begin at its `atMs`. */
   schedule(given: Fault): Fault {
     if (this.faults.length >= FAULTS_MAX) {
       throw new RangeError(`A run can have at most ${FAULTS_MAX} faults`);
@@ -156,7 +161,7 @@ export class LiveRun {
     return fault;
   }
 
-  /** Takes back those of the faults that have not begun, and returns them. */
+  /** Cancels each of the given faults that has not begun yet, and returns the cancelled faults. */
   cancel(faults: readonly Fault[]): Fault[] {
     const { world } = this;
     const cancelled = faults.filter(({ atMs }) => usOf(atMs) > world.now);
@@ -166,12 +171,16 @@ export class LiveRun {
     return cancelled;
   }
 
-  /** Ends the active faults that `isMeant`, and shortens them in the scenario. Returns their number. */
+  /**
+   * Ends the active faults that `matches` selects, and records their shorter durations in the
+   * scenario. Returns how many faults were ended.
+   */
   end(isMeant: (fault: Fault) => boolean): number {
     if (this.isTooLate()) return 0;
     const { world } = this;
     const atUs = this.freeMoment();
-    // The course of `priorities` is drawn from its duration, so a shorter one would not repeat it.
+    // A `priorities` fault is never ended early. Its random course depends on its duration, so a
+    // shortened copy would replay differently.
     const ending = [...world.faults.active].filter(([, fault]) =>
       ("forMs" in fault || "downMs" in fault) && fault.kind !== "priorities" && isMeant(fault)
     );
@@ -185,8 +194,9 @@ export class LiveRun {
   }
 
   /**
-   * Ends the fault in the moment of a request, and takes no time for that. Returns the fault as the scenario
-   * has it then; null if the moment has other tasks, which a replay might put in another order.
+   * Ends a fault at `atUs`, the time of a request, without using up a microsecond of its own.
+   * Returns the fault as the scenario then records it. Returns null, and ends nothing, if other
+   * tasks are due by that time, because a replay might run them in a different order.
    */
   endAt(atUs: number, fault: Fault): Fault | null {
     const { world } = this;
@@ -197,7 +207,7 @@ export class LiveRun {
     return this.shorten(fault, atUs);
   }
 
-  /** Heals the cluster, lets it converge, and checks the run. The program is not woken again. */
+  /** Heals the cluster, lets it converge, and checks the run. The program is never woken again. */
   finish(): RunResult {
     const { run, world, scenario } = this;
     if (!run.isDone) {
@@ -212,7 +222,7 @@ export class LiveRun {
       spares: scenario.spares.filter(({ id }) =>
         text.includes(`"${id}"`) || this.operations.some(({ node }) => node === id)
       ),
-      // One client more, for requests by hand in the time machine.
+      // The extra client is for requests that the user sends by hand in the time machine.
       workload: { ...scenario.workload, clients: this.clients + 1 },
     });
     return run.finish();
@@ -242,7 +252,10 @@ export class LiveRun {
     else this.loose.add(wait);
   }
 
-  /** A replay ends a fault among the other tasks of its moment. Without any, the order is the same. */
+  /**
+   * Advances to a microsecond in which no other task is due, and returns it. A fault that ends
+   * there ends at the same point in a replay, which could otherwise order the tasks differently.
+   */
   private freeMoment(): number {
     while (this.world.nextAt !== undefined && this.world.nextAt <= this.world.now + 1) this.step();
     return this.world.now + 1;

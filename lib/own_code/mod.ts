@@ -1,6 +1,6 @@
 /**
- * `dynamo-simulator/simulation`. Everything that is exported here is a promise to users. Node.js and
- * Deno get the same names from `nodes/client/simulation.ts`.
+ * The entry point of `dynamo-simulator/simulation`. Every export here is public API and must keep
+ * working. Node.js and Deno get the same names from `nodes/client/simulation.ts`.
  */
 export { runScenario } from "../simulation/mod.ts";
 export type { Scenario, ScenarioResult } from "../simulation/mod.ts";

@@ -1,20 +1,26 @@
-/** What a run needs of the real world. `nodes/client/simulation.ts` has that of Node.js and Deno. */
+/**
+ * What a run needs from the real runtime. This file has the implementation for browsers, and
+ * `nodes/client/simulation.ts` has the one for Node.js and Deno.
+ */
 export interface Platform {
-  /** Resolves when the program has done all that it can do without waiting: after all microtasks. */
+  /** Resolves in the next turn of the event loop, when the program's microtasks have all run. */
   nextTurn(): Promise<void>;
-  /** Lets about this much real time pass, or less if `isOver`. */
+  /** Waits about `ms` of real time, or until `isOver` returns true. */
   pause(ms: number, isOver: () => boolean): Promise<void>;
-  /** Real time, from any start. */
+  /** Returns the real time in milliseconds, counted from an arbitrary start. */
   nowMs(): number;
-  /** Saves a scenario, and returns the path of the file. */
+  /** Saves a scenario's text to a file. Returns the path, or undefined if nothing was saved. */
   save(text: string, seed: number): string | undefined;
-  /** The program of this seed gets a turn, in which it may hang. Null: the simulator has the turn. */
+  /**
+   * Tells the watchdog whose code is about to run: the user's program for `seed`, which may hang,
+   * or the simulator if `seed` is null.
+   */
   watch(seed: number | null): void;
 }
 
 const LOOK_MS = 10;
 
-// Taken at the start, because test runners replace the timers with fake ones later.
+// The real timers are captured on load, because test runners may install fake timers later.
 const { setTimeout, setImmediate, MessageChannel, performance } = globalThis as
   & typeof globalThis
   & {
@@ -25,7 +31,7 @@ export const BROWSER: Platform = {
   nextTurn: () =>
     new Promise((resolve) => {
       if (setImmediate !== undefined) return void setImmediate(resolve);
-      // A browser delays nested timeouts by 4 ms.
+      // A message channel is faster than `setTimeout`, which browsers delay by 4 ms when nested.
       const { port1, port2 } = new MessageChannel();
       port1.onmessage = () => resolve(port1.close());
       port2.postMessage(null);

@@ -1,33 +1,41 @@
 /**
- * What takes real time in a run, as reading a file does. Virtual time waits for the work that
- * `dynamo-simulator/globals` knows, or it would run ahead to the next timeout. All other work races with it.
+ * *Real work* is anything in a run that takes real time, such as reading a file.
+ *
+ * Virtual time would jump ahead to the next timeout while such work is under way. So the run
+ * *holds* virtual time for the kinds of work that `dynamo-simulator/globals` wraps. Any other real
+ * work *races* with virtual time, and the user is warned.
  */
 import { formatCount } from "../text/format.ts";
 import type { LiveRun } from "./live_run.ts";
 
-/** The code that waits for a result. */
+/** The sandbox of the code that waits for the result of real work. */
 interface Waiter {
   after(ms: number, act: () => void): unknown;
 }
 
 interface Held {
   readonly waiter: Waiter;
-  /** Starts the work unless it has started, and resolves when it has ended in any way. */
+  /** Starts the work if it has not started yet, and resolves when it has succeeded or failed. */
   readonly finish: () => Promise<unknown>;
   readonly deliver: () => void;
 }
 
-/** Beyond so many results in a row, each takes time. Or a loop that polls a file would stop the clock. */
+/**
+ * After `max` results of real work with no virtual time between them, each further result takes
+ * `thenMs`. Otherwise a loop that polls a file would stop the virtual clock for ever.
+ */
 const STREAK = { max: 10_000, thenMs: 1 };
 
 export class RealWork {
-  /** Whether the run has woken the program, which has not come to rest since. */
+  /** True during a turn: the run has woken the program, and its microtasks have not finished. */
   isInTurn = false;
-  /** Counts how often virtual time has passed while the program waited. */
+  /**
+   * Numbers the current instant of virtual time. It goes up each time the virtual clock advances.
+   */
   moment = 0;
-  /** Whatever a real socket delivers is a race, and its own warning says so. */
+  /** True if the run uses real sockets. Their own warning then replaces the warning about races. */
   hasRealSockets = false;
-  /** The text that tells of the run's first race. */
+  /** The message that describes the run's first race with real work, or null if there was none. */
   race: string | null = null;
   private readonly queue: Held[] = [];
   private streak = 0;
@@ -40,26 +48,32 @@ export class RealWork {
   }
 
   /**
-   * Work begins when all earlier work has ended, and each result has a turn of its own. So the order of
-   * the calls decides which of two `mkdir`s wins, and not the speed of the machine.
+   * Queues real work, and holds virtual time until it has finished. Each piece of work starts after
+   * all earlier ones have finished, and its result is delivered in a turn of its own. So the order
+   * of the calls, not the machine's speed, decides which of two `mkdir` calls wins.
    */
   hold<T>(waiter: Waiter, start: () => Promise<T>): Promise<T> {
     let work = this.isHolding ? undefined : start();
     const started = (): Promise<T> => work ??= new Promise((resolve) => resolve(start()));
     const finish = (): Promise<unknown> => Promise.allSettled([started()]);
-    // A failure must not count as unhandled until it is delivered.
+    // Attach a handler at once, so that a failure is not reported as unhandled before delivery.
     if (work !== undefined) finish();
     return new Promise((resolve) => {
       this.queue.push({ waiter, finish, deliver: () => resolve(started()) });
     });
   }
 
-  /** Adds one turn before time passes. Work that is held from here on begins only after the present turn. */
+  /**
+   * Queues empty work, which gives the program one more turn before virtual time passes. Work that
+   * is queued after this call starts only when the current turn is over.
+   */
   holdForTurn(waiter: Waiter): void {
     this.hold(waiter, () => Promise.resolve());
   }
 
-  /** Waits for the oldest work, and returns what delivers its result. */
+  /**
+   * Waits for the oldest queued work to finish, and returns a function that delivers its result.
+   */
   async next(): Promise<() => void> {
     const { waiter, finish, deliver } = this.queue[0] as Held;
     await finish();
@@ -84,7 +98,9 @@ export class RealWork {
     if (this.live.world.now > this.slowedUntilUs) this.streak = 0;
   }
 
-  /** `place`: the file and line at which the code has shown that it was woken. */
+  /**
+   * Records a race, and warns. `place` is the file and line at which the woken code was noticed.
+   */
   noteRace(place: string | undefined): void {
     const { scenario: { seed }, warnings } = this.live;
     const code = place === undefined ? "your code" : `the code at ${place}`;

@@ -1,4 +1,4 @@
-/** The requests of a run in words, with their values and outcomes. */
+/** Describes the requests of a run for error messages, one per line, with values and outcomes. */
 import { US_PER_MS } from "../faults/link_rules.ts";
 import { isWrite, type Operation } from "../simulation/workload/history.ts";
 import { operationsOf } from "../simulation/scenario/script.ts";
@@ -7,7 +7,10 @@ import type { Trial } from "./trial.ts";
 
 type Requests = Pick<Trial<unknown>, "operations" | "scenario" | "aborted" | "senders" | "tookMs">;
 
-/** One process's equal requests with equal answers, between which nothing else happened to their key. */
+/**
+ * Requests that are shown as one line: they have the same sender, content and answer, and no
+ * different request to their key came between them.
+ */
 interface Fold {
   readonly words: string;
   readonly first: Operation;
@@ -16,13 +19,16 @@ interface Fold {
 }
 
 const LINES_MAX = 12;
-/** Of these, so many are kept for the last acknowledged writes of different keys. */
+/** The most lines that are reserved for the last acknowledged write of each key. */
 const LAST_WRITES_MAX = 5;
 const TEXT_LENGTH_MAX = 100;
-/** A library that sets itself up in the first run takes a few turns more. A limiter delays by far more. */
+/**
+ * Two runs whose durations differ by less than this count as equal. A library that initialises
+ * itself in the first run adds a few turns, whereas a rate limiter's leaked state adds far more.
+ */
 const JITTER_MS = 10;
 
-/** Of many requests, those that most likely explain an error with this message. */
+/** Returns lines for the requests that most likely explain an error with the given message. */
 export function requestLines(trial: Requests, message: string): string[] {
   const { operations } = trial;
   const isOdd = ({ id, outcome, returned }: Operation): boolean =>
@@ -36,7 +42,7 @@ export function requestLines(trial: Requests, message: string): string[] {
   const written = operations.filter((each) => isWrite(each) && each.outcome === "ok");
   const lastWrites = new Map(written.map((each) => [each.key, each]));
   const chosen = new Set([
-    // The last one is what the function has seen when it threw.
+    // The latest request is always shown: its answer is the last that the function saw.
     ...folds.slice(0, 1),
     ...ranked.filter(({ last }) => lastWrites.get(last.key) === last).slice(0, LAST_WRITES_MAX),
     ...ranked,
@@ -57,7 +63,7 @@ export function requestLines(trial: Requests, message: string): string[] {
 
 function folded(trial: Requests): Fold[] {
   const folds: Fold[] = [];
-  /** By key, the folds that can still grow. */
+  /** For each key, the groups that a later identical request may still join. */
   const open = new Map<string, Fold[]>();
   for (const each of trial.operations) {
     const [words, sender] = [wordsOf(each, trial, Infinity), trial.senders.get(each.id)];
@@ -73,7 +79,10 @@ function folded(trial: Requests): Fold[] {
   return folds;
 }
 
-/** The first request in which two runs differ, or else their lengths; null if they are alike. */
+/**
+ * Returns lines that show the first request in which two runs differ. If all requests match but the
+ * runs' durations differ, the line shows those. Returns null if the runs are alike.
+ */
 export function firstDifference(first: Requests, second: Requests): string[] | null {
   const lineAt = (trial: Requests, i: number, lengthMax: number): string =>
     trial.operations[i] === undefined

@@ -1,4 +1,4 @@
-/** Reads the options that `simulate` and `fuzz` share. */
+/** Reads and checks the options that `simulate` and `fuzz` share. */
 import { routerOf } from "../client/ambient.ts";
 import { clusterConfig } from "../dynamo/types/config.ts";
 import { DURATION_MS_MAX, type Fault } from "../faults/faults.ts";
@@ -13,33 +13,38 @@ import { refuseRecurring } from "../faults/recurrence.ts";
 
 export interface Setting {
   readonly scenario: Scenario;
-  /** Those of the listed faults that are for processes. The scenario has the others. */
+  /** The faults in the option `faults` that target processes. The others are in `scenario`. */
   readonly processFaults: readonly Fault[];
   readonly setup: ((cluster: Cluster) => unknown) | undefined;
-  /** Beyond these the program is taken to run for ever. */
+  /** The virtual time, and the number of requests and timers, after which the program is stuck. */
   readonly limit: { readonly ms: number; readonly waits: number };
   readonly realSockets: "warn" | "fail";
   readonly strict: boolean;
   readonly platform: Platform;
   readonly warnings: Warnings;
-  /** Ends a run with its reason. */
+  /** When this signal aborts, the run fails with the signal's reason. */
   readonly signal?: AbortSignal | undefined;
 }
 
-/** They differ from message to message, so that each seed has its own order of events. */
+/** The default latencies. They are random, so that each seed orders its messages differently. */
 const NETWORK = { latency: "all=uniform(0.2,2)", clients: "uniform(0.1,0.5)" };
 const SPARES = 64;
-/** Leaves an hour of the longest scenario to the healing. */
+/** The longest virtual time for a program: a scenario's maximum, less an hour for final healing. */
 const LIMIT_MS = DURATION_MS_MAX - 3_600_000;
 const LIMIT_WAITS = 100_000;
 
-/** The first argument of `simulate` or `fuzz`. Throws unless it is an object and a function follows. */
+/**
+ * Wraps the options of `simulate` or `fuzz`. Throws unless the arguments are object and function.
+ */
 export function fieldsOf(input: unknown, program: unknown): Fields {
   if (typeof program === "function") return new Fields("", input);
   throw new TypeError("Give options and then a function, as in ({}, async (cluster) => {})");
 }
 
-/** Throws `ScenarioError` or `ConfigError`. The defaults are those of a real cluster. */
+/**
+ * Parses the options, and fills in the defaults of a real cluster. Throws `ScenarioError` or
+ * `ConfigError` if an option is invalid. `ownFields` names further options that the caller reads.
+ */
 export function readSetting(
   input: unknown,
   program: unknown,
@@ -100,7 +105,10 @@ function withDefaults(fields: Fields, defaults: object): object {
   };
 }
 
-/** They continue the names of the nodes, and fill their zones in turn. */
+/**
+ * Returns the default spare nodes. Their ids continue the nodes' numbers, and they take the nodes'
+ * zones in turn.
+ */
 function sparesFor({ nodes }: Scenario): Scenario["spares"] {
   const zones = [...new Set(nodes.flatMap(({ zone }) => zone ?? []))];
   const last = Math.max(

@@ -1,4 +1,4 @@
-/** What a simulated cluster still lacks before it serves, or has settled. */
+/** Tells why a simulated cluster is not yet serving, or has not yet settled. */
 import { divergentKeys, hintsHeld } from "../simulation/healing.ts";
 import { hasRequests, unsettled } from "../simulation/unfinished.ts";
 import { latestStatus } from "../simulation/world/membership_orders.ts";
@@ -8,7 +8,7 @@ import type { LiveRun } from "./live_run.ts";
 
 export const IN_DOUBT = "ranges are in doubt";
 
-/** While no node runs, every machine that has run counts. */
+/** Returns the members' ids. If all nodes are down, returns each that has run and has not left. */
 export function membersOf({ world }: LiveRun): string[] {
   const isAnyUp = world.machines.some(({ isUp }) => isUp);
   return world.machines.filter(({ id, boot, isGone }) =>
@@ -16,7 +16,10 @@ export function membersOf({ world }: LiveRun): string[] {
   ).map(({ id }) => id);
 }
 
-/** `underWay`: what was sent before the faults ended. A late message can still change a replica. */
+/**
+ * Returns why the cluster has not settled, or undefined if it has. `underWay` holds the messages
+ * that were in flight when the faults ended, since a late message can still change a replica.
+ */
 export function whyUnsettled(live: LiveRun, underWay: ReadonlySet<Task>): string | undefined {
   const { world, run } = live;
   if (world.waiting.some((task) => underWay.has(task))) return "delayed messages are under way";
@@ -37,7 +40,7 @@ export function whyUnsettled(live: LiveRun, underWay: ReadonlySet<Task>): string
   return isCopied && states.some(({ doubtful }) => doubtful) ? IN_DOUBT : unsettled(world)[0];
 }
 
-/** Of these nodes, or else of all members. */
+/** Returns why one of `ids` (default: all members) cannot serve yet, or undefined if all can. */
 export function whyNotServing(live: LiveRun, ids?: readonly string[]): string | undefined {
   const replicaOf = (node: string) => live.world.machine(live.world.indexOf(node)).replica;
   const members = membersOf(live);

@@ -1,4 +1,4 @@
-/** `simulate`: one run of a user's function on a simulated cluster. */
+/** `simulate` runs the user's function once on a simulated cluster. */
 import { publicResultOf, type Scenario, type ScenarioResult } from "../simulation/mod.ts";
 import type { Operation } from "../simulation/workload/history.ts";
 import type { Cluster } from "./cluster.ts";
@@ -17,44 +17,56 @@ import { type Program, runTrial } from "./trial.ts";
 import { LATE_MS, waitForRace } from "./verdict/late_races.ts";
 import { verdictOf } from "./verdict/strict.ts";
 
-/** A scenario without a workload. `durationMs` is the virtual time that the function may take. */
+/**
+ * The fields of a scenario, without a workload: your function makes the requests. `durationMs`
+ * limits the virtual time that your function may take.
+ */
 export interface SimulateOptions<Fixture = undefined>
   extends Omit<Scenario, "workload" | "order" | "endWhenIdle" | "stored"> {
-  /** Runs first, and `fuzz` draws no fault for it. Your function gets its result. */
+  /**
+   * Runs before your function, which receives its result. `fuzz` draws no faults during `setup`.
+   */
   readonly setup?: (cluster: Cluster) => Fixture | Promise<Fixture>;
-  /** What a socket to an address outside the run gives. With `"fail"` it sends nothing. Default: `"warn"`. */
+  /**
+   * What happens when your code opens a socket to an address outside the run. `"warn"`, the
+   * default, allows it with a warning. `"fail"` sends nothing, and fails the run.
+   */
   readonly realSockets?: "warn" | "fail";
-  /** Rejects at the end if there was any warning, with their texts. Default: false. */
+  /**
+   * If true, any warning makes the call reject at its end, listing the warnings. Default: false.
+   */
   readonly strict?: boolean;
 }
 
 export interface SimulateResult<T> extends ScenarioResult {
-  /** What the function returned. */
+  /** The value that your function returned. */
   readonly value: T;
-  /** Each get, put and delete that a client has sent to a node, in the order of their starts. */
+  /** Every get, put and delete that a client sent to a node, ordered by start time. */
   readonly history: readonly HistoryEntry[];
-  /** What was also printed with `console.warn`. */
+  /** The warnings of the run. Each was also printed with `console.warn`. */
   readonly warnings: readonly string[];
 }
 
 export interface HistoryEntry {
-  /** Counted from 0, in the order in which the clients were created. */
+  /** The index of the client that sent the request. Clients count from 0, in order of creation. */
   readonly client: number;
   readonly kind: "get" | "put" | "delete";
   readonly key: string;
-  /** The node that was asked, and the one that coordinated the request, if it succeeded. */
+  /** The id of the node that the client sent the request to. */
   readonly node: string;
+  /** The id of the node that coordinated the request, or null if the request did not succeed. */
   readonly coordinator: string | null;
   readonly startMs: number;
   readonly endMs: number;
   readonly outcome: "ok" | "failed" | "indeterminate";
-  /** The error's code, or why there was no answer. */
+  /** For a request that did not succeed, the error's code or why no answer came. Otherwise null. */
   readonly reason: string | null;
 }
 
 /**
- * Runs the function on a cluster in virtual time, and checks the store. Rejects with what the function
- * throws, after a second run that shows whether the seed repeats it.
+ * Runs the function on a cluster in virtual time, and then checks the store's guarantees. If the
+ * function throws, it is run a second time to see whether the seed repeats the failure, and
+ * `simulate` rejects with its error.
  */
 export function simulate<T, Fixture = undefined>(
   scenario: SimulateOptions<Fixture>,
@@ -85,7 +97,10 @@ export async function simulateOn<T>(
   throw annotated(ending.error, lines.join("\n"), { history: operations.flatMap(entriesOf) });
 }
 
-/** None for a page of a listing: released programs count on the three kinds. */
+/**
+ * Returns the public history entry for an operation. A page of a listing gets no entry, because
+ * existing programs expect only gets, puts and deletes in the history.
+ */
 export function entriesOf(operation: Operation): HistoryEntry[] {
   const { client, kind, key, node, coordinator, startedAt, endedAt, reason } = operation;
   if (kind === "list") return [];

@@ -1,4 +1,4 @@
-/** What a client of a simulated node gets: a reply, or the reason that none came. */
+/** Builds what a client receives from a simulated node: a reply, or the reason why none came. */
 import type { Reply } from "../client/host.ts";
 import { type Refusal, refused } from "../client/results.ts";
 import { CACHE_CONTROL, type HttpAnswer } from "../node_api/http/answers.ts";

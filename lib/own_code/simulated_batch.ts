@@ -1,4 +1,6 @@
-/** `POST /kv` at a simulated node. Each line is a request of its own in the run. */
+/**
+ * Serves a batch (`POST /kv`) at a simulated node. Each line becomes a separate request of the run.
+ */
 import type { NodeRequest } from "../client/http.ts";
 import type { Refusal } from "../client/results.ts";
 import { BATCH_TYPE } from "../node_api/batch_limits.ts";
@@ -7,7 +9,7 @@ import type { Line, RawLine } from "../node_api/http/batch_lines.ts";
 import { type BatchRoom, BatchRun, type LineServer } from "../node_api/http/batch_runs.ts";
 import type { Wait } from "./live_run.ts";
 
-/** Gets the node's answer, or the reason why the connection has brought none. */
+/** A callback that receives the node's answer, or the connection failure that prevented one. */
 export type End = (answer: HttpAnswer | Refusal) => void;
 
 interface SimulatedServer extends Omit<LineServer, "serve"> {
@@ -15,14 +17,17 @@ interface SimulatedServer extends Omit<LineServer, "serve"> {
   readonly send: (line: Line, end: End) => Wait;
 }
 
-/** The answer to a batch, whose lines have gone to `onLines`. */
+/** The final answer to a batch. Its body is empty, as the lines have already gone to `onLines`. */
 export const SERVED: HttpAnswer = {
   status: 200,
   content: { type: BATCH_TYPE, body: "" },
   headers: {},
 };
 
-/** There must be a line. Once the connection has failed for one, no further line is sent. */
+/**
+ * Sends the lines of a batch, of which there must be at least one. Once the connection has failed
+ * for one line, no further line is started.
+ */
 export function sendBatch(
   { onLines, signal }: NodeRequest,
   lines: readonly RawLine[],

@@ -1,4 +1,7 @@
-/** What a client gets in place of a network and a clock: simulated nodes that answer as the REST API does. */
+/**
+ * Replaces a client's network and clock in a simulated run. Requests go to simulated nodes, which
+ * answer exactly as the REST API does.
+ */
 import { bytesOfBase64 as decoded } from "../client/base64.ts";
 import type { ClientHost } from "../client/host.ts";
 import type { NodeRequest } from "../client/http.ts";
@@ -39,23 +42,25 @@ import type { LiveRun, Wait } from "./live_run.ts";
 import { aborted, type Answer, broken, replyOf, silence } from "./simulated_answers.ts";
 import { type End, sendBatch, SERVED } from "./simulated_batch.ts";
 
-/** What the clients of one run share, as they may pass contexts on. */
+/** The state that all clients of one run share. One client may use a context that another read. */
 export class Exchanged {
-  /** By put. The nodes store its number in place of the value, for the checkers. */
+  /** The value of each put, by operation id. The nodes store only that id, for the checkers. */
   readonly values = new Map<number, Pick<Version, "value" | "contentType">>();
-  /** By key and context. As with real nodes, equal contexts have equal tokens. */
+  /**
+   * The token for each pair of key and context. Equal contexts get equal tokens, as on real nodes.
+   */
   readonly tokens = new Map<string, string>();
-  /** By token: the key, and the start of the last request that returned it. */
+  /** For each context token, its key and the start time of the last request that returned it. */
   readonly contexts = new Map<string, { readonly key: string; readonly atUs: number }>();
-  /** The operations whose callers did not wait for the answer. The nodes carry them out all the same. */
+  /** The ids of the operations that their callers aborted. The nodes still carry them out. */
   readonly aborted = new Set<number>();
-  /** By operation, the name of the process that has sent it. */
+  /** The name of the process that sent each operation, by operation id. */
   readonly senders = new Map<number, string>();
-  /** By node. */
+  /** The object that limits the concurrent batch lines of each node, by node id. */
   readonly rooms = new Map<string, BatchRoom>();
 }
 
-/** The time of a request that the core does not see, such as one for the ring. */
+/** The duration of a request that never reaches the protocol core, such as `GET /ring`. */
 const ROUND_TRIP_MS = 1;
 const METHODS: Readonly<Record<string, "get" | "put" | "delete">> = {
   GET: "get",
@@ -63,19 +68,19 @@ const METHODS: Readonly<Record<string, "get" | "put" | "delete">> = {
   PUT: "put",
   DELETE: "delete",
 };
-/** Without a context, and with one. */
+/** The scripted operation for each method: the first without a context, the second with one. */
 const ACTS = {
   get: ["get", "get"],
   put: ["put", "put-with-context"],
   delete: ["delete-blind", "delete"],
 } as const;
 
-/** The same in every run. No name server knows the domain (RFC 6761). */
+/** Returns a node's URL, the same in every run. No name server resolves `.invalid` (RFC 6761). */
 export function urlOf(id: string): string {
   return `http://${id.toLowerCase()}.invalid`;
 }
 
-/** The id of the node that a request for this address goes to. */
+/** Returns the id of the node that a URL addresses, or undefined if it addresses no node. */
 export function nodeOf({ ids }: LiveRun, url: string): string | undefined {
   return ids.find((id) => url.startsWith(`${urlOf(id)}/`) || url.startsWith(`${id}/`));
 }
@@ -83,7 +88,7 @@ export function nodeOf({ ids }: LiveRun, url: string): string | undefined {
 export class SimulatedHost implements ClientHost {
   private readonly client: number;
   private readonly queries: KeyQueries;
-  /** By token, the start of this client's last request that returned it. */
+  /** For each context token, the start time of this client's last request that returned it. */
   private readonly returnedAt = new Map<string, number>();
 
   constructor(
@@ -111,7 +116,9 @@ export class SimulatedHost implements ClientHost {
     this.live.warnings.add(kind, text);
   }
 
-  /** A node is named by its id or by its URL. Rejects for any other address. */
+  /**
+   * Sends a request to the node that its URL names, by id or by host. Rejects for other addresses.
+   */
   send(request: NodeRequest): Promise<Answer> {
     const { signal, url } = request;
     return new Promise((resolve) => {
@@ -135,7 +142,7 @@ export class SimulatedHost implements ClientHost {
     const why =
       `Seed ${seed} cannot reach ${url}: a simulated run has no network but cluster.urls ` +
       "and the servers that listen inside it, without TLS. Give your code a mock of that service";
-    // The application may catch the error.
+    // Warn as well as throw, because the application may catch the error and hide it.
     warnings.add(`address ${authority}`, why);
     throw new Error(why);
   }
@@ -150,7 +157,10 @@ export class SimulatedHost implements ClientHost {
     });
   }
 
-  /** If `send` returns an answer or refuses, the core sees no request. The node must be up all the same. */
+  /**
+   * Calls `send`, and handles the case in which it answers or refuses the request without asking
+   * the protocol core. Such an early answer still arrives only if the node is up and not paused.
+   */
   private answerEarly<Sent extends Pick<Wait, "keep">>(
     request: NodeRequest,
     node: string,
@@ -171,7 +181,7 @@ export class SimulatedHost implements ClientHost {
     const wait = isUp && isPaused
       ? live.after(request.timeoutMs, () => end(silence(node, request.timeoutMs)))
       : live.after(ROUND_TRIP_MS, () => end(isUp ? early : broken(node, "refused")));
-    // A client asks for these beside its calls, and the program does not wait for them.
+    // A client's background requests do not keep the run alive: the program never awaits them.
     wait.keep(request.isBackground !== true);
     return wait;
   }
@@ -268,7 +278,7 @@ export class SimulatedHost implements ClientHost {
     );
   }
 
-  /** Makes the request an operation of the run. `word` turns the core's reply into an answer. */
+  /** Adds the request to the run as an operation. `toAnswer` turns the core's reply into HTTP. */
   private ask(
     { timeoutMs }: NodeRequest,
     given: Omit<ScriptedOperation, "atUs" | "client">,
@@ -284,7 +294,7 @@ export class SimulatedHost implements ClientHost {
     });
     const id = live.run.driver.history.size;
     if (live.isOver) return wait;
-    // Only a caller that aborts lets go of an operation.
+    // An operation stops keeping the run alive only when its caller aborts, so record the abort.
     const keep = (isKept: boolean): void => {
       if (!isKept) exchanged.aborted.add(id);
       wait.keep(isKept);
@@ -292,7 +302,11 @@ export class SimulatedHost implements ClientHost {
     return { ...wait, keep };
   }
 
-  /** The start of the request that has returned the context. Throws {@link TargetError}. */
+  /**
+   * Returns the start time of the request that returned a context token, which is how a scenario
+   * refers to a context. Throws {@link TargetError} if the token is unknown or belongs to another
+   * key.
+   */
   private open(key: string, token: string): number {
     const context = this.exchanged.contexts.get(token);
     if (context === undefined) throw new TargetError(CONTEXT_REFUSALS.unknown);
@@ -331,7 +345,7 @@ export class SimulatedHost implements ClientHost {
     });
   }
 
-  /** A sign of life, or the ring as the node knows it. */
+  /** Answers `/health`, `/ready` and `/ring` from the node's state. Any other path is not found. */
   private describe({ method, url }: NodeRequest, node: string, path: string): HttpAnswer {
     const { replica } = this.live.world.machine(this.live.world.indexOf(node));
     if (replica === null || path === "/health") return jsonAnswer({ status: "alive" });
@@ -351,12 +365,12 @@ export class SimulatedHost implements ClientHost {
   }
 }
 
-/** Keys are encoded, so the path after an id has no colon. */
+/** Tells a URL from a node id with a path. Keys are percent-encoded, so a path has no colon. */
 function isUrl(address: string): boolean {
   return address.includes("://");
 }
 
-/** HTTP drops the white space around a header's value. */
+/** Returns a request's method, URL and headers. Header values are trimmed, as HTTP trims them. */
 function headOf({ method, url, headers }: NodeRequest): RequestHead {
   return { method, url, headers: { get: (name) => headers?.[name.toLowerCase()]?.trim() ?? null } };
 }

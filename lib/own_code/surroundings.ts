@@ -1,6 +1,10 @@
 /**
- * Time, chance and the network of one run, as `dynamo-simulator/globals` gives them to the user's function.
- * Each process that the function declares has surroundings of its own, which extend these.
+ * A *sandbox* is the virtual time, seeded randomness and simulated network that a piece of the
+ * user's code runs with. `dynamo-simulator/globals` routes timers, clocks and sockets to the
+ * sandbox of the calling code.
+ *
+ * The user's function runs in the *main* sandbox. Each start of a process gets its own
+ * `ProcessSandbox`, which can also be paused and crashed.
  */
 import { type AmbientRun, routerOf } from "../client/ambient.ts";
 import type { ClientHost } from "../client/host.ts";
@@ -11,44 +15,57 @@ import { RealWork } from "./real_work.ts";
 import type { Answer } from "./simulated_answers.ts";
 import { type Exchanged, nodeOf, SimulatedHost } from "./simulated_host.ts";
 
-/** `served`: it has given an answer that is no server error. */
+/**
+ * What a server has done: it has listened, got a connection, or answered with a status below 500.
+ */
 export type ServerUse = "listened" | "asked" | "served";
 
 export type Host = Pick<SimulatedHost, Exclude<keyof ClientHost, "mayResend">>;
 
-/** A message on its way into a process or out of it. */
+/** A message that a process is about to send or receive. */
 export interface Passage {
   readonly isLeaving: boolean;
-  /** False if it is known to change nothing. */
+  /** True if the message may change something, and false if it is known to only read. */
   readonly isWrite: boolean;
 }
 
-/** No time passes while code runs, so a loop that waits for the clock would never end. */
+/**
+ * The most clock readings in one instant before an error is thrown. Virtual time stands still while
+ * code runs, so a busy loop that waits for the clock would never end.
+ */
 const READINGS_MAX = 5_000_000;
 
 export class Surroundings implements AmbientRun {
-  /** Those of the user's function. They have what holds for the whole run, such as its `failure`. */
+  /** The sandbox of the user's function. It holds the state of the whole run, such as `failure`. */
   readonly main: Surroundings;
   readonly processName?: string;
-  /** By a crash, by an exit, or with the run. */
+  /** True once this sandbox has ended: its process crashed or exited, or the run is over. */
   hasEnded = false;
   hasExited = false;
-  /** Whether the program is over, so that a process which ends has neither crashed nor exited. */
+  /** True while the run shuts down. A process that ends then has neither crashed nor exited. */
   isEnding = false;
-  /** Apart, so that a library's pool of random bytes does not shift `Math.random`. */
+  /**
+   * The generator behind `Math.random`. Random bytes and the network have their own generators, so
+   * that a library which refills a pool of bytes does not shift these numbers.
+   */
   readonly numbers: SeededRandom;
   readonly bytes: SeededRandom;
   readonly network: SeededRandom;
   allowsRealSockets = true;
-  /** The names of the processes that have never been up, so that their ports are not known yet. */
+  /**
+   * The names of the processes that have not finished a start, so their ports are still unknown.
+   */
   readonly starting = new Set<string>();
-  /** The servers of processes, named as in "process shop at localhost:3000", and what they have done. */
+  /** What each server of a process has done, by a name such as "process shop at localhost:3000". */
   readonly servers = new Map<string, Set<ServerUse>>();
-  /** The first error of the program, be it in background work. */
+  /** The program's first error, including one from background work. Null if there was none. */
   failure: { readonly error: unknown } | null = null;
-  /** One for the whole run. */
+  /** The queue of work that takes real time. All sandboxes of a run share it. */
   readonly realWork: RealWork;
-  /** Even a run that has failed lasts until then, µs: a library resets its state with a timer of 1 ms. */
+  /**
+   * The virtual time in µs until which even a failed run goes on firing timers. Some libraries
+   * reset their state in a timer of 1 ms, and would otherwise leak that state into the next run.
+   */
   tidiedAtUs = -1;
   private readonly root: SeededRandom;
   private hosts = 0;
@@ -74,18 +91,18 @@ export class Surroundings implements AmbientRun {
     return this.live.isOver;
   }
 
-  /** The surroundings of the calling code, if that belongs to this run. */
+  /** The sandbox of the calling code, or the main sandbox if that code is not part of this run. */
   get current(): Surroundings {
     const found = routerOf<Surroundings>()?.current();
     return found?.main === this.main ? found : this.main;
   }
 
-  /** By how much the date is ahead. */
+  /** How far this sandbox's wall clock is ahead of the true time. Negative if it is behind. */
   get clockOffsetMs(): number {
     return 0;
   }
 
-  /** The virtual time since the start. */
+  /** Returns the virtual time since the run's start. Throws if a busy loop is polling the clock. */
   readClockUs(): number {
     const { now } = this.live.world;
     if (this.readings.atUs !== now) this.readings = { atUs: now, count: 0 };
@@ -100,17 +117,17 @@ export class Surroundings implements AmbientRun {
     return this.live.after(ms, act, isLimit);
   }
 
-  /** Calls `act` when the code here can run. The user's function always can. */
+  /** Runs a callback as soon as this sandbox's code can run. The main sandbox always can. */
   deliver(act: () => void): void {
     act();
   }
 
-  /** The same for a message, at which `fuzz` may draw a fault. */
+  /** Like `deliver`, for sending or receiving a message. `fuzz` may draw a fault at that point. */
   pass(_passage: Passage, act: () => void): void {
     act();
   }
 
-  /** Returns what takes the clean-up back. */
+  /** Calls `cleanUp` when this sandbox ends. Returns a function that cancels the registration. */
   onEnd(cleanUp: () => void): () => void {
     if (this.hasEnded) cleanUp();
     else this.cleanUps.add(cleanUp);
@@ -124,13 +141,16 @@ export class Surroundings implements AmbientRun {
     for (const cleanUp of cleanUps) cleanUp();
   }
 
-  /** False if the run has passed already, so that the error must be reported in another way. */
+  /**
+   * Fails the run with the error, unless an earlier error has. Returns false if the run has already
+   * passed, in which case the caller must report the error in another way.
+   */
   fail(error: unknown): boolean {
     if (!this.isOver) this.failure ??= { error };
     return this.failure !== null;
   }
 
-  /** The code here calls `process.exit`. Returns the error that this call throws. */
+  /** Handles a call of `process.exit` in this sandbox. Returns the error for that call to throw. */
   exit(code: number, _callListeners?: () => number): Error {
     const error = new Error(
       `Your function has called exit(${code}) outside a process, which would end the test runner. ` +
@@ -140,7 +160,9 @@ export class Surroundings implements AmbientRun {
     return error;
   }
 
-  /** Virtual time stands still until the work has ended. Results come in the order of the calls. */
+  /**
+   * Stops virtual time until `work` has settled. Results are delivered in the order of the calls.
+   */
   async hold<T>(work: Promise<T>): Promise<T> {
     const ended = Promise.allSettled([work]);
     await this.realWork.hold(this, () => ended);
@@ -151,7 +173,7 @@ export class Surroundings implements AmbientRun {
     return nodeOf(this.live, url);
   }
 
-  /** Whether a new connection to the node fails at once. */
+  /** True if a new connection from this sandbox to the node would be refused at once. */
   isRefusedBy(node: string): boolean {
     const { world } = this.live;
     return !world.machine(world.indexOf(node)).isUp;
@@ -161,7 +183,7 @@ export class Surroundings implements AmbientRun {
     return new SimulatedHost(this.live, this.exchanged, this.root.child(`host ${this.hosts++}`));
   }
 
-  /** All calls of `fetch` and all sockets count as one client. */
+  /** Sends a request that came from `fetch` or a socket. All of a sandbox's count as one client. */
   send(request: NodeRequest): Promise<Answer> {
     return (this.fetchHost ??= this.newClientHost()).send(request);
   }

@@ -1,4 +1,4 @@
-/** Runs a user's function once, and gathers what has happened. */
+/** A *trial* is one run of the user's function. This file runs it, and collects what happened. */
 import { routerOf } from "../client/ambient.ts";
 import type { Fault } from "../faults/faults.ts";
 import type { RunResult } from "../simulation/run.ts";
@@ -17,32 +17,34 @@ export type Program<T, Fixture = never> = (cluster: Cluster, fixture: Fixture) =
 
 export interface Trial<T> {
   readonly ending: { readonly value: T } | { readonly error: unknown };
-  /** The virtual time until the function returned or threw. */
+  /** The virtual time until the function returned or threw. It is 0 if the run hit a limit. */
   readonly tookMs: number;
   readonly result: RunResult;
   readonly operations: readonly Operation[];
-  /** The ids of those that their callers have aborted. */
+  /** The ids of the operations that their callers aborted. */
   readonly aborted: ReadonlySet<number>;
-  /** By id, the process that has sent it. */
+  /** The name of the process that sent each operation, by operation id. */
   readonly senders: ReadonlyMap<number, string>;
-  /** How many of them `setup` has made. */
+  /** The number of requests that `setup` made. They are the first entries of `operations`. */
   readonly setupRequests: number;
-  /** Repeats the run without the program. */
+  /** The scenario that replays this run without the user's program. */
   readonly scenario: Scenario;
   readonly processes: readonly { readonly name: string; readonly hasMessages: boolean }[];
-  /** The names of those that were exiting and restarting in a loop at the end. */
+  /** The names of the processes that were in a loop of exits and restarts when the run ended. */
   readonly looping: readonly string[];
-  /** The faults of processes that have begun. */
+  /** The faults of processes that began during the run, whether drawn or caused by the user. */
   readonly processFaults: readonly Fault[];
-  /** Null if the function has not ended the drawn faults. */
+  /** What the function did after it ended the drawn faults, or null if it never ended them. */
   readonly sequel: Sequel | null;
-  /** For each server of a process, what it has done. */
+  /** What each server of a process has done, by the server's name. */
   readonly servers: ReadonlyMap<string, ReadonlySet<ServerUse>>;
-  /** Its `race` may be set after the run, when the work that was overtaken ends. */
+  /** Holds the first race with real work. `race` may be set after the run, when that work ends. */
   readonly realWork: { readonly race: string | null };
-  /** The drawn faults that have begun. */
+  /** The drawn faults that began during the run, each mapped to its anchored form. */
   readonly drawn: ReadonlyMap<Fault, Hung>;
-  /** For those that the program has ended, how long they lasted. */
+  /**
+   * Maps each fault that the program ended early to a copy with the duration that it really had.
+   */
   readonly shortened: ReadonlyMap<Fault, Fault>;
 }
 
@@ -128,7 +130,7 @@ export async function runTrial<T>(
   };
 }
 
-/** Ends the program, and checks the store. */
+/** Runs the program's clean-up callbacks, checks the store, and ends the main sandbox. */
 async function finish(
   main: Surroundings,
   { cleanUps }: Processes,
@@ -139,7 +141,7 @@ async function finish(
   await finishRealWork(main, setting);
   setting.platform.watch(null);
   const result = main.live.finish();
-  // Libraries need a turn to take closed connections out of their pools.
+  // End the sandbox inside a turn, so that libraries can drop closed connections from their pools.
   await takeTurn(main, setting, () => {
     main.realWork.onTimePassed();
     main.end();

@@ -1,4 +1,7 @@
-/** The program and virtual time take turns: it runs until it waits, and time passes until it is woken. */
+/**
+ * The user's program and virtual time take turns. In a *turn*, the program runs until it can only
+ * wait. Then virtual time advances to the next timer or answer, which starts the next turn.
+ */
 import { routerOf } from "../client/ambient.ts";
 import { US_PER_MS } from "../faults/link_rules.ts";
 import { formatCount, formatSpan } from "../text/format.ts";
@@ -7,14 +10,19 @@ import type { Processes } from "./processes/processes.ts";
 import type { Setting } from "./setting.ts";
 import type { Surroundings } from "./surroundings.ts";
 
-/** In real time: how long the program may wait for something outside the simulation. */
+/** How long, in real time, the program may wait for something outside the simulation. */
 const OUTSIDE_MS = 1_500;
-/** For how long what the function has left open goes on. Each open wait allows some more of both kinds. */
+/**
+ * The limits on work that is still pending when the user's function returns: the virtual time,
+ * requests and timers that it may still use. Each pending wait raises the limits on requests and
+ * timers by `forEachOpen`.
+ */
 const AFTERWARDS = { ms: 60_000, requests: 1_000, timers: 10_000, forEachOpen: 20 };
 
 /**
- * Calls `wake`, and resolves when the program has come to rest. Both turns of the event loop are asked for
- * at once, so that no real event comes between them.
+ * Runs one turn: calls `wake`, and resolves when the program's microtasks have finished. The event
+ * loop callbacks that open and close the turn are queued together, so no real event can come
+ * between them.
  */
 export async function takeTurn(
   { live, realWork }: Surroundings,
@@ -36,7 +44,7 @@ export async function takeTurn(
   }
 }
 
-/** Lets time pass until something is due, and wakes the program with it. False if it was cancelled. */
+/** Advances to the next timer or answer, and wakes the program. False if that was cancelled. */
 function wakeNext({ live, realWork }: Surroundings, { platform }: Setting): boolean {
   platform.watch(null);
   if (live.passTime()) realWork.onTimePassed();
@@ -44,13 +52,16 @@ function wakeNext({ live, realWork }: Surroundings, { platform }: Setting): bool
   return live.wakeNext();
 }
 
-/** Also a run that has failed does this, as a module's log would otherwise wait for ever. */
+/**
+ * Delivers the results of all queued real work. A failed run does this too. Otherwise a logger in a
+ * module would wait for its write for ever, and block later runs.
+ */
 export async function finishRealWork(surroundings: Surroundings, setting: Setting): Promise<void> {
   const { realWork } = surroundings;
   while (realWork.isHolding) await takeTurn(surroundings, setting, await realWork.next());
 }
 
-/** Wakes the program until it fails or `isDone`. `check` is called before time passes. */
+/** Runs turns until the program fails or `isDone` is true. Calls `check` before time advances. */
 export async function takeTurns(
   live: LiveRun,
   surroundings: Surroundings,
@@ -67,18 +78,18 @@ export async function takeTurns(
     if (realWork.isHolding) await finishRealWork(surroundings, setting);
     if (isOver()) return;
     if (signal?.aborted) throw signal.reason;
-    // Virtual time stands still while the program waits only for something outside.
+    // If the program waits only for something outside the run, wait in real time, not virtual.
     const { isIdle } = live;
     if (isIdle && (await platform.pause(OUTSIDE_MS, hasReturned), hasReturned())) continue;
     await takeTurn(surroundings, setting, () => {
-      // Something real may have woken the program before the turn began.
+      // A real event may have woken the program just before this turn, so check its state again.
       if (isOver() || realWork.isHolding || live.isIdle !== isIdle) return;
       do check(); while (!isOver() && !wakeNext(surroundings, setting));
     });
   }
 }
 
-/** Lets the brief timers fire with which libraries reset their state. */
+/** Fires the pending 1 ms timers in which libraries reset their state, even after a failure. */
 export async function tidy(surroundings: Surroundings, setting: Setting): Promise<void> {
   const { live, tidiedAtUs } = surroundings;
   while (live.nextTimerUs <= tidiedAtUs) {
@@ -86,7 +97,10 @@ export async function tidy(surroundings: Surroundings, setting: Setting): Promis
   }
 }
 
-/** A run owns what it starts: an assertion behind a forgotten `await` is reached too. */
+/**
+ * Continues the run after the user's function has returned, until its pending requests and timers
+ * are done or reach the limits. So an assertion behind a forgotten `await` can still fail the test.
+ */
 export async function runOn(
   live: LiveRun,
   surroundings: Surroundings,
@@ -114,7 +128,7 @@ export async function runOn(
   );
 }
 
-/** Throws if the program seems to wait for ever. */
+/** Throws if the program seems stuck: nothing can wake it, or it has exceeded the run's limits. */
 export function requireWithin(
   { ms, waits }: Setting["limit"],
   live: LiveRun,
@@ -122,7 +136,7 @@ export function requireWithin(
 ): void {
   const errorOf = (text: string): Error => {
     const error = new Error([text, ...processes.hindrances].join(".\n"));
-    // Failures are compared by their stacks, and this one would differ between a run and its repeat.
+    // Drop the stack's frames. Failures are compared by them, and these would differ in a repeat.
     return Object.assign(error, { stack: String(error) });
   };
   if (live.isIdle && !live.hasLimits) {

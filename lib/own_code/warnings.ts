@@ -1,9 +1,9 @@
-/** What may make a green result mean little. It goes to the console, and into the result. */
+/** Collects reasons why a pass may prove little. Each goes to the console and into the result. */
 export class Warnings {
   readonly texts: string[] = [];
   private readonly kinds = new Set<string>();
 
-  /** Only the first of a kind is told, as most seeds would repeat it. */
+  /** Reports a warning unless one of its kind was reported, as most seeds would repeat it. */
   add(kind: string, text: string): void {
     if (this.kinds.has(kind)) return;
     this.kinds.add(kind);

@@ -1,39 +1,47 @@
-/** A part of the application that is started, crashes or exits, and is started again, as under a supervisor. */
+/**
+ * A simulated process of the user's application. It starts, crashes or exits, and starts again, as
+ * it would under a supervisor. Each start gets a new `ProcessSandbox`.
+ */
 import { type Router, routerOf } from "../../client/ambient.ts";
 import type { Passage, Surroundings } from "../surroundings.ts";
 import type { CleanUps } from "./clean_ups.ts";
 import { FaultSchedule } from "./fault_schedule.ts";
 import { ProcessSurroundings } from "./process_surroundings.ts";
 
-/** A call of `run` that has not ended. */
+/** An unfinished call of `Process.run`. */
 interface Call {
   readonly begin: () => void;
-  /** Rejects it, because the process has crashed or has exited. */
+  /** Rejects the call, because the process has crashed or exited. */
   readonly abandon: () => void;
 }
 
-/** A `start` may return without awaiting its server, which Fastify opens some turns later. */
+/**
+ * How long a process still counts as starting after its `start` has returned. `start` may not await
+ * its server, and Fastify, for example, begins to listen some turns later.
+ */
 const LISTEN_MS = 5;
-/** The pause between an exit and the next start. */
+/** The delay between a supervised process's failed exit and its next start. */
 const RESTART_MS = 100;
 
 export class ApplicationProcess {
   readonly faults: FaultSchedule;
   hasMessages = false;
-  /** Of its last exit. */
+  /** The code of the process's last exit, or null if it has never exited. */
   exitCode: number | null = null;
-  /** What follows an exit. Null while the process has not exited since its last start. */
+  /** What the process does after its exit. Null if it has not exited since it last started. */
   afterExit: "stays down" | "restarts" | null = null;
-  /** The times of its last three exits with an error. */
+  /** The times of the process's last three non-zero exits. An exit with code 0 clears the list. */
   private failedAtUs: number[] = [];
   private isSupervised = false;
   private readonly exitListeners: (() => void)[] = [];
-  /** Null until it is declared: faults can be listed for it earlier. */
+  /**
+   * The user's `start` function. Null if a listed fault names the process before it is declared.
+   */
   private start: (() => unknown) | null = null;
   private starts = 0;
-  /** Null while it is down. */
+  /** The sandbox of the process's current start. Null while the process is down. */
   private surroundings: ProcessSurroundings | null = null;
-  /** Null until `start` has returned. */
+  /** Holds the result of `start`. Null until the current start has returned. */
   private started: { readonly value: unknown } | null = null;
   private readonly calls = new Set<Call>();
 
@@ -54,17 +62,21 @@ export class ApplicationProcess {
     return this.started !== null;
   }
 
-  /** Whether `restart` and `settle` have a reason to wait for it. */
+  /** True if the process is not up but should come up, so `restart` and `settle` wait for it. */
   get isExpected(): boolean {
     return !this.isUp && this.afterExit !== "stays down";
   }
 
-  /** Whether it has exited with an error three times, and has not lasted much longer since. */
+  /**
+   * True if the process is in a crash loop: it has had three non-zero exits in a row, and the time
+   * since the third is no longer than the time from the first to the third.
+   */
   get isLooping(): boolean {
     const [firstUs = 0, , lastUs] = this.failedAtUs;
     return lastUs !== undefined && this.main.live.world.now - lastUs <= lastUs - firstUs;
   }
 
+  /** True if the process still has callbacks to run that became due while it was paused. */
   get isBehind(): boolean {
     return (this.surroundings?.backlog.length ?? 0) > 0;
   }
@@ -98,7 +110,7 @@ export class ApplicationProcess {
     else main.after(RESTART_MS, () => this.starts === starts && this.revive()).keep(false);
   }
 
-  /** Starts it again after an exit, as soon as no crash keeps it down. */
+  /** Lets the process start again after an exit, as soon as no crash fault keeps it down. */
   revive(): void {
     this.afterExit = null;
     this.followFaults();
@@ -116,7 +128,7 @@ export class ApplicationProcess {
   run<T>(work: (started: never) => T | PromiseLike<T>): Promise<T> {
     if (typeof work !== "function") throw new TypeError("run needs a function");
     const { live, current: caller } = this.main;
-    // Made here, so that its stack shows the call.
+    // The error is created in advance, so that its stack shows the user's call of `run`.
     const crashed = new Error(
       `Process ${this.name} has crashed before the work of run() ended. ` +
         'Under fuzz, expect that and catch the code "crashed"',
@@ -182,7 +194,7 @@ export class ApplicationProcess {
     const { main } = this;
     const surroundings = this.surroundings = new ProcessSurroundings(main, this, this.starts++);
     const begin = (): void => this.callStart(surroundings, start);
-    // The last start may still be writing a file, or closing a real port.
+    // Wait a turn: the previous start may still be writing a file, or closing a real port.
     if (this.starts > 1 && main.realWork.isHolding) surroundings.after(0, begin);
     else begin();
   }
@@ -200,7 +212,7 @@ export class ApplicationProcess {
       } catch (error) {
         surroundings.fail(error);
       } finally {
-        // This notices a race, if real work has kept the start from ending in time.
+        // Asking for the current sandbox reports a race if real work has delayed `start`.
         routerOf()?.current();
       }
     });

@@ -1,6 +1,9 @@
 /**
- * What `cluster.onEnd` was given. A real process takes its modules with it, and a simulated one does not.
- * A clean-up runs in a process that is dead already, so it cannot save what a crash would have lost.
+ * The callbacks that were passed to `cluster.onEnd`.
+ *
+ * The state of a real process's modules dies with the process. A simulated process shares its
+ * modules with later starts, so the user needs a way to reset them. Each callback runs in a sandbox
+ * that has already ended, so it cannot save anything that a real crash would have lost.
  */
 import { type Router, routerOf } from "../../client/ambient.ts";
 import type { Surroundings } from "../surroundings.ts";
@@ -26,11 +29,11 @@ export class CleanUps {
     if (routerOf() === undefined) throw new Error('onEnd needs import "dynamo-simulator/globals"');
     const { current: owner, live } = this.main;
     this.waiting.add({ owner, act });
-    // In a later turn, as a crash can come amid a call of the library that is to be cleaned up.
+    // Clean up in a later turn: the crash may come inside a call of the library to be cleaned up.
     owner.onEnd(() => live.isOver || live.after(0, () => this.runDue()));
   }
 
-  /** Those of the processes that have ended. */
+  /** Runs the clean-up callbacks whose processes have ended. */
   runDue(): void {
     for (const cleanUp of this.waiting) if (cleanUp.owner.hasEnded) this.run(cleanUp);
   }

@@ -1,6 +1,9 @@
 /**
- * The faults that `fuzz` draws for processes. Others can tell where a process has stopped only by its
- * messages, so each fault hangs on one: it comes just before the message passes, or a little later.
+ * The faults that `fuzz` draws for the user's processes.
+ *
+ * The rest of the system can tell where a process stopped only by the messages that it has sent and
+ * received. So each fault is anchored to a message, and begins just before that message passes, or
+ * a little later.
  */
 import { pick } from "../../dynamo/types/random.ts";
 import { DURATION_MS_MAX, type Fault, type FaultKind } from "../../faults/faults.ts";
@@ -10,22 +13,37 @@ import { chance, integer } from "../../simulation/scenario/swarm_faults.ts";
 import { processId } from "./process_faults.ts";
 import type { Occasion } from "./processes.ts";
 
-/** `atMs` of the fault counts from the occasion. */
+/** Draws a fault for one event of a process, or null. The fault's `atMs` counts from the event. */
 export type ProcessDraw = (occasion: Occasion, members: () => readonly string[]) => Fault | null;
 
 const LONGEST_MS = [10, 400, 5_000, 30_000];
-/** A pause matters when it outlasts a lease or a timeout. */
+/** The upper bounds for a pause. Most are long, as a pause must outlast a lease or a timeout. */
 const LONGEST_PAUSES_MS = [2_000, 30_000, 120_000, 120_000, 120_000];
-/** The chance of a fault at the first write, and after how many messages it has fallen to a half. */
+/**
+ * Each process picks one pair: the probability of a fault at its first write, and the number of
+ * messages after which that probability has halved.
+ */
 const PACES = [[0.6, 3], [0.3, 8], [0.15, 20], [0.04, 100]] as const;
-/** Of that chance, the share at a read. Some processes crash at none, so that they live to make their writes. */
+/**
+ * The probability of a fault at a read, relative to a write. Half of the processes that crash get
+ * no faults at reads at all, so that they live long enough to write.
+ */
 const AT_READS = 0.5;
-/** The share at the very first message. A process has done nothing by then, so a fault mostly delays its start. */
+/**
+ * Scales the probability of a fault at a process's first message. The process has done nothing by
+ * then, so a fault would mostly just delay its start.
+ */
 const AT_FIRST = 0.25;
-/** The weight just before a write, for a process that does not crash. A pause there makes the write stale. */
+/**
+ * Scales the probability of a fault just before a write is sent, for a process that never crashes.
+ * A pause at that point makes the write stale.
+ */
 const BEFORE_WRITES = 1.4;
 const WRONG_CLOCKS = 0.5;
-/** A process has one of these sets, as one kind hides another: a crash ends what a pause has held up. */
+/**
+ * Each process draws its faults from one of these sets of kinds. Mixing all kinds would hide bugs:
+ * for example, a crash discards the stale write that a pause has held up.
+ */
 const MIXES: readonly (readonly FaultKind[])[] = [
   ["crash"],
   ["crash", "restart"],
@@ -44,13 +62,14 @@ export function drawingFor(name: string, seed: number, kinds: readonly FaultKind
   const chosen = mixes.length === 0 ? [] : pick(random, mixes);
   const [first, half] = pick(random, PACES);
   const atReads = chosen.includes("crash") ? pick(random, [0, AT_READS]) : AT_READS;
-  // Apart, so that polls do not use up the faults of the writes that follow.
+  // Reads and writes are counted separately, so that polling does not make faults at later writes
+  // unlikely.
   let [writes, reads] = [0, 0];
   const upTo = (longest: readonly number[]): number => integer(random, 1, pick(random, longest));
   return (occasion, members) => {
     if (typeof occasion === "string") {
       if (!kinds.includes("clock-skew") || !chance(random, WRONG_CLOCKS)) return null;
-      // A clock that may have been read is not turned back.
+      // Only a new process's clock may be set back, as a running process may have read it already.
       const byMs = upTo(LONGEST_MS) * (occasion === "new" ? pick(random, [-1, 1]) : 1);
       return { kind: "clock-skew", atMs: 0, forMs: DURATION_MS_MAX, node, byMs };
     }
@@ -58,7 +77,7 @@ export function drawingFor(name: string, seed: number, kinds: readonly FaultKind
     const makesStale = occasion.isWrite && occasion.isLeaving && !chosen.includes("crash");
     const weight = writes + reads === 1 ? AT_FIRST : makesStale ? BEFORE_WRITES : 1;
     if (chosen.length === 0 || !chance(random, first * share * weight)) return null;
-    // A microsecond after an answer, the process has decided by it, and has sent nothing yet.
+    // One microsecond after an answer, the process has acted on that answer but sent nothing yet.
     const nearUs = occasion.isLeaving ? 0 : pick(random, [0, 1]);
     const atMs = (chance(random, 0.85) ? nearUs : upTo([3_000, 300_000])) / US_PER_MS;
     const kind = pick(random, chosen);

@@ -1,4 +1,4 @@
-/** Begins and ends the faults of one process at their times. */
+/** Begins and ends the faults of one process at their scheduled times. */
 import { DURATION_MS_MAX, type Fault } from "../../faults/faults.ts";
 import { US_PER_MS, usOf } from "../../faults/link_rules.ts";
 import type { LiveRun, Wait } from "../live_run.ts";
@@ -10,8 +10,9 @@ export const isCrash = ({ kind }: Fault): boolean => kind === "crash" || kind ==
 
 export class FaultSchedule {
   readonly begun: Fault[] = [];
-  /** Each with the timer that begins it, or that ends it. */
+  /** The faults that have not begun yet, each with the timer that will begin it. */
   private readonly pending = new Map<Fault, Wait>();
+  /** The faults in effect, each with the timer that will end it, or null if it has no set end. */
   private readonly active = new Map<Fault, Wait | null>();
 
   constructor(private readonly live: LiveRun, private readonly onChange: () => void) {}
@@ -39,8 +40,9 @@ export class FaultSchedule {
   }
 
   /**
-   * The process calls this whenever it is about to act. So a fault precedes all else of its microsecond,
-   * whether it was listed from the start or has just been drawn.
+   * Begins the faults that are due by `untilUs`. The process calls this before everything that it
+   * does. A fault therefore comes first in its microsecond, whether it was listed in advance or has
+   * just been drawn.
    */
   beginDue(untilUs: number = this.live.world.now): void {
     for (const [fault, timer] of this.pending) {
@@ -62,13 +64,13 @@ export class FaultSchedule {
     }
   }
 
-  /** Takes the fault back. False if it has begun. */
+  /** Cancels a pending fault. Returns false if the fault is not pending in this schedule. */
   cancel(fault: Fault): boolean {
     this.pending.get(fault)?.cancel();
     return this.pending.delete(fault);
   }
 
-  /** Ends active faults early. */
+  /** Ends the active faults that `matches` selects, and records how long they really lasted. */
   end(isMeant: (fault: Fault) => boolean): void {
     const { world, shortened } = this.live;
     for (const [fault, timer] of this.active) {

@@ -1,7 +1,9 @@
 /**
- * The surroundings of a process from one start to its crash. JavaScript cannot be interrupted, so a process
- * is stopped at its border: what would wake it or leave it waits during a pause, and is dropped after a
- * crash. Its promises then never settle, so not even a `finally` runs.
+ * The sandbox of a process, from one start until its crash or exit.
+ *
+ * JavaScript cannot be interrupted, so a process is stopped at its boundary. Timers, answers and
+ * outgoing messages are held back during a pause, and dropped after a crash. The process's pending
+ * promises then never settle, so not even a `finally` block runs.
  */
 import type { NodeRequest } from "../../client/http.ts";
 import type { Wait } from "../live_run.ts";
@@ -13,7 +15,9 @@ import type { FaultSchedule } from "./fault_schedule.ts";
 interface Owner {
   readonly name: string;
   readonly faults: FaultSchedule;
-  /** A fault that is added for `atUs` meets the process before the message passes. */
+  /**
+   * Reports a message. A fault that is scheduled for `atUs` in this call begins before it passes.
+   */
   onMessage(passage: Passage, atUs: number): void;
   onExit(code: number): void;
 }
@@ -22,9 +26,11 @@ const REFUSAL_MS = 1;
 
 export class ProcessSurroundings extends Surroundings {
   override readonly processName: string;
-  /** What was due during a pause, in its order. */
+  /** The callbacks that became due while the process was paused, oldest first. */
   readonly backlog: (() => void)[] = [];
-  /** The requests that were lost in a partition. Each looks whether that has ended. */
+  /**
+   * One callback for each request lost in a partition, which checks whether the partition ended.
+   */
   private readonly lost = new Set<() => void>();
 
   constructor(main: Surroundings, private readonly owner: Owner, start: number) {
@@ -37,7 +43,8 @@ export class ProcessSurroundings extends Surroundings {
   }
 
   override deliver(act: () => void): void {
-    // A fault that is due may end this start. None may begin while the listeners for its exit run.
+    // A due fault may end this sandbox. No fault may begin once it has ended, while the process's
+    // exit listeners run.
     if (!this.hasEnded) this.owner.faults.beginDue();
     if (this.hasEnded) return;
     if (this.owner.faults.isPaused || this.backlog.length > 0) this.backlog.push(act);
@@ -46,15 +53,16 @@ export class ProcessSurroundings extends Surroundings {
 
   override pass(passage: Passage, act: () => void): void {
     if (this.hasEnded) return;
-    // A request leaves in the next microsecond. That tells a fault before it from one before the answer
-    // that has led to it, between which the process has run.
+    // An outgoing message counts as sent in the next microsecond. This separates two faults: one
+    // before an answer arrives, and one after the process has handled that answer but before its
+    // next request leaves.
     const atUs = this.live.world.now + (passage.isLeaving ? 1 : 0);
     if (!this.owner.faults.isPaused) this.owner.onMessage(passage, atUs);
     this.owner.faults.beginDue(atUs);
     this.deliver(act);
   }
 
-  /** A service never stops its timers, so they do not prolong the run. */
+  /** Starts a timer that does not keep the run alive, because a service never stops its timers. */
   override after(ms: number, act: () => void, isLimit = false): Wait {
     let isCancelled = false;
     const due = (): void => this.deliver(() => isCancelled || act());
@@ -72,8 +80,9 @@ export class ProcessSurroundings extends Surroundings {
   }
 
   /**
-   * Only the first exit counts, and none after a crash. Its listeners can send nothing, but can still change
-   * files. `callListeners` returns the code that they leave.
+   * Ends the process as `process.exit` would. A second exit, or one after a crash, is ignored.
+   * `callListeners` runs the exit listeners and returns the final exit code. The listeners cannot
+   * send anything, but can still change files.
    */
   override exit(code: number, callListeners = () => code): Error {
     if (!this.hasEnded) {
@@ -104,7 +113,7 @@ export class ProcessSurroundings extends Surroundings {
     this.catchUp();
   }
 
-  /** One act in each turn, as the event loop of a process that continues would do it. */
+  /** Works off the backlog, one callback per turn, as the event loop of a resumed process would. */
   private catchUp(): void {
     if (this.backlog.length === 0) return;
     this.live.after(0, () => {
@@ -117,7 +126,7 @@ export class ProcessSurroundings extends Surroundings {
   private sendThrough(host: Host, request: NodeRequest): Promise<Answer> {
     const { live, exchanged, owner: { faults, name } } = this;
     const node = nodeOf(live, request.url);
-    // The host rejects such an address.
+    // The address is not that of a node, so `host.send` rejects it with an explanation.
     if (node === undefined) return host.send(request);
     const isWrite = request.method !== "GET";
     const pass = (isLeaving: boolean, act: () => void): void =>
@@ -144,7 +153,11 @@ export class ProcessSurroundings extends Surroundings {
     });
   }
 
-  /** A partition refuses at once, or is silent until it ends and the connection turns out to be broken. */
+  /**
+   * Fails a request that a partition has cut off. A refusing partition fails it at once. A dropping
+   * partition leaves it unanswered until it times out, or until the partition ends and the
+   * connection is reset.
+   */
   private lose(
     { signal, timeoutMs }: NodeRequest,
     node: string,

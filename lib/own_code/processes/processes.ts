@@ -1,4 +1,4 @@
-/** The processes of one run, by their names. */
+/** The registry of the application's processes in one run, by name. */
 import { routerOf } from "../../client/ambient.ts";
 import type { Fault } from "../../faults/faults.ts";
 import { US_PER_MS } from "../../faults/link_rules.ts";
@@ -9,7 +9,13 @@ import { CleanUps } from "./clean_ups.ts";
 import { isCrash } from "./fault_schedule.ts";
 import { processOf, readProcessFault } from "./process_faults.ts";
 
-/** When a fault can be drawn: at a message, before a first start, or first thing for a process of `setup`. */
+/**
+ * An event of a process at which `fuzz` can draw a fault:
+ *
+ * - a message that the process sends or receives;
+ * - `new`: the process is about to start for the first time;
+ * - `running`: the user's function begins, and `setup` has already started the process.
+ */
 export type Occasion = Passage | "new" | "running";
 
 export class Processes {
@@ -21,7 +27,7 @@ export class Processes {
     this.cleanUps = new CleanUps(main);
   }
 
-  /** With those that only a listed fault names. */
+  /** All processes, including those that a listed fault names but nobody has declared. */
   get all(): ApplicationProcess[] {
     return [...this.byName.values()];
   }
@@ -30,7 +36,7 @@ export class Processes {
     return this.all.filter(({ isDeclared }) => isDeclared);
   }
 
-  /** How they could be the reason that the function waits for ever. */
+  /** One sentence for each process whose state could explain why the user's function hangs. */
   get hindrances(): string[] {
     return this.declared.flatMap(({ name, isUp, faults, exitCode }) => {
       if (exitCode !== null) {
@@ -90,12 +96,15 @@ export class Processes {
     return fault;
   }
 
-  /** Takes back those of the faults that have not begun, and returns them. */
+  /** Cancels each of the given faults that has not begun yet, and returns the cancelled faults. */
   cancel(faults: readonly Fault[]): Fault[] {
     return faults.filter((fault) => this.all.some((process) => process.faults.cancel(fault)));
   }
 
-  /** A clock stays as it is: setting it right could turn it back amid a test's last checks. */
+  /**
+   * Ends the faults of processes that `matches` selects, except clock skews. Correcting a clock
+   * could turn time back in the middle of a test's final checks.
+   */
   heal(isMeant: (fault: Fault) => boolean): void {
     for (const { faults } of this.all) {
       faults.end((fault) => fault.kind !== "clock-skew" && isMeant(fault));

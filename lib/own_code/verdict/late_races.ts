@@ -1,8 +1,14 @@
-/** Real work that a whole run has overtaken shows only when it ends, so a verdict waits a little for it. */
+/**
+ * A run can end while unwrapped real work is still under way. That race shows only when the work
+ * finishes, so `simulate` and `fuzz` wait a little before they give their verdict.
+ */
 import { routerOf } from "../../client/ambient.ts";
 import type { Setting } from "../setting.ts";
 
-/** In real time. A program may call `simulate` many times, while a failure of `fuzz` ends a whole search. */
+/**
+ * How long to wait for a late race, in real time. The usual wait is short, because a program may
+ * call `simulate` many times. A failure of `fuzz` comes once per search, so it can wait longer.
+ */
 export const LATE_MS = { usual: 250, failedSearch: 1_000 };
 
 export async function waitForRace(
@@ -12,6 +18,6 @@ export async function waitForRace(
 ): Promise<void> {
   if (routerOf() === undefined) return;
   await platform.pause(ms, isKnown);
-  // On a busy machine, the time may have passed without a look at what has ended.
+  // On a busy machine the pause may end before finished I/O was polled, so allow one more turn.
   await platform.nextTurn();
 }

@@ -1,4 +1,6 @@
-/** The option `strict`. It acts when all runs are over, so the application cannot catch its error. */
+/**
+ * The option `strict`. It throws only after all runs, so the application cannot catch the error.
+ */
 import type { Violation } from "../../simulation/checkers/checker.ts";
 import { plural } from "../../text/format.ts";
 import { violationLine } from "../failure.ts";
@@ -6,8 +8,9 @@ import type { Setting } from "../setting.ts";
 import { LATE_MS, waitForRace } from "./late_races.ts";
 
 /**
- * The warnings of a call whose function has passed. With `strict` it throws if there are any. The error
- * takes the place of the result, so it begins with a `violation` that the result would have shown.
+ * Returns the warnings of a `simulate` or `fuzz` call whose function passed. With `strict`, throws
+ * if there are any. The caller then gets no result, so the error begins with the `violation` that
+ * the result would have shown.
  */
 export async function verdictOf(
   setting: Setting,
@@ -21,6 +24,6 @@ export async function verdictOf(
     `With strict: true, this test fails for ${plural(texts.length, "warning")}:`,
     ...texts.map((text) => `- ${text.replaceAll("\n", "\n  ")}`),
   ];
-  // Not enumerable, as test runners would print the texts a second time.
+  // `warnings` is not enumerable, or test runners would print the texts a second time.
   throw Object.defineProperty(new Error(lines.join("\n")), "warnings", { value: texts });
 }

@@ -1,4 +1,4 @@
-/** Counts what the seeds that passed have shown, and warns if that is little. */
+/** Counts what the passing seeds of `fuzz` have exercised, and warns if they have tested little. */
 import { isWrite } from "../../simulation/workload/history.ts";
 import { formatCount, plural } from "../../text/format.ts";
 import type { ServerUse } from "../surroundings.ts";
@@ -23,24 +23,28 @@ export class Tally {
   unproven = 0;
   faults = 0;
   readonly operations = { total: 0, ok: 0, failed: 0, indeterminate: 0 };
-  /** The seeds in which no fault met the function at all. */
+  /** The number of seeds in which no fault hit a request or a process of the user's function. */
   private spared = 0;
-  /** The other seeds in which the faults seem to have met only a fixture. */
+  /** The number of seeds in which faults seem to have hit only the writing of a fixture. */
   private late = 0;
-  /** By process, whether any seed had a message of it. */
+  /** For each process, true if it sent or received a message in any seed. */
   private readonly processes = new Map<string, boolean>();
-  /** By process, in how many seeds it ended amid a loop of exits and restarts. */
+  /** For each process, the number of seeds that ended with it in a loop of exits and restarts. */
   private readonly loops = new Map<string, number>();
-  /** Whether, after `setup`, any seed had a write, or any request of a process. */
+  /** True if, after `setup`, any seed had a write or a request from a process. */
   private hasUsedStore = false;
-  /** By server, in how many seeds it listened, and what it has done in any. */
+  /** For each server, the number of seeds in which it listened, and all that it did in any seed. */
   private readonly servers = new Map<string, { seeds: number; uses: Set<ServerUse> }>();
 
   get unfaulted(): number {
     return this.spared + (this.isTestLate ? this.late : 0);
   }
 
-  /** Most seeds must agree: in a few, faults cut a test so short that it looks like a fixture. */
+  /**
+   * True if the user's test seems to begin only after the faults have ended. Most faulted seeds
+   * must agree, because in a few seeds the faults cut a real test so short that it looks like a
+   * fixture.
+   */
   private get isTestLate(): boolean {
     return this.late > (this.seeds - this.spared) / 2;
   }
@@ -112,7 +116,8 @@ export class Tally {
       );
     }
     for (const [server, { seeds, uses }] of this.servers) {
-      // A server on a random port has another name in each seed, and a crash may keep one from its client.
+      // Only warn of a server that most seeds had. A server on a random port has a new name in each
+      // seed, and in a single seed a crash may keep the client from reaching it.
       if (uses.has("served") || seeds <= this.seeds / 2) continue;
       if (unused.some((name) => server.startsWith(`process ${name} at `))) continue;
       const finding = uses.has("asked") ? NEVER_SERVED : NEVER_ASKED;
@@ -121,7 +126,7 @@ export class Tally {
   }
 }
 
-/** A fixture counts only for a function that writes nothing itself. */
+/** True if a write was acknowledged. Writes of `setup` count only if the function sent no write. */
 function hasWritten({ operations, setupRequests }: Trial<unknown>): boolean {
   const writes = operations.filter(isWrite);
   const own = writes.filter(({ id }) => id > setupRequests);

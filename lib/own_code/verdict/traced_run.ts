@@ -1,18 +1,21 @@
 /**
- * Tells which requests the function has caused after it ended the drawn faults. Their time cannot tell, as
- * heartbeats and workers go on. Nor can their sender, as the function may write through a server. So the
- * turn in which the function continues is marked, and each timer and request hands the mark of its turn on
- * to the turn that it wakes. Messages on sockets travel by timers, so they carry the mark too.
+ * Tracks which requests the user's function caused after it ended the drawn faults.
+ *
+ * A request's time does not tell, because heartbeats and workers keep sending. Its sender does not
+ * tell either, because the function may write through a server. So causality is traced: the turn in
+ * which the function resumes is marked, and each timer and request passes the mark of its turn on
+ * to the turn that it wakes. Messages on sockets are delivered by timers, so they carry the mark
+ * too.
  */
 import type { RepairCall } from "../cluster.ts";
 import { LiveRun, type Wait } from "../live_run.ts";
 
-/** What the function does after its `settle()` or `heal()` has ended the drawn faults. */
+/** What the user's function did after its `settle()` or `heal()` ended the drawn faults. */
 export interface Sequel {
   readonly fromUs: number;
-  /** The ids of the requests that it has caused. */
+  /** The ids of the requests that the function caused after the faults ended. */
   readonly requests: Set<number>;
-  /** The times at which the function has called `settle()`, with the call that ended the faults. */
+  /** The times of the function's `settle()` calls, from the end of the faults on, in µs. */
   readonly settlesUs: number[];
 }
 
@@ -20,16 +23,19 @@ export class TracedRun extends LiveRun {
   sequel: Sequel | null = null;
   private isMarked = false;
 
-  /** The function calls `settle` or `heal`. Before its first request, that does not end the drawn faults. */
+  /**
+   * Records a call of `settle` or `heal`. `haveFaultsEnded` is false for a call before the
+   * function's first request, which does not end the drawn faults.
+   */
   onRepair(call: RepairCall, haveFaultsEnded: boolean): void {
     const { now } = this.world;
-    // A process that comes back with the end of its fault is not the function's work.
+    // Clear the mark: a process that resumes as its fault ends is not acting for the function.
     this.isMarked = false;
     if (haveFaultsEnded) this.sequel ??= { fromUs: now, requests: new Set(), settlesUs: [] };
     if (call === "settle") this.sequel?.settlesUs.push(now);
   }
 
-  /** The function continues after that call. */
+  /** Marks the turn in which the user's function resumes after `settle` or `heal`. */
   onRepaired(): void {
     this.isMarked = this.sequel !== null;
   }

@@ -1,19 +1,19 @@
-/** Whether a fault has met what the function tests. */
+/** Decides whether the faults of a seed hit the part of the user's function that is under test. */
 import { usOf } from "../../faults/link_rules.ts";
 import { isWrite, type Operation } from "../../simulation/workload/history.ts";
 import { durationOf } from "../processes/process_faults.ts";
 import type { Trial } from "../trial.ts";
 
-/** A last check that the application still works, such as one more order, takes up to so many puts. */
+/** The most puts in a final check that the application still works, such as one more order. */
 const CHECK_PUTS_MAX = 3;
 
-/** Whether a fault has met a process, or was in effect while a request of the function was under way. */
+/** True if a fault hit a process, or was active during a request that came after `setup`. */
 export function isFaulted(trial: Trial<unknown>): boolean {
   const { operations, setupRequests, processFaults } = trial;
   return processFaults.length > 0 || meetsAny(trial, operations.slice(setupRequests));
 }
 
-/** Whether the function seems to write a fixture, end the faults, and only then begin its test. */
+/** True if the function seems to write a fixture, end the faults, and only then begin its test. */
 export function testsAfterFaults(trial: Trial<unknown>): boolean {
   const { operations, setupRequests, processFaults, drawn, sequel, tookMs } = trial;
   if (sequel === null) return false;
@@ -22,15 +22,15 @@ export function testsAfterFaults(trial: Trial<unknown>): boolean {
   const late = operations.filter(({ id, startedAt }) =>
     requests.has(id) && startedAt <= usOf(tookMs)
   );
-  // The function may cause faults of its own.
+  // The late part is not free of faults if the function itself injects some during it.
   const own = processFaults.filter((fault) => !drawn.has(fault));
   if (own.some(({ atMs }) => usOf(atMs) >= fromUs) || meetsAny(trial, late)) return false;
   const [puts, earlyWrites] = [late.filter(isPut).length, early.filter(isWrite)];
-  // With a fixture in `setup`, whatever the function writes under faults is its test.
+  // If `setup` wrote a fixture, any write of the function under faults is part of its test.
   if (earlyWrites.some(({ id }) => id <= setupRequests)) {
     return puts > 1 && earlyWrites.every(({ id }) => id <= setupRequests);
   }
-  // Last checks would look at what was written under faults.
+  // Final checks would read what was written under faults. Late puts that do not are a new test.
   const written = new Set(earlyWrites.map(({ key }) => key));
   const looksBack = late.some(({ kind, key }) => kind === "list" || written.has(key));
   if (puts > 0 && puts >= earlyWrites.length && !looksBack) return true;
@@ -38,11 +38,13 @@ export function testsAfterFaults(trial: Trial<unknown>): boolean {
 }
 
 /**
- * Whether the writes after the end of the faults are a test, and not just its last checks. Nothing tells
- * that for sure. Any of three signs counts:
- * 1. They have more puts than there were writes under faults. Deletes may only clean up.
- * 2. They change more than once what the early ones have just created.
- * 3. They are not few, and lie between two calls of `settle()`, so their own checks follow.
+ * True if the writes after the end of the faults (`late`) seem to be the real test, and not just
+ * its final checks. `early` holds the writes under faults. This is a heuristic, and any of three
+ * signs counts:
+ *
+ * 1. There are more late puts than early writes. Late deletes may be mere clean-up.
+ * 2. More than one late put changes a key that the early writes have only created.
+ * 3. Many late writes lie between two calls of `settle()`, so checks of their own follow.
  */
 function isTest(
   late: readonly Operation[],
@@ -51,7 +53,7 @@ function isTest(
 ): boolean {
   if (late.filter(isPut).length > early.length) return true;
 
-  // After a mere `heal()`, a test may repeat what has failed.
+  // Count only writes after a `settle()`: after a mere `heal()`, a test may be retrying failures.
   const settled = late.filter(({ startedAt }) => startedAt > (settlesUs[0] ?? Infinity));
   const created = keysWrittenOnce(early);
   if (settled.filter((write) => isPut(write) && created.has(write.key)).length > 1) return true;
@@ -64,7 +66,7 @@ function isPut({ kind }: Operation): boolean {
   return kind === "put";
 }
 
-/** Tries that precede the first acknowledged write of a key do not count. */
+/** Returns the keys that were not written again after their first acknowledged write. */
 function keysWrittenOnce(writes: readonly Operation[]): Set<string> {
   const [written, once] = [new Set<string>(), new Set<string>()];
   for (const { key, outcome } of writes) {
