@@ -1,4 +1,7 @@
-/** An error that nobody catches fails the run that it comes from. Any other takes its usual way. */
+/**
+ * Makes an uncaught error or an unhandled rejection fail the run that it comes from. Errors from
+ * outside any run are left to the runtime and the test runner.
+ */
 import { nodeProcess } from "./builtins.ts";
 import { isSignal } from "./process_events.ts";
 import { callingRun, excuse } from "./real_work/races.ts";
@@ -8,11 +11,13 @@ import { emitSignal, leavesRun } from "./signals.ts";
 
 const EVENTS: readonly unknown[] = ["unhandledRejection", "uncaughtException"];
 
+/** Fails the calling code's run with the error. Returns false if no run takes the error. */
 function isTaken(error: unknown): boolean {
   const run = runs.getStore();
-  // A process that has ended reports no error, but this one shows that it has raced.
+  // An error after the end of the run shows a race with real work, which this call records.
   if (run?.isOver && !run.hasExited) callingRun();
-  // After an error in a tick, Node.js runs the other ticks when the turn is over.
+  // After an error in a `nextTick` callback, Node.js runs the remaining callbacks only when the
+  // turn is over. That late wake-up is not a race.
   excuse(run);
   return run?.fail(error) ?? false;
 }
@@ -26,7 +31,8 @@ const EMIT: ProxyHandler<Real> = {
     ) {
       return emitSignal(run, args[0], args.slice(1));
     }
-    // Deno's named export `exit` cannot be wrapped. It tells the runner's listeners, and then calls `Deno.exit`.
+    // Deno's named export `exit` cannot be wrapped. It emits "exit", and then calls `Deno.exit`,
+    // which is wrapped. Swallow the event, so that the test runner's listeners do not run.
     if (args[0] === "exit" && "Deno" in globalThis && run !== undefined) {
       return self._exiting = false;
     }
@@ -34,7 +40,10 @@ const EMIT: ProxyHandler<Real> = {
   },
 };
 
-/** A listener could not keep the error from those of a test runner. Libraries such as signal-exit undo this. */
+/**
+ * Wraps `process.emit`, because an added listener could not hide an error from the test runner's
+ * listeners. Libraries such as signal-exit remove the wrapper, so this is called before each turn.
+ */
 export function routeProcessErrors(): void {
   for (const owner of [globalThis.process, nodeProcess]) wrap(owner, "emit", EMIT);
 }

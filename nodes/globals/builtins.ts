@@ -1,6 +1,9 @@
 /**
- * The modules of Node.js whose functions are wrapped. A named import is a copy of such a function. Node.js
- * renews these copies on request. Deno makes them at a module's first `import`, so it is required here.
+ * The built-in modules of Node.js whose functions are wrapped.
+ *
+ * A named import is a copy of a module's function, so it misses a wrapper that is installed later.
+ * Node.js can update these copies on request. Deno makes them at a module's first `import`, so this
+ * file loads the modules with `require` instead.
  */
 import module from "node:module";
 import { runInThisContext } from "node:vm";
@@ -11,15 +14,17 @@ export const timers: typeof import("node:timers") = require("node:timers");
 export const promises: typeof import("node:timers/promises") = require("node:timers/promises");
 export const nodeCrypto: typeof import("node:crypto") = require("node:crypto");
 export const fs: typeof import("node:fs") = require("node:fs");
-/** Jest gives a test a copy of `process`, which gets no events. */
+/** The real `process` object. Jest gives each test a copy of it, which receives no events. */
 export const nodeProcess: NodeJS.Process = runInThisContext("process");
 
 const WRAPPED = /^(?:node:)?((?:timers|fs)(?:\/promises)?|crypto|http2)$/;
 
+/** Makes named imports of the built-in modules refer to the wrapped functions. */
 export function renewNamedImports(): void {
   module.syncBuiltinESMExports();
   if (!("Deno" in globalThis)) return;
-  // Deno has made those of `node:crypto` already. Modules that are loaded from now on get new ones.
+  // Deno has already copied the exports of `node:crypto`. So modules that load from here on are
+  // given a generated module, which exports the wrapped functions.
   module.registerHooks({
     resolve(specifier, context, next) {
       const [, name] = WRAPPED.exec(specifier) ?? [];

@@ -1,4 +1,7 @@
-/** The random functions of a run. The real one checks the arguments, and the seed replaces its result. */
+/**
+ * Makes the random functions deterministic inside a run. The real function is still called to check
+ * the arguments, and its result is replaced with one from the seed.
+ */
 import { Buffer } from "node:buffer";
 import type { Surroundings } from "../../lib/own_code/surroundings.ts";
 import { nodeCrypto } from "./builtins.ts";
@@ -7,7 +10,9 @@ import { runs } from "./runs.ts";
 
 type Fillable = ArrayBufferView & { readonly BYTES_PER_ELEMENT?: number } | ArrayBuffer;
 
-/** `offset` and `size` count the target's elements. */
+/**
+ * Fills `target` with seeded bytes, and returns it. `offset` and `size` count elements, not bytes.
+ */
 function filled<T extends Fillable>(run: Surroundings, target: T, offset = 0, size?: number): T {
   const view = ArrayBuffer.isView(target) ? target : new Uint8Array(target as ArrayBuffer);
   const unit = (view as { BYTES_PER_ELEMENT?: number }).BYTES_PER_ELEMENT ?? 1;
@@ -31,7 +36,7 @@ const uuid: InRun = (run) => {
   return hex.replace(/(.{8})(.{4}).(.{3}).(.{3})/, `$1-$2-4$3-${variant}$4-`);
 };
 
-/** With a callback as the last argument, the result comes after a turn. */
+/** Adds the callback form to a random function: the callback gets the result in a later turn. */
 function orCallback(draw: InRun): InRun {
   return (run, args: unknown[], real) => {
     const callback = args.at(-1);
@@ -43,7 +48,7 @@ function orCallback(draw: InRun): InRun {
 
 export function routeChance(): void {
   wrap(Math, "random", routed((run) => run.numbers.float()));
-  // They differ under jsdom.
+  // Under jsdom the global `crypto` is not that of Node.js, so both are wrapped.
   for (const each of [globalThis.crypto, nodeCrypto.webcrypto]) {
     wrap(each, "getRandomValues", routed(fresh));
     wrap(each, "randomUUID", routed(uuid));

@@ -1,19 +1,24 @@
-/** The clocks of a run. Each begins at the same time in every run. */
+/** Makes all clocks show virtual time inside a run. Every run starts at the same clock readings. */
 import hooks from "node:perf_hooks";
 import type { Surroundings } from "../../lib/own_code/surroundings.ts";
 import { type Clock, noteReading } from "./early_readings.ts";
 import { type InRun, liveRun, type Real, routed, wrap } from "./routing.ts";
 
-/** In the past, so that what a test has prepared outside the run has not expired. */
+/**
+ * The date at which each run starts. It lies in the past, so that tokens and the like that a test
+ * prepared outside the run have not expired.
+ */
 const START_MS = Date.UTC(2025, 0, 1);
-/** Libraries take a reading of 0 for none. */
+/** The uptime at which each run starts. It is not 0, which libraries take for "no reading". */
 const UPTIME_US = 1_000_000;
 
 const dateOf = (run: Surroundings): number =>
   START_MS + Math.floor(run.readClockUs() / 1_000 + run.clockOffsetMs);
 const uptimeUs = (run: Surroundings): number => UPTIME_US + run.readClockUs();
 
-/** `msOf` converts a reading. */
+/**
+ * Returns the wrapper for a clock function. `msOf` converts that clock's readings to milliseconds.
+ */
 function clock(
   name: Clock,
   inRun: InRun,
@@ -31,7 +36,7 @@ function clock(
 
 const DATE: ProxyHandler<Real> = {
   ...routed((run) => new Date(dateOf(run)).toString()),
-  // Such dates are mostly stamps in logs and fixtures, so they do not count as early readings.
+  // `new Date()` is not checked for time running backwards: it mostly stamps logs and fixtures.
   construct(real, args, derived) {
     const run = args.length === 0 ? liveRun() : undefined;
     return Reflect.construct(real, run === undefined ? args : [dateOf(run)], derived);
@@ -53,12 +58,12 @@ const UPTIME = routed((run) => uptimeUs(run) / 1e6);
 export function routeClocks(): void {
   const { process, Date: before } = globalThis;
   wrap(globalThis, "Date", DATE);
-  // Code compares a value's constructor with `Date`.
+  // Keep `value.constructor === Date` true, although `Date` has become a proxy.
   if (before !== Date && before.prototype.constructor === before) {
     before.prototype.constructor = Date;
   }
   wrap(Date, "now", DATE_NOW);
-  // They differ under jsdom and under fake timers.
+  // Under jsdom or fake timers the global `performance` is not that of Node.js, so wrap both.
   for (const each of [performance, hooks.performance]) wrap(each, "now", PERFORMANCE_NOW);
   wrap(process, "hrtime", HRTIME);
   wrap(process.hrtime, "bigint", HRTIME_BIGINT);

@@ -1,10 +1,17 @@
 /**
- * Warns when time runs backwards for an object that was made before a run, such as a rate limiter at the
- * top of a module. It cannot be mended: every run must begin at the same time, or no seed would repeat.
+ * Warns when time runs backwards for an object that was created before a run, such as a rate
+ * limiter at the top of a module. The jump cannot be avoided: every run must start at the same
+ * time, or no seed would repeat.
  *
- * Nobody can see who keeps a reading. So a file is suspected if it has read a real clock in a constructor,
- * or as a part of the application while that was loaded, and reads an earlier time in a run. A run that
- * passes the same place again has made its own object.
+ * There is no way to see which object stores a clock reading, so this is a heuristic. A file is
+ * suspected if both of these hold:
+ *
+ * 1. Outside a run, it read a real clock in a constructor. For the application's own files, a
+ *    reading while the module was loading counts too.
+ * 2. Inside a run, it reads an earlier time.
+ *
+ * The suspicion is dropped if the run executes the same place again, since the run has then created
+ * an object of its own.
  */
 import type { Surroundings } from "../../lib/own_code/surroundings.ts";
 import { framesBelow } from "./frames.ts";
@@ -13,23 +20,23 @@ export type Clock = "date" | "uptime";
 
 interface Reading {
   readonly file: string;
-  /** Of the reading, and of its caller if that is in the same file. */
+  /** The line that read the clock, then the line of its caller if that is in the same file. */
   readonly lines: readonly number[];
   readonly isInConstructor: boolean;
   readonly isLoading: boolean;
 }
 
 const ADVICE = "If that is a limiter or a cache, it goes wrong: create it inside the function";
-/** A stack costs microseconds, so only so many readings are looked at, in each run and between runs. */
+/** The most clock readings to inspect in each run, and between runs. Each costs a stack trace. */
 const LOOKS_MAX = 500;
-/** A constructor may read the clock through a helper or two. */
+/** How many frames are searched for a constructor, which may read the clock through helpers. */
 const CONSTRUCTOR_FRAMES = 3;
 
-/** By clock and file, with the time that was read. */
+/** The suspect readings from outside any run, with the time that was read, by clock and file. */
 const early = new Map<string, Reading & { readonly ms: number }>();
-/** By file, the line that has last called `fuzz` or `simulate`. */
+/** For each file, the line from which it last called `fuzz` or `simulate`. */
 const testLines = new Map<string, number>();
-/** The keys of `early` whose objects the current run has made again. */
+/** The keys in `early` whose objects the current run has created again, so they are harmless. */
 const remade = new Set<string>();
 const looks = { outside: 0, inside: 0 };
 
@@ -46,7 +53,10 @@ function readingOf(frames: readonly NodeJS.CallSite[]): Reading {
   };
 }
 
-/** The code of a module is a function without a name that begins in its first line. Deno tells no such line. */
+/**
+ * True if the frame is a module's top-level code: an unnamed function that begins on line 1. Deno
+ * does not report where a function begins, so there the outermost frame counts.
+ */
 function isOfModule(frame: NodeJS.CallSite, isOutermost: boolean): boolean {
   const [name, line] = [frame.getFunctionName() ?? "", frame.getEnclosingLineNumber?.()];
   if (name.endsWith("_compile")) return true;
@@ -63,7 +73,10 @@ export function beginReadings(): void {
   }
 }
 
-/** `trap`: the function that the reader has called. */
+/**
+ * Records a clock reading, and warns if time has run backwards for the file that took it. `trap` is
+ * the wrapper that was called, and marks where the reader's stack begins.
+ */
 export function noteReading(
   run: Surroundings | undefined,
   clock: Clock,
@@ -98,7 +111,11 @@ function remember(clock: Clock, ms: number, reading: Reading): void {
   if (isKept && !/^(node:|ext:|$)/.test(file)) early.set(key, { ...reading, ms });
 }
 
-/** A test may time itself. What it keeps for its application is read by a helper between there and its run. */
+/**
+ * True if the early reading seems to be a test that measures its own duration, which is harmless.
+ * In a test's file, a reading is suspect only if the run reads the clock through a helper function
+ * that stands between the early reading and the call that starts the run.
+ */
 function isStopwatch(
   { file, lines: [kept = 0], isInConstructor }: Reading,
   { lines: [read = 0, caller] }: Reading,
@@ -108,7 +125,10 @@ function isStopwatch(
     !(kept < read && read < called && caller !== undefined);
 }
 
-/** Whatever waits for a real date waits for years, and Node.js takes such a delay for 1 ms. */
+/**
+ * Warns of a timer that is too long. Code that waits for a real date from inside a run asks for a
+ * delay of years, and Node.js treats such a delay as 1 ms.
+ */
 export function warnOfOverflow({ live }: Surroundings, ms: number): void {
   live.warnings.add(
     "backwards",

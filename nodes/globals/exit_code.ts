@@ -1,6 +1,8 @@
 /**
- * Gives each start of a process its own `exitCode`. That property cannot be wrapped, so its value is swapped
- * whenever code of another process begins to run. The function of a run shares that of the test runner.
+ * Gives each start of a simulated process its own `process.exitCode`.
+ *
+ * That property cannot be wrapped, so its value is swapped whenever the code of another process
+ * begins to run. The user's function shares the test runner's exit code.
  */
 import type { Surroundings } from "../../lib/own_code/surroundings.ts";
 import { Hooks } from "./hooks.ts";
@@ -9,17 +11,20 @@ import { runs } from "./runs.ts";
 type Code = NodeJS.Process["exitCode"];
 
 const RUNNER = {};
-/** Whose code is in `process.exitCode`. */
+/** The owner of the value that is in `process.exitCode`: a process's sandbox, or `RUNNER`. */
 let owner: object = RUNNER;
-/** The codes of all owners that are not running. */
+/** The saved exit code of each owner whose code is not running at the moment. */
 const codes = new WeakMap<object, Code>();
-/** The owners before the callbacks that are running, as one may call another. */
+/**
+ * The stack of exit code owners to restore when the running callbacks return. Callbacks can nest.
+ */
 const outer: object[] = [];
 const followed = new WeakSet<Surroundings>();
 
 export function currentCode(): Code {
   const { exitCode } = globalThis.process;
-  // `process.exitCode` does not follow Deno's own, which cannot be undefined.
+  // `process.exitCode` misses changes of `Deno.exitCode`, so prefer Deno's. But Deno's is 0 when
+  // unset, and an unset code must stay undefined.
   return "Deno" in globalThis && (Deno.exitCode || exitCode) ? Deno.exitCode : exitCode;
 }
 
@@ -43,7 +48,7 @@ const hooks = new Hooks({
   after: () => switchTo(outer.pop() ?? RUNNER),
 });
 
-/** A callback that has thrown may not have given the code back. */
+/** Puts the test runner's exit code back, in case a callback threw before the swap was undone. */
 export function restoreExitCode(): void {
   outer.length = 0;
   switchTo(RUNNER);
@@ -59,7 +64,11 @@ export function withExitCodeOf<T>(run: Surroundings, act: () => T): T {
   }
 }
 
-/** A real process that runs out of work ends with its code. So one that is left at the end goes to the runner. */
+/**
+ * Tracks the `exitCode` of a process. A real process that runs out of work exits with that code,
+ * but a simulated one never does. So a non-zero code that is left when the run ends is passed on to
+ * the test runner, with a warning.
+ */
 export function followExitCode(run: Surroundings): void {
   if (followed.has(run)) return;
   followed.add(run);

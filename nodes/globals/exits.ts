@@ -1,4 +1,6 @@
-/** `process.exit` and `Deno.exit` end the simulated process that calls them, and never the test runner. */
+/**
+ * Makes `process.exit` and `Deno.exit` end the calling simulated process, never the test runner.
+ */
 import type { Surroundings } from "../../lib/own_code/surroundings.ts";
 import { nodeProcess } from "./builtins.ts";
 import { currentCode, withExitCodeOf } from "./exit_code.ts";
@@ -6,12 +8,19 @@ import { exitListenersOf } from "./process_events.ts";
 import { callingRun } from "./real_work/races.ts";
 import { type InRun, routed, wrap } from "./routing.ts";
 
-/** A loop may catch the exit and call it again. After so many calls it returns, and the loop goes on to a wait. */
+/**
+ * How often `exit` throws in one sandbox. A loop may catch the error and call `exit` again for
+ * ever. After this many calls `exit` returns instead, so the loop goes on to an `await` that never
+ * ends.
+ */
 const THROWS_MAX = 100;
 
 const calls = new WeakMap<Surroundings, number>();
 
-/** Returns the final code. As in a real process, a listener can change it, and its own exit skips the others. */
+/**
+ * Runs the exit listeners, and returns the final exit code. As in a real process, a listener can
+ * change the code, and a listener that calls `exit` skips the remaining ones.
+ */
 function callListeners(run: Surroundings, listeners: readonly (() => void)[]): number {
   try {
     for (const listener of listeners) listener();
@@ -21,7 +30,10 @@ function callListeners(run: Surroundings, listeners: readonly (() => void)[]): n
   return Number(currentCode() ?? 0);
 }
 
-/** JavaScript cannot be interrupted. An error at least skips the lines that follow the call. */
+/**
+ * Ends the process, and throws. JavaScript cannot be interrupted, but the error at least skips the
+ * lines after the call of `exit`.
+ */
 function exit(run: Surroundings, given: unknown): void {
   const code = Number(given ?? currentCode() ?? 0);
   if (!Number.isInteger(code)) {

@@ -1,4 +1,7 @@
-/** The `fetch` of a run. It reaches the simulated nodes and the run's servers, and fails as that of Node.js does. */
+/**
+ * The `fetch` that code gets inside a run. It reaches the simulated nodes and the servers that
+ * listen in the run, and fails with the same errors as the `fetch` of Node.js.
+ */
 import { STATUS_CODES } from "node:http";
 import type { Surroundings } from "../../lib/own_code/surroundings.ts";
 import { askNode } from "./node_answers.ts";
@@ -19,7 +22,7 @@ async function simulatedFetch(
   for (let redirects = 0;; redirects++) {
     const [url = ""] = request.url.split("#");
     const isNode = run.nodeAt(url) !== undefined;
-    // A server gets a stream piece by piece. It gets a copy, as a redirect needs the body again.
+    // A streamed body goes to a server chunk by chunk. Send a clone, as a redirect needs it again.
     const stream = isStream && !isNode ? request.clone().body : null;
     const body = request.body && !stream ? new Uint8Array(await request.arrayBuffer()) : undefined;
     const served = isNode ? null : await fetchFromServer(run, request, body ?? stream);
@@ -29,7 +32,8 @@ async function simulatedFetch(
       return Object.defineProperties(response, {
         url: { value: url },
         redirected: { value: redirects > 0 },
-        // A request's signal follows the caller's only until the request is collected.
+        // The response keeps the request alive. A request's signal stops following the caller's
+        // signal once the request is garbage-collected.
         [Symbol("request")]: { value: request },
       });
     }
@@ -77,7 +81,9 @@ function fetchFromNode(
   });
 }
 
-/** Also what comes too late for its run must not reach the real network. */
+/**
+ * Wraps `fetch`. Even a call that comes after its run has ended must not reach the real network.
+ */
 export function routeFetch(): void {
   wrap(globalThis, "fetch", routed(simulatedFetch, callingRun));
 }

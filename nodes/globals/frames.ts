@@ -1,4 +1,4 @@
-/** The callers of a function that is running, the nearest first. */
+/** Returns the stack frames of the callers of `callee`, which must be running, nearest first. */
 export function framesBelow(
   callee: (...args: never[]) => unknown,
   limit = 8,

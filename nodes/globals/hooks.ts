@@ -1,11 +1,14 @@
-/** Watches every promise and callback. That slows them all down, so hooks are on only while a run needs them. */
+/**
+ * Async hooks, which observe every promise and callback. Hooks slow all of those down, so they are
+ * enabled only while a run needs them.
+ */
 import { createHook } from "node:async_hooks";
 import v8 from "node:v8";
 import type { Surroundings } from "../../lib/own_code/surroundings.ts";
 
 interface Callbacks {
   init?(resource: object, type?: unknown): void;
-  /** Only Deno passes the promise. */
+  /** Is called before a callback or a promise reaction runs. Only Deno passes the promise. */
   before(promise?: object): void;
   after?(): void;
 }
@@ -16,7 +19,7 @@ export class Hooks {
 
   constructor(private readonly callbacks: Callbacks) {}
 
-  /** Until the end of the run. */
+  /** Keeps the hooks enabled until the run with this main sandbox ends. */
   enableFor(main: Surroundings): void {
     if (this.runs.has(main)) return;
     if (this.runs.add(main).size === 1) this.enable();
@@ -33,7 +36,7 @@ export class Hooks {
       before: () => before(),
       ...after && { after },
     }).enable();
-    // The async hooks of Deno leave out promises.
+    // Deno's async hooks do not report promises, so V8's promise hooks are added there.
     const stop = "Deno" in globalThis ? v8.promiseHooks.createHook(this.callbacks) : undefined;
     this.disable = () => {
       hook.disable();

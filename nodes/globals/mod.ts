@@ -1,6 +1,11 @@
 /**
- * `dynamo-simulator/globals`: inside a simulated run, timers, clocks, chance and the network belong to its seed.
- * Libraries take these functions when they load, so each is wrapped once, and decides at every call.
+ * `dynamo-simulator/globals`: inside a simulated run, timers, clocks, randomness and the network
+ * are simulated, and the run's seed determines them.
+ *
+ * Libraries keep references to these functions from the time they load, so the functions cannot be
+ * swapped for each run. Each is wrapped once, and the wrapper decides at every call. A call from a
+ * *sandbox* (the user's function or one of its processes) is simulated. Any other call goes to the
+ * real function.
  */
 import { ROUTER, type Router, routerOf } from "../../lib/client/ambient.ts";
 import type { Surroundings } from "../../lib/own_code/surroundings.ts";
@@ -20,7 +25,10 @@ import { routeSignals } from "./signals.ts";
 import { routeSockets } from "./sockets/mod.ts";
 import { routeTimers } from "./timers.ts";
 
-/** Fake timers are wrapped too. All else is wrapped once, so that a user's mock of it stays. */
+/**
+ * Runs before each turn, and wraps timers and clocks again, in case a test has installed fake ones.
+ * Most other functions are wrapped only once, so that a user's mock of them stays in effect.
+ */
 function refresh(): void {
   restoreExitCode();
   routeTimers();
@@ -28,7 +36,7 @@ function refresh(): void {
   routeProcessErrors();
 }
 
-// The package has this module twice, for `import` and for `require`.
+// Install only once: the package has two copies of this module, for `import` and for `require`.
 if (routerOf() === undefined) {
   const router: Router<Surroundings> = {
     current: callingRun,

@@ -1,4 +1,4 @@
-/** A simulated node's answer with all that HTTP adds, the same for `fetch` and for a socket. */
+/** Turns a simulated node's answer into a full HTTP response, for both `fetch` and sockets. */
 import type { NodeRequest } from "../../lib/client/http.ts";
 import { BATCH_TYPE } from "../../lib/node_api/batch_limits.ts";
 import { CACHE_CONTROL } from "../../lib/node_api/http/answers.ts";
@@ -9,17 +9,20 @@ type Fields = Record<string, string>;
 
 export interface Receiver {
   whole(status: number, headers: Fields, bytes: Uint8Array<ArrayBuffer> | undefined): void;
-  /** The answer to a batch begins with its first lines, and can still fail after them. */
+  /** Receives some lines of a batch's answer. The answer can still fail after its first lines. */
   lines(headers: Fields, piece: Uint8Array): void;
   endOfLines(): void;
   fail(code: "ECONNREFUSED" | "ECONNRESET" | "ETIMEDOUT", message: string): void;
 }
 
-/** So long does the `fetch` of Node.js wait for an answer. */
+/** How long the `fetch` of Node.js waits for a response. */
 const TIMEOUT_MS = 300_000;
 const LINES_HEADERS = { "content-type": BATCH_TYPE, "cache-control": CACHE_CONTROL };
 
-/** Rejects if the address is that of no node. */
+/**
+ * Sends a request to a simulated node, and passes the answer to `receiver`. Rejects if the URL
+ * addresses no node.
+ */
 export async function askNode(
   run: Surroundings,
   request: Pick<NodeRequest, "url" | "headers" | "body" | "signal"> & { readonly method: string },

@@ -1,7 +1,9 @@
 /**
- * A run shares `process` with the test runner. So each start of a process has an emitter of its own, which
- * gets its listeners for signals, for its exit and for uncaught errors. On the real one they would outlive
- * it, and could swallow the error of a failed test.
+ * Keeps the `process` listeners of simulated processes apart from those of the test runner.
+ *
+ * All code shares one `process` object. So each start of a simulated process gets a private
+ * emitter, which takes its listeners for signals, exit and uncaught errors. On the real object
+ * those listeners would outlive the process, and could swallow the error of a failed test.
  */
 import { EventEmitter } from "node:events";
 import { constants } from "node:os";
@@ -14,9 +16,9 @@ import { type InRun, type Real, routed, scopeIn, wrap } from "./routing.ts";
 import { runs } from "./runs.ts";
 
 interface RunEvents {
-  /** Those of the function and of all starts of the processes. */
+  /** The private emitter of each sandbox: the user's function, and every start of a process. */
   readonly emitters: Map<Surroundings, EventEmitter>;
-  /** The events that any of them has ever listened for. */
+  /** The names of the events that any sandbox of the run has ever listened for. */
   readonly awaited: Set<unknown>;
 }
 
@@ -24,10 +26,16 @@ const ERRORS = /^(uncaughtException|unhandledRejection)$/;
 const ENDS = /^(exit|beforeExit)$/;
 const OF_DENO = /^(error|unhandledrejection|unload|beforeunload)$/;
 
-/** Listeners that the application's own files have added outside a run, unlike a runner or a library. */
+/**
+ * The signal listeners that the application's own modules have added outside a run. Those of the
+ * test runner and of libraries are not included.
+ */
 const ofModules = new EventEmitter().setMaxListeners(0);
 const eventsByRun = new WeakMap<Surroundings, RunEvents>();
-/** Listeners for the exit of processes that ended with their run. They may remove temporary files. */
+/**
+ * The exit listeners of processes that were still running when their run ended. They are called
+ * when the test runner exits, since they may remove temporary files.
+ */
 const leftOver: (() => void)[] = [];
 
 export function isSignal(event: unknown): boolean {
@@ -61,7 +69,10 @@ export function exitListenersOf(run: Surroundings): (() => void)[] {
   ];
 }
 
-/** They run when the runner exits, but in their dead process, where they cannot change the runner's code. */
+/**
+ * Defers a process's exit listeners until the test runner exits. They then run in the process's
+ * ended sandbox, where they cannot change the test runner's exit code.
+ */
 function leaveExitListeners(run: Surroundings): void {
   for (const listener of exitListenersOf(run)) {
     if (leftOver.length === 0) {
@@ -81,13 +92,15 @@ export function listenersOfModules(event: string): Real[] {
   return ofModules.rawListeners(event) as Real[];
 }
 
-/** The calling code, if it is in a run and has its own listeners for this event. */
+/** Returns the caller's sandbox if sandboxes keep their own listeners for this event. */
 function ownerOf([event, listener]: unknown[]): Surroundings | undefined {
   const isOwn = isSignal(event) || ERRORS.test(String(event)) || ENDS.test(String(event));
   return isOwn && typeof listener !== "object" ? runs.getStore() : undefined;
 }
 
-/** `once` needs no wrapper, as it calls `on`. */
+/**
+ * Returns the wrapper for a method that adds a listener. `once` needs none, because it calls `on`.
+ */
 function adding(method: "on" | "prependListener"): ProxyHandler<Real> {
   return {
     apply: function add(real, self, args: [string, Real]): unknown {
@@ -95,8 +108,9 @@ function adding(method: "on" | "prependListener"): ProxyHandler<Real> {
       if (run !== undefined) {
         emitterOf(run)[method](...args);
         if (run !== run.main || ERRORS.test(event)) return self;
-        // The function is the runner's own code, so it also hears of real signals and the real exit. They
-        // must arrive outside the run, where an exit ends the runner, or Ctrl-C would not work.
+        // The user's function is part of the test runner, so it also listens for real signals and
+        // the real exit. Register that outside the run, where `exit` ends the runner. Otherwise
+        // Ctrl-C would not work.
         return runs.run(undefined, Reflect.apply, real, self, args);
       }
       const result = Reflect.apply(real, self, args);
@@ -112,7 +126,9 @@ function isApplication(callers: readonly NodeJS.CallSite[]): boolean {
   return !!file && !/^(node|ext):|node_modules/.test(file);
 }
 
-/** Without a listener, it removes all. Returns whether it has removed any. */
+/**
+ * Removes one listener, or all of the event's if none is given. Returns true if any was removed.
+ */
 function remove(emitter: EventEmitter, event: string, listener?: Real): boolean {
   const count = emitter.listenerCount(event);
   if (typeof listener === "function") emitter.off(event, listener);
@@ -120,7 +136,10 @@ function remove(emitter: EventEmitter, event: string, listener?: Real): boolean 
   return emitter.listenerCount(event) < count;
 }
 
-/** The function can remove any listener. A process removes its own, or one of a module that it names. */
+/**
+ * Wraps the methods that remove listeners. The user's function can remove any listener. A process
+ * can remove its own, or a module's listener that it passes explicitly.
+ */
 const REMOVE: ProxyHandler<Real> = {
   apply(real, self, args: [string, Real?]) {
     const run = ownerOf(args);
@@ -134,7 +153,9 @@ const REMOVE: ProxyHandler<Real> = {
   },
 };
 
-/** A process sees its own listeners, and the function sees all. */
+/**
+ * Wraps a method that lists listeners: a process sees only its own, the user's function sees all.
+ */
 function listing(method: "listeners" | "rawListeners" | "listenerCount"): ProxyHandler<Real> {
   return {
     apply(real, self, args: [string]) {
@@ -150,7 +171,10 @@ function listing(method: "listeners" | "rawListeners" | "listenerCount"): ProxyH
   };
 }
 
-/** Deno's listeners stay on the global object, where a test may dispatch events, until their code ends. */
+/**
+ * Adds a listener to Deno's real global object, where a test may dispatch events to it. Listeners
+ * for errors and unloading are removed again when their sandbox ends.
+ */
 const addEventListenerInRun: InRun = (run, args: Parameters<typeof addEventListener>, real) => {
   const [type, listener] = args;
   real(...args);
@@ -168,7 +192,7 @@ const removeEventListenerInRun: InRun = (run, args: [string, unknown], real) => 
 };
 
 const setCaptureCallback: InRun = (run, [callback]: [unknown], real) => {
-  // Another process may have set one, and a second one is refused.
+  // Clear the callback first: another process may have set one, and Node.js refuses a second.
   real(null);
   real(callback);
   run.onEnd(() => real(null));

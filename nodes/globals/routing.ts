@@ -1,4 +1,4 @@
-/** Wraps a function, so that a call goes to the run that it comes from, and otherwise to the function. */
+/** Wraps global functions. A call from inside a run is simulated, and any other call is real. */
 import { AsyncResource } from "node:async_hooks";
 import type { Surroundings } from "../../lib/own_code/surroundings.ts";
 import { withExitCodeOf } from "./exit_code.ts";
@@ -6,21 +6,27 @@ import { callingRun } from "./real_work/races.ts";
 import { runs } from "./runs.ts";
 
 export type Real = (...args: unknown[]) => unknown;
-/** `real` calls the wrapped function, outside the run: it may use other wrapped ones. */
+/**
+ * Simulates a call that came from a sandbox. `real` calls the original function outside the run,
+ * because the original may itself use wrapped functions.
+ */
 export type InRun = (run: Surroundings, args: never, real: Real) => unknown;
 
 const wrappers = new WeakSet<object>();
 
-/** A real socket or a file may outlive the run that opened it, and then has the real timers again. */
+/**
+ * Returns the calling code's sandbox, unless its run is over. A real socket or file may outlive the
+ * run that opened it, and must then get the real timers again.
+ */
 export function liveRun(): Surroundings | undefined {
   const run = callingRun();
   return run?.isOver ? undefined : run;
 }
 
-/** Calls back into the application. An error that it throws fails the run. */
+/** Runs a callback of the application in its sandbox. If the callback throws, the run fails. */
 export type Scope = (act: () => unknown) => void;
 
-/** A callback has the application's own async contexts of this moment too. */
+/** Returns a `Scope` for a sandbox. It also restores the application's current async contexts. */
 export function scopeIn(run: Surroundings): Scope {
   const context = runs.run(run, () => new AsyncResource("DynamoSimulator"));
   return (act) => {
@@ -36,7 +42,10 @@ export function isWrapper(value: object): boolean {
   return wrappers.has(value);
 }
 
-/** Does nothing if the owner lacks the function, or has a wrapper already. A proxy keeps its properties. */
+/**
+ * Replaces `owner[name]` with a proxy, which keeps the function's properties. Does nothing if there
+ * is no such function, or if it is already wrapped.
+ */
 export function wrap(
   owner: object | undefined,
   name: string | symbol,
@@ -54,6 +63,9 @@ export function wrap(
   });
 }
 
+/**
+ * Returns a proxy handler that calls `inRun` for code in a run, and the real function otherwise.
+ */
 export function routed(
   inRun: InRun,
   runOf: (args: unknown[]) => Surroundings | undefined = liveRun,

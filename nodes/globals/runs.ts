@@ -1,4 +1,7 @@
-/** Tells whose code is running: that of a run's function, that of one start of a process, or neither. */
+/**
+ * Holds the sandbox of the running code: that of the user's function, or of one start of a process.
+ * Holds undefined for code outside any run.
+ */
 import { AsyncLocalStorage } from "node:async_hooks";
 import type { Surroundings } from "../../lib/own_code/surroundings.ts";
 

@@ -1,4 +1,6 @@
-/** A signal that code of a run sends to its own pid stays in the run. A real one would end the test runner. */
+/**
+ * Simulates signals that code in a run sends to its own pid. A real one would end the test runner.
+ */
 import { constants } from "node:os";
 import type { Surroundings } from "../../lib/own_code/surroundings.ts";
 import { nodeProcess } from "./builtins.ts";
@@ -8,12 +10,13 @@ import { type InRun, type Real, routed, scopeIn, wrap } from "./routing.ts";
 import { runs } from "./runs.ts";
 
 const FATAL = /^SIG(HUP|INT|QUIT|ABRT|KILL|USR2|ALRM|TERM)$/;
-/** A shell adds this to the number of the signal that has ended a process. */
+/** The exit code of a process that a signal has killed is this number plus the signal's. */
 const KILLED = 128;
 
 /**
- * The listeners of the sender and the function, and of all processes if the function is the sender. Those
- * of the application's modules count as the sender's.
+ * Returns the listeners that receive a signal: those of the sender and of the user's function. If
+ * that function is the sender, all processes receive the signal. Listeners that the application's
+ * modules added outside the run are called in the sender's sandbox.
  */
 function receiversOf(sender: Surroundings, name: string): { run: Surroundings; listener: Real }[] {
   const { main } = sender;
@@ -28,7 +31,7 @@ function receiversOf(sender: Surroundings, name: string): { run: Surroundings; l
   return [...inModules.map((listener) => ({ run: sender, listener })), ...inRun];
 }
 
-/** Whether only a library or the test runner listens, with a warning if so. */
+/** True if only a library or the test runner listens for the signal. Also warns in that case. */
 export function leavesRun(run: Surroundings, name: string): boolean {
   if (run.hasEnded || eventsOf(run).awaited.has(name)) return false;
   if (listenersOfModules(name).length > 0) return false;
@@ -41,7 +44,7 @@ export function leavesRun(run: Surroundings, name: string): boolean {
   return true;
 }
 
-/** Calls each listener in its own process. False if there is none. */
+/** Calls each listener for a signal in its own sandbox. Returns false if there is no listener. */
 export function emitSignal(sender: Surroundings, name: string, args: unknown[]): boolean {
   const receivers = sender.hasEnded ? [] : receiversOf(sender, name);
   for (const { run, listener } of receivers) {
@@ -55,7 +58,7 @@ const kill: InRun = (run, args: [unknown, (string | number)?], real) => {
   const known = Object.entries(constants.signals).find((entry) => entry.includes(signal));
   if (Number(pid) !== nodeProcess.pid || known === undefined) return real(...args);
   const [name, number] = known;
-  // The process that the function means may be down.
+  // A listener that existed earlier counts too: the process to be signalled may just be down.
   const isAwaited = run === run.main && eventsOf(run).awaited.has(name);
   if (isAwaited || receiversOf(run, name).length > 0) {
     run.after(0, () => emitSignal(run, name, [name, number]));

@@ -1,4 +1,7 @@
-/** The timers of a run: the global ones, those of `node:timers` and its promises, and `AbortSignal.timeout`. */
+/**
+ * Runs timers in virtual time inside a run: the global timers, those of `node:timers` and
+ * `node:timers/promises`, and `AbortSignal.timeout`.
+ */
 import { promisify } from "node:util";
 import type { Surroundings } from "../../lib/own_code/surroundings.ts";
 import { promises, timers } from "./builtins.ts";
@@ -12,10 +15,12 @@ interface TimerOptions {
   readonly ref?: boolean;
 }
 
-/** Not 0, or a loop that yields until a deadline would never reach it. */
+/**
+ * The virtual time that `setImmediate` takes. At 0, a loop that yields until a deadline would hang.
+ */
 const IMMEDIATE_MS = 0.05;
 
-/** As in Node.js. */
+/** Returns a timer's delay as Node.js reads it: whole milliseconds, and 1 if out of range. */
 function delayOf(run: Surroundings, given: unknown): number {
   const ms = Math.trunc(Number(given));
   if (ms >= 2 ** 31 && ms < Infinity) warnOfOverflow(run, ms);
@@ -68,12 +73,14 @@ async function* ticks(
   }
 }
 
-/** `util.promisify` would otherwise hand out the real promises. */
+/** Makes `util.promisify` of a timer function return the wrapped promise form, not the real one. */
 function promisified(name: "setTimeout" | "setImmediate"): ProxyHandler<Real> {
   return { get: (real, key) => key === promisify.custom ? promises[name] : Reflect.get(real, key) };
 }
 
-/** The handle decides, wherever it is cleared. */
+/**
+ * Wraps the functions that clear timers. A virtual timer can be cleared even from outside its run.
+ */
 const CLEAR: ProxyHandler<Real> = {
   apply(real, self, args) {
     const virtual = VirtualTimer.of(args[0], liveRun());
@@ -124,7 +131,10 @@ const SIGNAL = routed((run, [ms]: [number], real) => {
   return controller.signal;
 });
 
-/** Some fake timers hold these back too. And Node.js forgets the run of a microtask that throws. */
+/**
+ * Queues a microtask with a promise. Some fake timers would hold the microtask back, and if a
+ * native microtask throws, Node.js forgets which run it belonged to.
+ */
 const MICROTASK = routed((run, [act, ...args]: [Real, ...unknown[]]) => {
   Promise.resolve().then(() => void act(...args)).catch((error) => {
     if (!run.fail(error)) throw error;

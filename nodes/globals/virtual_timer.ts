@@ -1,20 +1,23 @@
-/** What `setTimeout`, `setInterval` and `setImmediate` return in a run: a handle like those of Node.js. */
+/**
+ * The handle that `setTimeout`, `setInterval` and `setImmediate` return inside a run. It has the
+ * methods of a Node.js timer.
+ */
 import type { Wait } from "../../lib/own_code/live_run.ts";
 import type { Surroundings } from "../../lib/own_code/surroundings.ts";
 import { scopeIn } from "./routing.ts";
 
-/** Far from the numbers of real and fake timers. */
+/** The first numeric id of a virtual timer, far above the ids of real and fake timers. */
 const FIRST_NUMBER = 2 ** 50;
-/** For each run, the timers whose number was asked for. */
+/** For each sandbox, the timers that were converted to a numeric id, in the order of those ids. */
 const numbered = new WeakMap<Surroundings, VirtualTimer[]>();
 
 export class VirtualTimer {
   readonly #run: Surroundings;
   readonly #ms: number;
-  /** When it is due, if that is within a millisecond; otherwise -1. */
+  /** The time at which this timer is due if it is a one-shot timer of 1 ms. Otherwise -1. */
   readonly #briefDueUs: number;
   readonly #fire: () => void;
-  /** Null once it is cleared. */
+  /** The timer's entry in the run's queue. Null once the timer has been cleared. */
   #wait: Wait | null;
   #hasRef = true;
   #number: number | undefined;
@@ -31,7 +34,7 @@ export class VirtualTimer {
     this.#wait = run.after(ms, this.#fire);
   }
 
-  /** The timer that this handle or number stands for, unless it is a real one. */
+  /** Returns the virtual timer for a handle or a numeric id, or undefined for a real timer. */
   static of(handle: unknown, run: Surroundings | undefined): VirtualTimer | undefined {
     if (handle instanceof VirtualTimer) return handle;
     if (run === undefined || typeof handle === "object") return undefined;

@@ -1,4 +1,4 @@
-/** Virtual time waits for computations on other threads: hashes, compression and compilers. */
+/** Holds virtual time during work on other threads: cryptography, compression and WebAssembly. */
 import dns from "node:dns";
 import { errorMonitor } from "node:events";
 import type { Transform } from "node:stream";
@@ -26,10 +26,13 @@ const heldCallback: InRun = (run, args: unknown[], real) => {
   return void run.hold(work).then((results) => callback(...results));
 };
 
-/** Fastify asks for the addresses of localhost before it listens. */
+/** Holds virtual time during a DNS lookup of localhost, which Fastify makes before it listens. */
 const LOOKUP = routed(heldCallback, ([host]) => isLoopback(host as string) ? liveRun() : undefined);
 
-/** undici 6 begins to compile its parser when it is loaded, so that may still go on when a run starts. */
+/**
+ * Tracks the WebAssembly compilations under way, even outside a run. undici 6 starts to compile its
+ * parser when it loads, and may not have finished when a run begins.
+ */
 const COMPILE: ProxyHandler<Real> = {
   apply(real, self, args) {
     const work = (Reflect.apply(real, self, args) as Promise<unknown>).finally(() =>
@@ -47,7 +50,10 @@ export function holdForCompilers(run: Surroundings): void {
   if (compiling.size > 0) run.hold(compiled());
 }
 
-/** A chunk's output is passed on as a whole, so zlib never waits for a reader that needs virtual time. */
+/**
+ * Holds virtual time while a zlib stream transforms one chunk. The chunk's output is buffered and
+ * passed on afterwards, so that zlib never waits for a reader that needs virtual time to pass.
+ */
 const COMPRESS: ProxyHandler<Real> = {
   apply(real, stream: Transform, [chunk, encoding, done]) {
     const run = liveRun();
@@ -56,7 +62,7 @@ const COMPRESS: ProxyHandler<Real> = {
     const output: unknown[] = [];
     stream.push = (piece) => output.push(piece) > 0;
     const work = new Promise((resolve) => {
-      // After an error there is no callback, and the stream tells its listeners by itself.
+      // On an error, zlib skips the callback and calls listeners outside a turn. That is no race.
       const onError = (): void => excuse(run);
       const finish = (): void => resolve(stream.off("close", finish).off(errorMonitor, onError));
       stream.on("close", finish).on(errorMonitor, onError);
@@ -71,7 +77,7 @@ const COMPRESS: ProxyHandler<Real> = {
 };
 
 export function routeComputations(): void {
-  // They differ under jsdom.
+  // Under jsdom the global `crypto` is not that of Node.js, so both are wrapped.
   for (const each of [globalThis.crypto, nodeCrypto.webcrypto]) {
     for (const name of SUBTLE.split(" ")) wrap(each?.subtle, name, routed(heldPromise));
   }
@@ -80,7 +86,7 @@ export function routeComputations(): void {
   for (const creator of Object.keys(zlib).filter((name) => name.startsWith("create"))) {
     const name = creator.slice("create".length);
     wrap(Reflect.get(zlib, name)?.prototype, "_transform", COMPRESS);
-    // Such as `gzip`, which uses no stream from Node.js 26 on.
+    // Wrap one-shot functions such as `gzip` too: from Node.js 26 on, they do not use a stream.
     wrap(zlib, name.replace(/^./, (first) => first.toLowerCase()), routed(heldCallback));
   }
   wrap(dns, "lookup", LOOKUP);

@@ -1,4 +1,4 @@
-/** Virtual time waits for Deno's own functions on files. */
+/** Holds virtual time during calls of Deno's own file functions. */
 import { liveRun } from "../routing.ts";
 import {
   type Form,
@@ -12,7 +12,10 @@ import {
 const OF_DENO =
   "chmod chown copyFile create link lstat makeTempDir makeTempFile mkdir open readFile " +
   "readLink readTextFile realPath remove rename stat symlink truncate utime";
-/** Without `lock`, which waits for another holder. */
+/**
+ * The methods of `Deno.FsFile` that hold virtual time. `lock` is left out, as it may wait for a
+ * holder that needs virtual time to pass.
+ */
 const OF_FILE = "read seek stat sync syncData truncate tryLock unlock utime write";
 const CHUNK_BYTES = 65_536;
 
@@ -52,7 +55,10 @@ function writableOf(file: Deno.FsFile): WritableStream<Uint8Array> {
   });
 }
 
-/** A file's own streams are native. In a run they are replaced with streams that call its methods. */
+/**
+ * Replaces a file's `readable` or `writable` inside a run. The native streams bypass the wrappers,
+ * so the replacement streams call the file's wrapped methods.
+ */
 function replaceStream(name: string, streamOf: (file: Deno.FsFile) => object): void {
   const { prototype } = Deno.FsFile;
   const native = Object.getOwnPropertyDescriptor(prototype, name)?.get;

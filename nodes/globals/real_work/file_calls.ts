@@ -1,9 +1,10 @@
 /**
- * Makes virtual time wait for a call on a regular file, in each of the forms that runtimes have.
+ * Holds virtual time during a call on a regular file, whether the call uses a promise, a callback
+ * or an async iterator.
  *
- * A result also reaches a process that has crashed since, where it can send nothing. Logs, the loader of
- * modules and libraries for atomic writes queue their work in a module, which a lost result would block
- * for all later runs.
+ * A result is delivered even to a process that has crashed in the meantime, although that process
+ * can send nothing. Loggers, the module loader and libraries for atomic writes keep a queue in
+ * their module, and a lost result would block that queue in all later runs.
  */
 import { devNull } from "node:os";
 import type { Surroundings } from "../../../lib/own_code/surroundings.ts";
@@ -12,22 +13,28 @@ import { liveRun, type Real, scopeIn, wrap } from "../routing.ts";
 import { runs } from "../runs.ts";
 import { excuse } from "./races.ts";
 
-/** Calls the wrapped function with these arguments, outside the run. */
+/** Calls the real file function with the given arguments, outside any run. */
 type Call = (args: unknown[]) => unknown;
+/** Makes a call in one style (promise, callback or iterator), and holds virtual time for it. */
 export type Form = (run: Surroundings, call: Call, args: unknown[]) => unknown;
 
-/** The calls that can wait for the other end of a pipe or a terminal. */
+/**
+ * Matches the calls that can block on a pipe or a terminal. They hold time only on regular files.
+ */
 const TRANSFERS = /^(open|create|readv?|writev?|(read|write|append|copy)(Text)?File)$/;
 const CHANGES =
   /^(writev?|(write|append|copy)(Text)?File|create|cp|mkdir|mkdtemp|makeTemp(Dir|File)|rename|remove|rm|rmdir|f?truncate|(un|sym)?link|[fl]?(chmod|chown|utimes?))$/;
 const OPENS = /^(open|create)$/;
 
-/** By start of a process, the descriptors and files that it has opened. */
+/** The descriptors and file objects that each sandbox has opened. */
 const opened = new WeakMap<Surroundings, Set<unknown>>();
 const { fstatSync, openSync, statSync } = fs;
 let nullDevice: number | undefined;
 
-/** `target`: a path, a descriptor or an open file. The standard streams never count, even if redirected. */
+/**
+ * True unless `target` (a path, a descriptor or an open file) is something that can block, such as
+ * a pipe. The standard streams' descriptors never count as regular, even if redirected to a file.
+ */
 export function isRegular(target: unknown): boolean {
   try {
     if (globalThis.Deno !== undefined && target instanceof Deno.FsFile) {
@@ -38,12 +45,12 @@ export function isRegular(target: unknown): boolean {
     const found = statSync(file, { throwIfNoEntry: false });
     return found === undefined || found.isFile() || found.isDirectory();
   } catch {
-    // The call fails at once too.
+    // If `stat` fails, the call itself will fail at once too, so it is safe to hold time for it.
     return true;
   }
 }
 
-/** Whether `open` with these flags or options empties a file, or creates one as a lock. */
+/** True if `open` with these flags or options truncates a file, or creates it exclusively. */
 function makesNewFile(flags: unknown): boolean {
   if (typeof flags === "string") return /[wx]/.test(flags);
   if (typeof flags === "number") {
@@ -53,11 +60,13 @@ function makesNewFile(flags: unknown): boolean {
 }
 
 /**
- * A real exit leaves the lock that a `finally` would remove, and loses what a stream has not written. So this
- * throws for a change after an exit, or returns arguments with which it does nothing.
+ * Keeps a process that has exited from changing files. A real exit leaves behind the lock that a
+ * `finally` would remove, and loses what a stream has not yet written. So this function throws for
+ * a change, or returns arguments that make the call harmless.
  *
- * An open file may be a shared log, which an error would break for all. Writes to it go on if others have
- * opened it, and otherwise go to the null device.
+ * An open file may be a shared log, which an error would break for everyone. So a write to a file
+ * that someone else opened goes ahead, and a write to the process's own descriptor goes to the null
+ * device.
  */
 function afterExit(run: Surroundings, name: string, target: unknown, args: unknown[]): unknown[] {
   if (!(name === "open" ? makesNewFile(args[1]) : CHANGES.test(name))) return args;
@@ -72,7 +81,7 @@ function afterExit(run: Surroundings, name: string, target: unknown, args: unkno
   );
 }
 
-/** Calls a function that opens a file, with a callback, with a promise or at once. */
+/** Calls a function that opens a file, in any calling style, and records the file in `opened`. */
 function open(run: Surroundings, call: Call, args: unknown[]): unknown {
   const note = (file: unknown): unknown => {
     opened.set(run, (opened.get(run) ?? new Set()).add(file));
@@ -86,7 +95,9 @@ function open(run: Surroundings, call: Call, args: unknown[]): unknown {
   return "then" in Object(result) ? result.then(note) : note(result);
 }
 
-/** The wrapped function, as the code of this run calls it. */
+/**
+ * Returns a function that makes the real call for a sandbox, with the rules for exited processes.
+ */
 function callOf(run: Surroundings, name: string, target: unknown, real: Call): Call {
   const outside: Call = (args) => runs.run(undefined, real, args);
   return (given) => {
@@ -95,7 +106,10 @@ function callOf(run: Surroundings, name: string, target: unknown, real: Call): C
   };
 }
 
-/** `isMethod`: the file is the owner of the function, and not its first argument. */
+/**
+ * Wraps a file function so that virtual time waits for it, and guards its synchronous twin against
+ * exited processes. `isMethod` is true if the file is the call's `this`, not its first argument.
+ */
 export function holdFor(owner: object, key: string | symbol, form: Form, isMethod = false): void {
   const name = String(key);
   wrap(owner, key, {
@@ -108,7 +122,7 @@ export function holdFor(owner: object, key: string | symbol, form: Form, isMetho
         excuse(caller);
         return Reflect.apply(real, self, args);
       }
-      // A change waits until the turn is over, so that an exit in this turn loses it.
+      // Delay a change until the turn is over, so that an exit in the same turn prevents it.
       if (CHANGES.test(name) && caller.processName !== undefined && !caller.realWork.isHolding) {
         caller.realWork.holdForTurn(caller);
       }
@@ -155,7 +169,10 @@ export const withIterator: Form = (_run, call, args) => {
   return Object.assign(iterator, { [Symbol.asyncIterator]: () => iterator });
 };
 
-/** A stream needs virtual time to go on, so each of its pieces is written with a call of its own. */
+/**
+ * True if the data to write is a stream. A stream may need virtual time to produce its chunks, so
+ * callers write each chunk with a separate call.
+ */
 export function isStream(data: unknown): data is AsyncIterable<never> {
   return Symbol.asyncIterator in Object(data);
 }

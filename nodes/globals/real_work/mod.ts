@@ -1,4 +1,7 @@
-/** Work that takes real time. Virtual time waits for what is listed here, and all else is noticed as a race. */
+/**
+ * Wraps the functions that take real time, so that virtual time waits for them. Any other real work
+ * races with virtual time, which `races.ts` detects.
+ */
 import http from "node:http";
 import { wrap } from "../routing.ts";
 import { routeComputations } from "./computations.ts";
@@ -10,7 +13,8 @@ export function routeRealWork(): void {
   routeComputations();
   routeNodeFiles();
   routeDenoFiles();
-  // A handler that a timeout has overtaken may do nothing more than answer, on a closed socket.
+  // A handler that a timeout has overtaken may make no other wrapped call than to respond on its
+  // closed socket. So responding checks for a race too.
   for (const name of ["writeHead", "end"]) {
     wrap(http.ServerResponse.prototype, name, {
       apply: (real, self, args) => (callingRun(), Reflect.apply(real, self, args)),

@@ -1,4 +1,6 @@
-/** Virtual time waits for `node:fs` and its promises. The streams of files call the same functions. */
+/**
+ * Holds virtual time during calls of `node:fs` and its promises. File streams use those calls too.
+ */
 import type { FileHandle } from "node:fs/promises";
 import { promisify } from "node:util";
 import type { Surroundings } from "../../../lib/own_code/surroundings.ts";
@@ -20,7 +22,10 @@ type WriteOptions = { readonly flag?: string; readonly mode?: number } | undefin
 const OF_HANDLE =
   "chmod chown close datasync read readFile readv stat sync truncate utimes write writev";
 
-/** The class of handles is not exported, and in Node.js each handle has a `close` of its own. */
+/**
+ * Wraps the methods of one file handle. The prototype cannot be wrapped instead: the class is not
+ * exported, and in Node.js each handle has its own `close`.
+ */
 function holdForHandle(handle: FileHandle): FileHandle {
   for (const name of OF_HANDLE.split(" ")) holdFor(handle, name, withPromise, true);
   for (const name of ["writeFile", "appendFile"]) holdFor(handle, name, writingToHandle, true);
@@ -33,7 +38,10 @@ function holdForHandle(handle: FileHandle): FileHandle {
   return handle;
 }
 
-/** A stream of bytes calls the handle's `read`. The other kind, which Node.js 20 makes, is native. */
+/**
+ * Returns a web stream of a file whose reads hold virtual time. A byte stream already calls the
+ * handle's wrapped `read`. The other kind, which Node.js 20 creates, is native and needs a wrapper.
+ */
 function heldStream(run: Surroundings, stream: ReadableStream): ReadableStream {
   try {
     stream.getReader({ mode: "byob" }).releaseLock();
@@ -77,14 +85,14 @@ function writing(defaultFlag: string): Form {
 
 export function routeNodeFiles(): void {
   const { promises, promises: { open }, Dir } = fs;
-  // Outside a run too, as a handle from there may be used in one.
+  // Handles that are opened outside a run are wrapped too, because a run may use them later.
   Object.assign(promises, { open: (...args: [string]) => open(...args).then(holdForHandle) });
   holdFor(promises, "writeFile", writing("w"));
   holdFor(promises, "appendFile", writing("a"));
   holdFor(promises, "glob", withIterator);
   holdFor(fs.exists, promisify.custom, withPromise);
   holdFor(fs.realpath, "native", withCallback);
-  // Each call that ends by itself has a synchronous twin, and no watcher has one.
+  // Wrap each function that has a `Sync` twin. That leaves out watchers, which never finish.
   for (const twin of Object.keys(fs).filter((name) => name.endsWith("Sync"))) {
     const name = twin.slice(0, -"Sync".length);
     holdFor(fs, name, withCallback);

@@ -1,10 +1,12 @@
 /**
- * The net under the lists of real work, which are never complete. A run wakes its code only in its turns,
- * so a wrapped call outside a turn shows that something real has woken it.
+ * Detects races with real work that is not wrapped, since no list of such work is complete. A run
+ * wakes the user's code only in turns. So a wrapped call outside a turn shows that a real event has
+ * woken the code.
  *
- * That is harmless if the code began to wait in the present moment of virtual time, as when the function
- * awaits a child process and nothing else is open. So hooks mark each promise and callback that a turn
- * creates with its moment. If one of the present moment runs outside a turn, no time has passed for it.
+ * Such a wake-up is harmless if no virtual time has passed since the code began to wait. An example
+ * is a function that awaits a child process while nothing else is pending. So async hooks record
+ * which promises and callbacks were created in the current *moment* (instant of virtual time). If
+ * one of those runs outside a turn, the wake-up is expected, and no race is reported.
  */
 import { executionAsyncResource } from "node:async_hooks";
 import type { RealWork } from "../../../lib/own_code/real_work.ts";
@@ -13,7 +15,7 @@ import { framesBelow } from "../frames.ts";
 import { Hooks } from "../hooks.ts";
 import { runs } from "../runs.ts";
 
-/** What is known of one moment of a run. */
+/** What the race detector has recorded during one instant of a run's virtual time. */
 interface Moment {
   readonly number: number;
   readonly created: WeakSet<object>;
@@ -21,7 +23,10 @@ interface Moment {
   isExcused: boolean;
 }
 
-/** A library that has the real `setImmediate` may call it for ever. */
+/**
+ * The most extra turns for real immediates in one moment. A library that holds the real
+ * `setImmediate` may call it in an endless loop.
+ */
 const IMMEDIATES_MAX = 1_000;
 const FRAMES = 30;
 
@@ -41,7 +46,7 @@ function onCreated(resource: object, type?: unknown): void {
   if (run === undefined) return;
   const work = run.realWork;
   if (work.isInTurn) momentOf(work).created.add(resource);
-  // The runtime has its own immediates, as for the stream of a `Blob`. One more turn lets them run.
+  // The runtime uses real immediates, as in a `Blob`'s stream. An extra turn lets them run.
   if (type === "Immediate" && !run.isOver && momentOf(work).immediates++ < IMMEDIATES_MAX) {
     work.holdForTurn(run);
   }
@@ -59,24 +64,27 @@ export function watchForRaces(main: Surroundings): void {
   hooks.enableFor(main);
 }
 
-/** Code of the run is about to go on outside a turn, though it has not waited for unknown work. */
+/** Declares that the run's code is about to run outside a turn, and that this is not a race. */
 export function excuse(run: Surroundings | undefined): void {
   if (run !== undefined) momentOf(run.realWork).isExcused = true;
 }
 
-/** The surroundings of the code that makes a wrapped call, even if its run is over. */
+/**
+ * Returns the sandbox of the calling code, even if its run is over, or undefined outside any run.
+ * Reports a race if that code is running outside a turn unexpectedly.
+ */
 export function callingRun(): Surroundings | undefined {
   const run = runs.getStore();
   if (run === undefined) return undefined;
   const work = run.realWork;
   if (!work.isInTurn && work.race === null && !momentOf(work).isExcused) {
-    // A test runner's `console` may read the clock.
+    // Warn outside the run, because a test runner's `console` may read the clock.
     runs.run(undefined, (place) => work.noteRace(place), placeOfCaller());
   }
   return run;
 }
 
-/** The application's own line, or else that of a library. */
+/** Returns the file and line of the nearest caller in the application, or else in a library. */
 function placeOfCaller(): string | undefined {
   const places = framesBelow(placeOfCaller, FRAMES)
     .map((frame) => `${frame.getFileName() ?? ""}:${frame.getLineNumber()}`);

@@ -1,10 +1,10 @@
-/** Where a socket connects to, or where a server listens. */
+/** The address that a socket connects to, or that a server listens on. */
 import net, { type AddressInfo } from "node:net";
 
 export interface Address {
   readonly host?: string | null;
   readonly port?: number | string | null;
-  /** Of a Unix socket. */
+  /** The path of a Unix socket. A TCP address has none. */
   readonly path?: string | null;
 }
 
@@ -17,7 +17,9 @@ export interface Options extends Address {
 
 type Arguments = [options: Options, callback: (() => void) | null];
 
-/** The arguments of `connect` or `listen`, in any of their forms. `net.connect` has read them already. */
+/**
+ * Normalises the arguments of `connect` or `listen`. `net.connect` passes them ready normalised.
+ */
 export function readArguments(args: unknown[]): Arguments {
   return Array.isArray(args[0]) ? args[0] as Arguments : Reflect.get(net, "_normalizeArgs")(args);
 }
@@ -38,7 +40,9 @@ export function isPort(given: Address["port"]): boolean {
   return port === (port & 0xffff);
 }
 
-/** Whether the `blockList` of a server or socket has the address. Node.js 20 keeps no such list. */
+/**
+ * True if the `blockList` of a server or socket contains the address. Node.js 20 has no such list.
+ */
 export function isBlocked(by: object, address: string | undefined): boolean {
   const list: net.BlockList | undefined = Reflect.get(by, "blockList");
   return address !== undefined && !!list?.check(address, net.isIPv6(address) ? "ipv6" : "ipv4");
@@ -48,7 +52,7 @@ export function textOf({ host, port, path }: Address): string {
   return path || `${host?.includes(":") ? `[${host}]` : host || "localhost"}:${port}`;
 }
 
-/** A run has one machine, so all names of loopback are one. */
+/** Returns an address's key in maps. A run has one machine, so all loopback names share a key. */
 export function keyOf({ host = null, port, path = null }: Address): string {
   return textOf({ host: isLoopback(host) ? null : host, port: Number(port), path });
 }

@@ -1,6 +1,7 @@
 /**
- * Decides where a socket connects to: a simulated node, a server of the run, or the real network. All
- * clients on `node:http` and undici come here, with their own pools, timeouts and retries.
+ * Decides what a socket connects to: a simulated node, a server inside the run, or the real
+ * network. All clients that build on `node:http` or undici pass through here, and so keep their own
+ * pools, timeouts and retries.
  */
 import { AsyncLocalStorage } from "node:async_hooks";
 import { Buffer } from "node:buffer";
@@ -37,16 +38,19 @@ interface Chunk {
   readonly encoding: BufferEncoding;
 }
 
-/** One way, between a client and a server of the run. Each connection draws its own. */
+/** The one-way latency between a client and a server in the run. Each connection draws its own. */
 const LATENCY_MS = { least: 0.1, spread: 0.4 };
 const CLIENT_PORTS = { first: 32_768, count: 28_000 };
 const POOL = Symbol("pool");
 
-/** A real connection may be opened before a run, and used in it. */
+/** The address that each socket connected to. A run may use a real connection opened before it. */
 const realAddresses = new WeakMap<net.Socket, string>();
 const pools = new WeakMap<Surroundings, number>();
 let poolCount = 0;
-/** Within it, a connection that would leave the run fails with this error, and is not reported. */
+/**
+ * Code that runs inside this context cannot connect outside the run. Such a connection fails with
+ * the stored error, and causes no warning.
+ */
 export const confined = new AsyncLocalStorage<Error>();
 
 function originOf({ host, port }: Address): string {
@@ -67,7 +71,10 @@ function routeTo({ network }: Surroundings, options: Options, isNode: boolean): 
   return { local, remote, latencyMs };
 }
 
-/** Calls `leave` if the address turns out to be neither a node's nor that of a server of the run. */
+/**
+ * Connects a socket in memory. Calls `leave` instead if the address turns out to belong to neither
+ * a node nor a server of the run.
+ */
 function connectInRun(
   run: Surroundings,
   given: net.Socket,
@@ -79,7 +86,7 @@ function connectInRun(
   const node = run.nodeAt(`${origin}/`);
   const { timeout = 0 } = socket;
   if (socket.destroyed) Reflect.get(socket, "_undestroy").call(socket);
-  // `net.connect` has started a real timer.
+  // Stop the real idle timer that `net.connect` has started. A virtual one replaces it below.
   socket.setTimeout(0);
   const route = routeTo(run, address, node !== undefined);
   const handle = new MemoryHandle(socket, run, route);
@@ -102,7 +109,7 @@ function connectInRun(
       const why = late.length > 0 ? `: the start of ${late.join(", ")} has not returned` : "";
       const error = systemError("connect", "ECONNREFUSED", textOf(address) + why);
       const refuse = (): unknown => socket.destroy(Object.assign(error, infoOf(address)));
-      // It takes time, or a loop that tries at once would never see the node return.
+      // A refusal takes 1 ms. Otherwise a loop that retries at once would stop virtual time.
       run.main.after(1, () => handle.notify(refuse));
     }
   };
@@ -116,7 +123,7 @@ function connected(socket: InnerSocket): void {
   socket.emit("ready");
 }
 
-/** Whether a library has put itself in front of all connections, as nock does from version 15. */
+/** True if a mocking library intercepts all connections, as nock does from version 15 on. */
 export function areSocketsMocked(): boolean {
   return !isWrapper(net.Socket.prototype.connect);
 }
@@ -126,7 +133,7 @@ const CONNECT: ProxyHandler<Real> = {
     const [address, callback] = readArguments(args);
     const run = callingRun();
     realAddresses.set(socket, textOf(address));
-    // nock has taken over its writes, and connects another socket for what it lets through.
+    // nock takes over this socket's writes, and opens another socket for requests it lets through.
     const isMock = Object.hasOwn(socket, "_writeGeneric");
     if (run === undefined || isMock) return Reflect.apply(real, socket, args);
     const leave = (): unknown => {
@@ -146,7 +153,7 @@ const CONNECT: ProxyHandler<Real> = {
 const WRITE: ProxyHandler<Real> = {
   apply(real, socket: InnerSocket, args) {
     const [isMany, data, encoding, done] = args;
-    // The runtime calls again when it is connected.
+    // While the socket is connecting, the runtime buffers the write and repeats this call later.
     if (socket.connecting || callingRun() === undefined && !handleOf(socket)) {
       return Reflect.apply(real, socket, args);
     }
@@ -168,7 +175,7 @@ const WRITE: ProxyHandler<Real> = {
   },
 };
 
-/** None for the standard streams, and for the answers of a real server. */
+/** Returns a real socket's remote address; undefined for standard streams and accepted sockets. */
 function realAddressOf(socket: InnerSocket): string | undefined {
   if (!socket._handle || Reflect.get(socket, "server")) return undefined;
   const { remoteAddress: host, remotePort: port } = socket;
@@ -195,7 +202,7 @@ const RESET: ProxyHandler<Real> = {
   },
 };
 
-/** The runtime would abort on a handle that is not its own. */
+/** Refuses to start TLS on an in-memory connection, whose handle would make the runtime abort. */
 const START_TLS: ProxyHandler<Real> = {
   apply(real, socket, args) {
     if (!args[0] || !handleOf(args[0])) return Reflect.apply(real, socket, args);
@@ -205,7 +212,10 @@ const START_TLS: ProxyHandler<Real> = {
   },
 };
 
-/** An `http.Agent` pools connections by a name. These two keep those of each run and process apart. */
+/**
+ * Gives each sandbox its own connection pool in an `http.Agent`. An agent pools by name, so this
+ * wrapper tags the request's options, and `POOL_NAME` appends the tag to the name.
+ */
 const ADD_REQUEST: ProxyHandler<Real> = {
   apply(real, agent, [request, options, ...rest]) {
     const run = callingRun();

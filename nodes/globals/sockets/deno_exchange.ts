@@ -1,6 +1,6 @@
 /**
- * Gives one request of `node:http` to a handler of `Deno.serve`, and sends its `Response` as Deno would.
- * The errors have the messages of Deno 2.9, as a handler may compare them.
+ * Passes one `node:http` request to a `Deno.serve` handler, and sends its `Response` as Deno would.
+ * Errors have the same messages as in Deno 2.9, because a handler may compare them.
  */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { nextTick } from "node:process";
@@ -33,20 +33,21 @@ export async function answer(
     handler(requestOf(message, reply, ending.signal), { remoteAddr, completed })
   ).catch(recover);
   await send(response, reply).catch((error) => {
-    // It is too late for another answer, but `onError` hears of it.
+    // Sending failed, and it is too late for another response. `onError` is still called.
     recover(error);
     nextTick(() => reply.destroy());
   });
-  // Deno aborts the signal also after a success, and resolves `completed` also after a failure.
+  // Deno aborts the signal even after a success, and resolves `completed` even after a failure.
   abort();
   complete();
 }
 
 function serverError(error: unknown): Response {
   const run = runs.getStore();
-  // A real process would not have lived to print it.
+  // After a simulated exit, print nothing: a real process would already be gone.
   if (!run?.hasExited) console.error(error);
-  // A right handler may throw when the store fails, but a failed assertion or an unknown name is a bug.
+  // A correct handler may throw when the store fails. But a failed assertion or an undefined
+  // variable is a bug that the status 500 would hide, so warn of it.
   if (
     run?.hasEnded === false && ["AssertionError", "ReferenceError"].includes(Object(error).name)
   ) {
@@ -88,7 +89,7 @@ function requestOf(message: IncomingMessage, reply: ServerResponse, signal: Abor
     Object.defineProperty(request.headers, name, { value: refuseChange });
   }
   requestsInMemory.add(request);
-  // A handler sees the URL and the method as they were sent, even those that the constructor refuses.
+  // The handler sees the URL and method as sent, even if the `Request` constructor refuses them.
   return Object.defineProperties(request, { url: { value: url }, method: { value: method } });
 }
 
@@ -96,7 +97,7 @@ function refuseChange(): never {
   throw new TypeError("Cannot change headers: headers are immutable");
 }
 
-/** It reads only on demand, so that `node:http` skips a body which the handler ignores. */
+/** Returns the request's body as a stream that reads on demand, so an ignored body is discarded. */
 function bodyOf(message: IncomingMessage, reply: ServerResponse): ReadableStream<Uint8Array> {
   let chunks: AsyncIterator<Uint8Array> | undefined;
   return new ReadableStream({
@@ -118,7 +119,7 @@ function bodyOf(message: IncomingMessage, reply: ServerResponse): ReadableStream
 async function send({ status, headers, body }: Response, reply: ServerResponse): Promise<void> {
   const isHead = reply.req.method === "HEAD";
   reply.statusCode = status;
-  // `node:http` would add a header of its own, and the real date.
+  // Keep `node:http` from adding its own `connection` header, and a `date` from the real clock.
   reply.removeHeader("connection");
   if (!headers.has("date")) reply.setHeader("date", new Date().toUTCString());
   for (const [name, value] of headers) reply.appendHeader(name, value);
@@ -126,7 +127,8 @@ async function send({ status, headers, body }: Response, reply: ServerResponse):
 
   const reader = body.getReader();
   const cancel = (): void => void reader.cancel("resource closed").catch(() => {});
-  // A `Response` does not tell its length. A string or a buffer shows as one piece that is there at once.
+  // A `Response` does not expose its length. A string or buffer body can be recognised all the
+  // same: it arrives as a single chunk that is ready at once.
   const reads = [reader.read(), reader.read()];
   const [first, second] = await Promise.race([
     Promise.all(reads).catch(() => []),

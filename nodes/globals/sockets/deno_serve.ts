@@ -1,4 +1,6 @@
-/** Inside a run, `Deno.serve` is a server of `node:http` in memory, and so belongs to its process. */
+/**
+ * Inside a run, `Deno.serve` starts an in-memory `node:http` server, which ends with its process.
+ */
 import http from "node:http";
 import type { AddressInfo, Socket } from "node:net";
 import type { Surroundings } from "../../../lib/own_code/surroundings.ts";
@@ -18,9 +20,11 @@ interface Options extends Deno.ServeOptions {
   readonly handler?: Deno.ServeHandler;
 }
 
-/** Deno either needs a real socket for these, or words what is wrong with them. */
+/** Options that are left to the real `Deno.serve`, which needs a real socket or rejects them. */
 const REAL_OPTIONS = ["cert", "key", "certFile", "keyFile", "alpnProtocols", "cid", "tunnel"];
-/** `Deno.serve` has no deadlines, and takes larger headers than `node:http`. */
+/**
+ * Options that make a `node:http` server act like `Deno.serve`: no timeouts, and larger headers.
+ */
 const LIKE_DENO = {
   headersTimeout: 0,
   requestTimeout: 0,
@@ -39,7 +43,10 @@ function addrOf(server: http.Server, { host, port, path }: Address): Deno.Addr {
   };
 }
 
-/** Unlike `close`, a shutdown also ends connections that have sent no request, or become idle later. */
+/**
+ * Returns the server's `shutdown` function. Unlike `close`, it also ends connections that have sent
+ * no request, or that become idle later.
+ */
 function shutdownOf(server: http.Server): () => Promise<void> {
   const closed = new Promise<void>((resolve) => server.once("close", resolve));
   const idle = new Set<Socket>();
@@ -48,7 +55,7 @@ function shutdownOf(server: http.Server): () => Promise<void> {
     else socket.destroy();
   };
   server.on("connection", (socket) => {
-    // A socket that ends with its run emits only the second event.
+    // A socket that is discarded with its sandbox emits only "agentRemove", not "close".
     for (const event of ["close", "agentRemove"]) socket.on(event, () => idle.delete(socket));
     onIdle(socket);
   });
@@ -82,7 +89,7 @@ function serveInMemory(
   });
   const shutdown = shutdownOf(server);
   options.signal?.addEventListener("abort", () => server.close().closeAllConnections());
-  // Deno's default would print a line for each seed and restart.
+  // There is no default `onListen`, as Deno's would print a line for every seed and restart.
   if (!isDead(run)) options.onListen?.(addr);
   return {
     addr,
@@ -121,7 +128,7 @@ const UPGRADE: ProxyHandler<Real> = {
     if (run === undefined || !isInMemory) return Reflect.apply(real, self, args);
     const why = `Seed ${run.live.scenario.seed} has called Deno.upgradeWebSocket, which cannot ` +
       "work in memory. Test that route outside a run";
-    // The server turns the error into an answer.
+    // Warn as well as throw, because the server would turn the error into a mere status 500.
     run.live.warnings.add("upgradeWebSocket", why);
     throw new Deno.errors.NotSupported(why);
   },

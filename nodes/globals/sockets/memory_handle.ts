@@ -1,7 +1,7 @@
 /**
- * One end of a TCP connection in memory. It takes the place of the operating system's handle in a real
- * `net.Socket`, so streams, HTTP parsers and pools are those of the runtime. The socket calls the methods
- * from `readStart` to `close`.
+ * One end of an in-memory TCP connection. It replaces the operating system's handle inside a real
+ * `net.Socket`, so the runtime's own streams, HTTP parsers and pools still do their work. The
+ * methods from `readStart` to `close` are the interface that the socket expects of a handle.
  */
 import { Buffer } from "node:buffer";
 import type { AddressInfo, Socket } from "node:net";
@@ -12,7 +12,7 @@ import { promises } from "../builtins.ts";
 import { type Scope, scopeIn } from "../routing.ts";
 import { runs } from "../runs.ts";
 
-/** What Node.js and Deno both have in a socket beyond its documentation. */
+/** A `net.Socket` with the undocumented fields that both Node.js and Deno have. */
 export interface InnerSocket extends Socket {
   _handle: unknown;
   _server?: { _connections: number } | null;
@@ -22,16 +22,16 @@ export interface InnerSocket extends Socket {
 }
 
 export interface Route {
-  /** Both are empty for a Unix socket. */
+  /** The address of this end. For a Unix socket, both `local` and `remote` are empty. */
   readonly local: Partial<AddressInfo>;
   readonly remote: Partial<AddressInfo>;
-  /** Null for a node, whose requests get their latencies and faults from the simulator. */
+  /** The one-way latency. Null for a connection to a node, which the simulator delays by itself. */
   readonly latencyMs: number | null;
 }
 
-/** A writer waits while its peer has left so much unread. */
+/** The flow-control window: a writer blocks while its peer has more unread bytes than this. */
 const WINDOW_BYTES = 1 << 20;
-/** What `shutdown` returns when it has nothing to wait for. */
+/** The value by which a handle's `shutdown` tells the socket that it has finished at once. */
 const DONE = 1;
 
 export function systemError(syscall: string, code: string, about = ""): Error {
@@ -47,10 +47,13 @@ export class MemoryHandle {
   reading = false;
   bytesRead = 0;
   bytesWritten = 0;
-  /** Ends the socket when its owner has ended. */
+  /** Disposes of the socket after the sandbox that owns it has ended. */
   onAbandoned: (socket: InnerSocket) => void = discard;
   readonly #socket: InnerSocket;
-  /** A mocking library lends the handle to a socket of its own, which is the one that the client has. */
+  /**
+   * The socket that the client holds. It differs from `#socket` if a mocking library has lent this
+   * handle to a socket of its own.
+   */
   #front: InnerSocket;
   readonly #route: Route;
   #peer: MemoryHandle | undefined;
@@ -60,7 +63,9 @@ export class MemoryHandle {
   #idleTimer: Wait | undefined;
   #unreadBytes = 0;
   #blockedWrite: (() => void) | undefined;
-  /** What makes the socket emit `close`, while that is due. */
+  /**
+   * The callback that makes the socket emit "close". It is set once the socket has called `close`.
+   */
   #onClosed: (() => void) | undefined;
   #isShutDown = false;
   #isClosed = false;
@@ -80,11 +85,11 @@ export class MemoryHandle {
     this.#owner = owner;
     this.#scope = scopeIn(owner);
     this.#disown?.();
-    // Not at once, as a crash can come amid a call of this socket.
+    // Abandon the socket in a microtask, because the crash may come inside one of its own calls.
     this.#disown = owner.onEnd(() => void Promise.resolve().then(() => this.#abandon()));
   }
 
-  /** Gives a socket that is not connected yet back to the runtime. */
+  /** Detaches this handle from a socket that has not connected yet, so it can connect for real. */
   release(): void {
     this.#idleTimer?.cancel();
     this.#disown?.();
@@ -92,7 +97,7 @@ export class MemoryHandle {
     this.#socket.setTimeout(this.#socket.timeout ?? 0);
   }
 
-  /** Makes the socket the other end of this connection. */
+  /** Makes `socket` the other end of this connection, and returns that end's handle. */
   pairWith(socket: InnerSocket, owner: Surroundings): MemoryHandle {
     const { local, remote, latencyMs } = this.#route;
     this.#peer = new MemoryHandle(socket, owner, { local: remote, remote: local, latencyMs });
@@ -100,18 +105,18 @@ export class MemoryHandle {
     return this.#peer;
   }
 
-  /** Calls `act` after the time that a packet takes. */
+  /** Runs the callback after this connection's one-way latency. */
   afterTravel(act: () => void): void {
     const { main } = this.#owner;
     if (!main.isOver) main.after(this.#route.latencyMs ?? 0, act);
   }
 
-  /** Calls `act` in the owner, once that can run, unless the socket is closed by then. */
+  /** Runs the callback in the owner's sandbox once that can run, unless the socket has closed. */
   notify(act: () => void): void {
     this.#owner.deliver(() => this.#isClosed || this.#scope(act));
   }
 
-  /** Restarts the socket's idle timeout. */
+  /** Restarts the socket's idle timeout, in virtual time. */
   touch(front: InnerSocket = this.#front): void {
     this.#front = front;
     this.#idleTimer?.cancel();
@@ -133,7 +138,7 @@ export class MemoryHandle {
     else if (!this.#owner.hasEnded) done();
   }
 
-  /** Makes the other end fail. */
+  /** Destroys the socket at the other end with `error`, after the connection's latency. */
   resetPeer(error: Error = systemError("read", "ECONNRESET")): void {
     const peer = this.#peer;
     this.afterTravel(() => peer?.notify(() => peer.#socket.destroy(error)));
@@ -180,7 +185,7 @@ export class MemoryHandle {
     this.#onClosed = closed;
     if (owner.hasEnded) return;
     this.shutdown();
-    // In a later turn, so that the socket's error comes first.
+    // Emit "close" in a later turn, so that the socket's "error" event comes first.
     owner.after(0, () => {
       this.#disown?.();
       this.#scope(closed);
@@ -217,12 +222,12 @@ export class MemoryHandle {
     );
   }
 
-  /** The operating system closes what a dead process has left open. */
+  /** Closes the connection of a process that has died, as the operating system would. */
   #abandon(): void {
     if (!this.#owner.hasEnded) return;
     this.#isClosed = true;
     this.#sendEnd();
-    // In the dead owner, so that whatever a pool starts next is dead too.
+    // Run this in the ended sandbox, so that nothing which a pool starts in response can run.
     this.#scope(() => {
       for (const socket of new Set([this.#front, this.#socket])) this.onAbandoned(socket);
       nextTick(() => this.#onClosed?.());
@@ -230,7 +235,10 @@ export class MemoryHandle {
   }
 }
 
-/** Frees a socket, and tells no listener but the pool of its `http.Agent`, which outlives a process. */
+/**
+ * Destroys a socket without notifying its listeners. Only the pool of its `http.Agent` is told,
+ * because the agent outlives the process.
+ */
 function discard(socket: InnerSocket): void {
   const { emit, _server: server } = socket;
   socket.emit = () => false;
@@ -238,7 +246,7 @@ function discard(socket: InnerSocket): void {
   socket._server = null;
   socket.destroy();
   Reflect.apply(emit, socket, ["agentRemove"]);
-  // An HTTP parser is never collected, and would keep the whole run in memory.
+  // Close the HTTP parser by hand. It is never garbage-collected, and would retain the whole run.
   runs.run(undefined, () => promises.scheduler.yield()).then(() => {
     socket.parser?.remove?.();
     socket.parser?.close();

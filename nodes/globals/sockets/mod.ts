@@ -1,4 +1,6 @@
-/** The network of a run: its servers and connections are in memory, and real ones are reported. */
+/**
+ * Simulates a run's network. Servers and connections live in memory, and real ones are reported.
+ */
 import { routeClients } from "./clients.ts";
 import { routeDenoServe } from "./deno_serve.ts";
 import { watchOtherServers } from "./real_servers.ts";

@@ -1,4 +1,4 @@
-/** The HTTP server of the simulated nodes, for clients that come through a socket. */
+/** The HTTP server that answers for all simulated nodes when a client connects with a socket. */
 import { Buffer } from "node:buffer";
 import http from "node:http";
 import type { Socket } from "node:net";
@@ -13,7 +13,9 @@ interface Connection {
 }
 
 const connections = new WeakMap<Socket, Connection>();
-/** It never listens. Like a real node, it keeps an idle connection for ever. */
+/**
+ * This server never listens on a port. Like a real node, it keeps idle connections open for ever.
+ */
 const server = http.createServer({
   keepAliveTimeout: 0,
   headersTimeout: 0,
@@ -21,7 +23,7 @@ const server = http.createServer({
   maxHeaderSize: 16_384 + TOKEN_CHARACTERS_MAX,
 }, serve);
 
-/** False if the connection is refused. */
+/** Connects a client's in-memory socket to a simulated node. Returns false if it is refused. */
 export function acceptAtNode(node: string, origin: string, client: MemoryHandle): boolean {
   if (client.owner.isRefusedBy(node)) return false;
   connections.set(accept(server, client.owner.main, client), { client, origin });
@@ -36,7 +38,7 @@ function serve(request: http.IncomingMessage, response: http.ServerResponse): vo
   );
   const caller = new AbortController();
   response.on("close", () => response.writableEnded || caller.abort());
-  // It would be the real date.
+  // Send no `date` header, because `node:http` would take it from the real clock.
   response.sendDate = false;
   const receiver: Receiver = {
     whole: (status, headers, bytes) => response.writeHead(status, headers).end(bytes),
@@ -45,7 +47,8 @@ function serve(request: http.IncomingMessage, response: http.ServerResponse): vo
       response.write(piece);
     },
     endOfLines: () => response.end(),
-    // A client would have seen its idle connection to a dead node close, and been refused a new one.
+    // A refusal is reported as a failed `connect`, even on an open connection. A real client would
+    // have seen its idle connection to the dead node close, and been refused a new one.
     fail(code) {
       const syscall = code === "ECONNREFUSED" ? "connect" : "read";
       handleOf(socket)?.resetPeer(systemError(syscall, code, new URL(origin).host));

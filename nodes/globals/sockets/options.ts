@@ -1,6 +1,8 @@
 /**
- * The options that cannot work in memory. Those that only tune TCP, such as `noDelay`, `keepAlive` and
- * `backlog`, need no warning: a connection in memory delays no small packet, loses no peer, and waits in no queue.
+ * Warns of socket options that cannot work in memory.
+ *
+ * Options that only tune TCP, such as `noDelay`, `keepAlive` and `backlog`, need no warning. An
+ * in-memory connection never delays small packets, loses its peer silently, or waits in a queue.
  */
 import net from "node:net";
 import type { Surroundings } from "../../../lib/own_code/surroundings.ts";
@@ -10,7 +12,7 @@ const ONE_SERVER = "only one server can listen on a port";
 const NO_FILE = "a Unix socket has no file";
 const OWN_CONNECTION = "fetch makes its own connection";
 
-/** By function and option, what holds in a run. */
+/** The options that a run ignores, by function, each with the reason that the warning gives. */
 const IGNORED = {
   "listen": {
     reusePort: ONE_SERVER,
@@ -39,7 +41,7 @@ export function warnOfOptions(run: Surroundings, call: keyof typeof IGNORED, giv
 }
 
 export function warnOfSocket(run: Surroundings, socket: net.Socket, address: Address): void {
-  // `onread` is an option of the constructor, which keeps it under a symbol.
+  // `onread` is an option of the socket's constructor, which stores its callback under a symbol.
   const key = Object.getOwnPropertySymbols(socket).find((each) => each.description === "kBufferCb");
   warnOfOptions(run, "connect", {
     onread: key && Reflect.get(socket, key),

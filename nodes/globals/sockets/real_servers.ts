@@ -1,4 +1,7 @@
-/** A server that needs a real port ends with its process. Code whose run or process has ended gets no port. */
+/**
+ * Handles servers that cannot be simulated and need a real port. Such a server is closed when its
+ * process ends. Code whose run or process has already ended gets no port at all.
+ */
 import dgram from "node:dgram";
 import type { AddressInfo, Server } from "node:net";
 import type { Surroundings } from "../../../lib/own_code/surroundings.ts";
@@ -9,7 +12,9 @@ import { runs } from "../runs.ts";
 import { realPorts } from "./real_sockets.ts";
 import { noteServer } from "./server_use.ts";
 
-/** A real port may differ from seed to seed, while the name of a server must not. */
+/**
+ * Replaces the port in a server's name. A real port may differ between seeds; the name must not.
+ */
 const REAL_PLACE = "a real port";
 
 const never = (): Promise<never> => new Promise(() => {});
@@ -18,7 +23,10 @@ export function isDead(run: Surroundings | undefined): boolean {
   return run !== undefined && (run.hasEnded || run.isOver);
 }
 
-/** A server of the user's function stays open, as it may serve all seeds. Returns what takes this back. */
+/**
+ * Calls `close` when the process ends, and returns a function that cancels this. A server of the
+ * user's function itself stays open, because it may serve all seeds.
+ */
 function endWithProcess(run: Surroundings, close: () => void): () => void {
   return run.processName === undefined ? () => {} : run.onEnd(close);
 }
@@ -57,7 +65,7 @@ export function noteRealDenoServer(server: Deno.HttpServer, isInRun: boolean): D
   return server;
 }
 
-/** Calls the real `Deno.serve` for code of a run. */
+/** Calls the real `Deno.serve` for code in a run, warns of it, and closes it with its process. */
 export function serveOnRealPort(
   run: Surroundings,
   serve: Real,
@@ -79,19 +87,22 @@ export function serveOnRealPort(
   const { shutdown, finished } = noteRealDenoServer(server, true);
   const forget = endWithProcess(run, () => {
     abort();
-    // A restart may need the port.
+    // Hold virtual time until the server has closed, because a restart may need the same port.
     run.main.hold(finished);
   });
   server.finished = finished.then(() => new Promise((resolve) => run.deliver(resolve)));
   server.shutdown = () => {
-    // Deno throws an uncaught error if an abort follows a shutdown.
+    // Cancel the abort at the process's end: after a shutdown, it makes Deno throw uncaught.
     forget();
     return shutdown();
   };
   return server;
 }
 
-/** Dead code gets a listener at which nothing arrives. An error could end the test runner. */
+/**
+ * Returns a listener that never receives anything, for code whose sandbox has ended. Throwing an
+ * error there instead could end the test runner.
+ */
 function deafListener(addr: object): object {
   const nothing = (): void => {};
   return {
@@ -118,10 +129,10 @@ function denoListen(name: string): ProxyHandler<Real> {
       endWithProcess(run, () => {
         try {
           listener.close();
-          // Deno frees the port when its event loop has dropped the pending accept.
+          // Wait one real turn: Deno frees the port only when it has dropped the pending accept.
           run.main.hold(runs.run(undefined, () => promises.scheduler.yield()));
         } catch (error) {
-          // The application has closed it.
+          // `BadResource` only means that the application has already closed the listener.
           if (!(error instanceof Deno.errors.BadResource)) throw error;
         }
       });
@@ -135,7 +146,8 @@ const BIND: ProxyHandler<Real> = {
     const run = callingRun();
     if (isDead(run)) return socket;
     Reflect.apply(real, socket, args);
-    // This is how `send` and `connect` bind. Such a client may be in a module, and serve all seeds.
+    // `send` and `connect` bind implicitly with these options. Such a client socket may live in a
+    // module and serve all seeds, so it is left open.
     const isClient = args[0]?.port === 0 && args[0].exclusive;
     if (run === undefined || isClient) return socket;
     warnOfPort(run, "bind of node:dgram", "Mock it");
@@ -150,7 +162,9 @@ const BIND: ProxyHandler<Real> = {
   },
 };
 
-/** Those that do not go through `net.Server` or `Deno.serve`. */
+/**
+ * Wraps the ways to open a port that bypass `net.Server` and `Deno.serve`: UDP and `Deno.listen`.
+ */
 export function watchOtherServers(): void {
   wrap(dgram.Socket.prototype, "bind", BIND);
   if (!("Deno" in globalThis)) return;

@@ -1,17 +1,23 @@
-/** Nothing leaves a run in silence: a real socket gives a warning, or with `realSockets: "fail"` a failure. */
+/**
+ * Reports every use of a real socket in a run: with a warning, or with a failure under
+ * `realSockets: "fail"`.
+ */
 import dgram from "node:dgram";
 import http2 from "node:http2";
 import { liveRun, type Real, wrap } from "../routing.ts";
 import { type Address, addressOf, textOf } from "./addresses.ts";
 
-/** The ports of this program's real servers, each with whether a run has started it. */
+/** The ports of this program's real servers. The value is true if a run started the server. */
 export const realPorts = new Map<number, boolean>();
 
 export function isRealPort({ port }: Address): boolean {
   return realPorts.has(Number(port));
 }
 
-/** Reports that the calling code uses the address. Returns an error if it must not. */
+/**
+ * Reports that the calling code uses a real socket to `address`. Returns the error to fail the
+ * socket with if that is forbidden, and otherwise null.
+ */
 export function refusalOf(address: string): Error | null {
   const run = liveRun();
   if (run === undefined) return null;
@@ -21,7 +27,7 @@ export function refusalOf(address: string): Error | null {
     "and await that. If it is another service, mock it";
   if (run.main.allowsRealSockets && !run.hasEnded) {
     run.realWork.hasRealSockets = true;
-    // A server that each run starts anew has another port each time.
+    // Servers that runs start share one warning, because each run may get a different port.
     const isOwn = realPorts.get(Number(address.replace(/^(localhost|127\.0\.0\.1|\[::1\]):/, "")));
     warnings.add(
       isOwn ? "own server" : `socket ${address}`,
@@ -31,7 +37,7 @@ export function refusalOf(address: string): Error | null {
     return null;
   }
   const error = new Error(`A real socket to ${address} is forbidden by realSockets. ${advice}`);
-  // The application may catch it.
+  // Fail the run directly as well, because the application may catch the error.
   run.fail(error);
   return error;
 }
@@ -47,7 +53,10 @@ function watched(targetOf: (args: never, self: never) => string): ProxyHandler<R
   };
 }
 
-/** The numbers among the arguments are an offset with a length, a port, or all three. */
+/**
+ * Returns the destination of a UDP `send`. Its numeric arguments are an offset and a length, or a
+ * port, or all three. So an odd count means that a port is given.
+ */
 function datagramAddress([, ...args]: unknown[], socket: dgram.Socket): string {
   const numbers = args.filter((each) => /^\d+$/.test(String(each))).map(Number);
   const { address, port } = numbers.length % 2 === 0
@@ -56,7 +65,10 @@ function datagramAddress([, ...args]: unknown[], socket: dgram.Socket): string {
   return `${textOf({ host: typeof address === "string" ? address : null, port })} (UDP)`;
 }
 
-/** A session writes past its socket, and may be opened before a run. */
+/**
+ * Checks each request of an HTTP/2 session. A session bypasses its socket's `write`, and may have
+ * been opened before the run.
+ */
 const CONNECT_HTTP2: ProxyHandler<Real> = {
   apply(real, self, args) {
     const session = Reflect.apply(real, self, args) as object;
@@ -68,7 +80,9 @@ const CONNECT_HTTP2: ProxyHandler<Real> = {
   },
 };
 
-/** Those that do not go through `net.Socket`. */
+/**
+ * Wraps the clients that bypass `net.Socket`: UDP, HTTP/2, and Deno's connections and WebSockets.
+ */
 export function watchOtherSockets(): void {
   wrap(dgram.Socket.prototype, "send", watched(datagramAddress));
   wrap(http2, "connect", CONNECT_HTTP2);

@@ -1,4 +1,7 @@
-/** `headersTimeout` and `requestTimeout` of an HTTP server, in virtual time. The runtime measures real time. */
+/**
+ * Enforces an HTTP server's `headersTimeout` and `requestTimeout` in virtual time. The runtime
+ * would measure them in real time.
+ */
 import type http from "node:http";
 import { US_PER_MS } from "../../../lib/faults/link_rules.ts";
 import type { Wait } from "../../../lib/own_code/live_run.ts";
@@ -8,7 +11,10 @@ import { handleOf, type InnerSocket } from "./memory_handle.ts";
 
 const CHECK_INTERVAL_MS = 30_000;
 
-/** The runtime asks its list of connections, which it keeps under a symbol, for those that have expired. */
+/**
+ * Disables the runtime's own timeouts while the server is in memory. The runtime keeps its list of
+ * connections under a symbol and asks it for `expired` ones, so that method is made to find none.
+ */
 export function stopRealTimeouts(server: object, isInMemory: () => boolean): void {
   for (const key of Object.getOwnPropertySymbols(server)) {
     wrap(Reflect.get(server, key), "expired", {
@@ -17,7 +23,10 @@ export function stopRealTimeouts(server: object, isInMemory: () => boolean): voi
   }
 }
 
-/** Call it after the server has got the socket, so that the parser sees each piece first. */
+/**
+ * Applies the server's timeouts to one connection. Call this after the server has received the
+ * socket, so that the HTTP parser sees each chunk before this function's listener does.
+ */
 export function limitRequests(server: http.Server, socket: InnerSocket, owner: Surroundings): void {
   const intervalMs = Reflect.get(server, "connectionsCheckingInterval") || CHECK_INTERVAL_MS;
   let begunMs: number | undefined;
@@ -28,7 +37,7 @@ export function limitRequests(server: http.Server, socket: InnerSocket, owner: S
   };
   const onProgress = (): void => {
     timer?.cancel();
-    // An upgraded connection has no parser.
+    // A connection that was upgraded, as to a WebSocket, has no HTTP parser and no timeouts.
     if (!socket.parser) return void socket.off("data", onProgress);
     const { incoming } = socket.parser;
     const nowMs = owner.live.world.now / US_PER_MS;

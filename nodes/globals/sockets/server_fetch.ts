@@ -1,4 +1,7 @@
-/** `fetch` for a server of the run, or for a mock. That of Deno is native, so it cannot use a connection in memory. */
+/**
+ * Implements `fetch` on `node:http`, to reach a server inside the run or a mock. Deno's own `fetch`
+ * is native code, which cannot use an in-memory connection.
+ */
 import http from "node:http";
 import net from "node:net";
 import { pipeline, Readable, type Transform } from "node:stream";
@@ -11,7 +14,7 @@ import { mayBeInRun } from "./starting_servers.ts";
 
 type Body = Uint8Array | ReadableStream<Uint8Array> | null;
 
-/** Taken at the start: a mocking library has seen the call of `fetch` already. */
+/** Captured on load, so that a mocking library does not see a `fetch` again as an HTTP request. */
 const { ClientRequest } = http;
 const WITHOUT_BODY = [204, 205, 304];
 const REDIRECTS = [301, 302, 303, 307, 308];
@@ -21,7 +24,7 @@ const DECODERS = new Map<unknown, () => Transform>([
   ["br", zlib.createBrotliDecompress],
 ]);
 
-/** Null if nothing serves the address. */
+/** Sends the request to a server inside the run or a mock. Returns null if none has the address. */
 export async function fetchFromServer(
   run: Surroundings,
   request: Request,
@@ -58,7 +61,8 @@ function exchange(
         "accept": "*/*",
         "accept-encoding": "gzip, deflate",
         "user-agent": "node",
-        // A proxy passes on the framing of the request that it got.
+        // Drop `transfer-encoding`, which a proxy may have copied from the request that it
+        // received.
         ...Object.fromEntries([...headers].filter(([name]) => name !== "transfer-encoding")),
         ...body && framingOf(body, headers),
         host: target.host,
@@ -116,7 +120,7 @@ function responseOf(message: http.IncomingMessage, method: string, signal: Abort
   return new Response(body, { status, statusText, headers });
 }
 
-/** The request that follows a redirect, by the Fetch Standard; null if none does. */
+/** Returns the request that follows a redirect, by the Fetch Standard, or null if none follows. */
 export function redirectOf(
   request: Request,
   body: Uint8Array<ArrayBuffer> | undefined,

@@ -1,4 +1,4 @@
-/** Records how far the servers of processes were tested, for the verdict of `fuzz`. */
+/** Records whether the servers of processes were used, so that `fuzz` can warn of untested ones. */
 import http from "node:http";
 import type { Server, Socket } from "node:net";
 import type { ServerUse, Surroundings } from "../../../lib/own_code/surroundings.ts";
@@ -6,10 +6,10 @@ import { wrap } from "../routing.ts";
 
 const SERVER_ERROR = 500;
 
-/** By connection to an HTTP server, what records a good answer on it. */
+/** For each accepted connection, a callback that records that its server gave a good answer. */
 const recorders = new WeakMap<Socket, () => void>();
 
-/** Adds to what the server at `place` has done, over all starts of its process. */
+/** Records what the server at `place` has done. The record covers all starts of its process. */
 export function noteServer(run: Surroundings, place: string, use: ServerUse): void {
   if (run.processName === undefined) return;
   const { servers } = run.main;
@@ -17,7 +17,10 @@ export function noteServer(run: Surroundings, place: string, use: ServerUse): vo
   servers.set(name, (servers.get(name) ?? new Set<ServerUse>()).add(use));
 }
 
-/** Only plain HTTP tells a good answer from a bad one. For any other server, a client is enough. */
+/**
+ * Records that a server has accepted a connection. Only for plain HTTP can a good answer be told
+ * from a bad one, so any other server counts as having served as soon as a client connects.
+ */
 export function noteClient(run: Surroundings, place: string, server: Server, socket: Socket): void {
   const isPlain = server instanceof http.Server &&
     server.listenerCount("upgrade") + server.listenerCount("connect") === 0;
@@ -25,7 +28,10 @@ export function noteClient(run: Surroundings, place: string, server: Server, soc
   recorders.set(socket, () => run.hasEnded || noteServer(run, place, "served"));
 }
 
-/** A listener for `request` would not do, as libraries count and replace those. */
+/**
+ * Watches the status of every HTTP response. A listener for "request" would not work, because
+ * libraries count and replace those listeners.
+ */
 export function watchAnswers(): void {
   wrap(http.ServerResponse.prototype, "_storeHeader", {
     apply(real, reply: http.ServerResponse, args) {

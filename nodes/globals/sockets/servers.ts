@@ -1,4 +1,4 @@
-/** A server that listens inside a run gets a port of that run, and none of the machine. */
+/** Makes a server that listens inside a run use an in-memory port, not a port of the machine. */
 import http from "node:http";
 import net from "node:net";
 import { nextTick, versions } from "node:process";
@@ -31,37 +31,53 @@ interface InnerServer extends net.Server {
 }
 
 interface Ports {
-  /** Closed ones stay, so that a connection to a crashed process is refused within the run. */
+  /**
+   * The run's listeners by address. Closed ones stay listed, so that a connection to a crashed
+   * process is refused instead of going to the real network.
+   */
   readonly listeners: Map<string, Listener>;
-  /** The user's function and the processes, in the order in which they first asked for a free port. */
+  /**
+   * The names of the processes, in the order in which they first asked for a free port. Undefined
+   * is the user's function.
+   */
   readonly askers: (string | undefined)[];
 }
 
-/** Above those that Linux hands out, so that they hide no real server. */
+/**
+ * The ports for `listen(0)`. They lie above Linux's ephemeral ports, so they hide no real server.
+ * Each process starts at its own offset, `apart` ports after the previous one.
+ */
 const FREE_PORTS = { first: 61_000, count: 4_500, apart: 250 };
 const LEFT_OPEN_MAX = 16;
 const IS_DENO = "Deno" in globalThis;
-/** Elsewhere, a `maxConnections` of 0 means no limit. */
+/**
+ * True if `maxConnections: 0` refuses every connection. In Deno and Node.js 20 it means no limit.
+ */
 const IS_ZERO_A_LIMIT = !IS_DENO && parseInt(versions.node) > 20;
 
 const portsByRun = new WeakMap<Surroundings, Ports>();
 const portsTaken = new WeakMap<Surroundings, number>();
-/** The last servers that a user's function has not closed. It may start one once, for all its seeds. */
+/**
+ * The most recent servers that the user's function left open when its run ended, by address. A test
+ * may start a server once and use it in all seeds.
+ */
 const leftOpen = new Map<string, Listener>();
 
-/** Takes the place of the operating system's handle in a real `net.Server`. */
+/**
+ * An in-memory listening port. It replaces the operating system's handle in a real `net.Server`.
+ */
 class Listener {
-  /** Without it, a server's address is its path. */
+  /** Reports the TCP address. Undefined for a Unix socket, whose server then reports its path. */
   readonly getsockname: ((into: object) => void) | undefined;
-  /** From an earlier run. It yields its port to a new server. */
+  /** True if an earlier run left this server open. A new server may then take over its port. */
   isInherited = false;
   readonly #server: InnerServer;
   readonly #key: string;
-  /** Null while it accepts nothing. */
+  /** The sandbox in which the server listens. Null while it accepts no connections. */
   #owner: Surroundings | null = null;
   #disown: (() => void) | undefined;
 
-  /** `hasFreePort`: the run has chosen the port, so no other server is going to ask for it. */
+  /** `hasFreePort` is true if the run chose the port, so no other server will ask for that port. */
   constructor(server: InnerServer, address: Address, readonly hasFreePort: boolean) {
     this.#server = server;
     this.#key = keyOf(address);
@@ -88,7 +104,7 @@ class Listener {
     });
   }
 
-  /** False if the connection is refused. */
+  /** Connects a client's in-memory socket to this server. Returns false if it is refused. */
   accept(client: MemoryHandle): boolean {
     if (this.#owner === null) return false;
     const [owner, server] = [this.#owner, this.#server];
@@ -97,12 +113,14 @@ class Listener {
   }
 
   /**
-   * Ends the server's own timer, by a `close` that waits for a connection and so tells nobody. The server
-   * keeps its address: supertest would start one without an address again, outside its process.
+   * Closes the server silently, to stop its internal timer. A fake open connection keeps `close`
+   * from emitting its event. The server keeps its address, because supertest would otherwise start
+   * it again, outside its process.
    */
   discard(): void {
     this.close();
-    // The sockets are discarded in the next microtask. That must come first, or idle ones would close aloud.
+    // Wait two microtasks. The sockets are discarded in the first, and that must come before
+    // `close`, or the idle ones would emit events.
     Promise.resolve().then(() => {}).then(() => {
       const server = this.#server;
       if (server._handle !== this) return;
@@ -130,7 +148,7 @@ function portsOf({ main }: Surroundings): Ports {
   return ports;
 }
 
-/** What listens at the address in this run, or has done so. */
+/** Returns the listener that has the address in this run, even if it has closed since. */
 export function listenerAt(run: Surroundings, address: Address): Listener | undefined {
   return portsOf(run).listeners.get(keyOf(address));
 }
@@ -139,7 +157,7 @@ export function leftOpenAt(address: Address): Listener | undefined {
   return leftOpen.get(keyOf(address));
 }
 
-/** Gives the server the other end of the client's connection, and returns that. */
+/** Creates the server's end of a client's connection, gives it to the server, and returns it. */
 export function accept(given: net.Server, owner: Surroundings, client: MemoryHandle): net.Socket {
   const server = given as InnerServer;
   const { allowHalfOpen, highWaterMark } = server;
@@ -155,7 +173,7 @@ export function accept(given: net.Server, owner: Surroundings, client: MemoryHan
   return socket;
 }
 
-/** Applies `maxConnections` and `blockList`. Only Node.js tells of a connection that it drops. */
+/** True if `maxConnections` and `blockList` allow the connection. Only Node.js emits "drop". */
 function admits(server: InnerServer, socket: net.Socket): boolean {
   const { localAddress, localPort, localFamily, remoteAddress, remotePort, remoteFamily } = socket;
   const max = server.maxConnections ?? Infinity;
@@ -167,7 +185,9 @@ function admits(server: InnerServer, socket: net.Socket): boolean {
   return !isFull && !isBlocked(server, remoteAddress);
 }
 
-/** A process gets the same ports after each restart, so its clients find it again. */
+/**
+ * Returns a free port. A process gets the same ports after each restart, so clients find it again.
+ */
 function freePort(run: Surroundings): number {
   const { listeners, askers } = portsOf(run);
   const { first, count, apart } = FREE_PORTS;
@@ -181,13 +201,16 @@ function freePort(run: Surroundings): number {
   throw new RangeError(`A run has only ${count} free ports for its servers`);
 }
 
-/** TLS and HTTP/2 are native code, which needs a real socket. The runtime also words what is wrong. */
+/**
+ * True if the server can listen in memory. TLS and HTTP/2 are native code and need a real socket.
+ * Invalid calls also go to the runtime, so that it throws its usual errors.
+ */
 function canBeSimulated(server: InnerServer, address: Address): boolean {
   return !(server instanceof tls.Server) && !("updateSettings" in server) && !server._handle &&
     !["fd", "handle", "_handle"].some((name) => name in address) && isPort(address.port);
 }
 
-/** Returns an error if the address is in use. */
+/** Makes the server listen in memory. Returns an error if the address is in use, otherwise null. */
 export function listenInMemory(run: Surroundings, given: net.Server, asked: Address): Error | null {
   const server = given as InnerServer;
   leftOpenAt(asked)?.discard();
@@ -233,7 +256,10 @@ const LISTEN: ProxyHandler<Real> = {
   },
 };
 
-/** Deno would emit `close` from a real timer, which virtual time overtakes. This is what Node.js does. */
+/**
+ * Emits a server's "close" on the next tick, as Node.js does. Deno would use a real timer, which
+ * virtual time overtakes.
+ */
 const CLOSE_IF_DRAINED: ProxyHandler<Real> = {
   apply(real, server: InnerServer, args) {
     if (liveRun() === undefined) Reflect.apply(real, server, args);

@@ -1,17 +1,24 @@
 /**
- * An unknown port on loopback may be that of a process which is still starting. A connection to it must not
- * go to the machine's port, where the user's real server may listen. So it waits.
+ * Delays connections to loopback ports on which nothing listens yet. Such a port may belong to a
+ * process that is still starting. The connection must not go to the machine's real port in the
+ * meantime, because the user's real server may be listening there.
  */
 import type { Surroundings } from "../../../lib/own_code/surroundings.ts";
 import { type Address, isLoopback, keyOf } from "./addresses.ts";
 import { isRealPort } from "./real_sockets.ts";
 import { leftOpenAt, listenerAt } from "./servers.ts";
 
-/** Below the five seconds after which the default `http.Agent` reports a timeout, which names no cause. */
+/**
+ * The longest wait for a starting process. It is below the five seconds after which the default
+ * `http.Agent` reports a timeout, since that error would not name the cause.
+ */
 const WAIT_MS = 4_000;
 const LOOK_MS_MAX = 100;
 
-/** By run, which process is not expected at which address, mostly because it has called there itself. */
+/**
+ * For each run, the pairs of process and address for which no connection waits. Mostly the process
+ * has connected to that address itself, so it will not be the one to listen there.
+ */
 const callers = new WeakMap<Surroundings, Set<string>>();
 
 export function mayBeInRun(run: Surroundings, address: Address): boolean {
@@ -20,7 +27,10 @@ export function mayBeInRun(run: Surroundings, address: Address): boolean {
     (leftOpenAt(address) !== undefined || (isLoopback(address.host) && run.main.starting.size > 0));
 }
 
-/** Calls `found` once a server has the address, or none will. `late`: the processes that were given up on. */
+/**
+ * Calls `found` once a server listens at the address, or none can be expected any more. `late`
+ * names the processes that were still starting when the wait was given up.
+ */
 export function untilKnown(
   run: Surroundings,
   address: Address,
@@ -37,7 +47,8 @@ export function untilKnown(
       const pauseMs = Math.min(waitedMs + 1, LOOK_MS_MAX);
       return void main.after(pauseMs, () => look(waitedMs + pauseMs));
     }
-    // A `start` may be a loop that never returns, which must not hide a server of the test for good.
+    // The address has a server after all, so never wait for these processes here again. Their
+    // `start` may be an endless loop, which would delay every connection.
     if (isTaken) late.forEach((name) => asked.add(`${name} ${keyOf(address)}`));
     leftOpenAt(address)?.openIn(main);
     found(isTaken ? [] : late);

@@ -1,7 +1,9 @@
 /**
- * undici keeps two things in its module that a real process would have for itself: a pool of connections,
- * and one timer that counts down all longer timeouts. Both must outlast a crash and the end of a run. Its
- * diagnostics channels tell whose request a connection carries.
+ * Makes undici, the HTTP client behind Node.js's `fetch`, work across simulated processes.
+ *
+ * undici keeps two things in its module that each real process would have for itself: a pool of
+ * connections, and a single timer that counts down all longer timeouts. Both must survive a crash
+ * and the end of a run. Its diagnostics channels reveal whose request a connection carries.
  */
 import { subscribe } from "node:diagnostics_channel";
 import type { Surroundings } from "../../../lib/own_code/surroundings.ts";
@@ -16,17 +18,17 @@ interface Message {
 }
 
 const TICK = { name: "onTick", ms: 499 };
-/** It has the second name from version 8. */
+/** The methods by which undici fails a request. The second name is used from version 8 on. */
 const ERROR_HANDLERS = ["onError", "onResponseError"];
 
 const owners = new WeakMap<object, Surroundings>();
-/** One for each copy of undici. Node.js has one of its own. */
+/** The shared timer of each loaded copy of undici. Node.js bundles a copy of its own. */
 const tickers = new Set<Ticker>();
-/** The run whose time they count; without one, they count real time. */
+/** The main sandbox whose virtual time drives undici's timers. If undefined, real time does. */
 let driver: Surroundings | undefined;
 let isConnecting = false;
 
-/** What undici gets for its timer. It calls `refresh` for as long as it has timeouts. */
+/** Replaces the handle of undici's shared timer. undici calls `refresh` while it has timeouts. */
 class Ticker {
   #timer: ReturnType<typeof setTimeout> | undefined;
 
@@ -44,7 +46,9 @@ class Ticker {
   unref(): void {}
 }
 
-/** Undefined unless these arguments of `setTimeout` are those of undici's timer. */
+/**
+ * Returns a `Ticker` if these `setTimeout` arguments start undici's shared timer, else undefined.
+ */
 export function undiciTimer([act, ms]: unknown[]): object | undefined {
   const isTick = ms === TICK.ms && typeof act === "function" && act.name === TICK.name;
   return isTick ? new Ticker(act as () => void) : undefined;
@@ -54,7 +58,8 @@ function drive(main: Surroundings): void {
   if (driver !== undefined || main.hasEnded) return;
   driver = main;
   holdForCompilers(main);
-  // A tick drops the timeouts that earlier runs have cleared, so each run finds the same state.
+  // Tick once to drop the timeouts that earlier runs cleared, so every run starts in the same
+  // state.
   for (const ticker of tickers) ticker.tick();
   main.onEnd(() => {
     driver = undefined;
@@ -62,23 +67,29 @@ function drive(main: Surroundings): void {
   });
 }
 
-/** The pool must hear that a connection is gone. After this code, it sends waiting requests on a new one. */
+/**
+ * Marks a connection as part of undici's pool, which must be told when the connection's owner dies.
+ * On the error code `UND_ERR_SOCKET`, undici sends its waiting requests on a new connection.
+ */
 function pooled(handle: MemoryHandle): void {
   handle.onAbandoned = (socket) =>
     socket.destroy(systemError("read", socket.connecting ? "ECONNRESET" : "UND_ERR_SOCKET"));
   drive(handle.owner.main);
 }
 
-/** Called for each new connection within a run. */
+/** Is called for each new in-memory connection, and adopts those that undici is opening. */
 export function noteConnection(handle: MemoryHandle): void {
   if (!isConnecting) return;
   isConnecting = false;
   pooled(handle);
-  // It replaces that of a dead process, for a request that may be another's.
+  // undici is replacing a dead process's connection, perhaps for the request of a live process.
   if (handle.owner.hasEnded) handle.belongTo(handle.owner.main);
 }
 
-/** The pool and the timer fail a request from outside its process, which may be paused or dead. */
+/**
+ * Records which sandbox owns a new undici request, and routes the request's errors through that
+ * sandbox. The shared pool and timer would otherwise call into a process that is paused or dead.
+ */
 function onRequest({ request }: Message): void {
   const owner = runs.getStore();
   if (owner === undefined || owner.isOver) return;
