@@ -157,9 +157,9 @@ function onReplicaGet({ node }: Parts, id: number, request: RequestOf<"replica.g
   ) {
     node.ownership.refuseAsNoOwner(id, key);
   } else if (
-    purpose !== "repair" && node.out.guard("disk-incomplete", !node.ownership.isCompleteFor(key))
+    purpose !== "repair" && node.out.guard("disk-untrusted", !node.ownership.isTrustedFor(key))
   ) {
-    node.out.refuse(id, refusal("recovering", node.ownership.whyIncomplete(key)));
+    node.out.refuse(id, refusal("recovering", node.ownership.whyUntrusted(key)));
   } else {
     node.records.read(
       key,

@@ -196,7 +196,7 @@ export class Replica {
     const { ring, membership, ownership, recovery, self } = this.node;
     if (!recovery.knowsItsRanges) return [];
     return ring.rangesOf(self)
-      .filter((range) => !membership.isFenced(range) && ownership.isRangeComplete(range))
+      .filter((range) => !membership.isFenced(range) && ownership.isRangeTrusted(range))
       .map((range) => ring.range(range))
       .filter(({ start }) => !recovery.holdings.wasNeverComplete(start))
       .map(({ start, end }) => ({ start, end }));
@@ -226,7 +226,7 @@ export class Replica {
     return this.parts.recoveryDriver.state;
   }
 
-  /** Whether gossip says that the peer's disk is being refilled, and so counts for no read. */
+  /** Whether gossip says that the peer's disk is being refilled, and so is not trusted for reads. */
   isRefilling(peer: NodeId): boolean {
     return this.parts.gossipDriver.statusOf(peer) === "recovering";
   }

@@ -29,7 +29,7 @@ const REQUESTS: readonly Bug[] = [{
   name: "own-refill-counts",
   about: "a coordinator counts its own disk for a read while it is being refilled",
   file: "requests/reads.ts",
-  text: "node.ownership.isCompleteFor(get.key)",
+  text: "node.ownership.isTrustedFor(get.key)",
   replacement: "node.recovery.knowsItsRanges",
   checker: "quorum-reads",
   steps: [[500, "put", "n1"], [2_000, "get", "n2"]],

@@ -66,22 +66,22 @@ export class LocalOwnership {
   }
 
   noOwnerError(key: string): DynamoError {
-    if (!this.node.recovery.knowsItsRanges) return refusal("recovering", this.whyIncomplete(key));
+    if (!this.node.recovery.knowsItsRanges) return refusal("recovering", this.whyUntrusted(key));
     const error = refusal("wrong-owner", `Node ${this.node.self} is not a primary of '${key}'`);
     return { ...error, ringVersion: this.node.ring.version, registers: this.registersOf(key) };
   }
 
-  /** True if this node's data for the key is known to be complete, so that its answer counts. */
-  isCompleteFor(key: string): boolean {
-    return this.isRangeComplete(this.node.ring.rangeOfKey(key));
+  /** True if this node's disk is trusted for reads of the key: see `recovery/trust.ts`. */
+  isTrustedFor(key: string): boolean {
+    return this.isRangeTrusted(this.node.ring.rangeOfKey(key));
   }
 
-  isRangeComplete(range: number): boolean {
-    return this.node.recovery.isComplete(this.node.ring.range(range).start);
+  isRangeTrusted(range: number): boolean {
+    return this.node.recovery.isTrustedAt(this.node.ring.range(range).start);
   }
 
-  /** Says why the data for the key is not complete, in words for people. */
-  whyIncomplete(key: string): string {
+  /** Says why the disk is not trusted for the key, in words for people. */
+  whyUntrusted(key: string): string {
     const { cause, waitingFor } = this.node.recovery;
     if (cause === null) {
       return `${this.node.self} has just started: no peer has confirmed yet that its data is complete`;

@@ -149,10 +149,10 @@ export class Listings {
     const { conversations, ownership } = this.node;
     const { id, verdict, isHopeless, register, request } = slice.coordinator;
     // After two eras, an early answer may have a value whose tombstone a late one has forgotten.
-    if (conversations.hasOutdated(id)) this.goOn(slice);
+    if (conversations.hasOutdated(id)) this.readNextSlice(slice);
     else if (verdict !== null) this.onEnough(slice, verdict === "in-doubt");
     // The slice begins anew under the new owners, so an owner and its successor never both count.
-    else if (register !== ownership.registerNameAt(request.start)) this.goOn(slice);
+    else if (register !== ownership.registerNameAt(request.start)) this.readNextSlice(slice);
     else if (isHopeless) this.finish(slice);
   }
 
@@ -166,10 +166,10 @@ export class Listings {
     const examined = Math.max(...replies.map((reply) => reply.examined));
     page.add({ start, end, answerers, isInDoubt }, found, examined);
     if (page.isDone(out.now)) this.finish(slice);
-    else this.goOn(slice);
+    else this.readNextSlice(slice);
   }
 
-  private goOn({ coordinator: { id, page } }: Slice): void {
+  private readNextSlice({ coordinator: { id, page } }: Slice): void {
     this.node.conversations.end(id);
     this.readSlice(page);
   }

@@ -61,8 +61,8 @@ export class SliceScans {
     const { ring, self, membership, ownership, recovery, removal } = this.node;
     const range = ring.rangeAt(start);
     const isOwner = ring.primaries(range).includes(self);
-    const isIncomplete = !recovery.knowsItsRanges || !ownership.isRangeComplete(range);
-    if (this.node.out.guard("listed-disk-incomplete", isIncomplete)) {
+    const isUntrusted = !recovery.knowsItsRanges || !ownership.isRangeTrusted(range);
+    if (this.node.out.guard("listed-disk-untrusted", isUntrusted)) {
       return refusal("recovering", "its disk is not known to be complete yet");
     }
     const isGivenUp = owners.includes(self) && (!isOwner || membership.isFenced(range));

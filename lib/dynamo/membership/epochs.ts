@@ -7,7 +7,7 @@
  *
  * - The successor of a removed register writer leaves a gap, and a wider one for each further owner that
  *   was removed before it could tell of its own.
- * - A node whose disk was replaced or restored, or that was a member before, has an entry in the
+ * - A node whose disk was replaced or rolled back, or that was a member before, has an entry in the
  *   membership with the first epoch that it may begin. That is above all that it can have begun before. The
  *   other owners must have the entry on their disks before the node begins any epoch: then its next life
  *   hears of it, and begins above this one.

@@ -299,9 +299,9 @@ export class OrphanedReplicas {
   /** A former owner asks which of its records hold anything that this owner lacks. */
   onAsked(request: number, keys: readonly KeyDigest[]): void {
     const { node } = this;
-    // It cannot confirm keys that it does not own, or of which its data may be incomplete.
+    // It cannot confirm keys that it does not own, or for which its disk is not trusted.
     const look = keys.slice(0, this.node.knobs.pageRecords)
-      .filter(([key]) => node.ownership.isPrimaryOf(key) && node.ownership.isCompleteFor(key));
+      .filter(([key]) => node.ownership.isPrimaryOf(key) && node.ownership.isTrustedFor(key));
     const question = { missing: new Map(keys), looking: look.length };
     this.questions.set(request, question);
     for (const [key] of look) node.records.read(key, { kind: "orphan", request }, node.out);

@@ -196,7 +196,7 @@ export class RangeReceiver {
     if (node.out.guard("source-unaware", step?.receiver !== from)) {
       return `${node.self} has not heard that '${from}' takes over`;
     }
-    return node.out.guard("source-incomplete", !node.ownership.isRangeComplete(range))
+    return node.out.guard("source-untrusted", !node.ownership.isRangeTrusted(range))
       ? `the disk of ${node.self} may lack something`
       : null;
   }

@@ -277,7 +277,7 @@ Deno.test("ranges: people see how far each move has come", () => {
 });
 
 /** Removes all nodes but these at once, and lets them go on. */
-function goOn(left: readonly string[], config: Partial<ClusterConfig>): void {
+function continueWithOnly(left: readonly string[], config: Partial<ClusterConfig>): void {
   const cluster = new ReplicaCluster(config);
   cluster.start();
   const { membership } = cluster.at("n1").replica;
@@ -309,5 +309,5 @@ Deno.test("ranges: where all owners of a range were removed at once, others go o
   const config = { ...CONFIG, n: 2, r: 1, w: 1 };
   const owners = new ReplicaHarness("n1", config).replica.ring.primaries(0);
   const others = IDS.filter((id) => !owners.includes(id));
-  for (const left of [others, others.slice(0, 1)]) goOn(left, config);
+  for (const left of [others, others.slice(0, 1)]) continueWithOnly(left, config);
 });

@@ -77,7 +77,7 @@ export class RangeSender {
         end,
         `${node.self} has not heard that '${from}' takes over`,
       );
-    } else if (node.out.guard("source-incomplete", !node.ownership.isRangeComplete(step.range))) {
+    } else if (node.out.guard("source-untrusted", !node.ownership.isRangeTrusted(step.range))) {
       refuseMoved(node, request, start, end, `the disk of ${node.self} may lack something`);
     } else this.fence(step.range, request);
   }

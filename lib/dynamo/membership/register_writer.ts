@@ -87,7 +87,7 @@ export class RegisterWriter {
    */
   private mayAdvance(range: number): boolean {
     if (this.registerWriterOf(range) !== this.node.self) return false;
-    const isSure = this.node.ownership.isRangeComplete(range) &&
+    const isSure = this.node.ownership.isRangeTrusted(range) &&
       this.isKnownTo(this.node.ring.primaries(range));
     return !this.node.out.guard("writer-unsure", !isSure);
   }

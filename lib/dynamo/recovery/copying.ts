@@ -74,11 +74,14 @@ export class Copying {
     return [...recovery.makesUpFor(start), ...removedDisks(membership, owners)];
   }
 
-  /** Begins copies as far as there is room, and ends those that have no source left. */
-  goOn(): void {
+  /**
+   * Begins copies as far as there is room, and ends those that have no source left. If a doubt waits
+   * for this disk, also hands its records back.
+   */
+  advance(): void {
     const { liveness, recovery: { holdings } } = this.node;
     for (const [start, { sources }] of holdings.copies) {
-      if (sources.length === 0) this.settle(start);
+      if (sources.length === 0) this.review(start);
       else if (this.rangeReceiver.hasRoom) {
         const owner = sources.find((id) => liveness.isUp(id));
         if (owner !== undefined) this.rangeReceiver.recover(start, owner);
@@ -93,11 +96,11 @@ export class Copying {
     const wasIncomplete = holdings.wasNeverComplete(start);
     holdings.onMerged(start, owner, hasCompleteSource, missing);
     if (wasIncomplete !== holdings.wasNeverComplete(start)) registry.save();
-    this.settle(start);
+    this.review(start);
   }
 
   /** Counts what a copy has found so far, and ends it if no source is left. */
-  private settle(start: Position): void {
+  private review(start: Position): void {
     const { recovery, registry, ring, out } = this.node;
     const copy = recovery.holdings.copies.get(start);
     if (copy === undefined) return;
@@ -187,7 +190,7 @@ export class Copying {
   /** The starts of this node's lost ranges: copying has ended, and no source was complete. */
   get lost(): Position[] {
     const { recovery } = this.node;
-    return recovery.holdings.neverComplete.filter((start) => recovery.isComplete(start));
+    return recovery.holdings.neverComplete.filter((start) => recovery.isTrustedAt(start));
   }
 
   /**

@@ -23,6 +23,7 @@
 import { isNewer, Membership } from "../membership/membership.ts";
 import type { MembershipState } from "../membership/membership_state.ts";
 import type { NodeContext } from "../node_context.ts";
+import { ROLLED_BACK } from "../types/boot.ts";
 import type { Event } from "../types/events.ts";
 import type { MemberStatus, NodeId } from "../types/ids.ts";
 import type { Life } from "../types/life.ts";
@@ -111,7 +112,7 @@ export class DiskAge {
     const own = recovery.isApart ? undefined : membership.document();
     const view = new Membership(initialConfig, self, own);
     this.inquiry = { view, answers: new Map(), lives: new Map(), hasRecords: null, scan: null };
-    this.goOn();
+    this.advance();
   }
 
   /** A suspect learns only who the other members are: its host needs their addresses. */
@@ -132,7 +133,7 @@ export class DiskAge {
   }
 
   /** Scans for a record if that is still to do. Decides again, as peers may have been removed. */
-  goOn(): void {
+  advance(): void {
     const { inquiry } = this;
     if (inquiry?.hasRecords === null) inquiry.scan ??= this.node.out.scan("disk-age", {}, null, 1);
     this.decide();
@@ -170,7 +171,7 @@ export class DiskAge {
       for (const life of lives.values()) this.driver.judge(life);
       // A member's disk that is so far behind is a backup, even if no peer remembers a later life.
       if (isShown && wasMember && !isRemoved && this.node.isMember) {
-        this.driver.on({ kind: "other-disk", cause: "restored", life: null });
+        this.driver.on({ kind: "other-disk", cause: ROLLED_BACK, life: null });
       }
       return;
     }

@@ -3,7 +3,7 @@
  * the membership, which names each member's directory, and from the lives that peers remember.
  */
 import type { NodeContext } from "../node_context.ts";
-import type { RecoveryCause } from "../types/boot.ts";
+import { type RecoveryCause, ROLLED_BACK, SETTLED } from "../types/boot.ts";
 import type { Life } from "../types/life.ts";
 import type { DiskStateKeeper } from "./disk_state.ts";
 import { INCARNATION_MAX, lifeOfDirectory, STARTS_UNHEARD_MAX, verdictOf } from "./lives.ts";
@@ -22,7 +22,7 @@ export class DiskEvidence {
     const entry = membership.entry(self);
     if (removal.isRemoved || entry === undefined || !this.node.isMember) return;
     const { dataId } = entry.member;
-    if (dataId === undefined ? this.disk.saved.condition !== "whole" : dataId !== boot.dataId) {
+    if (dataId === undefined ? this.disk.saved.condition !== SETTLED : dataId !== boot.dataId) {
       const life = dataId === undefined ? null : lifeOfDirectory(dataId);
       this.report("replaced", life);
     }
@@ -46,13 +46,13 @@ export class DiskEvidence {
     const entry = membership.entry(self);
     // An old backup of a peer may remember a directory that was removed before this one was
     // admitted.
-    const counts = !entry?.removedData?.includes(dataId) || recovery.cause === "replaced";
+    const isRelevant = !entry?.removedData?.includes(dataId) || recovery.cause === "replaced";
     // A sole founder that restarts on an empty disk writes a new configuration, which names the new
     // directory. `judgeDirectory` sees no mismatch, so only a peer's memory shows the loss.
     const isFoundedAnew = boot.previous === undefined && entry?.version === 1;
-    if (counts && verdict === "older") this.report("restored", life);
+    if (isRelevant && verdict === "older") this.report(ROLLED_BACK, life);
     else if (
-      counts && verdict === "unrelated" && (isFoundedAnew || recovery.cause === "replaced")
+      isRelevant && verdict === "unrelated" && (isFoundedAnew || recovery.cause === "replaced")
     ) {
       this.report("replaced", life);
     }
@@ -63,11 +63,12 @@ export class DiskEvidence {
         incarnation: incarnation + (dataId === boot.dataId ? 1 : STARTS_UNHEARD_MAX),
       });
     }
-    return counts && verdict === "same";
+    return isRelevant && verdict === "same";
   }
 
   private report(cause: RecoveryCause, life: Life | null): void {
-    if (this.node.out.guard(`disk-${cause}`, true)) {
+    const guard = cause === ROLLED_BACK ? "disk-rolled-back" : "disk-replaced";
+    if (this.node.out.guard(guard, true)) {
       this.driver.on({ kind: "other-disk", cause, life });
     }
   }

@@ -6,10 +6,10 @@
  * it, the next start could use 8 again.
  */
 import type { NodeContext } from "../node_context.ts";
-import type { DiskCondition, DiskState } from "../types/boot.ts";
+import { type DiskCondition, type DiskState, SETTLED } from "../types/boot.ts";
 import type { Life, LifeStatus } from "../types/life.ts";
 import { assert } from "../util/assert.ts";
-import { counts, isFilling, servingOf } from "./trust.ts";
+import { isFilling, isTrusted, servingOf } from "./trust.ts";
 
 interface DiskKnowledge {
   readonly incarnation: number;
@@ -39,20 +39,20 @@ export class DiskStateKeeper {
   get status(): LifeStatus {
     if (this.saved.condition === "recovering") return "recovering";
     const serving = servingOf(this.node.recovery.trust);
-    const isSettled = counts(serving) && !isFilling(serving) && this.saved.condition === "whole";
+    const isSettled = isTrusted(serving) && !isFilling(serving) && this.saved.condition === SETTLED;
     return isSettled ? "settled" : "unconfirmed";
   }
 
-  /** True if the condition `whole` is durable, and so is the membership document before it. */
-  get isDurablyWhole(): boolean {
-    return this.saved.condition === "whole" && this.documentsAwaited === 0 &&
+  /** True if the condition `SETTLED` is durable, and so is the membership document before it. */
+  get isDurablySettled(): boolean {
+    return this.saved.condition === SETTLED && this.documentsAwaited === 0 &&
       this.saving === null && isSame(this.wanted, this.saved);
   }
 
   /**
    * Requests a save. A new condition is written only after the membership document, which holds the
    * disk's age, its incomplete ranges and its fences. In the other order, a crash between the two
-   * writes could leave a disk that says `whole` and has forgotten its fences.
+   * writes could leave a disk that calls itself settled and has forgotten its fences.
    */
   save(change: Partial<DiskState>): void {
     const { wanted: earlier, node: { registry, recovery } } = this;

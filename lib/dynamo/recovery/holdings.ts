@@ -24,7 +24,7 @@ const REASONS = ["refill", "new-owner", "removal", "loss"] as const;
 /** One range being copied from all its other owners. */
 interface Copy {
   /**
-   * Why the range is copied. The first two reasons keep the disk from counting for its reads.
+   * Why the range is copied. With the first two reasons, the disk is not trusted for it meanwhile.
    *
    * - `refill`: this disk has replaced another.
    * - `new-owner`: this node became an owner without a transfer, for example when one register
@@ -120,7 +120,7 @@ export class Holdings {
     this.incomplete = new Set(this.owned);
   }
 
-  /** True if the disk must not count for reads of the range until its copy has ended. */
+  /** True if the disk must not be trusted for the range until its copy has ended. */
   isFilling(start: Position): boolean {
     const reason = this.copies.get(start)?.reason;
     return reason === "refill" || reason === "new-owner";

@@ -5,17 +5,20 @@
  * this one writes them, and ignore the other fields. Their nodes report no missing disks, so doubts
  * arise only between upgraded nodes.
  */
-import type { Boot } from "../types/boot.ts";
+import { type Boot, SETTLED } from "../types/boot.ts";
 
 export type OlderFields = {
   readonly [Name in "condition" | "wasWhole" | "refilled" | "migrated"]?: Boot[Name] | undefined;
 };
 
-/** For a store with no `neverComplete` list: true if all ranges are complete, false if none is. */
-export function wasEverWhole(
+/**
+ * True if the disk has ever been settled. That decides for a store with no `neverComplete` list: all
+ * ranges of such a disk are complete, and no range of any other disk is.
+ */
+export function wasEverSettled(
   { condition, wasWhole }: OlderFields,
 ): boolean {
-  return condition === "whole" || wasWhole === true;
+  return condition === SETTLED || wasWhole === true;
 }
 
 /** True if an older release refilled the store but did not register it. It is refilled again. */

@@ -1,8 +1,8 @@
 /**
- * Answers the questions that the rest of the node has about its disk: does it count for a read, may
- * a peer see its records, may the era advance?
+ * Answers the questions that the rest of the node has about its disk: is it trusted for a read,
+ * may a peer see its records, may the era advance?
  *
- * The answers combine the trust in the disk as a whole (`trust.ts`), what the disk holds of each
+ * The answers combine the trust in the disk itself (`trust.ts`), what the disk holds of each
  * range (`holdings.ts`), and the cluster's ranges in doubt (`doubts.ts`). This class sends and
  * stores nothing: `recovery_driver.ts` does that.
  */
@@ -10,7 +10,7 @@ import type { Membership } from "../membership/membership.ts";
 import { awaitedRestore, type MembershipDocument } from "../membership/membership_state.ts";
 import type { Position } from "../ring/position.ts";
 import type { Ring } from "../ring/ring.ts";
-import type { Boot, RecoveryCause } from "../types/boot.ts";
+import { type Boot, type RecoveryCause, ROLLED_BACK } from "../types/boot.ts";
 import type { ClusterConfig } from "../types/config.ts";
 import type { MissingDisk } from "../types/doubt.ts";
 import { type Micros, MICROS_PER_MS, type NodeId } from "../types/ids.ts";
@@ -22,13 +22,13 @@ import {
   isUnregistered,
   isUnremembered,
   type OlderFields,
-  wasEverWhole,
+  wasEverSettled,
 } from "./older_releases.ts";
 import { RollCall } from "./roll_call.ts";
 import {
   type Age,
-  counts,
   isFilling,
+  isTrusted,
   knowsItsRanges,
   next,
   servingOf,
@@ -75,7 +75,7 @@ export class Recovery {
       ? trust
       : { state: "restoring", reason, earlier: servingOf(trust), age, olderThan };
     this.unfinishedRestore = stored?.unfinishedRestore;
-    this.holdings = new Holdings(membership, self, stored ?? {}, isFirst || wasEverWhole(boot));
+    this.holdings = new Holdings(membership, self, stored ?? {}, isFirst || wasEverSettled(boot));
     this.doubts = new Doubts(stored?.doubts, this.config.w);
     this.returnedAt = stored?.returnedAt;
   }
@@ -140,11 +140,11 @@ export class Recovery {
   }
 
   /**
-   * True if the disk counts for reads of the range that starts there. While the node has a
-   * `suspicion`, this tells of the state that it would resume: `Removal.isOut` turns all reads away.
+   * True if the disk is trusted for reads of the range that starts there. While the node has a
+   * `suspicion`, this describes the state that it would resume: `Removal.isOut` turns all reads away.
    */
-  isComplete(start: Position): boolean {
-    return counts(servingOf(this.current)) && !this.holdings.isFilling(start);
+  isTrustedAt(start: Position): boolean {
+    return isTrusted(servingOf(this.current)) && !this.holdings.isFilling(start);
   }
 
   /** True if no peer could be reached to confirm the disk, which may then serve R = 1 reads. */
@@ -152,10 +152,10 @@ export class Recovery {
     return this.current.state === "alone" && !this.holdings.isFilling(start);
   }
 
-  /** The nodes whose answers or data the disk needs before it counts for all reads, sorted. */
+  /** The nodes whose answers or data the disk needs before it is trusted for all reads, sorted. */
   get waitingFor(): NodeId[] {
     const { rollCall, holdings, membership: { peers } } = this;
-    if (!counts(servingOf(this.current))) return rollCall.unheardOf(peers).toSorted();
+    if (!isTrusted(servingOf(this.current))) return rollCall.unheardOf(peers).toSorted();
     return [...new Set([...holdings.copies.values()].flatMap(({ sources }) => sources))].toSorted();
   }
 
@@ -264,7 +264,7 @@ export class Recovery {
  */
 function isCalledFirst(boot: Found, { members }: InitialClusterConfig, known: Membership): boolean {
   const { self, dataId, membership: stored } = boot;
-  return !wasEverWhole(boot) && stored?.neverComplete === undefined &&
+  return !wasEverSettled(boot) && stored?.neverComplete === undefined &&
     [members.find(({ id }) => id === self), known.entry(self)?.member]
       .every((member) => member !== undefined && (member.dataId ?? dataId) === dataId);
 }
@@ -277,12 +277,12 @@ function trustAtStart(boot: Found, membership: Membership, isFirst: boolean): Tr
   // A stored document does not prove that the disk knows the era: the host may have stored a peer's
   // view before the node's first step. Such a document has no `neverComplete` list.
   const isUndated = stored?.neverComplete === undefined && membership.era === 0;
-  const isBlank = stored?.blank === true || (isUndated && !isFirst && !wasEverWhole(boot));
+  const isBlank = stored?.blank === true || (isUndated && !isFirst && !wasEverSettled(boot));
   const age: Age = isBlank ? "blank" : wasUsed ? "used" : isFirst ? "first" : "new";
   const known = { age, olderThan: stored?.olderThan ?? [] };
   if (condition === "recovering" || stored?.replaced !== undefined || isUnregistered(boot)) {
-    const cause = membership.entry(self)?.member.dataId === dataId ? "restored" : "replaced";
+    const cause = membership.entry(self)?.member.dataId === dataId ? ROLLED_BACK : "replaced";
     return { ...known, state: "replaced", cause, replaced: stored?.replaced ?? null };
   }
-  return { ...known, state: wasUsed ? "unconfirmed" : "whole" };
+  return { ...known, state: wasUsed ? "unconfirmed" : "confirmed" };
 }

@@ -2,7 +2,7 @@
  * Turns peers' answers and disk results into events for `trust.ts`, and carries out its effects.
  *
  * Most events are lasting facts, such as "the other owners have answered", and can become true
- * before the state machine is ready for them. So `goOn` offers them again after every change, and
+ * before the state machine is ready for them. So `advance` offers them again after every change, and
  * the machine ignores those that its state does not wait for. A tick retries what has failed.
  */
 import type { GossipDriver } from "../gossip/gossip_driver.ts";
@@ -12,7 +12,7 @@ import type { RangeTransfer } from "../membership/range_transfer.ts";
 import type { NodeContext } from "../node_context.ts";
 import type { Position } from "../ring/position.ts";
 import type { Ring } from "../ring/ring.ts";
-import type { RecoveryState } from "../types/boot.ts";
+import { type RecoveryState, SETTLED } from "../types/boot.ts";
 import type { DoubtRecord } from "../types/doubt.ts";
 import { MICROS_PER_MS, type NodeId } from "../types/ids.ts";
 import type { Life } from "../types/life.ts";
@@ -35,7 +35,7 @@ import {
 } from "./registration.ts";
 import { Restore } from "./restore.ts";
 import { Timelines } from "./timelines.ts";
-import { counts, servingOf, type TrustEffect, type TrustEvent } from "./trust.ts";
+import { isTrusted, servingOf, type TrustEffect, type TrustEvent } from "./trust.ts";
 
 export class RecoveryDriver {
   readonly disk: DiskStateKeeper;
@@ -93,7 +93,7 @@ export class RecoveryDriver {
       case "refill":
         // The node may have started on an old directory under a mount point, with its real volume
         // not mounted. Hold the eras back for a grace time, so that the volume can still return.
-        if (cause === "replaced" && node.boot.condition === "whole") recovery.returnedAt = out.now;
+        if (cause === "replaced" && node.boot.condition === SETTLED) recovery.returnedAt = out.now;
         this.copying.refill();
         this.disk.save({ condition: "recovering" });
         if (cause !== null) out.emit({ type: "recovering", cause });
@@ -109,7 +109,7 @@ export class RecoveryDriver {
         if (node.isMember) this.disk.save({ condition: "recovering" });
         this.age.inquire();
         this.checks.ask(node.peers);
-        return this.goOn();
+        return this.advance();
     }
   }
 
@@ -119,11 +119,11 @@ export class RecoveryDriver {
     this.announce();
     if (recovery.trust.state === "replaced") this.carryOut("refill");
     this.evidence.judgeDirectory();
-    if (recovery.trust.state !== "whole" && peers.length > 0) {
+    if (recovery.trust.state !== "confirmed" && peers.length > 0) {
       this.callRoll();
       recovery.rollCall.block(out.now + config.patienceMs * MICROS_PER_MS);
     }
-    this.goOn();
+    this.advance();
   }
 
   private callRoll(): void {
@@ -161,7 +161,7 @@ export class RecoveryDriver {
   /** Gossip or an inquiry has brought what a peer remembers of this node. */
   judge(remembered: Life): void {
     this.evidence.assess(remembered);
-    this.goOn();
+    this.advance();
   }
 
   // Boot checks -----------------------------------------------------------------------------------
@@ -188,7 +188,7 @@ export class RecoveryDriver {
       if (this.age.accepts(answer.membership?.state.era)) this.onAnswer(check, answer);
       else this.age.onAnswer(check.peer, answer);
     }
-    this.goOn();
+    this.advance();
   }
 
   private onAnswer({ peer, toldEpoch }: BootCheck, answer: BootAnswer): void {
@@ -230,7 +230,7 @@ export class RecoveryDriver {
   onCopied(transfer: RangeTransfer, owner: NodeId, isMerged: boolean): void {
     if (!isMerged) return this.node.recovery.holdings.onFailed(transfer.start, owner);
     this.copying.onMerged(transfer, owner);
-    this.goOn();
+    this.advance();
   }
 
   /** The state of the disk has become durable. */
@@ -238,7 +238,7 @@ export class RecoveryDriver {
     this.disk.onSaved();
     this.announce();
     this.disk.saveNext();
-    this.goOn();
+    this.advance();
   }
 
   /** The next tick repeats the save. */
@@ -255,7 +255,7 @@ export class RecoveryDriver {
     if (digest !== this.toldDigest) this.tellWithoutGossip(node.peers);
     this.toldDigest = digest;
     if (node.registry.isDurable) this.checks.ask(unawareOf(node));
-    this.goOn();
+    this.advance();
   }
 
   /** An operator gives up the missing data of these ranges. */
@@ -273,7 +273,7 @@ export class RecoveryDriver {
   // Going on --------------------------------------------------------------------------------------
 
   /** Offers each fact that holds to the state machine, in the order of a recovery's steps. */
-  private goOn(): void {
+  private advance(): void {
     const { node, disk } = this;
     const { membership, recovery } = node;
     const { rollCall, holdings } = recovery;
@@ -290,14 +290,14 @@ export class RecoveryDriver {
     if (recovery.isUnregistered && node.isMember && unawareOf(node).length === 0) {
       this.on({ kind: "owners-answered" });
     }
-    if (counts(servingOf(recovery.trust))) this.copying.goOn();
+    if (isTrusted(servingOf(recovery.trust))) this.copying.advance();
     if (!holdings.hasCopyFor("refill", "new-owner")) this.on({ kind: "copied" });
     if (recovery.cause === null && (node.isMember || disk.wanted.condition !== undefined)) {
-      disk.save({ condition: "whole" });
+      disk.save({ condition: SETTLED });
     }
     // The order matters: once the directory is registered, a restart no longer sees from the
     // membership that the disk was replaced. So the end of the refill must be durable first.
-    if (disk.isDurablyWhole && counts(servingOf(recovery.trust))) {
+    if (disk.isDurablySettled && isTrusted(servingOf(recovery.trust))) {
       registerDirectory(node);
       if (isRegistered(node)) this.on({ kind: "saved" });
     }
@@ -354,18 +354,18 @@ export class RecoveryDriver {
     if (restoring !== null) this.restore.poll(restoring);
     else if (trust.state === "suspect" || trust.state === "abandoned") {
       checks.ask(peers);
-      this.age.goOn();
+      this.age.advance();
     } else if (!node.removal.isOut) {
       if (this.needsAnswers) checks.ask(rollCall.unheardOf(peers));
       checks.ask([...checks.owedNews, ...unawareOf(node)]);
       this.copying.poll(doubts.areOpen || trust.age === "blank");
     }
-    this.goOn();
+    this.advance();
   }
 
   private get needsAnswers(): boolean {
     const { isMember, peers, recovery: { trust: { state, age } } } = this.node;
-    return (state !== "whole" && state !== "refilled") ||
+    return (state !== "confirmed" && state !== "refilled") ||
       (age === "blank" && isMember && peers.length > 0);
   }
 

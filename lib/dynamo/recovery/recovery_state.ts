@@ -6,8 +6,8 @@ import type { Restore } from "./restore.ts";
 import { servingOf } from "./trust.ts";
 
 /**
- * A disk is settled when it counts for reads, a restart would find it whole, and no doubt is
- * waiting for its records.
+ * Describes the recovery. The disk is reported as settled only when nothing is left to do: the disk
+ * is trusted, has saved that no refill is pending, and has no records for which a doubt waits.
  */
 export function recoveryStateOf(
   node: NodeContext,
@@ -20,12 +20,12 @@ export function recoveryStateOf(
     const { waitingFor } = restore;
     const cause = node.hasEmptyDisk ? "replaced" : recovery.cause;
     const otherSide = waitingFor.filter((id) => restore.otherSide.has(id));
-    const misfits = otherSide.length === 0 ? {} : { otherSide };
-    return { status: "unconfirmed", cause, ranges: 0, waitingFor, restoring, ...misfits };
+    const otherSideField = otherSide.length === 0 ? {} : { otherSide };
+    return { status: "unconfirmed", cause, ranges: 0, waitingFor, restoring, ...otherSideField };
   }
   const { neverComplete, copies } = holdings;
   const serving = servingOf(recovery.trust);
-  const isDone = serving.state === "whole" || serving.state === "refilled";
+  const isDone = serving.state === "confirmed" || serving.state === "refilled";
   const awaitsEpochs = serving.state === "refilled" && membership.hasFences &&
     ring.steps.length === 0;
   const isSettled = isDone && !awaitsEpochs && !holdings.hasCopyFor("new-owner") &&

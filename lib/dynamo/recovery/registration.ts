@@ -1,5 +1,5 @@
 /**
- * Updates a node's membership entry after its disk was replaced or restored.
+ * Updates a node's membership entry after its disk was replaced or rolled back.
  *
  * As a register writer, the node may have begun epochs that it has forgotten. If it began one of
  * them again, a range could have two lists of owners in one epoch (`membership/epochs.ts`). So:
@@ -69,7 +69,7 @@ export function registerEpochs(node: NodeContext): void {
   change(node, { epochsFrom: epochsForNewLife(node.membership) });
 }
 
-/** Puts this directory's id into the node's entry. The disk must be durably whole by then. */
+/** Puts this directory's id into the node's entry. The disk must be durably settled by then. */
 export function registerDirectory(node: NodeContext): void {
   const { membership, self, boot: { dataId } } = node;
   const member = membership.entry(self)?.member;

@@ -10,7 +10,7 @@
  * 2. *Take an era*: the highest that a member has taken for the name, or else a new one. This era
  *    is far above all earlier ones, and begins a new timeline (`timelines.ts`).
  * 3. *Serve*, once every snapshot has stored that era. The node copies its ranges from the other
- *    owners, as any restored disk does, but its disk does not count as missing.
+ *    owners, as any rolled-back disk does, but its disk does not count as missing.
  *
  * The wait in step 3 makes it safe to leave the flag set. If any member serves, every disk of the
  * backup has the era. So if n1 later starts with the name but without the era, its snapshot was put
@@ -51,7 +51,7 @@ export class RestoreCheck {
   constructor(readonly id: number, readonly peer: NodeId, readonly version: string) {}
 }
 
-type Answer = PeerReply & { readonly status: "restore"; readonly askedWith: string };
+type RestoreAnswer = PeerReply & { readonly status: "restore"; readonly askedWith: string };
 
 interface Driver {
   readonly disk: DiskStateKeeper;
@@ -67,7 +67,7 @@ export class Restore {
   readonly otherSide = new Set<NodeId>();
   private readonly asked = new Set<NodeId>();
   /** The last answer of each member that takes part in the restore. */
-  private readonly answers = new Map<NodeId, Answer>();
+  private readonly answers = new Map<NodeId, RestoreAnswer>();
 
   constructor(private readonly node: NodeContext, private readonly driver: Driver) {}
 
@@ -92,7 +92,7 @@ export class Restore {
       const conversation = conversations.add(check, { kind: "self" });
       calls.ask(conversation, peer, { method: "restore.check", name, digest, state });
     }
-    this.goOn(name);
+    this.advance(name);
   }
 
   onAsked(request: number, from: NodeId, asked: RequestOf<"restore.check">): void {
@@ -136,7 +136,7 @@ export class Restore {
     if (answer.stage !== "serves" || this.node.hasEmptyDisk) {
       registry.learn({ members, tokens, registers });
     }
-    this.goOn(restoring);
+    this.advance(restoring);
   }
 
   /**
@@ -144,7 +144,7 @@ export class Restore {
    * restore between them, so they are not one backup. Timelines may differ only if a disk is empty,
    * one side has already taken this restore's era, or the peer serves on a later timeline.
    */
-  private fits({ stage, state }: Pick<Answer, "stage" | "state">, name: string): boolean {
+  private fits({ stage, state }: Pick<RestoreAnswer, "stage" | "state">, name: string): boolean {
     const { hasEmptyDisk, membership, out } = this.node;
     const timeline = timelineOf(state);
     const fits = stage === "serves"
@@ -154,12 +154,12 @@ export class Restore {
     return !out.guard("snapshot-unfit", !fits);
   }
 
-  private goOn(name: string): void {
+  private advance(name: string): void {
     const { boot: { dataId }, hasEmptyDisk, isMember, membership, peers, registry } = this.node;
     const { disk } = this.driver;
-    // The disk counts for no read until it has been compared with the others, also after a crash.
+    // The disk is not trusted until it has been compared with the others, also after a crash.
     if (hasName(membership, name)) {
-      this.driver.on({ kind: "restored", dataId });
+      this.driver.on({ kind: "joined-restore", dataId });
       if (disk.saved.condition !== "recovering") return disk.save({ condition: "recovering" });
     }
     const serving = [...this.answers.values()].find(({ stage }) => stage === "serves");

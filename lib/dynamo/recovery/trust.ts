@@ -1,20 +1,21 @@
 /**
- * The state machine that decides whether this node's disk counts for reads.
+ * The state machine that decides whether this node's disk is *trusted*, which means that its answer
+ * may be one of the R answers of a read.
  *
  * R + W > N protects a write only if replicas keep what they acknowledge. With N = 3, R = W = 2:
  *
  * 1. n1 and n2 acknowledge a put that n3 misses.
  * 2. n2 restarts on an empty disk, or on yesterday's backup.
- * 3. A get asks n2 and n3. If n2's answer counted, the get would report the key as absent.
+ * 3. A get asks n2 and n3. If n2's disk were trusted, the get would report the key as absent.
  *
- * So a disk counts only if no peer has reported a later one (`lives.ts`), and either one peer
- * remembers this disk or all have answered. A disk that is not the latest counts for the ranges
- * that it has copied again from the other owners (`holdings.ts`).
+ * So a disk is trusted only if no peer has reported a later one (`lives.ts`), and either one peer
+ * remembers this disk or all have answered. The disk is then `confirmed`. A disk that is not the
+ * latest is trusted for the ranges that it has copied again from the other owners (`holdings.ts`).
  *
  * Only {@link next} makes a transition. `docs/design.md` has the table, which `trust_test.ts`
  * checks. `docs/design.md#the-cores-words` defines era, epoch, life and the other terms used here.
  */
-import type { RecoveryCause } from "../types/boot.ts";
+import { type RecoveryCause, ROLLED_BACK } from "../types/boot.ts";
 import type { Life } from "../types/life.ts";
 import { isLater } from "./lives.ts";
 
@@ -35,8 +36,8 @@ export type Age = "first" | "blank" | "new" | "used";
  *
  * - `unconfirmed`: no peer has answered yet.
  * - `alone`: the wait has ended without any answer.
- * - `answered`: a peer has sent the membership, but no peer has confirmed this disk.
- * - `remembered`: a peer has confirmed this disk. The others still have time to object.
+ * - `answered`: a peer has sent the membership, but no peer remembers this disk.
+ * - `remembered`: a peer remembers this disk. The others still have time to object.
  */
 const CHECKING = ["unconfirmed", "alone", "answered", "remembered"] as const;
 /**
@@ -57,7 +58,7 @@ interface Refill<Name> {
 
 type Filling = Refill<(typeof FILLING)[number]>;
 type Serving =
-  | { readonly state: (typeof CHECKING)[number] | "whole" }
+  | { readonly state: (typeof CHECKING)[number] | "confirmed" }
   | Filling
   /**
    * Every range is copied. In `refilled` that is durable, and the directory is registered. What
@@ -94,7 +95,7 @@ export type TrustEvent =
   | { readonly kind: keyof typeof STEPS | "dated" | "condemned" }
   | { readonly kind: "other-disk"; readonly cause: RecoveryCause; readonly life: Life | null }
   | { readonly kind: "behind" | "abandoned"; readonly reason: string }
-  | { readonly kind: "restored"; readonly dataId: string }
+  | { readonly kind: "joined-restore"; readonly dataId: string }
   | { readonly kind: "cleared"; readonly isEmpty: boolean };
 
 /**
@@ -116,8 +117,8 @@ const STEPS = {
   "answered": [[["unconfirmed", "alone"], "answered"]],
   "unanswered": [[["unconfirmed"], "alone"]],
   "remembered": [[["unconfirmed", "alone", "answered"], "remembered"]],
-  "told": [[["remembered"], "whole"], [["replaced"], "registering", "fence"]],
-  "all-answered": [[CHECKING, "whole"]],
+  "told": [[["remembered"], "confirmed"], [["replaced"], "registering", "fence"]],
+  "all-answered": [[CHECKING, "confirmed"]],
   "owners-answered": [[["registering"], "refilling", "register"]],
   "copied": [[["refilling"], "copied"]],
   "saved": [[["copied"], "refilled", "report"]],
@@ -147,7 +148,7 @@ export function next(trust: Trust, event: TrustEvent): Outcome {
         { state: "abandoned", reason: event.reason, earlier: trust, age, olderThan },
         "inquire",
       ];
-    case "restored":
+    case "joined-restore":
     case "cleared":
     case "condemned":
       return [trust];
@@ -170,11 +171,11 @@ function whileOut(trust: Trust & Out, event: TrustEvent): Outcome {
   if (event.kind === "abandoned" && state === "suspect") {
     return [{ ...trust, state: "abandoned", reason: event.reason }, "inquire"];
   }
-  if (event.kind !== "restored" || state !== "restoring") return [trust];
-  // A restored snapshot is refilled, but counts no disk as missing. The exception is a snapshot
+  if (event.kind !== "joined-restore" || state !== "restoring") return [trust];
+  // A snapshot in a restore is refilled, but counts no disk as missing. The exception is a snapshot
   // taken while the disk was being refilled in place of another directory, which is still missing.
   if (isFilling(earlier) && earlier.replaced?.dataId !== event.dataId) return [trust];
-  return [{ ...trust, earlier: { state: "replaced", cause: "restored", replaced: null } }];
+  return [{ ...trust, earlier: { state: "replaced", cause: ROLLED_BACK, replaced: null } }];
 }
 
 /** Handles evidence that the node has run on another disk, or on a later state of this one. */
@@ -187,7 +188,7 @@ function withOtherDisk(
     ? trust.olderThan
     : [...trust.olderThan, life.bootNumber].slice(-OLDER_THAN_MAX);
   const begun = { state: "replaced", cause, replaced: life, age: trust.age, olderThan } as const;
-  // The disk counted as complete only because it seemed to be the founder's first, and it is not.
+  // The ranges were taken for complete only because the disk seemed to be a founder's first.
   if (trust.age === "first" && life !== null) {
     return [{ ...begun, age: "blank" }, "forget", "refill"];
   }
@@ -217,7 +218,7 @@ export function knowsItsRanges({ state }: Serving): boolean {
   return state !== "unconfirmed" && state !== "replaced";
 }
 
-/** True if the disk counts for reads, except in ranges that `Holdings.isFilling` excludes. */
-export function counts(state: Serving): boolean {
-  return state.state === "whole" || ("cause" in state && state.state !== "replaced");
+/** True if the disk is trusted, except in ranges that `Holdings.isFilling` excludes. */
+export function isTrusted(state: Serving): boolean {
+  return state.state === "confirmed" || ("cause" in state && state.state !== "replaced");
 }

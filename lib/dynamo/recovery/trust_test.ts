@@ -1,6 +1,13 @@
 /** Holds the tables and the diagram of `docs/design.md` to the machine. */
 import assert from "node:assert/strict";
-import { counts, knowsItsRanges, next, servingOf, type Trust, type TrustEvent } from "./trust.ts";
+import {
+  isTrusted,
+  knowsItsRanges,
+  next,
+  servingOf,
+  type Trust,
+  type TrustEvent,
+} from "./trust.ts";
 
 const PAGE = Deno.readTextFileSync(new URL("../../../docs/design.md", import.meta.url));
 const LIFE = { dataId: "d1", incarnation: 3, bootNumber: 6, writes: 38 };
@@ -13,7 +20,7 @@ const STATES: { [Name in Trust["state"]]: Trust } = {
   alone: { ...USED, state: "alone" },
   answered: { ...USED, state: "answered" },
   remembered: { ...USED, state: "remembered" },
-  whole: { ...USED, state: "whole" },
+  confirmed: { ...USED, state: "confirmed" },
   replaced: { ...REFILL, state: "replaced" },
   registering: { ...REFILL, state: "registering" },
   refilling: { ...REFILL, state: "refilling" },
@@ -40,7 +47,7 @@ const DETAILS: { [Kind in TrustEvent["kind"]]: object } = {
   "cleared": { isEmpty: false },
   "condemned": {},
   "abandoned": { reason: "why" },
-  "restored": { dataId: "d1" },
+  "joined-restore": { dataId: "d1" },
 };
 
 const eventOf = (kind: string, more = {}) =>
@@ -128,14 +135,14 @@ Deno.test("trust: each state serves what the design says", () => {
       const trust = STATES[name as Trust["state"]];
       const isIn = !("earlier" in trust);
       assert.equal(isIn && knowsItsRanges(servingOf(trust)), writes.trim() !== "no", name);
-      assert.equal(isIn && counts(servingOf(trust)), /^ (yes|in each)/.test(reads), name);
+      assert.equal(isIn && isTrusted(servingOf(trust)), /^ (yes|in each)/.test(reads), name);
     }
   }
 });
 
 Deno.test("trust: only a used disk can be behind, and an empty one is none", () => {
   for (const age of ["first", "blank", "new"] as const) {
-    const trust = { ...STATES.whole, age };
+    const trust = { ...STATES.confirmed, age };
     assert.deepEqual(next(trust, eventOf("behind")), [trust]);
     assert.equal(next(trust, eventOf("dated"))[0].age, age === "blank" ? "new" : age);
   }
@@ -146,7 +153,7 @@ Deno.test("trust: only a used disk can be behind, and an empty one is none", () 
 });
 
 Deno.test("trust: a founder's disk forgets that it was complete as soon as an earlier one is known", () => {
-  for (const name of ["whole", "refilling", "refilled"] as const) {
+  for (const name of ["confirmed", "refilling", "refilled"] as const) {
     const first = { ...STATES[name], age: "first" } as const;
     const [{ state, age }, ...effects] = next(first, eventOf("other-disk"));
     assert.deepEqual([state, age, effects], ["replaced", "blank", ["forget", "refill"]]);

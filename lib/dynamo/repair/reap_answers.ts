@@ -192,7 +192,7 @@ export class ReapAnswers {
   private mayJudge(key: string): boolean {
     const { ring, out } = this.node;
     const isSettled = !ring.isMoving(ring.rangeOfKey(key)) &&
-      this.node.ownership.isCompleteFor(key);
+      this.node.ownership.isTrustedFor(key);
     return !out.guard("reap-unsettled", !isSettled);
   }
 }

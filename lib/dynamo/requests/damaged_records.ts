@@ -92,13 +92,15 @@ export class DamagedRecords {
       // It has nothing to give either: each damaged copy would wait for the other.
       rescue.answered++;
     } else rescue.failed++;
-    const isWhole = rescue.answered === rescue.asked;
-    if (isWhole || rescue.answered + rescue.failed === rescue.asked) this.end(rescue, isWhole);
+    const haveAllAnswered = rescue.answered === rescue.asked;
+    if (haveAllAnswered || rescue.answered + rescue.failed === rescue.asked) {
+      this.end(rescue, haveAllAnswered);
+    }
   }
 
-  end({ id, key, merged }: RecordRescue, isWhole: boolean): void {
+  end({ id, key, merged }: RecordRescue, haveAllAnswered: boolean): void {
     const { conversations, out } = this.node;
-    const isUnfit = out.guard("rescue-incomplete", !isWhole) ||
+    const isUnfit = out.guard("rescue-incomplete", !haveAllAnswered) ||
       out.guard("answer-outdated", conversations.hasOutdated(id));
     if (isUnfit) this.onNotRecovered(key);
     else this.replace(key, merged);

@@ -148,8 +148,8 @@ export class ForwardDriver {
     const error = forward.failure();
     // This node would coordinate itself if its data were known to be complete.
     const isOwn = node.ownership.primariesOf(forward.key).includes(node.self);
-    const why = isOwn && !node.ownership.isCompleteFor(forward.key)
-      ? node.ownership.whyIncomplete(forward.key)
+    const why = isOwn && !node.ownership.isTrustedFor(forward.key)
+      ? node.ownership.whyUntrusted(forward.key)
       : null;
     const message = why === null ? error.message : `${error.message}. ${why}`;
     this.end(conversation, forward, { status: "error", error: { ...error, message } });

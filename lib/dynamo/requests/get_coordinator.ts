@@ -30,8 +30,8 @@ export class GetCoordinator {
   readonly suspects: NodeId[] = [];
   /** Replicas whose answers are late. Their answers still count, but the read does not rely on them. */
   readonly late: NodeId[] = [];
-  /** Whether this node's disk counted for reads when it began to load the record. */
-  didOwnDiskCount = false;
+  /** True if this node's disk was trusted when it began to load the record. */
+  wasOwnDiskTrusted = false;
   /** The places that are not asked yet; null where all N are asked at once, as in the paper. */
   reserve: { readonly places: Place[]; lateAt: Micros | null } | null = null;
 

@@ -158,14 +158,14 @@ export class Reads {
 
   private readOwn(get: GetCoordinator): void {
     const { node } = this;
-    get.didOwnDiskCount = this.ownDiskCounts(get);
+    get.wasOwnDiskTrusted = this.isOwnDiskTrusted(get);
     node.records.read(get.key, { kind: "conversation", conversation: get.id }, node.out);
   }
 
-  private ownDiskCounts(get: GetCoordinator): boolean {
+  private isOwnDiskTrusted(get: GetCoordinator): boolean {
     const { node } = this;
-    const counts = node.ownership.isCompleteFor(get.key) || mayAnswerAlone(node, get);
-    return !node.out.guard("own-disk-incomplete", !counts);
+    const isTrusted = node.ownership.isTrustedFor(get.key) || mayAnswerAlone(node, get);
+    return !node.out.guard("own-disk-untrusted", !isTrusted);
   }
 
   /** This node's own record has been read. */
@@ -176,9 +176,9 @@ export class Reads {
     caveat?: Caveat,
   ): void {
     const { node } = this;
-    if (!this.ownDiskCounts(get)) {
-      this.onFailed(conversation, get, node.self, node.ownership.whyIncomplete(get.key), true);
-    } else if (node.out.guard("read-before-refill", !get.didOwnDiskCount)) this.readOwn(get);
+    if (!this.isOwnDiskTrusted(get)) {
+      this.onFailed(conversation, get, node.self, node.ownership.whyUntrusted(get.key), true);
+    } else if (node.out.guard("read-before-refill", !get.wasOwnDiskTrusted)) this.readOwn(get);
     else this.onRecord(conversation, get, node.self, record?.siblings ?? [], caveat);
     this.onProgress(conversation, get);
   }

@@ -5,10 +5,17 @@ import type { NodeId } from "./ids.ts";
 import type { Knobs } from "./knobs.ts";
 
 /**
- * What a disk has recorded about itself. `whole`: it holds what it should. `recovering`: it lacks
- * data that other owners have. A disk that never belonged to a member has recorded neither.
+ * The condition of a *settled* disk: one that had no refill left to do when it saved its condition.
+ * Stores and messages spell this value `whole`. A backup of a settled disk has the same condition, so
+ * a restarted node reports its disk as settled only once it trusts the disk again (`LifeStatus`).
  */
-export type DiskCondition = "whole" | "recovering";
+export const SETTLED = "whole";
+
+/**
+ * What a disk has recorded about itself: it is settled, or it is `recovering` because it lacks data
+ * that other owners have. A disk that never belonged to a member has recorded neither.
+ */
+export type DiskCondition = typeof SETTLED | "recovering";
 
 /** Durable on the disk that it describes. */
 export interface DiskState {
@@ -57,8 +64,15 @@ export interface Boot {
   readonly knobs?: Knobs;
 }
 
-/** Why a disk is refilled: it is another directory (`replaced`), or an older state (`restored`). */
-export type RecoveryCause = "replaced" | "restored";
+/**
+ * The cause of a refill if the disk was *rolled back*: it is the node's own directory, but in an older
+ * state, such as a backup. The API spells this value `restored`. In the code, a *restore* is only the
+ * restart of all nodes from snapshots (`recovery/restore.ts`), which rolls each disk back.
+ */
+export const ROLLED_BACK = "restored";
+
+/** Why a disk is refilled: it is another directory (`replaced`), or it was rolled back. */
+export type RecoveryCause = "replaced" | typeof ROLLED_BACK;
 
 /** A node, and a data directory that it has had. */
 export interface DiskName {

@@ -64,7 +64,7 @@ export const GUARDS = [
   /** A transfer takes its list of keys from one disk, and their records from an emptier one. */
   "source-restarted",
   /** A receiver inherits a slot from a disk that lacks some of its writes. */
-  "source-incomplete",
+  "source-untrusted",
   /** An owner gives its data out, and goes on reaping, or writing with a removed node. */
   "source-unaware",
   /** A register writer with another disk begins an epoch that it has begun before. */
@@ -84,15 +84,15 @@ export const GUARDS = [
   /** An empty disk passes for the node's latest. */
   "disk-replaced",
   /** A backup passes for the node's latest disk. */
-  "disk-restored",
+  "disk-rolled-back",
   /** The life of a backup overwrites the later one, which alone could have exposed it. */
   "life-unconfirmed",
-  /** A peer's read counts a disk that is unconfirmed or not yet refilled. */
-  "disk-incomplete",
-  /** A coordinator counts such a disk of its own. */
-  "own-disk-incomplete",
-  /** A listing counts such a disk. */
-  "listed-disk-incomplete",
+  /** A peer's read trusts a disk that is unconfirmed or not yet refilled. */
+  "disk-untrusted",
+  /** A coordinator trusts its own disk while that is unconfirmed or not yet refilled. */
+  "own-disk-untrusted",
+  /** A listing trusts a disk that is unconfirmed or not yet refilled. */
+  "listed-disk-untrusted",
   /** A read counts what a disk held before its refill, because the refill ended during the load. */
   "read-before-refill",
   /** A backup that reaches no peer answers a read with R = 1 that promises the latest write. */

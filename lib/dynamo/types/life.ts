@@ -22,7 +22,7 @@ export const UNKNOWN_DIRECTORY = "unknown";
  * - `unconfirmed`: the disk may be an old backup. Peers keep the life that they remember, because
  *   that memory is the evidence which would expose a backup.
  * - `recovering`: the node knows that its disk may lack data.
- * - `settled`: the disk is confirmed or has been refilled, and has recorded that it is whole.
+ * - `settled`: the disk is confirmed or has been refilled, and has saved that no refill is pending.
  */
 export type LifeStatus = "unconfirmed" | "recovering" | "settled";
 

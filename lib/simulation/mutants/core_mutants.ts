@@ -29,8 +29,8 @@ export const silenceCountsAsCaughtUp = () =>
 export const oldDiskTrusted = () =>
   alterReplica(({ parts: { recoveryDriver } }) => {
     recoveryDriver.on = function (this: RecoveryDriver, event) {
-      const isRestored = event.kind === "other-disk" && event.cause === "restored";
-      RecoveryDriver.prototype.on.call(this, isRestored ? { kind: "remembered" } : event);
+      const isRolledBack = event.kind === "other-disk" && event.cause === "restored";
+      RecoveryDriver.prototype.on.call(this, isRolledBack ? { kind: "remembered" } : event);
     };
   });
 

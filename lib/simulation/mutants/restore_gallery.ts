@@ -16,10 +16,10 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
       "that no other snapshot may have.",
     createHook: () =>
       alterReplica(({ parts: { recoveryDriver: { restore } } }) => {
-        restore["goOn"] = function (this: Restore, name) {
+        restore["advance"] = function (this: Restore, name) {
           const node = this["node"];
           const peers = node.peers.filter((id) => id !== this.waitingFor[0]);
-          whileReplaced(node, "peers", peers, () => Restore.prototype["goOn"].call(this, name));
+          whileReplaced(node, "peers", peers, () => Restore.prototype["advance"].call(this, name));
         };
       }),
   },
@@ -45,7 +45,7 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     createHook: () =>
       alterReplica(({ node: { recovery } }) => {
         recovery.apply = function (this: Recovery, event) {
-          return event.kind === "restored" ? [] : Recovery.prototype.apply.call(this, event);
+          return event.kind === "joined-restore" ? [] : Recovery.prototype.apply.call(this, event);
         };
       }),
   },

@@ -227,7 +227,7 @@ export const MOVE_RACES = {
   },
 
   /** n2 is wiped, and leaves before its refill. s1 would inherit its slots without the puts. */
-  "source-incomplete": {
+  "source-untrusted": {
     nodes: 3,
     play(stage) {
       stage.putWithout(100, "n3");
