@@ -1,7 +1,8 @@
 /**
- * How long a run will take, roughly: the time of a run with the defaults, multiplied by how much more the
- * parameters ask for. `data/work.json` has these times: CPU time on one core, and for live runs
- * what their delays add up to.
+ * Estimates how long a run of an experiment will take. It starts from the measured time of a run
+ * with the default parameters, and scales that by how much more work the given parameters ask for.
+ * `data/work.json` has the measured times: CPU time on one core, or for live runs the sum of their
+ * delays.
  */
 import { z } from "zod";
 import data from "./data/work.json" with { type: "json" };
@@ -12,8 +13,8 @@ const WORK_MS: Readonly<Record<string, Readonly<Partial<Record<Engine, number>>>
   .parse(data);
 
 /**
- * Parameters with these names say how much each point has to do. `liveTrials` and the like count for
- * their engine alone.
+ * The parameters to which the work of a point is proportional, each with the engines that it
+ * applies to. For example, `liveTrials` matters only on the live engine.
  */
 const AMOUNTS: Readonly<Record<string, readonly Engine[]>> = {
   operations: ["simulated", "live"],
@@ -33,10 +34,16 @@ const AMOUNTS: Readonly<Record<string, readonly Engine[]>> = {
   rings: ["model"],
 };
 
-/** An experiment without measurements takes about as long as a short one. */
+/**
+ * The time to assume for an experiment that has no measured time. It is about that of a short
+ * experiment.
+ */
 const UNKNOWN_MS = 5_000;
 
-/** The time of the run on this many cores, ms. The live engine uses the machine as a whole. */
+/**
+ * Returns the estimated duration of a run on `workers` cores. More workers do not shorten a live
+ * run, because it uses the whole machine anyway.
+ */
 export function estimateMs(prepared: Prepared, workers: number): number {
   const { experiment, engine, parameters, pointCount } = prepared;
   let workMs = experiment.workMs?.(engine, parameters) ?? WORK_MS[experiment.name]?.[engine] ??

@@ -17,20 +17,26 @@ import type { PlotSpec, Series } from "./plot_spec.ts";
 
 export type { Cell, PlotSpec, Row, Series, SummaryPart };
 
-/** A closed form or Monte Carlo; the protocol in virtual time; or real processes. */
+/**
+ * The way in which an experiment gets its numbers. `model` uses a formula or Monte Carlo trials,
+ * `simulated` runs the protocol in virtual time, and `live` starts real processes.
+ */
 export type Engine = "model" | "simulated" | "live";
 export const ENGINES: readonly Engine[] = ["model", "simulated", "live"];
-/** What pages call the engines. */
+/** The name under which the web pages show each engine. */
 export const ENGINE_WORDS: Readonly<Record<Engine, string>> = {
   model: "model",
   simulated: "simulated",
   live: "real",
 };
 
-/** The columns that answer a question. `title` names the first of the `figures`, with its unit. */
+/**
+ * The columns that answer an experiment's question, for the report's opening sentence and main
+ * table. `title` names the first of the `figures`, with its unit.
+ */
 export interface Headline {
   readonly title: string;
-  /** The columns that tell rows apart. */
+  /** The columns whose values identify a row, such as the varied settings. */
   readonly by: readonly string[];
   readonly figures: readonly string[];
 }
@@ -38,7 +44,10 @@ export interface Headline {
 /** A reason why a measured figure is far from the published one. */
 interface FarReason {
   readonly reason: string;
-  /** Whether the reason accounts for this gap. `row` holds the reference's keys. */
+  /**
+   * Returns true if this reason explains the given gap between a published and a measured figure.
+   * `row` holds the key columns of the reference's row.
+   */
   accountsFor(gap: {
     readonly row: Row;
     readonly published: number;
@@ -46,19 +55,23 @@ interface FarReason {
   }): boolean;
 }
 
-/** Published figures, in columns with the same names as the measured ones. */
+/**
+ * Published figures to compare an experiment with. Their columns have the same names as the
+ * measured ones.
+ */
 export interface Reference {
   readonly source: string;
   readonly note?: string;
   /**
-   * By column, why measured figures may be far from these. The others should be close. A text alone
-   * cannot be tested against a gap, so the report does not give it as the cause.
+   * For each column, the reason why its measured figures may be far from the published ones.
+   * Columns that are not listed should be close. A reason that is only a string cannot be tested
+   * against a gap, so the report does not present it as the cause.
    */
   readonly whyFar?: { readonly [column: string]: FarReason | string };
   readonly rows: readonly Row[];
-  /** Columns that match a published row with a measured one. */
+  /** The columns whose values match a published row with a measured one. */
   readonly keys: readonly string[];
-  /** Columns that are compared. */
+  /** The columns whose published and measured values are compared. */
   readonly compared: readonly string[];
 }
 
@@ -67,52 +80,64 @@ export interface Check {
   readonly name: string;
   readonly passed: boolean;
   readonly measured: Cell;
-  /** The accepted values, as text. */
+  /** The values that would pass the check, in words, such as "at most 5 ms". */
   readonly accepted: string;
 }
 
 /** A check that does not apply to a run. It is neither passed nor failed. */
 export interface NotChecked {
   readonly name: string;
-  /** What the check needs and the run lacks. */
+  /** The reason why the check does not apply, such as "needs more operations". */
   readonly reason: string;
 }
 
-/** The results of a point. */
+/** The results of one point of an experiment's grid. */
 export interface Findings {
   readonly rows: readonly Row[];
   readonly series?: Series;
-  /** Clauses on why the rows may mislead. */
+  /** Reasons why the rows may mislead, each as a clause that the report puts into a sentence. */
   readonly warnings?: readonly string[] | undefined;
 }
 
-/** Tells how much of a point is done, 0 … 1, and perhaps in words what is going on. */
+/**
+ * Reports the share of a point that is done, from 0 to 1, and optionally the current activity in
+ * words.
+ */
 export type OnProgress = (share: number, activity?: string) => void;
 
 export interface PointContext {
   readonly engine: Engine;
-  /** The point's own. */
+  /** A random generator that belongs to this point alone. */
   readonly random: SeededRandom;
   /** A number drawn from `random`, for code that takes a seed. */
   readonly seed: number;
   readonly signal: AbortSignal;
   readonly onProgress: OnProgress;
-  /** Starts real clusters; only the `live` engine has it, and the next one. */
+  /** Starts a cluster of real processes. Present only with the `live` engine. */
   readonly launch?: ClusterLauncher;
-  /** Runs a scenario on real processes. */
+  /** Runs a scenario on real processes. Present only with the `live` engine. */
   readonly runScenario?: ScenarioRunner;
-  /** The results of {@link Runs.measure}, if workers have made the point's runs already. */
+  /**
+   * The results of {@link Runs.measure} for each run of the point, if workers have already made
+   * those runs.
+   */
   readonly measured?: readonly unknown[];
 }
 
-/** The runs of each point of a question, which workers can make side by side. */
+/**
+ * Lets workers share one point of a user's question. Each point has `count` runs with different
+ * seeds, which can be made in parallel.
+ */
 interface Runs {
   readonly count: number;
-  /** Whether the estimate counts a long healing that a run may not need. */
+  /** Returns true if the time estimate includes a long healing phase that a run may not need. */
   mayEndSooner(engine: Engine): boolean;
-  /** What the simulated runs of these points need. */
+  /** Estimates the memory that a simulated run needs, for each of the points with these indexes. */
   memory(points: readonly number[]): Memory;
-  /** Gives plain data. A later run may ask for the data of the point's `first` one. */
+  /**
+   * Makes one run of a point, and returns its result as plain data that a worker can post. A later
+   * run may call `first` to get the result of the point's first run.
+   */
   measure(
     index: number,
     run: number,
@@ -121,7 +146,7 @@ interface Runs {
   ): Promise<unknown>;
 }
 
-/** The results of all points, in their order. */
+/** The input of an experiment's checks: the results of all points, in the order of the points. */
 interface Evidence<V> {
   readonly engine: Engine;
   readonly values: V;
@@ -129,35 +154,53 @@ interface Evidence<V> {
   readonly series: Series;
 }
 
-/** The content of a question's file, or a sentence on why no question can state the same. */
+/**
+ * An experiment restated as the content of a question file, or a sentence that says why no question
+ * file can express it.
+ */
 export type StatedQuestion =
   | { readonly question: Record<string, unknown> }
   | { readonly whyNot: string };
 
-/** Marks a question whose heading and reading no person has written. An edit outdates them. */
+/**
+ * The title of a generated question. It marks the question's heading and explanation as generated
+ * text, which an edit of the question makes out of date.
+ */
 export const STATED_TITLE = "A question of the laboratory";
 
 interface Definition<P extends Parameters, Point> {
   readonly name: string;
   readonly title: string;
-  /** What it answers, in one sentence. */
+  /** The question that the experiment answers, in one sentence. */
   readonly question: string;
   readonly reproduces: string;
   readonly engines: readonly Engine[];
   readonly parameters: P;
-  /** What a run cannot set. Its result lists these with the parameters. */
+  /**
+   * Returns the fixed settings, which a run cannot override. A result lists them together with the
+   * parameters.
+   */
   settings?(engine: Engine): Prepared["parameters"];
-  /** How long all points take on one core, roughly. `estimate.ts` knows that of the catalogue. */
+  /**
+   * Estimates how long all points take on one core. The catalogue's experiments need not define
+   * this, because `estimate.ts` has their measured times.
+   */
   workMs?(engine: Engine, values: Values<P>): number;
-  /** What differs from point to point. */
+  /** A description, for the report, of what differs from point to point. */
   readonly varies: string;
-  /** How to read the plots and the table. */
+  /** A text for the report that explains how to read the plots and the table. */
   readonly reading: string;
-  /** It delays forwarded requests itself, whatever its parameter `latency` says of them. */
+  /**
+   * True if the experiment delays forwarded requests itself, whatever its parameter `latency`
+   * specifies for them.
+   */
   readonly delaysForwards?: true;
-  /** What each column holds, with its unit. */
+  /** For each column of the results, a description of what it holds, with its unit. */
   readonly columns: { readonly [column: string]: string };
-  /** For the report's sentence and main table, where those of the first plot would not answer. */
+  /**
+   * The columns for the report's opening sentence and main table. Set this if the columns of the
+   * first plot, which are the default, would not answer the question.
+   */
   readonly headline?: Headline;
   readonly plots: readonly PlotSpec[];
   readonly reference?: Reference;
@@ -166,43 +209,59 @@ interface Definition<P extends Parameters, Point> {
   points(values: Values<P>, engine: Engine): readonly Point[];
   run(point: Point, values: Values<P>, context: PointContext): Findings | Promise<Findings>;
   readonly runs?: Runs;
-  /** Completes rows once all of them are known. Rows keep their order. */
+  /**
+   * Adds the cells that can only be computed once the rows of all points are known. It must keep
+   * the order of the rows.
+   */
   finish?(rows: readonly Row[]): readonly Row[];
   /**
-   * What the checks claim, each with what it needs of a run; null if it applies to every run. A
-   * claim is a part of its checks' names, in which "…" stands for any text. A claim for which a run
-   * has no check is listed as not checked, so that no check can vanish.
+   * Maps each claim that the checks test to a description of what a run needs for that test, or to
+   * null if the test applies to every run. A claim is a part of the names of its checks, in which
+   * "…" matches any text. If a run has no check for a claim, the claim is listed as not checked, so
+   * that no check can vanish unnoticed.
    */
   readonly claims?: { readonly [claim: string]: string | null };
-  /** Matches the names of the checks that count even if real processes have lagged. */
+  /**
+   * Matches the names of the checks that stay valid even if real processes were slowed by an
+   * overloaded machine. The other checks are then listed as not checked.
+   */
   readonly despiteLag?: RegExp;
   checks(evidence: Evidence<Values<P>>): readonly (Check | NotChecked)[];
   /**
-   * The two or three sentences that the report opens with. The first plot follows, then the
-   * summary. A stopped run has only some of the rows, but at least one.
+   * Returns the two or three sentences that open the report, before the first plot and the summary.
+   * If the run was stopped early, `rows` has only some of the rows, but at least one.
    */
   answer?(rows: readonly Row[], values: Values<P>, series: Series): string;
   summary?(rows: readonly Row[], values: Values<P>, series: Series): readonly SummaryPart[];
-  /** The same load for the workbench. The question's `reading` says what differs. */
+  /**
+   * Restates the experiment's load as a question that the workbench can open. The question's
+   * `reading` says where the two differ.
+   */
   asQuestion?(values: Values<P>, seed: string): StatedQuestion;
 }
 
-/** An experiment in the catalogue, where the types of its points are hidden. */
+/**
+ * An experiment as the rest of the program sees it. The types of its parameters and points are
+ * hidden, so that all experiments fit into one list.
+ */
 export interface Experiment
   extends Omit<Definition<Parameters, never>, "points" | "run" | "finish" | "checks" | "validate"> {
-  /** Throws `ParameterError` for parameters that are not allowed. */
+  /**
+   * Parses the given parameters and lays out the points. Throws `ParameterError` if a parameter is
+   * not allowed.
+   */
   prepare(engine: Engine, given: Readonly<Record<string, string>>): Prepared;
 }
 
-/** An experiment with parsed parameters. */
+/** An experiment that is ready to run: its engine is chosen and its parameters are parsed. */
 export interface Prepared {
-  /** The experiment as JSON if it is not in the catalogue. */
+  /** The JSON text of a user's own experiment. Absent for an experiment of the catalogue. */
   readonly definition?: string;
   readonly experiment: Experiment;
   readonly engine: Engine;
   readonly parameters: Readonly<Record<string, ParameterValue>>;
   readonly pointCount: number;
-  /** How many workers can share one point. */
+  /** The number of runs of each point, and so the number of workers that can share one point. */
   readonly runCount: number;
   run(index: number, context: PointContext): Promise<Findings>;
   finish(rows: readonly Row[]): readonly Row[];
@@ -273,7 +332,10 @@ export function isCheckOf(claim: string, name: string): boolean {
   return claim.split("…").every((part) => name.includes(part));
 }
 
-/** JSON has no NaN and no Infinity. A figure that does not exist, such as 0 of 0, becomes null. */
+/**
+ * Returns the row with NaN and Infinity replaced by null, because JSON cannot hold them. They arise
+ * for figures that do not exist, such as 0 of 0.
+ */
 function tellable(row: Row): Row {
   return mapValues(row, finiteOrNull);
 }
@@ -288,7 +350,7 @@ function mapValues<A, B>(from: { readonly [key: string]: A }, change: (value: A)
 
 // Small helpers for checks ------------------------------------------------------------------------
 
-/** A number with four significant digits, for reports and JSON. */
+/** Rounds a number to `digits` significant digits, four by default, for reports and JSON. */
 export function rounded(value: number, digits?: number): number;
 export function rounded(value: number | null, digits?: number): number | null;
 export function rounded(value: number | null, digits = 4): number | null {
@@ -299,7 +361,7 @@ export function relativeError(measured: number, expected: number): number {
   return expected === 0 ? (measured === 0 ? 0 : Infinity) : Math.abs(measured / expected - 1);
 }
 
-/** Passed when the measured number is at most `most`. */
+/** Returns a check that passes if `measured` is at most `most`. */
 export function checkAtMost(name: string, measured: number, most: number, unit = ""): Check {
   return {
     name,
@@ -326,14 +388,18 @@ export function spoiledByLag({ name, measured, accepted }: Check): NotChecked {
   return { name, reason: `the processes lagged; measured ${measured}, accepted ${accepted}` };
 }
 
-/** The check if it applies. If not, it is listed as not checked, with what it `needs`. */
+/**
+ * Returns the check if it `applies`. Otherwise returns an entry that lists it as not checked, and
+ * says what it `needs`.
+ */
 export function checkIf(applies: boolean, check: Check, needs: string): Check | NotChecked {
   return applies ? check : { name: check.name, reason: `needs ${needs}` };
 }
 
 /**
- * {@link checkAtMost} for the error of a sample. Where chance alone can exceed the bound, the check
- * cannot pass, and fails only for an excess that chance cannot explain.
+ * Checks that an error measured on a random sample is at most `most`. If chance alone (three
+ * standard errors) can exceed that bound, the check cannot pass: it fails for an excess that chance
+ * cannot explain, and is otherwise listed as not checked.
  */
 export function checkSample(name: string, error: number, most: number, standardError: number) {
   const chance = 3 * standardError;
@@ -342,8 +408,8 @@ export function checkSample(name: string, error: number, most: number, standardE
 }
 
 /**
- * The number in a row's column. It is NaN when there is no figure (null), so that no check of it
- * passes. Throws {@link TypeError} for anything else, which is a mistake in the experiment.
+ * Returns the number in a row's column. An empty cell (null) yields NaN, so that every check of it
+ * fails. Throws {@link TypeError} for any other content, which is a bug in the experiment.
  */
 export function numberIn(row: Row | undefined, column: string): number {
   const value = row?.[column];

@@ -1,22 +1,27 @@
-/** Whether the runs of a question fit into memory. `questions/run_cost.ts` estimates what one needs. */
+/**
+ * Decides whether the runs of a question fit into memory, and how many can run in parallel.
+ * `questions/run_cost.ts` estimates what one run needs.
+ */
 import { formatBytes } from "../text/format.ts";
 
-/** What one run needs for one purpose, such as its keys. */
+/** The memory that one run needs for one purpose, such as its keys or its nodes. */
 export interface MemoryPart {
   readonly cause: string;
-  /** What a user can do to need less. */
+  /** Advice on how to need less memory for this purpose, such as "use fewer keys". */
   readonly remedy: string;
-  /** The likely peak, usually within a factor of two. */
+  /** The estimated peak of memory. It is usually right within a factor of two. */
   readonly bytes: number;
-  /** So much must be alive at once. */
+  /** A lower bound: this many bytes are certain to be in use at the same time. */
   readonly leastBytes: number;
   readonly isOnHeap: boolean;
 }
 
-/** For each point, the parts of one run. */
+/**
+ * For each point of an experiment, the memory that one of its runs needs, broken down by purpose.
+ */
 export type Memory = readonly (readonly MemoryPart[])[];
 
-/** The most that one run can have on its heap, and in all. */
+/** The most memory that one run may use: on the JavaScript heap, and in total. */
 interface MemoryLimits {
   readonly heapBytes: number;
   readonly totalBytes: number;
@@ -25,34 +30,38 @@ interface MemoryLimits {
 type Measure = "bytes" | "leastBytes";
 
 const LARGE_BYTES = 2 ** 30;
-/** A worker that has nothing to do, with its young generation. */
+/** The memory of an idle worker, including the young generation of its heap. */
 const WORKER_BYTES = 250e6;
 
-/** What one worker is likely to need for the largest run. */
+/** Returns the memory that one worker is likely to need for the largest run. */
 export function peakBytes(memory: Memory): number {
   return WORKER_BYTES + memory.reduce((most, parts) => Math.max(most, sumOf(parts, "bytes")), 0);
 }
 
 /**
- * Whether a user must be told of the memory before the runs begin. The workers themselves do not count,
- * or every question would be large on a machine with many cores.
+ * Returns true if the runs need so much memory that the user should be told before they begin. The
+ * idle size of the workers does not count, or every question would be large on a machine with many
+ * cores.
  */
 export function isLarge(memory: Memory, workers: number): boolean {
   return workers * (peakBytes(memory) - WORKER_BYTES) > LARGE_BYTES;
 }
 
-/** Runs that fit one after the other must not fail because they run side by side. */
+/**
+ * Returns how many of the `wanted` workers fit into `roomBytes`, but at least one. Runs that fit
+ * one after the other must not fail because they run in parallel.
+ */
 export function workersThatFit(memory: Memory, wanted: number, roomBytes: number): number {
   return Math.max(1, Math.min(wanted, Math.floor(roomBytes / peakBytes(memory))));
 }
 
-/** Null unless a run is certain to exceed a limit. */
+/** Returns an explanation if a run is certain to exceed a memory limit, and null otherwise. */
 export function whyTooLarge(memory: Memory, limits: MemoryLimits): string | null {
   const excess = excessOf(memory, "leastBytes", limits);
   return excess && `a run needs at least ${excess}`;
 }
 
-/** Null unless a run is likely to exceed a limit. */
+/** Returns a warning if a run is likely to exceed a memory limit, and null otherwise. */
 export function whyAtRisk(memory: Memory, limits: MemoryLimits): string | null {
   const excess = excessOf(memory, "bytes", limits);
   return excess && `a run may crash, as it could need about ${excess}`;

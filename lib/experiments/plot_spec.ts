@@ -1,61 +1,94 @@
 import type { Cell, Row } from "../tables/rows.ts";
 
-/** Tables behind the plots, by name. */
+/** Named tables that an experiment returns besides its main rows, mostly as data for plots. */
 export type Series = { readonly [name: string]: readonly Row[] };
 
-/** How to draw rows. Plots are data, so they can be drawn wherever the rows are. */
+/**
+ * Describes a plot: which rows to draw, and how. A plot is data, so it can be drawn wherever the
+ * rows are, on a server or in a browser.
+ */
 export interface PlotSpec {
-  /** Also the name of the file. */
+  /** The name of the plot, which is also the name of its file. */
   readonly name: string;
   readonly title: string;
-  /** "rows", or the name of a series. */
+  /** The table to draw: "rows" for the main table, or the name of a series. */
   readonly from: string;
-  /** `steps` are the buckets of a histogram, which reach from `x` to `x2`. */
+  /**
+   * The shape that is drawn for each row. `steps` draws the buckets of a histogram, each from `x`
+   * to `x2`.
+   */
   readonly mark: "line" | "dot" | "bar" | "steps";
   readonly x: string;
   readonly x2?: string;
   readonly y: string;
-  /**
-   * The column with one colour for each value, and the column with one small plot for each value.
-   */
+  /** The column whose values each get their own colour. */
   readonly color?: string;
-  /** What the colours are, where the name of their column does not say it. */
+  /** A description of what the colours mean, if the name of the `color` column does not say it. */
   readonly colorAbout?: string;
+  /** The column whose values each get their own small plot. */
   readonly facet?: string;
-  /** Further columns that split the small plots. */
+  /** Further columns that split each small plot of `facet` into several. */
   readonly subfacets?: readonly string[];
-  /** The numeric column in whose order a line joins its rows, if not `x`. */
+  /** The numeric column in whose order a line connects its rows. The default is `x`. */
   readonly along?: string;
-  /** The settings of each point of the grid, by its number. A line breaks where one has no row. */
+  /**
+   * The settings of each point of the grid, indexed by the point's number. A line has a gap
+   * wherever a point has no row.
+   */
   readonly points?: readonly Row[];
-  /** False for a row that cannot have the figure, as puts have no `stale`. Such a row is no gap. */
+  /**
+   * Returns false for a row that cannot have the plotted figure, such as a row of puts for `stale`.
+   * Such a row does not count as a gap in the plot.
+   */
   readonly applies?: (row: Row) => boolean;
-  /** A row's point in words, for notes. Without it, the facet, the colour and `x` name the point. */
+  /**
+   * Describes a row's point in words, for the notes below the plot. By default a point is described
+   * by its facet, colour and `x`.
+   */
   readonly placeOf?: (row: Row) => string;
   /**
-   * For a figure of successful operations alone: a row for each point, with the columns that name
-   * it and `served` in %. A row without the column `x` stands for a whole curve.
+   * Set this if the plotted figure covers only successful operations, so that the plot can point
+   * out failures. Returns a row for each point, with the columns that identify it and with `served`
+   * in %. A row without the column `x` applies to a whole curve.
    */
   readonly served?: (rows: readonly Row[], series: Series) => readonly Row[];
-  /** The rows may have the intervals and marks of `report/estimates.ts`, which are drawn. */
+  /**
+   * True if the rows may carry confidence intervals and marks of too little data, which the plot
+   * then draws. See `report/estimates.ts`.
+   */
   readonly estimates?: true;
-  /** With `estimates`: the number of a row's point, which its mark has as `data-point`. */
+  /**
+   * Returns the number of a row's point, which is put on the row's mark as the attribute
+   * `data-point`. It is used only with `estimates`.
+   */
   readonly pointOf?: (row: Row) => number;
-  /** A series of things that have a `label`, and last `from` one x `to` another. They are shaded. */
+  /**
+   * The name of a series of intervals to shade, such as faults. Each of its rows has a `label`, and
+   * the x values `from` and `to`.
+   */
   readonly spans?: string;
   readonly xLabel: string;
   readonly yLabel: string;
   readonly xScale?: "linear" | "log" | "point";
   readonly yScale?: "linear" | "log";
   readonly yDomain?: readonly [number, number];
-  /** For figures near their limit: the y axis ends there, and begins at the lowest one. */
+  /**
+   * The top of the y axis, for figures that lie close to a limit such as 100%. The axis then begins
+   * at the lowest figure instead of at 0.
+   */
   readonly yTop?: number;
-  /** Also draw the published figures, as hollow marks. They have the same columns. */
+  /**
+   * True to draw the published figures too, as hollow marks. They use the same columns as the
+   * measured ones.
+   */
   readonly published?: boolean;
-  /** The parameters that the published figures hold for, besides the reference's keys. */
+  /**
+   * The parameter values for which the published figures are valid, in addition to the key columns
+   * of the reference.
+   */
   readonly publishedFor?: { readonly [parameter: string]: Cell };
-  /** The words above the highest mark at each x. */
+  /** Returns the text to print above the highest mark at each x. */
   readonly label?: (row: Row) => string;
-  /** Vertical lines: what happened at that x. */
+  /** Events to mark with a labelled vertical line, each at the x value `at`. */
   readonly moments?: readonly { readonly at: number; readonly label: string }[];
 }

@@ -1,10 +1,16 @@
-/** Finds the experiment of a run: in the catalogue, or described by the run itself. */
+/**
+ * Finds the experiment that a run's plan refers to: either one of the catalogue, or a user's own,
+ * whose definition is part of the plan.
+ */
 import { experimentNamed, prepare } from "./catalogue/catalogue.ts";
 import type { Experiment, Prepared } from "./experiment.ts";
 import { customExperiment } from "./questions/custom_experiment.ts";
 import type { RunPlan } from "./run_plan.ts";
 
-/** Throws `ParameterError`. */
+/**
+ * Returns the experiment of a plan. Throws `ParameterError` if its name is unknown or its
+ * definition is invalid.
+ */
 export function experimentOf(
   { experiment, definition }: Pick<RunPlan, "experiment" | "definition">,
 ): Experiment {

@@ -1,12 +1,15 @@
 import type { Engine } from "./experiment.ts";
 
-/** What determines the rows of a run. */
+/**
+ * Everything that determines the results of a run: the experiment, the engine, the seed and the
+ * parameters.
+ */
 export interface RunPlan {
   readonly experiment: string;
   readonly engine: Engine;
   readonly seed: string;
-  /** The parameters, as given. */
+  /** The parameters that the user has set, as unparsed text. */
   readonly given: Readonly<Record<string, string>>;
-  /** The experiment as JSON if it is not in the catalogue. */
+  /** The JSON text of a user's own experiment. Absent for an experiment of the catalogue. */
   readonly definition?: string | undefined;
 }

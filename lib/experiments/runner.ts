@@ -6,7 +6,9 @@ import { SeededRandom } from "../random/seeded.ts";
 import type { OnProgress, PointContext, Prepared } from "./experiment.ts";
 import type { PointResult } from "./report/result.ts";
 
-/** Shard `i` of `n`, counted from 1. */
+/**
+ * One of `n` parts of an experiment's grid, for spreading a run over machines. `i` counts from 1.
+ */
 export interface Shard {
   readonly i: number;
   readonly n: number;
@@ -14,7 +16,10 @@ export interface Shard {
 
 export const SHARDS_MAX = 100_000;
 
-/** A point failed: a mistake in the experiment, or a cluster that did not start. */
+/**
+ * The error for a point that failed, for example because the experiment has a bug or a cluster did
+ * not start.
+ */
 export class PointFailure extends Error {
   override name = "PointFailure";
 }
@@ -28,7 +33,7 @@ export function failureOf(index: number, cause: Error | string): PointFailure {
 export interface RunOptions {
   readonly seed: string;
   readonly shard?: Shard;
-  /** Points that an earlier run has completed. */
+  /** The indexes of the points that an earlier run has completed. They are skipped. */
   readonly done?: ReadonlySet<number>;
   readonly signal: AbortSignal;
   /**
@@ -41,19 +46,25 @@ export interface RunOptions {
 export interface RunProgress {
   readonly done: number;
   readonly total: number;
-  /** Estimated from the speed so far; null before anything is done. */
+  /**
+   * The remaining time, estimated from the speed so far. Null until some progress has been made.
+   */
   readonly leftMs: number | null;
-  /** What real processes are doing, in words. */
+  /** A description of what the real processes of a live run are doing at the moment. */
   readonly activity?: string;
 }
 
-/** Runs one point, on this thread or elsewhere. */
+/** Runs the point with the given index, on this thread or on a worker. */
 export type PointRunner = (
   index: number,
   onProgress: OnProgress,
 ) => Promise<PointResult>;
 
-/** The points of a shard: every n-th, so that slow neighbours end up in different shards. */
+/**
+ * Returns the indexes of a shard's points, or of all points without a shard. A shard gets every
+ * n-th point, so that neighbouring points, which are often equally slow, end up in different
+ * shards.
+ */
 export function pointsOf(count: number, shard?: Shard): number[] {
   const all = Array.from({ length: count }, (_, index) => index);
   return shard === undefined ? all : all.filter((index) => index % shard.n === shard.i - 1);
@@ -67,7 +78,8 @@ export function pointsLeft(
 }
 
 /**
- * Runs the remaining points, one on each of `runners`. Resolves early when the signal is aborted.
+ * Runs the remaining points in parallel, one at a time on each of `runners`. Resolves early if the
+ * signal is aborted.
  */
 export async function runPoints(
   prepared: Pick<Prepared, "pointCount">,
@@ -102,7 +114,8 @@ export async function runPoints(
         shares.set(mine, Math.min(1, share));
         report(activity);
       }).catch((error) => {
-        // No further point begins. The ones that others are running are kept.
+        // After a failure no further point begins. Points that other runners have begun still
+        // finish and are kept.
         left.length = 0;
         throw failureOf(mine, error);
       });

@@ -16,16 +16,16 @@ import {
   runPoints,
 } from "./runner.ts";
 
-/** What a worker has measured in one run. Only the experiment knows the form of `data`. */
+/** The result of one run on a worker. Only the experiment knows the form of `data`. */
 interface RunResult {
   readonly data: unknown;
   readonly durationMs: number;
 }
 
-/** A task is never stopped from within: the worker is terminated instead. */
+/** A signal that is never aborted. A task is stopped by terminating its worker instead. */
 const UNSTOPPED = new AbortController().signal;
 
-/** The worker's side. */
+/** The object that runs inside a worker, and carries out the tasks that the main thread sends. */
 export class PointsWorker {
   private plan: RunPlan | null = null;
   private prepared: Prepared | null = null;
@@ -37,13 +37,19 @@ export class PointsWorker {
     this.plan = plan;
   }
 
-  /** A whole point, or the sum of its runs if they are `measured` already. */
+  /**
+   * Runs a whole point. If the point's runs are passed as `measured`, it only combines their
+   * results.
+   */
   point(index: number, onProgress: OnProgress, measured?: unknown[]): Promise<PointResult> {
     const { prepared, seed } = this.started();
     return runPoint(prepared, index, seed, UNSTOPPED, onProgress, measured && { measured });
   }
 
-  /** One run of a point. If it needs the first run, it calls `askFirst` and waits for `giveFirst`. */
+  /**
+   * Makes one run of a point. If that run needs the data of the point's first run, it calls
+   * `askFirst` and waits until `giveFirst` delivers the data.
+   */
   async run(
     index: number,
     run: number,
@@ -80,11 +86,13 @@ type PointCalls = Calls<PointsWorker>;
 
 interface WorkerOptions extends RunOptions {
   readonly newWorker: () => Worker;
-  /** Cores to use. */
+  /** The most workers to start, usually the number of cores. */
   readonly workers: number;
 }
 
-/** {@link runPoints} on workers that are started for this run. */
+/**
+ * Starts workers, runs the remaining points on them with {@link runPoints}, and closes the workers.
+ */
 export async function runOnWorkers(
   grid: Pick<Prepared, "pointCount" | "runCount">,
   plan: RunPlan,
@@ -110,8 +118,9 @@ export async function runOnWorkers(
 }
 
 /**
- * Runs begin in their order, so the first is under way or done when another one asks for it. The worker
- * that ends the last run adds them up at once, so that the point is saved before others begin.
+ * Spreads the runs of one point over the pool's workers. Runs begin in order, so the first run is
+ * in progress or done when a later one asks for its data. The worker that finishes last combines
+ * the runs at once, so that this point is saved before other points begin.
  */
 async function spreadRuns(
   pool: WorkerPool,
@@ -148,7 +157,10 @@ async function spreadRuns(
   return { ...point, durationMs: point.durationMs + runsMs };
 }
 
-/** Lends workers in the order of the requests. A failure also ends the requests that wait. */
+/**
+ * Lends idle workers to tasks, first come, first served. If a task fails, all waiting tasks are
+ * rejected too.
+ */
 class WorkerPool {
   private readonly idle: PointCalls[];
   private readonly waiting: PromiseWithResolvers<PointCalls>[] = [];
@@ -157,7 +169,7 @@ class WorkerPool {
     this.idle = [...workers];
   }
 
-  /** A failure names the point `index`. */
+  /** Calls `use` with the next idle worker. If that fails, the error names the point `index`. */
   async lend<T>(index: number, use: (worker: PointCalls) => Promise<T>): Promise<T> {
     const turn = Promise.withResolvers<PointCalls>();
     this.waiting.push(turn);
@@ -180,7 +192,10 @@ class WorkerPool {
   }
 }
 
-/** Only an error that a task has thrown has a stack from within the worker. */
+/**
+ * Returns the text of an error. An error that a task has thrown includes its stack from inside the
+ * worker. A failure of the worker itself has no useful stack.
+ */
 function detailOf(error: unknown): string {
   if (error instanceof WorkerFailure) return error.message;
   return error instanceof Error ? error.stack ?? error.message : `${error}`;

@@ -1,6 +1,6 @@
 /**
- * Requests to real nodes. The experiment chooses the node of each request, because the choice is
- * part of what it studies. The client library would choose by itself.
+ * Sends gets and puts to real nodes over HTTP. The client library is not used, because it picks the
+ * node of each request itself, and that choice is part of what experiments study.
  */
 import { attemptHttp, type NodeRequest } from "../../client/http.ts";
 import { askRoute } from "../../client/node_requests.ts";
@@ -14,7 +14,9 @@ export interface LiveDone {
   readonly context: string | null;
 }
 
-/** A read with all details that the node reports. */
+/**
+ * The result of a get, with the siblings and the details about each replica that the node reports.
+ */
 interface LiveRead extends LiveDone {
   /** The values returned, as text, with their dots; empty for an absent key. */
   readonly siblings: readonly {
@@ -24,10 +26,13 @@ interface LiveRead extends LiveDone {
   readonly replicas: readonly ReplicaTrace[];
 }
 
-/** Longer than any timeout of a node: which requests are late is for the nodes to say. */
+/**
+ * The client's timeout. It is longer than any timeout of a node, so that the nodes decide which
+ * requests have taken too long.
+ */
 const TIMEOUT_MS = 60_000;
 
-/** The URLs of the nodes that own the key. */
+/** Returns the URLs of the nodes that own the key. */
 export async function primariesOf(cluster: LiveCluster, key: string): Promise<string[]> {
   const [node] = cluster.nodes;
   if (node === undefined) throw new RangeError("the cluster must have at least one node");
@@ -53,7 +58,7 @@ export async function livePut(
   return { outcome: response?.status === 200 ? "ok" : "indeterminate", tookMs, context: given };
 }
 
-/** An ordinary read. */
+/** Sends a plain get, as an application would, and reports whether the key was found. */
 export async function liveGet(url: string, key: string): Promise<LiveDone & { isFound: boolean }> {
   const { response, tookMs } = await timed({ method: "GET", url: urlOf(url, key) });
   const context = response?.headers.get("x-dynamo-context") ?? null;
@@ -61,7 +66,7 @@ export async function liveGet(url: string, key: string): Promise<LiveDone & { is
   return { outcome: isRead(response) ? "ok" : "failed", tookMs, context, isFound };
 }
 
-/** A read that also asks which replica answered what. */
+/** Sends a get that asks for JSON, which also lists what each replica answered. */
 export async function liveRead(url: string, key: string): Promise<LiveRead> {
   const headers = { accept: "application/json" };
   const { response, tookMs } = await timed({ method: "GET", url: urlOf(url, key), headers });
@@ -73,7 +78,9 @@ export async function liveRead(url: string, key: string): Promise<LiveRead> {
   return { outcome: "ok", tookMs, context, siblings, replicas };
 }
 
-/** Reads the siblings, and replaces them with what `change` makes of them. */
+/**
+ * Reads the siblings of a key, and replaces them with the value that `change` computes from them.
+ */
 export async function liveUpdate(
   url: string,
   key: string,
@@ -94,12 +101,12 @@ function urlOf(url: string, key: string): string {
   return `${url}/kv/${encodeURIComponent(key)}`;
 }
 
-/** An absent key and siblings are valid answers too. */
+/** Returns true if a get succeeded. Siblings (300) and an absent key (404) are successes too. */
 function isRead(response: Response | null): response is Response {
   return response !== null && [200, 300, 404].includes(response.status);
 }
 
-/** The response is null when none came. */
+/** Sends a request and measures how long it takes. `response` is null if no answer came. */
 async function timed(
   request: Omit<NodeRequest, "timeoutMs">,
 ): Promise<{ response: Response | null; tookMs: number }> {

@@ -1,4 +1,7 @@
-/** What both engines tell of a scenario's run. `cluster/experiments` runs it on real processes. */
+/**
+ * The outcome of a scenario's run, in the form that the simulated and the live engine share.
+ * `cluster/experiments` has the code that runs a scenario on real processes.
+ */
 import type { HoldFault } from "../../faults/faults.ts";
 import type { CheckResult } from "../../simulation/checkers/mod.ts";
 import type { Scenario } from "../../simulation/scenario/scenario.ts";
@@ -7,43 +10,57 @@ import { lackingSetting } from "../figures/recovery_timer.ts";
 import { NOT_TIMED, type Timing } from "../figures/timing.ts";
 import type { WorkReading } from "../figures/work.ts";
 
-/** A run that has ended: the same of a simulated and of a live one. */
+/** The record of a finished run. It has the same form for simulated and live runs. */
 export interface ScenarioOutcome {
   readonly scenario: Scenario;
   readonly history: History;
-  /** Empty if the run has ended with its load. */
+  /**
+   * The results of the checkers. Empty if the run stopped at the end of its load, without healing.
+   */
   readonly checks: readonly CheckResult[];
-  /** When the load and the faults ended. */
+  /** The time at which the load ended and all faults were lifted. */
   readonly healedAtUs: number;
-  /** In the order of time. The last is from the end of `convergeMs`, or from where it was given up. */
+  /**
+   * Readings of the nodes' work counters, oldest first. The last one was taken when the copies had
+   * converged, or when the engine stopped waiting for that.
+   */
   readonly work: readonly WorkReading[];
-  /** The figures `convergeMs` and `recoverMs`. */
+  /** The time behind the figure `convergeMs`. `recovery` is the time behind `recoverMs`. */
   readonly convergence: Timing;
   readonly recovery: Timing;
-  /** The holds that have kept something back. Only the simulator has them. */
+  /**
+   * The `hold` faults that actually delayed a call or a disk access. Absent for live runs, which do
+   * not support holds.
+   */
   readonly holdsFelt?: readonly HoldFault[];
 }
 
 /**
- * How much of a run is wanted: the `load` alone; also the healing, which tells the `losses`; or `all`
- * figures, with the traffic and the time of the repair.
+ * How far to take a run. `load` stops when the load ends. `losses` also heals the cluster and
+ * checks for lost writes. `all` also measures the traffic and the duration of the repair.
  */
 export type Extent = "load" | "losses" | "all";
 
-/** The share of the load that is done, for progress. */
+/** Returns the share of the load that is done, from 0 to 1, for a progress bar. */
 export function shareDone({ workload, durationMs }: Scenario, history: History): number {
   const total = workload.kind === "mix" ? workload.operations : workload.operations.length;
   const nowMs = (history.operations.at(-1)?.startedAt ?? 0) / 1_000;
   return Math.min(1, Math.max(history.measured / total, nowMs / durationMs) || 0);
 }
 
-/** Decides how long after the load the replicas may take to become equal without any reads. */
+/**
+ * Decides how long to keep waiting, after the load, for the replicas to become equal without the
+ * help of reads.
+ */
 export class RepairWait {
   private last = { atMs: -Infinity, differing: Infinity };
 
   constructor(private readonly scenario: Scenario) {}
 
-  /** Null while the wait goes on. `isUnderWay` tells whether ranges or copies are still moving. */
+  /**
+   * Returns the reason to stop waiting, or null if the wait should go on. `atMs` is the time since
+   * the load ended. `isUnderWay` returns true while ranges or copies are still being moved.
+   */
   whyOver(
     atMs: number,
     hasHints: boolean,
@@ -54,7 +71,8 @@ export class RepairWait {
     const lacking = lackingSetting(config, hasHints ? "hints" : "gap");
     if (atMs >= convergeWithinMs) return lacking ?? NOT_TIMED.late;
     if (config.antiEntropyIntervalMs > 0 || (hasHints && config.hintedHandoff)) return null;
-    // Only what is under way can change a replica, such as the refill of a disk.
+    // No background repair is on, so only work that is already in progress, such as the refill of a
+    // disk, can still change a replica. Check every two timeouts whether there is any.
     if (atMs < this.last.atMs + 2 * config.timeoutMs) return null;
     const earlier = this.last.differing;
     this.last = { atMs, differing: countDiffering() };
@@ -65,11 +83,17 @@ export class RepairWait {
 
 interface ScenarioContext {
   readonly signal: AbortSignal;
-  /** How much of the scenario is done, 0 … 1, and what is going on. */
+  /**
+   * Reports the share of the scenario that is done, from 0 to 1, and optionally the current
+   * activity in words.
+   */
   readonly onProgress: (share: number, activity?: string) => void;
 }
 
-/** Rejects when the signal is aborted, or when a fault is not possible on real processes. */
+/**
+ * Runs a scenario on real processes. Rejects if the signal is aborted, or if the scenario has a
+ * fault that real processes do not support.
+ */
 export type ScenarioRunner = (
   scenario: Scenario,
   context: ScenarioContext,

@@ -1,6 +1,7 @@
 /**
- * Timed reads on real processes, over HTTP and in real time. Timers are inexact, so every read
- * records its actual age. Compare it with the model at that age.
+ * Measures staleness on real processes: it writes a key over HTTP, and reads it at set times after
+ * the write. Timers are inexact, so every read records how long after the write it really began.
+ * Compare the result with the model at that time.
  */
 import type { Quorums } from "../../config/parameters.ts";
 import type { ClusterConfig } from "../../dynamo/types/config.ts";
@@ -17,16 +18,21 @@ interface LiveTimedReadsPlan {
   readonly latency: string;
   readonly timesMs: readonly number[];
   readonly trials: number;
-  /** Writes of each key, one after the other; 1 by default. */
+  /** How many times each key is written, one write after the other. The default is 1. */
   readonly versions?: number;
-  /** Trials in parallel. */
+  /** The number of trials that run at the same time. */
   readonly concurrency: number;
   readonly config?: Partial<ClusterConfig>;
 }
 
-/** Trials that come first and are not measured: connections open, and code is compiled. */
+/**
+ * The number of unmeasured trials at the start, during which connections open and code is compiled.
+ */
 const WARM_UP = 400;
-/** Long timeouts, so that no replica is passed over; repair is off by default. */
+/**
+ * The cluster's default settings for timed reads: long timeouts, so that a coordinator never gives
+ * up on a slow replica, and no repair.
+ */
 const UNHURRIED: Partial<ClusterConfig> = {
   timeoutMs: 60_000,
   patienceMs: 60_000,
@@ -133,7 +139,7 @@ class LiveTrials {
 }
 
 function sleepUntil(atMs: number): Promise<void> {
-  // Timers fire about a millisecond late.
+  // Timers fire about a millisecond late, so ask for a millisecond less.
   const ms = Math.max(0, atMs - performance.now() - 1);
   return new Promise((resolve) => setTimeout(resolve, ms));
 }

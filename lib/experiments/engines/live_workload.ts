@@ -1,6 +1,6 @@
 /**
- * A workload on real processes, over HTTP and in real time. Every operation asks a random node. A
- * put carries the context that was last seen of the key.
+ * Runs a workload on real processes, over HTTP and in real time. Every operation goes to a random
+ * node. A put carries the latest context that was seen for its key.
  */
 import type { ClusterConfig } from "../../dynamo/types/config.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
@@ -76,7 +76,7 @@ class Session {
         return liveGet(url, key);
       case "put":
       case "insert":
-        // Without the context of what was last seen of the key, siblings would pile up.
+        // Without the latest context that was seen for the key, siblings would pile up.
         return livePut(url, key, text, this.contexts.get(key) ?? null);
       case "read-modify-write":
         return liveUpdate(url, key, (values) => modified(values, text));

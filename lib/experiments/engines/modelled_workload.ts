@@ -1,7 +1,7 @@
 /**
- * The latencies of a workload by the model: WARS with a replica as the coordinator, and a forward
- * whenever the random node that is asked is not one of the N. Nothing queues in the model, so the
- * arrivals make no difference.
+ * Predicts the latencies of a workload with the WARS model, without running a cluster. The
+ * coordinator is one of the N replicas. The client asks a random node, which forwards the request
+ * if it is not a replica. Nothing queues in the model, so the arrival rate makes no difference.
  */
 import { legDelayMs, type Legs, parseLegs } from "../../random/latency.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
@@ -43,7 +43,10 @@ function operationMs(
   }
 }
 
-/** The time until `needed` of N have answered. The coordinator's own copy has no legs. */
+/**
+ * Draws the time until `needed` of the N replicas have answered. The coordinator's own copy answers
+ * at once, because it needs no messages.
+ */
 function quorumMs(
   n: number,
   needed: number,

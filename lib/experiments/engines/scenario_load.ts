@@ -1,4 +1,7 @@
-/** For the experiments of the catalogue that are a scenario: runs its load, and pools the figures. */
+/**
+ * Runs the load of a scenario, several times if needed, and pools the figures. The catalogue's
+ * experiments use it when a scenario can describe their cluster and load.
+ */
 import { ANY_NODE, DURATION_MS_MAX, type Fault } from "../../faults/faults.ts";
 import { parseScenario, type ScenarioInput } from "../../simulation/scenario/scenario.ts";
 import type { PointContext } from "../experiment.ts";
@@ -6,7 +9,10 @@ import { ALL_KINDS, MeasuredRun } from "../figures/measured_run.ts";
 import { newPools, type Pools } from "../figures/pool.ts";
 import { outcomeOf } from "./scenario_outcome.ts";
 
-/** A run keeps all its operations in memory, so a longer load is divided among several. */
+/**
+ * The most operations in one run. A run keeps all its operations in memory, so a longer load is
+ * divided among several runs.
+ */
 export const RUN_OPERATIONS_MAX = 200_000;
 
 export const PUTS = { "put-with-context": 1 };
@@ -17,7 +23,10 @@ export interface Load extends ScenarioInput {
   readonly runs?: number;
 }
 
-/** As everywhere in the catalogue, disks take no time and reads repair nothing, unless the load says so. */
+/**
+ * Builds a scenario with the catalogue's defaults: disks take no time and read repair is off,
+ * unless the load overrides that.
+ */
 export function scenarioOf({ workload, config, ...rest }: Load, operations: number): ScenarioInput {
   return {
     disk: { load: "0", store: "0" },
@@ -49,7 +58,10 @@ export async function measureLoad(
   return pools;
 }
 
-/** Crashes of drawn nodes from `atMs` on. */
+/**
+ * Returns a recurring fault that crashes random nodes, `perSecond` times a second from `atMs` on.
+ * Returns no fault if the rate is too low for any run.
+ */
 export function crashes(perSecond: number, downMs: number, atMs: number): Fault[] {
   const everyMs = 1_000 / perSecond;
   return everyMs > DURATION_MS_MAX

@@ -1,4 +1,7 @@
-/** Runs a scenario on a point's engine: in the simulator, or on real processes. */
+/**
+ * Runs a scenario on the engine that the experiment has chosen: in the simulator, or on real
+ * processes.
+ */
 import { type Fault, FAULTS } from "../../faults/faults.ts";
 import { US_PER_MS } from "../../faults/link_rules.ts";
 import { convergence as equalOwners } from "../../simulation/checkers/convergence.ts";
@@ -20,7 +23,7 @@ import {
 } from "./simulated_recovery.ts";
 import { SimulatedWork } from "./simulated_work.ts";
 
-/** Steps of the simulator between two reports of progress. */
+/** The number of simulator steps between two reports of progress. */
 const STEPS = 20_000;
 
 export async function outcomeOf(
@@ -57,23 +60,25 @@ export async function outcomeOf(
 }
 
 /**
- * The record tells which losses the faults excuse. A script may also need it, to learn what the context
- * of a refusal covers.
+ * Returns true if the simulator must keep its detailed record of the run. The checkers use the
+ * record to tell which lost writes the faults excuse. A scripted workload may also need it, to
+ * learn which writes the context of a refusal covers.
  */
 export function needsRecord({ faults, workload }: Scenario): boolean {
   return faults.some(mayTakeCopies) || workload.kind === "script";
 }
 
-/** Whether an owner may lose a record through this fault, or a key may get other owners. */
+/** Returns true if the fault may make an owner lose a record, or give a key different owners. */
 function mayTakeCopies(fault: Fault): boolean {
   const { destroys, group } = FAULTS[fault.kind];
   return destroys || group === "membership" || (fault.kind === "kill" && fault.torn > 0);
 }
 
 /**
- * Goes on until the figure `lost` can no longer change. With dotted version vectors, an owner that has a
- * write keeps it or a successor, whatever message may still come. So if all clients have their answers and
- * no copy is missing, the rest of the healing would show nothing new.
+ * Continues the run until the figure `lost` can no longer change, and returns the checkers'
+ * results. With dotted version vectors, an owner that has a write keeps it or a successor, whatever
+ * message may still arrive. So if all clients have their answers and no copy is missing, the rest
+ * of the healing is skipped.
  */
 function checkLosses(run: Run, signal: AbortSignal): CheckResult[] {
   const { scenario, driver } = run;
@@ -88,7 +93,10 @@ function checkLosses(run: Run, signal: AbortSignal): CheckResult[] {
   return runCheckers(scenario, run.evidence(), [noLostWrite, equalOwners]);
 }
 
-/** Goes on after the load until the owners of each key are equal and no hint is left. */
+/**
+ * Continues the run after the load until the owners of each key hold equal copies and no hint is
+ * left. Returns how long that took, or why it did not happen.
+ */
 function timeRepair(run: Run, watcher: SimulatedRecovery): Timing {
   const { simulation, driver, scenario } = run;
   let differing: string[] = [];
@@ -103,7 +111,8 @@ function timeRepair(run: Run, watcher: SimulatedRecovery): Timing {
       const nextUs = sinceUs(simulation.nextAt);
       if (nextUs <= lookUs) continue;
       lookUs = nextUs * (1 + PRECISION);
-      // One key that differs is enough, so most looks compare only one.
+      // One differing key proves that the repair is not over, so most polls compare only the last
+      // key that was known to differ.
       const last = differing.findLastIndex((key) => !areEqual(holdingsOf(simulation, key)));
       differing.length = last + 1;
       const areHintsLeft = hasHints(simulation);
@@ -125,7 +134,7 @@ function timeRepair(run: Run, watcher: SimulatedRecovery): Timing {
   }
 }
 
-/** What keeps the owners from being equal. */
+/** Returns the reason why the owners' copies are not equal yet. */
 function obstacleOf({ simulation, driver }: Run): Obstacle {
   if (hasHints(simulation)) return "hints";
   const holdings = [...driver.keys].flatMap((key) => holdingsOf(simulation, key));

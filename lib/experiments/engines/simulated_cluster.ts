@@ -27,34 +27,50 @@ import { Simulation } from "../../simulation/world/simulation.ts";
 import type { ClientOutcome } from "../../simulation/world/tasks.ts";
 import type { Driver, Witness } from "../../simulation/world/world.ts";
 
-/** What a client waits for. */
+/** The event that a suspended client waits for: the answer to a request, or the end of a pause. */
 type Wait =
   | { readonly kind: "answer"; readonly node: number; readonly request: ClientRequest }
   | { readonly kind: "sleep"; readonly us: number };
-/** A running client. */
+/**
+ * The code of a simulated client, as a generator. It yields whenever it waits, and returns a `T`.
+ */
 export type Steps<T> = Generator<Wait, T, unknown>;
 
 export interface SimulatedClusterPlan {
   readonly nodes: number;
-  /** Machines that are off and may join later. Their ids follow those of the nodes. */
+  /**
+   * The number of extra machines that are switched off and may join later. Their ids follow those
+   * of the nodes.
+   */
   readonly spares?: number;
   /** The zone of each node, in the order of their ids. */
   readonly zones?: readonly string[];
   readonly config: Partial<ClusterConfig>;
   readonly seed: number;
-  /** Legs W, A, R, S and other. */
+  /**
+   * The latency spec of messages between nodes. It may give the legs W, A, R, S and `other`
+   * separately.
+   */
   readonly latency: string;
-  /** Between a client and a node, in each direction, ms. */
+  /** The distribution of the one-way latency between a client and a node, in ms. */
   readonly clientLatency?: string;
-  /** How long a load and a store take, ms. By default nothing, as in the WARS model. */
+  /**
+   * The distributions of the time that a disk takes to load and to store, in ms. By default both
+   * are 0, as in the WARS model.
+   */
   readonly disk?: { readonly load: string; readonly store: string };
-  /** The capacity of each node. Without it, steps take no time. */
+  /** The processing capacity of each node. If absent, a node handles events in no time. */
   readonly capacity?: Capacity;
-  /** Puts a mutant's bug into every node. */
+  /**
+   * A hook that injects a deliberate bug into every node, to test that the experiment notices it.
+   */
   readonly hook?: FaultHook | undefined;
 }
 
-/** Background work is off unless an experiment turns it on. */
+/**
+ * The default settings, which switch off all background work. An experiment turns on what it
+ * studies.
+ */
 const QUIET: Partial<ClusterConfig> = {
   sloppy: false,
   hintedHandoff: false,
@@ -80,7 +96,7 @@ export interface WriteDone {
   readonly outcome: "ok" | "failed" | "indeterminate";
   readonly tookMs: number;
   readonly context: CausalContext | null;
-  /** The node that coordinated the write. */
+  /** The node that coordinated the write, or null if the write was not acknowledged. */
   readonly coordinator: string | null;
   readonly reason?: string;
 }
@@ -135,23 +151,23 @@ export class SimulatedCluster {
     });
   }
 
-  /** Virtual time since the start, ms. */
+  /** The virtual time since the start of the simulation. */
   get nowMs(): number {
     return this.simulation.now / US_PER_MS;
   }
 
-  /** The nodes that own the key. */
+  /** Returns the ids of the nodes that own the key. */
   primaries(key: string): readonly string[] {
     return this.simulation.ring.primariesOfKey(key);
   }
 
-  /** One of the nodes that own the key, at random. */
+  /** Returns a random one of the nodes that own the key. */
   primary(key: string, random: { float(): number }): string {
     const all = this.primaries(key);
     return all[Math.floor(random.float() * all.length)] as string;
   }
 
-  /** Any node at random. */
+  /** Returns the id of a random node. */
   anyNode(random: { float(): number }): string {
     return this.ids[Math.floor(random.float() * this.ids.length)] as string;
   }
@@ -160,7 +176,7 @@ export class SimulatedCluster {
     return this.simulation.machine(this.simulation.indexOf(id)).isUp;
   }
 
-  /** Called with every record that becomes durable. */
+  /** Sets the listener that is called with every record that becomes durable on any node. */
   onCommit(listener: (node: string, key: string, record: StoredRecord) => void): void {
     this.driver.onCommit = (node, key, record) => listener(this.ids[node] as string, key, record);
   }
@@ -199,7 +215,10 @@ export class SimulatedCluster {
     return yield* this.write(node, { method: "put", key, value, contentType, context, ...rest });
   }
 
-  /** Without a context, the coordinator deletes what it reads. */
+  /**
+   * Deletes a key. Without a context, the coordinator reads the key first and deletes the versions
+   * that it finds.
+   */
   *delete(node: string, key: string, options: PutOptions = {}): Steps<WriteDone> {
     const { context = null, ...rest } = options;
     return yield* this.write(node, { method: "delete", key, context, ...rest });
@@ -228,7 +247,7 @@ export class SimulatedCluster {
 
   // Running ---------------------------------------------------------------------------------------
 
-  /** Starts a client. */
+  /** Starts a client, which runs until its first wait. `run` lets it continue. */
   spawn(steps: Steps<void>): void {
     this.driver.spawn(this.simulation, steps);
   }
@@ -245,7 +264,7 @@ export class SimulatedCluster {
     }
   }
 
-  /** Lets virtual time pass, whether clients have ended or not. */
+  /** Runs the simulation for `ms` of virtual time, whether or not the clients have ended. */
   runFor(ms: number): void {
     this.simulation.runUntil(this.simulation.now + Math.round(ms * US_PER_MS));
   }
@@ -256,7 +275,7 @@ function reasonOf(outcome: ClientOutcome): string {
   return outcome.reply.status === "error" ? outcome.reply.error.code : outcome.reply.status;
 }
 
-/** Resumes each client when what it waits for has come. */
+/** Drives the generator clients: it resumes each one when its answer arrives or its pause ends. */
 class StepsDriver implements Driver {
   running = 0;
   onCommit: ((node: number, key: string, record: StoredRecord) => void) | null = null;

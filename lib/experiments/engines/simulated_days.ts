@@ -1,6 +1,7 @@
 /**
- * Days of varying load on a simulated cluster whose nodes have a capacity, and whose size an autoscaler
- * may change. A write is lost if a last read finds neither it nor a write that has replaced it.
+ * Simulates days of varying load on a cluster whose nodes have a limited capacity, and whose size
+ * an autoscaler may change. A write counts as lost if a final read finds neither that write nor one
+ * that has replaced it.
  */
 import type { Policy } from "../../autoscale/policy.ts";
 import { pick } from "../../dynamo/types/random.ts";
@@ -13,19 +14,22 @@ import { type Moment, SimulatedScaler } from "./simulated_scaling.ts";
 
 interface DaysPlan {
   readonly nodes: number;
-  /** Null keeps the size fixed. */
+  /** The autoscaler's policy, or null for a cluster of fixed size. */
   readonly policy: Policy | null;
   readonly capacityPerSecond: number;
-  /** One day's load. It repeats. */
+  /** The shape of the load over one day. Every day has the same shape. */
   readonly curve: LoadCurve;
   readonly peakPerSecond: number;
-  /** Further reads of one key, from the middle of the first day on. */
+  /** The rate of additional reads of one hot key. They begin in the middle of the first day. */
   readonly hotPerSecond: number;
   readonly dayMs: number;
   readonly days: number;
-  /** The keys that the load reads and writes. */
+  /** The number of keys in each partition that the load reads and writes. */
   readonly keysPerPartition: number;
-  /** Further keys, written once before the first day. Only transfers bring them to a new owner. */
+  /**
+   * The number of *cold* keys in each partition. They are written once before the first day and
+   * never touched again, so only a transfer can bring them to a new owner.
+   */
   readonly coldKeysPerPartition?: number;
   /** The second node crashes at this time of each day, and starts again after `downMs`. */
   readonly outage?: { readonly atMs: number; readonly downMs: number } | undefined;
@@ -36,28 +40,42 @@ interface DaysPlan {
 }
 
 interface DaysDone {
-  /** `SAMPLES_PER_DAY` for each day. */
+  /** The state of the cluster over time, with `SAMPLES_PER_DAY` entries for each day. */
   readonly moments: readonly Moment[];
-  /** The requests of the last day. `slow` includes `failed`, and that includes the refused ones. */
+  /**
+   * Counts of the last day's requests. `slow` includes the failed requests, and `failed` includes
+   * the refused ones.
+   */
   readonly requests: { sent: number; slow: number; failed: number };
   readonly acknowledged: number;
   readonly lost: number;
-  /** The copies of cold keys that an owner lacked at some sample. */
+  /**
+   * The number of copies of cold keys that were missing from an owner's disk at any sampling time.
+   */
   readonly missingCopies: number;
 }
 
 export const REPLICAS = 3;
 export const SAMPLES_PER_DAY = 120;
-/** Dynamo's example of a service level (SOSP 2007, section 2.2). */
+/**
+ * A request counts as slow above this latency. It is the service level that the Dynamo paper gives
+ * as its example (SOSP 2007, section 2.2).
+ */
 export const SLOW_MS = 300;
 export const PARTITIONS = 40;
 export const HOT_KEY = "key-0";
 const PUT_SHARE = 0.25;
-/** The steps that all nodes together take for one request of this mix, with their background work. */
+/**
+ * The number of steps that all nodes together take for one request of this load, including their
+ * background work.
+ */
 const STEPS_PER_REQUEST = 10;
-/** A node refuses clients when its queue holds this much work. */
+/** A node refuses clients when its queue holds this many seconds of work. */
 const QUEUE_SECONDS = 0.5;
-/** The last read of a key is repeated while the nodes work off their queues and transfers. */
+/**
+ * The most attempts at the final read of a key. The read is repeated because the nodes may still be
+ * working off their queues and transfers.
+ */
 const LAST_READS_MAX = 100;
 
 export function runDays(plan: DaysPlan): DaysDone {
@@ -77,7 +95,8 @@ export function runDays(plan: DaysPlan): DaysDone {
       hintedHandoff: true,
       readRepair: true,
       gossipIntervalMs: 1_000,
-      // These would read a large part of the small data set in every simulated hour.
+      // The scrub and reaping are off, because they would read a large part of the small data set
+      // in every simulated hour.
       scrubIntervalMs: 0,
       reapIntervalMs: 0,
     },
@@ -142,8 +161,8 @@ export function runDays(plan: DaysPlan): DaysDone {
 }
 
 /**
- * Adds to `missing` each copy that an owner's disk lacks. A last read would not show these, because
- * former owners and read repair fill the gaps later.
+ * Checks the owners' disks `count` times, and adds each absent copy of the keys to `missing`. A
+ * final read would not reveal these gaps, because former owners and read repair fill them later.
  */
 function* watchCopies(
   cluster: SimulatedCluster,
@@ -163,7 +182,10 @@ function* watchCopies(
   }
 }
 
-/** The same number of keys in each partition. So few keys taken at random would load the nodes unevenly. */
+/**
+ * Returns keys that are spread evenly, with the same number in each partition. A set this small
+ * would load the nodes unevenly if it were chosen at random.
+ */
 function evenKeys(
   { simulation: { ring } }: SimulatedCluster,
   prefix: string,
@@ -183,14 +205,20 @@ function evenKeys(
 class Clients {
   acknowledged = 0;
   lost = 0;
-  /** For each write, the ones that it has read and replaces. A write is named by its value. */
+  /**
+   * Maps each write to the writes that its client had read, and that it therefore replaces. A write
+   * is identified by its value.
+   */
   private readonly replaced = new Map<string, readonly string[]>();
   private readonly written = new Map<string, string[]>();
   private readonly lastRead = new Map<string, ReadDone>();
 
   constructor(private readonly cluster: SimulatedCluster) {}
 
-  /** Clients know the ring, and ask the first running node of the key's preference list. */
+  /**
+   * Returns the first running owner of the key. The clients know the ring, and ask that node
+   * directly.
+   */
   nodeOf(key: string): string {
     const owners = this.cluster.primaries(key);
     return owners.find((id) => this.cluster.isUp(id)) ?? owners[0] as string;
@@ -218,7 +246,10 @@ class Clients {
     for (const key of keys) yield* this.put(this.nodeOf(key), key);
   }
 
-  /** Counts the acknowledged writes that are lost. A key that cannot be read has lost all. */
+  /**
+   * Reads every key, and counts the acknowledged writes that are lost. If a key cannot be read, all
+   * its writes count as lost.
+   */
   *audit(): Steps<void> {
     const { cluster } = this;
     for (const [key, writes] of this.written) {

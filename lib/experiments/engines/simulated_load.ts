@@ -1,4 +1,4 @@
-/** A load on a simulated cluster, in virtual time. */
+/** Runs the clients of a load against a simulated cluster, in virtual time. */
 import type { CausalContext } from "../../dynamo/versions/versions.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
 import {
@@ -13,17 +13,26 @@ import { modified, textOfValue } from "../workload/values.ts";
 import type { ReadDone, SimulatedCluster, Steps, WriteDone } from "./simulated_cluster.ts";
 
 interface SimulatedLoadOptions extends LoadOptions {
-  /** Which node is asked; undefined when there is none to ask. */
+  /**
+   * Chooses the node that gets a request for the key. Returns undefined if no node is available,
+   * which fails the request.
+   */
   readonly node: (key: string, random: SeededRandom) => string | undefined;
   readonly random: SeededRandom;
-  /** The contexts that the clients know already; none by default. */
+  /**
+   * A session that carries the contexts from an earlier load. By default the clients start without
+   * any contexts.
+   */
   readonly session?: SimulatedSession;
-  /** What an operation takes outside the cluster, such as a load balancer's hops, ms. */
+  /**
+   * Draws the time that an operation spends outside the cluster, such as the hops through a load
+   * balancer.
+   */
   readonly extraMs?: () => number;
   readonly onProgress?: (share: number) => void;
 }
 
-/** How often progress is reported. */
+/** The number of progress reports in the course of one load. */
 const REPORTS = 50;
 
 /** Runs the load to its end, in virtual time. */
@@ -33,7 +42,7 @@ export function runSimulatedLoad(cluster: SimulatedCluster, options: SimulatedLo
   return load;
 }
 
-/** Starts the clients; `cluster.run` lets them continue. */
+/** Starts the clients of a load without running them. `cluster.run` then runs them. */
 export function spawnLoad(cluster: SimulatedCluster, options: SimulatedLoadOptions): Load {
   const { arrivals, random, rampUpMs } = options;
   const load = new Load(options, cluster.nowMs);
@@ -60,7 +69,10 @@ class Clients {
     this.session = options.session ?? new SimulatedSession(cluster);
   }
 
-  /** One client of a closed loop. */
+  /**
+   * Runs one client of a closed loop: it sends a request, waits for the answer, pauses, and
+   * repeats.
+   */
   *client(
     random: SeededRandom,
     startMs: number,
@@ -76,7 +88,10 @@ class Clients {
     }
   }
 
-  /** Poisson arrivals. In virtual time, no arrival is ever late. */
+  /**
+   * Starts the requests of an open loop at the times of a Poisson process. In virtual time, none of
+   * them ever starts late.
+   */
   *arrive(schedule: Schedule): Steps<void> {
     const { cluster, load, options: { random } } = this;
     const begunMs = cluster.nowMs;
@@ -106,7 +121,10 @@ class Clients {
   }
 }
 
-/** Operations of clients that remember the context last seen of each key. */
+/**
+ * Performs the operations of simulated clients, and remembers the latest context that was seen for
+ * each key.
+ */
 export class SimulatedSession {
   private readonly contexts = new Map<string, CausalContext>();
 
@@ -118,7 +136,7 @@ export class SimulatedSession {
         return (yield* this.get(node, key)).outcome;
       case "put":
       case "insert": {
-        // Without the context of what was last seen of the key, siblings would pile up.
+        // Without the latest context that was seen for the key, siblings would pile up.
         const context = this.contexts.get(key) ?? null;
         return (yield* this.put(node, key, value, context)).outcome;
       }
@@ -133,7 +151,10 @@ export class SimulatedSession {
     return done;
   }
 
-  /** Reads, makes one value of the siblings, and writes it over all that was read. */
+  /**
+   * Performs a read-modify-write: reads the key, merges its siblings into one value, and writes
+   * that value with the read's context.
+   */
   private *update(node: string, key: string, value: Uint8Array): Steps<RequestOutcome> {
     const read = yield* this.get(node, key);
     if (read.outcome !== "ok") return "failed";

@@ -6,7 +6,10 @@ import type { ClusterConfig } from "../../dynamo/types/config.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
 import { SimulatedCluster, type SimulatedClusterPlan } from "./simulated_cluster.ts";
 
-/** Gossip twice per second, so that half a virtual minute is enough. */
+/**
+ * Settings for a cluster that copes with failures. Nodes gossip twice a second, so that they detect
+ * a failed node within half a minute of virtual time.
+ */
 export const RESILIENT: Partial<ClusterConfig> = {
   gossipIntervalMs: 500,
   hintedHandoff: true,
@@ -15,17 +18,18 @@ export const RESILIENT: Partial<ClusterConfig> = {
   siblingsMax: 10_000,
 };
 /**
- * By then, all running nodes believe a failed node to be down (phi 8, two heartbeats per second).
+ * The time after a node fails by which all running nodes believe it to be down, with a phi
+ * threshold of 8 and two heartbeats a second.
  */
 export const NOTICED_MS = 20_000;
-/** Longer than any experiment. */
+/** The downtime of a node that never comes back: a day, which is longer than any experiment. */
 const FOR_GOOD_MS = 86_400_000;
 
 export function resilientCluster(plan: SimulatedClusterPlan): SimulatedCluster {
   return new SimulatedCluster({ ...plan, config: { ...RESILIENT, ...plan.config } });
 }
 
-/** Stops random nodes for good. */
+/** Crashes `count` random nodes, which stay down for the rest of the experiment. */
 export function failNodes(cluster: SimulatedCluster, count: number, random: SeededRandom): void {
   const left = [...cluster.ids];
   for (let i = 0; i < count; i++) {
@@ -42,7 +46,7 @@ export function crash(cluster: SimulatedCluster, node: string, downMs: number): 
   cluster.simulation.inject({ kind: "crash", atMs: cluster.nowMs, node, downMs });
 }
 
-/** A random running node; undefined when none is running. */
+/** Returns a random running node, or undefined if all nodes are down. */
 export function liveNode(cluster: SimulatedCluster, random: SeededRandom): string | undefined {
   const up = cluster.ids.filter((id) => cluster.isUp(id));
   return up[Math.floor(random.float() * up.length)];

@@ -1,4 +1,7 @@
-/** Looks at a simulated cluster for a `RecoveryTimer`. `cluster/experiments` does so for processes. */
+/**
+ * Polls a simulated cluster, and reports to a `RecoveryTimer` what is still missing.
+ * `cluster/experiments` does the same for real processes.
+ */
 import { hasHints, holdingsOf } from "../../simulation/healing.ts";
 import type { Run } from "../../simulation/run.ts";
 import { hasBacklog } from "../../simulation/unfinished.ts";
@@ -8,24 +11,30 @@ import type { World } from "../../simulation/world/world.ts";
 import { type Obstacle, RecoveryTimer } from "../figures/recovery_timer.ts";
 import { NOT_TIMED, type Timing } from "../figures/timing.ts";
 
-/** The time of a repair is too long by at most this share. */
+/**
+ * The pause between two polls, as a share of the time that the repair has taken so far. A measured
+ * repair time is too long by at most this share.
+ */
 export const PRECISION = 0.01;
 
 export class SimulatedRecovery {
   private readonly timer: RecoveryTimer;
-  /** The next look is due at `atUs`, unless the timer has started again by then. */
+  /**
+   * The next poll is due at `atUs`. It is due at once if the timer has restarted, so that its
+   * `sinceUs` differs from the one kept here.
+   */
   private due = { sinceUs: NaN, atUs: 0 };
 
   constructor(private run: Run) {
     this.timer = new RecoveryTimer(run.scenario, run.driver.history, () => CLOCK_START_US);
   }
 
-  /** Call it before each step. */
+  /** Polls the cluster if a poll is due. Call this before each step of the simulation. */
   lookIfDue(): void {
     const { timer, run: { simulation, driver } } = this;
     const { now, nextAt = Infinity } = simulation;
     if (nextAt === now) return;
-    // The cluster stays as it is until just before the next step.
+    // Nothing changes between steps, so the present state holds until just before the next step.
     if (!timer.advance(nextAt - 1, driver.phase === "safety" ? Infinity : driver.healedAt)) return;
     const { sinceUs } = timer;
     if (sinceUs === this.due.sinceUs && nextAt <= this.due.atUs) return;
@@ -35,8 +44,9 @@ export class SimulatedRecovery {
   }
 
   /**
-   * Call it before the run's own reads repair anything. If the recovery is not over, a copy of the run
-   * waits for it, so that the wait changes no other figure.
+   * Returns the recovery time. Call this before the run's final reads repair anything. If the
+   * recovery is not over, a clone of the run waits for it, so that the wait changes no other
+   * figure.
    */
   end(): Timing {
     const { timer, run: { simulation, driver } } = this;
@@ -71,14 +81,20 @@ export function requireUnbroken({ exception, scenario: { seed } }: Run): void {
   if (exception !== null) throw new Error(`the run of seed ${seed} broke off: ${exception}`);
 }
 
-/** A change is complete when every member knows that all its ranges have moved. */
+/**
+ * Returns true while a membership change is in progress. A change is complete when every member
+ * knows that all its ranges have moved.
+ */
 export function isChanging({ orders, machines }: World): boolean {
   const rings = activeReplicasOf(machines).map(({ ring }) => ring);
   return !orders.isIdle ||
     rings.some(({ steps, version }) => steps.length > 0 || version !== rings[0]?.version);
 }
 
-/** Whether a write still waits in the network, a node or a disk, or a refill may yet close the gap. */
+/**
+ * Returns true if a write is still waiting in the network, in a node or for a disk, or if the
+ * obstacle is a gap that the refill of a disk may yet close.
+ */
 export function isCopying(world: World, obstacle: Obstacle | null): boolean {
   const isRefilling = activeReplicasOf(world.machines)
     .some(({ recovery }) => recovery.status !== "settled");

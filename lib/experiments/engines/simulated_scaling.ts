@@ -1,7 +1,7 @@
 /**
- * The autoscaler on a simulated cluster. It reads the counters that a real node has, and makes each wish
- * come true as an operator would: it starts machines and has their joins planned and committed, or has
- * one node leave and switches its machine off afterwards.
+ * Runs the autoscaler on a simulated cluster. It reads the same counters that a real node has, and
+ * resizes the cluster as an operator would. To grow, it starts machines and commits their joins. To
+ * shrink, it lets one node leave and then switches its machine off.
  */
 import { decide, type Decision } from "../../autoscale/decide.ts";
 import { LoadCounter } from "../../autoscale/load_counter.ts";
@@ -10,19 +10,22 @@ import { type NodeReport, type Sample, Sampler } from "../../autoscale/sample.ts
 import { sum } from "../../autoscale/signal.ts";
 import type { SimulatedCluster, Steps } from "./simulated_cluster.ts";
 
-/** The cluster at the time of one sample. */
+/** The state of the cluster, and the autoscaler's decision, at the time of one sample. */
 export interface Moment {
   readonly atMs: number;
   readonly offeredPerSecond: number;
   readonly members: number;
-  /** Machines that cost: those that join, leave or are down count too. */
+  /** The number of machines that cost money. Nodes that are joining, leaving or down count too. */
   readonly machines: number;
   readonly sample: Sample;
-  /** Null for a cluster of fixed size, until the first load window is full, and while a change is committed. */
+  /**
+   * The autoscaler's decision on this sample. Null if the cluster has a fixed size, if the first
+   * load window is not full yet, or while a change is being committed.
+   */
   readonly decision: Decision | null;
 }
 
-/** How often the scaler looks whether a join is committed and known, ms. */
+/** The interval at which the scaler checks whether a change is committed and known to all nodes. */
 const COMMIT_POLL_MS = 50;
 
 export class SimulatedScaler {
@@ -32,7 +35,7 @@ export class SimulatedScaler {
   private readonly sampler = new Sampler();
   private isChanging = false;
 
-  /** Without a policy the cluster is only watched. */
+  /** With a null policy, the scaler samples the cluster but never resizes it. */
   constructor(private readonly cluster: SimulatedCluster, private readonly policy: Policy | null) {
     cluster.simulation.tracer = {
       stepped: (node, event) => {
@@ -41,7 +44,7 @@ export class SimulatedScaler {
     };
   }
 
-  /** Counts a client's request, whatever becomes of it. */
+  /** Counts a client's request as offered load, whether or not it will be served. */
   offer(node: string, key: string): void {
     this.counterOf(node).onClient(key, this.cluster.primaries(key).includes(node));
   }
@@ -51,7 +54,10 @@ export class SimulatedScaler {
     return this.counters.get(node) as LoadCounter;
   }
 
-  /** Takes so many samples, and acts on each. */
+  /**
+   * Takes `count` samples, `intervalMs` apart, and resizes the cluster whenever the policy asks for
+   * it.
+   */
   *run(count: number, intervalMs: number): Steps<void> {
     const { cluster, policy } = this;
     this.sample();
@@ -61,7 +67,8 @@ export class SimulatedScaler {
       const { atMs, members } = sample;
       const sinceMs = atMs - intervalMs - (policy === null ? 0 : historyMs(policy));
       this.samples = [...this.samples.filter((old) => old.atMs >= sinceMs), sample];
-      // The first samples alone are too noisy to act on.
+      // No decision is made until a whole load window is sampled, because the first samples alone
+      // are too noisy.
       const isWatching = policy === null || (i + 1) * intervalMs < policy.loadWindowMs;
       const decision = isWatching || this.isChanging ? null : decide(this.samples, policy);
       this.moments.push({
@@ -83,7 +90,7 @@ export class SimulatedScaler {
     );
   }
 
-  /** Whether all running nodes know the same members and tokens. */
+  /** True if all running nodes know the same members and tokens. */
   private get isAgreed(): boolean {
     return new Set(this.running.map(({ replica }) => replica.membership.planVersion)).size === 1;
   }
@@ -122,14 +129,17 @@ export class SimulatedScaler {
     });
   }
 
-  /** Commits one leave, or `by` joins one after another. Their transfers run at the same time. */
+  /**
+   * Commits one leave if `by` is negative, or else `by` joins, one after another. The transfers of
+   * the joins run at the same time.
+   */
   private *change(members: readonly string[], by: number): Steps<void> {
     const { cluster, cluster: { simulation } } = this;
     this.isChanging = true;
     const spares = simulation.machines.filter(({ id, isUp }) => !isUp && !members.includes(id));
     for (const node of by < 0 ? members.slice(-1) : spares.slice(0, by).map(({ id }) => id)) {
-      // A member that has just joined may not know yet that the next node was a member before. It
-      // would commit a join that the older entry overrules.
+      // Wait until all nodes agree. A member that has just joined may not know yet that the next
+      // node was once a member, and would commit a join that the older entry overrules.
       while (!this.isAgreed) yield* cluster.sleep(COMMIT_POLL_MS);
       const atMs = cluster.nowMs;
       simulation.inject(

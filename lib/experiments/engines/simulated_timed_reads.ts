@@ -1,6 +1,7 @@
 /**
- * Timed reads in virtual time. Read repair, hints and anti-entropy are off by default. A read then
- * sees only what the write itself has sent, as in the WARS model (`coordinator: replica`).
+ * Measures staleness in the simulator: it writes a key, and reads it at set times after the write.
+ * Read repair, hints and anti-entropy are off by default. A read then sees only the copies that the
+ * write itself has sent, as in the WARS model with `coordinator: replica`.
  */
 import type { Quorums } from "../../config/parameters.ts";
 import type { ClusterConfig } from "../../dynamo/types/config.ts";
@@ -17,7 +18,7 @@ export interface SimulatedTimedReadsPlan {
   readonly latency: string;
   readonly timesMs: readonly number[];
   readonly trials: number;
-  /** Writes of each key, one after the other; 1 by default. */
+  /** How many times each key is written, one write after the other. The default is 1. */
   readonly versions?: number;
   readonly seed: number;
   readonly config?: Partial<ClusterConfig>;
@@ -25,13 +26,17 @@ export interface SimulatedTimedReadsPlan {
 }
 
 /**
- * Trials that share a simulated cluster. Then comes a new cluster, so that the disks stay small.
+ * The number of trials that share one simulated cluster. The next trials get a new cluster, so that
+ * the simulated disks stay small.
  */
 const TRIALS_A_CLUSTER = 4_000;
-/** Trials between two reports of progress. */
+/** The number of trials between two reports of progress. */
 const TRIALS_A_STEP = 200;
 const AT_ONCE = 64;
-/** Long timeouts: passing over slow replicas would cut off the tail of the model. */
+/**
+ * Timeouts so long that a coordinator never gives up on a slow replica. Giving up would cut off the
+ * tail of the latencies, which the model includes.
+ */
 const UNHURRIED: Partial<ClusterConfig> = { timeoutMs: 600_000, patienceMs: 600_000 };
 
 export function simulateTimedReads(plan: SimulatedTimedReadsPlan): TimedReads {

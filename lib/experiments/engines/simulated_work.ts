@@ -1,4 +1,7 @@
-/** Reads the work of simulated nodes. A message counts when it arrives, as it may wait long for its link. */
+/**
+ * Counts the messages, bytes and steps of simulated nodes. A message counts when it arrives and not
+ * when it is sent, because it may wait a long time for its link.
+ */
 import type { Event } from "../../dynamo/types/events.ts";
 import type { PeerRequest } from "../../dynamo/types/peer_messages.ts";
 import { sizeOf } from "../../faults/message_size.ts";
@@ -6,17 +9,26 @@ import type { Run } from "../../simulation/run.ts";
 import type { TracedMessage, Tracer } from "../../simulation/world/tracer.ts";
 import { isRepair, type WorkReading } from "../figures/work.ts";
 
-/** The length of a run is not known beforehand, so readings are apart by a share of the time so far. */
+/**
+ * The gap between two readings, as a share of the measured time so far. A fixed gap would not do,
+ * because the length of a run is not known beforehand.
+ */
 const APART = 0.004;
 
 export class SimulatedWork implements Tracer {
   private readonly readings: WorkReading[] = [];
   private readonly traffic = { messages: NaN, bytes: NaN, repairBytes: NaN };
-  /** The ids of the replies under way that answer a call of a repair. */
+  /** The message ids of the replies in flight that answer a call made for repair. */
   private readonly repairReplies = new Set<number>();
-  /** Such replies once they have arrived. A fault may deliver the same event again, without its id. */
+  /**
+   * The replies to repair calls that have arrived. They are remembered because a fault may deliver
+   * the same event again, without its message id.
+   */
   private readonly repairEvents = new WeakSet<Event>();
-  /** The last message of the preload. With W below N, some arrive after the load has begun. */
+  /**
+   * The id of the last message that was sent during the preload. With W below N, some of those
+   * messages arrive after the measured load has begun, and must not be counted.
+   */
   private lastOfPreload = 0;
   private dueUs = 0;
 
@@ -39,19 +51,22 @@ export class SimulatedWork implements Tracer {
   }
 
   arrived(id: number, _at: number, event?: Event): void {
-    // The copies that a fault makes have the id 0.
+    // Skip the messages of the preload. A duplicate made by a fault has the id 0, and is counted.
     if (event === undefined || (id > 0 && id <= this.lastOfPreload)) return;
     if (this.repairReplies.delete(id)) this.repairEvents.add(event);
     if (event.kind === "peer") this.count(sizeOf(event.request), servesRepair(event.request));
     if (event.kind === "reply") this.count(sizeOf(event.reply), this.repairEvents.has(event));
   }
 
-  /** Call it before each step. */
+  /**
+   * Takes a reading of the counters if one is due. Call this before each step of the simulation.
+   */
   readIfDue(): void {
     const { simulation: { nextAt = 0 }, driver: { history: { measuredFrom } } } = this.run;
     const dueUs = Math.max(this.dueUs, measuredFrom);
     if (nextAt < dueUs) return;
-    // The second reading says that nothing has happened in between.
+    // Two equal readings record that nothing happened between the due time and the next step, so
+    // that interpolation spreads no work over that gap.
     this.read(dueUs);
     this.read(nextAt);
     this.dueUs = nextAt + 1 + APART * (nextAt - measuredFrom);

@@ -1,4 +1,4 @@
-/** A workload in virtual time. Every operation asks a random node. */
+/** Runs a workload on a simulated cluster. Every operation goes to a random node. */
 import type { PointContext } from "../experiment.ts";
 import { loadsOf, type Tallies, type WorkloadPlan } from "../workload/workload_plan.ts";
 import type { SimulatedCluster } from "./simulated_cluster.ts";

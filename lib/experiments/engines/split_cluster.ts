@@ -1,6 +1,7 @@
 /**
- * Four nodes that a partition splits two against two, simulated or as real processes. Both look
- * like the client library to an experiment, so the library's own writers run on either.
+ * A cluster of four nodes, simulated or real, that a network partition can split two against two.
+ * Both kinds offer the client library's interface, so the library's own helpers for writing run on
+ * either.
  */
 import { bytesOfBase64 } from "../../client/base64.ts";
 import { clientWithoutRetries } from "../../client/client.ts";
@@ -11,9 +12,15 @@ import { primariesOf } from "./live_requests.ts";
 import { SimulatedCluster, type Steps } from "./simulated_cluster.ts";
 
 export interface SplitCluster {
-  /** For each half, a client of a node there that owns the key. N must be at least 3. */
+  /**
+   * Returns two clients, one for each half of the cluster. Each talks to a node of its half that
+   * owns the key, which requires N to be at least 3.
+   */
   clientsOf(key: string): Promise<Store[]>;
-  /** Only before `heal`, after which a simulation takes no more faults. */
+  /**
+   * Partitions the network between the two halves. Call this only before `heal`, because a healed
+   * simulation accepts no more faults.
+   */
   split(): Promise<void>;
   heal(): Promise<void>;
   close(): Promise<void>;
@@ -34,7 +41,8 @@ export async function splitCluster(
     await close();
     throw new Error("--engine live needs a launcher that can partition its cluster");
   }
-  // A get may use half of the client's time, and the node must give up first.
+  // The node must time out before the client does, and a get may use only half of the client's
+  // time. So the client gets three times the node's timeout.
   const timeoutMs = 3 * config.timeoutMs;
   return {
     clientsOf: async (key) =>
@@ -64,7 +72,10 @@ function simulated(config: Partial<ClusterConfig>, seed: number): SplitCluster {
   };
 }
 
-/** Each call runs the simulation until its answer has come. Values must be ASCII text. */
+/**
+ * Returns a client of one simulated node. Each of its calls runs the simulation until the answer
+ * has come. Values must be ASCII text.
+ */
 function simulatedClient(cluster: SimulatedCluster, node: string): Store {
   function finished<T>(steps: Steps<T>): Promise<T> {
     return new Promise((resolve) => {

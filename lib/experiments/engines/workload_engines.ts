@@ -1,4 +1,4 @@
-/** Runs a workload on any engine. */
+/** Runs a workload on the chosen engine: the model, the simulator, or real processes. */
 import type { ClusterConfig } from "../../dynamo/types/config.ts";
 import type { PointContext } from "../experiment.ts";
 import type { Tallies, WorkloadPlan } from "../workload/workload_plan.ts";
@@ -8,7 +8,8 @@ import { SimulatedCluster } from "./simulated_cluster.ts";
 import { simulateWorkload } from "./simulated_workload.ts";
 
 /**
- * No background work and long timeouts: latencies then depend on an operation's own messages only.
+ * Settings without background work and with long timeouts, so that an operation's latency depends
+ * only on its own messages.
  */
 const CONFIG: Partial<ClusterConfig> = {
   sloppy: false,
@@ -21,8 +22,8 @@ const CONFIG: Partial<ClusterConfig> = {
 };
 
 /**
- * The delays of the original Dynamo Simulator. It slept for 0 to 20 ms, drawn uniformly, on request
- * legs only. A forward has two messages, each with half of that.
+ * The latency spec of the original Dynamo Simulator, which delayed each request by a uniform 0 to
+ * 20 ms, and replies not at all. The two messages of a forward get half of that delay each.
  */
 export const ONE_LEG = "W=uniform(0,20);A=0;R=uniform(0,20);S=0;other=uniform(0,10)";
 

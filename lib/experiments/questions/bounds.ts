@@ -1,4 +1,4 @@
-/** The `checks` of an experiment's file: bounds that its figures must meet. */
+/** Reads and evaluates the `checks` of a question file: the bounds that its figures must meet. */
 import type { Fields } from "../../config/fields.ts";
 import { type Check, type NotChecked, type Row, type Series, spoiledByLag } from "../experiment.ts";
 import { type Figure, FIGURE_NAMES } from "../figures/figures.ts";
@@ -7,7 +7,7 @@ import { saysNever } from "../figures/timing.ts";
 import { gapsIn, hasTooFew, TOO_FEW_NOTE, WHY_EMPTY } from "../report/estimates.ts";
 import { columnNamed, OPERATION, type Point, type Value, type Varied } from "./varied.ts";
 
-/** A bound on a figure, in all rows with these cells. */
+/** A lower and an upper limit on a figure. They apply to every row whose cells match `where`. */
 export interface Bound {
   readonly figure: Figure;
   readonly where: Point;
@@ -15,7 +15,7 @@ export interface Bound {
   readonly most: number;
 }
 
-/** What a check shows for the time of a repair that did not end. */
+/** The text that a check shows instead of a time if the repair never ended. */
 const NEVER: Partial<Record<Figure, string>> = {
   convergeMs: "never equal",
   recoverMs: "never recovered",
@@ -47,7 +47,10 @@ export function readBound(fields: Fields, varied: readonly Varied[]): Bound {
   return bound;
 }
 
-/** The bound holds in every row that it is about. No such row is a failure too. */
+/**
+ * Returns a check that passes if the bound holds in every row that it applies to. The check fails
+ * if there is no such row.
+ */
 export function checkOf(
   bound: Bound,
   points: readonly Point[],
@@ -79,7 +82,8 @@ export function checkOf(
   };
   const never = NEVER[figure];
   if (never !== undefined && values.length < about.length && outside.length === 0) {
-    // Rows of earlier releases give no reason. For a simulated run, which has no lag, it was this one.
+    // Rows saved by older releases give no reason for an empty time. In a simulated run, recognised
+    // by having no series `lag`, the reason was always that the repair never ended.
     const isNever = (row: Row): boolean =>
       WHY_EMPTY in row ? saysNever(`${row[WHY_EMPTY]}`, figure) : series.lag === undefined;
     return about.some(isNever)
@@ -98,7 +102,8 @@ export function checkOf(
 }
 
 function spoilablesOf({ figure, most }: Bound): Spoilable[] {
-  // That nothing is lost or stale is a guarantee, which no slow machine excuses.
+  // A bound of no lost writes or no stale reads tests a guarantee, so a slow machine is no excuse
+  // for breaking it.
   if (figure === "lost" || (figure === "stale" && most === 0)) return [];
   if (figure === "p99" || figure === "p999") return ["tails"];
   return ["operations", "served", "hints", "busiest"].includes(figure) ? ["timeouts"] : ["times"];

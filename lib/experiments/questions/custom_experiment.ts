@@ -1,4 +1,7 @@
-/** Makes an experiment of a definition, so that it runs, stops, resumes and reports like the others. */
+/**
+ * Turns a user's question file into an `Experiment`, so that it runs, stops, resumes and reports
+ * like those of the catalogue.
+ */
 import type { Scenario } from "../../simulation/scenario/scenario.ts";
 import { outcomeOf } from "../engines/scenario_outcome.ts";
 import {
@@ -34,7 +37,10 @@ const COLUMNS: Experiment["columns"] = {
 const READING =
   "Each point runs the workload under the faults; then everything is healed. An operation is served if its client got a positive answer. A get is stale if it missed a write that was acknowledged before it began. A put is lost if it was acknowledged, and is missing on an owner after healing.";
 
-/** Throws a `ParameterError` that names the field, its value and what is allowed. */
+/**
+ * Builds an experiment from the parsed JSON of a question file. For an invalid file, throws a
+ * `ParameterError` that names the field, its value and what is allowed.
+ */
 export function customExperiment(input: unknown): Experiment {
   const definition = readDefinition(input);
   const { name, title, question, engine, varied, plots, runs, points } = definition;
@@ -87,7 +93,8 @@ export function customExperiment(input: unknown): Experiment {
       }
       return tables.findings();
     },
-    // Each bound judges the lag of its own points.
+    // Exempt every check from the general rule on lag, because `checkOf` judges each bound by the
+    // lag of its own points.
     despiteLag: /^/,
     checks: ({ rows, series }) =>
       definition.checks.map((bound) => checkOf(bound, points, rows, series)),
@@ -121,7 +128,10 @@ async function measure(
   return { ...tables, ...await overTime(measured, run === 0 ? null : first) };
 }
 
-/** Each field of the scenarios by its path, defaults included. One that differs has a list of values. */
+/**
+ * Returns every setting of the scenarios by its path, such as `config.n`, including the defaults. A
+ * setting that differs between the scenarios has a list of its values.
+ */
 function settingsOf(scenarios: readonly Scenario[], engine: Engine): Prepared["parameters"] {
   const found = new Map<string, Set<Value>>();
   const add = (path: string, value: unknown): void => {
@@ -137,7 +147,7 @@ function settingsOf(scenarios: readonly Scenario[], engine: Engine): Prepared["p
       id === `n${i + 1}` && weight === 1 && zone === undefined
     );
     const nodes = isCount ? scenario.nodes.length : scenario.nodes;
-    // Real processes have real disks.
+    // Real processes use real disks, so the settings of the simulated disk are not listed for them.
     const disk = engine === "live" ? {} : scenario.disk;
     const shown = { ...scenario, nodes, disk, faults: { ...scenario.faults } };
     for (const [name, value] of Object.entries(shown)) add(name, value);

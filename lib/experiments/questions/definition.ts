@@ -1,6 +1,7 @@
 /**
- * An experiment that somebody describes in a JSON file: a question, what is varied, what is plotted, and
- * bounds that the figures must meet. All other fields, and those of `cluster`, are a scenario's.
+ * Reads a *question file*: an experiment that a user describes in JSON. The file has a question,
+ * the settings to vary, the plots, and bounds that the figures must meet. All its other fields, and
+ * those inside `cluster`, describe a scenario.
  *
  * docs/questions.md has an example and explains the fields. Every error names the field.
  */
@@ -37,7 +38,7 @@ const FORMAT = "dynamo-experiment";
 const VERSION = 1;
 export const RUNS_MAX = 100;
 const CHECKS_MAX = 100;
-/** These are not passed on to the scenario. */
+/** The fields that describe the question itself, and so are not passed on to the scenario. */
 const OWN_FIELDS = "checks engine files format name plots question reading runs title vary version"
   .split(" ");
 
@@ -47,19 +48,25 @@ export interface Definition {
   readonly question: string;
   readonly reading: string | null;
   readonly engine: "simulated" | "live";
-  /** Seeds of each point; their operations are counted together. */
+  /** The number of runs of each point, each with its own seed. Their operations are pooled. */
   readonly runs: number;
   readonly varied: readonly Varied[];
   readonly plots: readonly OwnPlot[];
   readonly checks: readonly Bound[];
   readonly files: Files;
-  /** What the readers of the files had to guess. `files` does not repeat it. */
+  /**
+   * Warnings about what had to be guessed when the user's data files were read. They are removed
+   * from `files`, so that each is reported once.
+   */
   readonly guesses: readonly string[];
   readonly points: readonly Point[];
   scenario(point: Point, seed: number): Scenario;
 }
 
-/** Throws a `ParameterError` that names the field, its value and what is allowed. */
+/**
+ * Validates the parsed JSON of a question file. For an invalid file, throws a `ParameterError` that
+ * names the field, its value and what is allowed.
+ */
 export function readDefinition(input: unknown): Definition {
   try {
     return read(input);
@@ -73,8 +80,8 @@ export function readDefinition(input: unknown): Definition {
 }
 
 /**
- * The guesses in reading its files, and the settings that have no effect at any point. Throws like
- * {@link readDefinition}.
+ * Returns the warnings about a question file: what had to be guessed in reading its data files, and
+ * which settings have no effect at any point. Throws like {@link readDefinition}.
  */
 export function definitionWarnings(input: unknown): string[] {
   const { points, varied, scenario, guesses } = readDefinition(input);
@@ -82,7 +89,8 @@ export function definitionWarnings(input: unknown): string[] {
   const ignored = scenarios.map((each) => new Set(ignoredSettings(each).map(({ field }) => field)));
   const outer = outerFields(input, varied);
   const warnings = scenarios.flatMap(unusedSettings)
-    // Forwards that take no time mislead even if only some points have them.
+    // A setting is reported only if every point ignores it. The exception is a latency spec in
+    // which forwards take no time, which misleads even if only some points have it.
     .filter(({ field, on }) => on !== undefined || ignored.every((fields) => fields.has(field)))
     .map((unused) => pathInFile(unused.field, outer) + describeUnused({ ...unused, field: "" }));
   if (scenarios.flatMap(operationsOf).some(({ act }) => act === "list")) {
@@ -112,7 +120,7 @@ function read(input: unknown): Definition {
       if ("seed" in given) {
         throw new ScenarioError("seed", "left out, as --seed sets it", given.seed);
       }
-      // The figures of loss count the clients' puts, and a stored key has none.
+      // The figure `lost` counts the clients' puts, and no client has put a key of `stored`.
       if ("stored" in given) {
         throw new ScenarioError("stored", "left out; use workload.preload instead", given.stored);
       }
@@ -144,14 +152,18 @@ function read(input: unknown): Definition {
     guesses: fileWarnings(files),
     scenario,
   };
-  // Every point is checked now, not when its turn comes.
+  // Validate the scenario of every point now, so that an error does not appear in the middle of a
+  // run.
   for (const point of definition.points) definition.scenario(point, 1);
   return definition;
 }
 
 type Input = Readonly<Record<string, unknown>>;
 
-/** The scenario's fields, wherever the file has them: at its top or in `cluster`. */
+/**
+ * Collects the fields that describe the scenario, from the top level of the file and from
+ * `cluster`.
+ */
 function scenarioFields(fields: Fields): Input {
   const inner = fields.object("cluster");
   const names = fields.names().filter((name) => !OWN_FIELDS.includes(name) && name !== "cluster");
@@ -162,7 +174,10 @@ function scenarioFields(fields: Fields): Input {
   return { ...outer, ...fields.raw("cluster") as Input };
 }
 
-/** The paths of files are varied first, so that what a file says can be varied too. */
+/**
+ * Returns the scenario's fields with one point's values applied. Varied file names are applied
+ * first and the files read next, so that a setting which comes from a file can be varied too.
+ */
 function inputAt(point: Point, base: Input, varied: readonly Varied[], files: Files): Input {
   const vary = (input: Input, { path, steps, column }: Varied): Input => {
     const value = point[column] as Value;
@@ -178,7 +193,10 @@ function inputAt(point: Point, base: Input, varied: readonly Varied[], files: Fi
   return varied.filter((each) => !namesFile(each)).reduce(vary, read);
 }
 
-/** The error with the field's path in this file, and the values of the point that has it. */
+/**
+ * Converts a scenario's error into one about the question file. The new message has the field's
+ * path in that file, and the values of the point at which the error occurs.
+ */
 function inFile(
   error: ScenarioError | ConfigError,
   outer: readonly string[],
@@ -196,7 +214,10 @@ function inFile(
 
 const rootOf = (path: string): string => path.replace(/[.[].*/s, "");
 
-/** The fields that stand beside `cluster`. */
+/**
+ * Returns the names of the fields at the top level of the file, as opposed to inside `cluster`. The
+ * first part of each varied path counts too.
+ */
 function outerFields(input: unknown, varied: readonly Varied[]): string[] {
   return [...Object.keys(input as object), ...varied.map(({ path }) => rootOf(path))];
 }

@@ -1,4 +1,7 @@
-/** States a scenario as a question. People go on editing it, so it keeps only the fields that matter. */
+/**
+ * Converts a scenario into a question file. Users go on editing the result, so it keeps only the
+ * fields that make a difference.
+ */
 import { ScenarioError } from "../../config/fields.ts";
 import { ConfigError } from "../../dynamo/types/config.ts";
 import { parseDistribution } from "../../random/latency.ts";
@@ -15,7 +18,10 @@ type Input = Record<string, unknown>;
 
 export const STATED_RUNS = 5;
 
-/** An invalid scenario gives a question with the same mistake. `note` opens the question's reading. */
+/**
+ * Returns a question file that runs the scenario. `note` becomes the first sentence of its
+ * `reading`. An invalid scenario yields a question with the same mistake.
+ */
 export function questionOfScenario(file: object, note = ""): Input {
   const scenario = parsed(file);
   const { name = "", faults = [], workload } = scenario ?? {};
@@ -36,7 +42,10 @@ export function questionOfScenario(file: object, note = ""): Input {
   };
 }
 
-/** The fewest fields that give the same runs. A scenario that names files keeps its own. */
+/**
+ * Returns the fewest fields of a scenario that still produce the same runs. A scenario that cannot
+ * be parsed here, such as one that refers to files, keeps its fields.
+ */
 export function leanFields(file: object): Input {
   const { format: _format, release: _release, name: _name, ...given } = file as Input;
   const full = parsed(given);
@@ -55,7 +64,10 @@ export function leanFields(file: object): Input {
   }, (all) => all);
 }
 
-/** Defaults depend on other fields, so this tries the scenario without each field in turn. */
+/**
+ * Returns `fields` without those whose removal leaves the parsed scenario unchanged. Defaults
+ * depend on other fields, so the scenario is parsed without each field in turn.
+ */
 function needed(fields: object, scenarioWith: (fields: object) => object): Input {
   const meaning = meaningOf(scenarioWith(fields));
   return Object.keys(fields).reduce((kept, name) => {
@@ -75,7 +87,10 @@ function parsed(input: object): Scenario | null {
   }
 }
 
-/** An open loop with exponential pauses is the same as a rate. */
+/**
+ * Restates an open loop with exponential pauses as the equivalent `rate`, which is easier to read
+ * and to vary.
+ */
 function withRate(workload: WorkloadPlan): WorkloadPlan {
   if (workload.kind !== "mix" || !workload.openLoop) return workload;
   const { shape } = parseDistribution(workload.think);
@@ -85,7 +100,10 @@ function withRate(workload: WorkloadPlan): WorkloadPlan {
   return parsed({ workload: { rate } }) === null ? workload : { ...workload, think: "0", rate };
 }
 
-/** A `durationMs` far beyond the end of the load does nothing, until somebody adds requests. */
+/**
+ * Resets `durationMs` to its default if it lies far beyond the end of the load. Such a limit has no
+ * effect, but could cut the load short once a user adds requests.
+ */
 function withoutIdleLimit(scenario: Scenario): Scenario {
   const { workload, durationMs, endWhenIdle } = scenario;
   if (!endWhenIdle || workload.kind !== "mix" || workload.curve || workload.preload) {

@@ -1,10 +1,16 @@
-/** An experiment's file may name its seed and engine, which a run's plan keeps beside the definition. */
+/**
+ * Converts between a question file and the plan of a run. The file may name a seed and an engine,
+ * while the plan keeps both apart from the definition.
+ */
 import { Fields } from "../../config/fields.ts";
 import type { RunPlan } from "../run_plan.ts";
 
 export const SEED_DEFAULT = "1";
 
-/** Throws `ScenarioError`. */
+/**
+ * Splits a question file into its seed and all its other fields. Throws `ScenarioError` if the seed
+ * is neither a string nor a number.
+ */
 export function splitSeed(file: unknown): { seed: string; experiment: Record<string, unknown> } {
   const fields = new Fields("", file);
   const { seed = SEED_DEFAULT, ...experiment } = file as Record<string, unknown>;
@@ -12,7 +18,10 @@ export function splitSeed(file: unknown): { seed: string; experiment: Record<str
   return { seed: `${seed}`, experiment };
 }
 
-/** The text of the file that repeats a run; null for an experiment of the catalogue. */
+/**
+ * Returns the text of a question file that repeats the run, or null for an experiment of the
+ * catalogue.
+ */
 export function fileOfPlan(
   { definition, engine, seed }: Pick<RunPlan, "definition" | "engine" | "seed">,
 ): string | null {

@@ -1,4 +1,7 @@
-/** Reads the `plots` of an experiment's file, and chooses what they leave open. */
+/**
+ * Reads the `plots` of a question file, and chooses defaults for the axes, colours and scales that
+ * they leave out.
+ */
 import { Fields } from "../../config/fields.ts";
 import type { PlotSpec, Row } from "../experiment.ts";
 import { type Figure, FIGURE_NAMES, FIGURES, isFigure, ONLY_OF } from "../figures/figures.ts";
@@ -6,10 +9,15 @@ import { ALL_KINDS, type Kind } from "../figures/measured_run.ts";
 import { columnNamed, combinations, labelOf, OPERATION, placeOf, type Varied } from "./varied.ts";
 
 const PLOTS_MAX = 10;
-/** Values that span this factor get a logarithmic axis. */
+/**
+ * An axis is logarithmic by default if its largest value is at least this multiple of its smallest.
+ */
 const LOG_SPAN = 30;
 
-/** Figures of successful operations alone: when slow requests fail, the mean falls. */
+/**
+ * The figures that are computed from successful operations only. Failures can make them look
+ * better: when the slow requests fail, the mean latency falls.
+ */
 export const OF_SUCCESSES: readonly Figure[] = [
   "mean",
   "sd",
@@ -21,13 +29,19 @@ export const OF_SUCCESSES: readonly Figure[] = [
 ];
 
 export interface OwnPlot extends PlotSpec {
-  /** Its rows: one for each point, for each of some percentiles, or for each stretch of time. */
+  /**
+   * The kind of table that the plot draws. `rows` has a row for each point, `distribution` one for
+   * each of a set of percentiles, and `time` one for each interval of the run.
+   */
   readonly table: "rows" | "distribution" | "time";
-  /** Without it, each kind of operation has its own rows. */
+  /**
+   * The one kind of operation that the plot shows, or `all` for all kinds combined. If undefined,
+   * each kind has its own rows.
+   */
   readonly only: Kind | undefined;
 }
 
-/** The y axes of a distribution of latency. */
+/** The two possible y axes of a plot of the latency distribution. */
 const SHARES = {
   within: { title: "Distribution of latency", label: "% that took at most so long" },
   slower: { title: "The tail of latency", label: "% that took longer" },
@@ -65,7 +79,8 @@ function readPlot(plot: Fields, name: string, varied: readonly Varied[]): OwnPlo
     ? plot.oneOf(OPERATION, ALL_KINDS, "all")
     : undefined;
 
-  // Each column that the file does not place needs a place, or a line would join unrelated rows.
+  // Every column that the file has not assigned to an axis, a colour or a facet needs one of those
+  // roles. Otherwise a line would connect unrelated rows.
   const free = (only ? settings : columns).filter((each) => each !== x && !named.includes(each));
   const numbersOf = (column: string | undefined): number[] | undefined => {
     const values = varied.find((each) => each.column === column)?.values.map((each) =>
@@ -79,14 +94,16 @@ function readPlot(plot: Fields, name: string, varied: readonly Varied[]): OwnPlo
   const [color = rest.shift(), facet = rest.shift()] = named;
   const fitting = columns.includes(x) ? scaleOf(numbersOf(x)) : "linear";
   const wanted = plot.oneOf("xScale", ["linear", "log", "point"], fitting);
-  // Names have no place on an axis of numbers, so nothing would be drawn.
+  // Values that are not numbers cannot be placed on a numeric axis, so they keep the `point` scale
+  // whatever the file asks for.
   const xScale = fitting === "point" ? fitting : wanted;
   const mark = plot.oneOf(
     "mark",
     columns.includes(x) ? ["line", "dot", "bar"] : ["line", "dot"],
     "line",
   );
-  // A line between names, such as 3/1/1 and 3/2/2, would suggest values between them.
+  // Values such as 3/1/1 and 3/2/2 have no order. They are drawn as dots, because a line would
+  // suggest values between them.
   const hasOrder = table !== "rows" || numbersOf(along) !== undefined;
   const spec: OwnPlot = {
     name,
@@ -115,7 +132,10 @@ function readPlot(plot: Fields, name: string, varied: readonly Varied[]): OwnPlo
   return { ...spec, ...qualifiersOf(spec, varied) };
 }
 
-/** What the notes of a plot need to know about its points. */
+/**
+ * Returns the parts of a plot's spec from which its notes are written, such as the notes on missing
+ * points and failed requests.
+ */
 function qualifiersOf(
   { table, only, from, x, y }: OwnPlot,
   varied: readonly Varied[],
@@ -144,7 +164,10 @@ function qualifiersOf(
   };
 }
 
-/** Between two figures, a line follows the numeric setting with the most values. */
+/**
+ * Returns the column of the setting with the most values. When one figure is plotted against
+ * another, a line follows that setting.
+ */
 function longestOf(varied: readonly Varied[]): string | undefined {
   return varied.toSorted((a, b) => b.values.length - a.values.length)[0]?.column;
 }

@@ -1,4 +1,7 @@
-/** Collects the runs of one point, and makes its rows and the series that the plots need. */
+/**
+ * Collects the runs of one point of a question, and builds the point's rows and the series that the
+ * plots need.
+ */
 import { type Findings, rounded, type Row } from "../experiment.ts";
 import { type Exposure, exposureRow } from "../figures/exposure.ts";
 import { type Kind, KINDS, type Span } from "../figures/measured_run.ts";
@@ -25,14 +28,17 @@ export class PointTables {
   private readonly slowest: Row[] = [];
   private readonly exposures: Exposure[] = [];
   private runs = 0;
-  /** By their starts. */
+  /** The pooled samples of each time interval, keyed by the start of the interval. */
   private readonly spans = new Map<number, Span & { readonly pools: Pools }>();
   private readonly faults: Row[] = [];
   private readonly warnings = new Set<string>();
 
   constructor(private readonly point: Point, private readonly plots: readonly OwnPlot[]) {}
 
-  /** Call it in the order of the runs. It may change their samples. */
+  /**
+   * Adds the results of the next run. Call this in the order of the runs. It may change the run's
+   * samples.
+   */
   add({ samples, slowest, spans, faults, warnings, exposure }: RunTables): void {
     const place = { ...this.point, run: ++this.runs };
     for (const [operation, packed] of samples) {
@@ -94,8 +100,10 @@ export class PointTables {
 }
 
 /**
- * The end of every distribution rests on few operations. That matters where a plot magnifies the tail,
- * so it marks only `slower`. If even the median is unsure, so is the whole curve.
+ * Returns the latency distribution, with one row for each percentile. The highest percentiles
+ * always rest on few operations. That matters only if a plot magnifies the tail, so only the column
+ * `slower` is marked as unreliable there. If even the median is unreliable, the whole curve is
+ * marked.
  */
 function distributionOf(pool: Pools[Kind]): Row[] {
   const beyond = (within: number): number => pool.latency.count * rounded(100 - within) / 100;

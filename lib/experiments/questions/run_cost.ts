@@ -1,6 +1,7 @@
 /**
- * What a run of a scenario costs. The time is right within a factor of a few: it tells seconds from hours.
- * Most constants are from `tools/bench/questions.ts`.
+ * Estimates the time and the memory that one run of a scenario needs. The time is right within a
+ * factor of a few, which is enough to tell seconds from hours. Most constants were measured with
+ * `tools/bench/questions.ts`.
  */
 import { isMembershipFault } from "../../faults/faults.ts";
 import { defaultsOf } from "../../random/keys.ts";
@@ -19,25 +20,37 @@ import type { MemoryPart } from "../memory.ts";
 import { columnsOf, operationsIn, type Trace } from "../../simulation/workload/trace.ts";
 import { healsItself } from "../../simulation/unfinished.ts";
 
-/** The simulator's time for one call between nodes, and for one member in a round of gossip. */
+/**
+ * The CPU time to simulate one call between nodes. `RUMOUR_MS` is that for one member's entry in a
+ * gossip message.
+ */
 const CALL_MS = 0.02;
 const RUMOUR_MS = 0.002;
-/** For the start of a node, for one record in a scan, and for one byte of a put. */
+/**
+ * The CPU time to simulate the start of a node. `SCAN_MS` is that for one record in a scan, and
+ * `BYTE_MS` for one byte of a put.
+ */
 const START_MS = 1;
 const SCAN_MS = 0.0015;
 const BYTE_MS = 3e-6;
 /**
- * A change of members takes this long for each pair of ranges, because the nodes go over all ranges
- * whenever one has moved. It is fitted to joins on 5 to 600 nodes.
+ * The CPU time of a membership change, per pair of ranges. The cost is quadratic because the nodes
+ * go over all ranges whenever one has moved. The value is fitted to joins on 5 to 600 nodes.
  */
 const CHANGE_MS = 0.007;
-/** For real processes: a call, the start of one, and the comparison of one copy of a key. */
+/**
+ * The costs on real processes: of one call, of starting one process, and of comparing one copy of a
+ * key.
+ */
 const LIVE = { callMs: 0.6, startMs: 300, copyMs: 0.7 };
 
-/** What a call and its reply carry besides a value. */
+/** The bytes that a call and its reply carry in addition to the value. */
 const FRAME_BYTES = 300;
 
-/** Peak memory, with the garbage that is not yet collected. A *pair* is what one node keeps of another. */
+/**
+ * The peak memory of each kind of thing in a simulation, including garbage that is not collected
+ * yet. A *pair* is the state that one node keeps about another node.
+ */
 const BYTES = {
   node: 60e3,
   pair: 12,
@@ -50,16 +63,25 @@ const BYTES = {
   recordedOperation: 1_100,
   valueByte: 1.7,
 };
-/** Less than what V8 keeps alive for each. A value is base64, and its replicas share one string. */
+/**
+ * Lower bounds on the memory that V8 keeps alive for each kind of thing. A value is stored as
+ * base64, and its replicas share one string.
+ */
 const LEAST_BYTES = { pair: 8, watchedPair: 140, copy: 100, valueByte: 4 / 3 };
-/** Deno keeps longer values outside the heap. */
+/**
+ * The size of the longest value that lives on the JavaScript heap. Deno keeps longer ones outside
+ * it.
+ */
 const HEAP_VALUE_BYTES_MAX = 6_144;
 
 export function runTimeMs(scenario: Scenario, engine: Engine): number {
   return timeMsWith(healingMsOf(scenario, engine), scenario, engine);
 }
 
-/** Whether most of that time is for a healing, which a run is spared if its faults meet no write. */
+/**
+ * Returns true if most of the estimated time is for healing after the faults. A run skips that
+ * healing if its faults affected no write.
+ */
 export function mayEndSooner(scenario: Scenario, engine: Engine): boolean {
   const calmMs = healingMsOf({ ...scenario, faults: [] }, engine);
   return runTimeMs(scenario, engine) > 2 * timeMsWith(calmMs, scenario, engine);
@@ -76,7 +98,8 @@ function timeMsWith(healingMs: number, scenario: Scenario, engine: Engine): numb
   }
   const times = (everyMs = 0): number => everyMs > 0 ? lastsMs / everyMs : 0;
   const restarts = faults.reduce((sum, { everyMs }) => sum + times(everyMs), 0);
-  // To begin watching all peers costs about as much as a round.
+  // A node's start, at which it begins to watch all its peers, costs about as much as a round of
+  // gossip.
   const rounds = Math.sign(config.gossipIntervalMs) *
     (1 + restarts + gossipRoundsIn(lastsMs + healingMs, scenario));
   const exchanges = nodes * times(config.antiEntropyIntervalMs);
@@ -95,7 +118,10 @@ function rangesOf(
   return nodes.reduce((sum, { weight }) => sum + weight * tokensPerNode, 0);
 }
 
-/** How long a run goes on after its load, in the cluster's own time. */
+/**
+ * Estimates how long a run goes on after its load, in the cluster's own time, which is virtual in a
+ * simulation.
+ */
 function healingMsOf(scenario: Scenario, engine: Engine): number {
   const { faults, config: { mode, timeoutMs, readRepair, sloppy, hintedHandoff } } = scenario;
   // Replicas that nothing repairs are compared again and again, up to the scenario's limit.
@@ -111,15 +137,17 @@ export function runMemory(scenario: Scenario): MemoryPart[] {
   const [gossips, isRecorded] = [config.gossipIntervalMs > 0, needsRecord(scenario)];
   const [owners, records] = [Math.min(config.n, nodes), Math.min(keys, puts)];
   const rounds = gossipRoundsIn(lastsMs + healingMsOf(scenario, "simulated"), scenario);
-  // The number of nodes that one has heard of triples with each round.
+  // The number of peers that a node has heard of triples with each round of gossip.
   const heard = Math.min(1, 3 ** rounds / nodes) * BYTES.heardPair +
     Math.min(rounds, config.phiWindow) * BYTES.heartbeat;
   const pair = BYTES.pair + (gossips ? BYTES.watchedPair + heard : 0);
-  // Nodes share their first ring, but no later one.
+  // All simulated nodes share the first ring in memory. After a membership change, each has its
+  // own.
   const ring = scenario.faults.some(isMembershipFault)
     ? rangesOf(scenario) * BYTES.changedRange
     : 0;
-  // The record keeps every value. A disk keeps a few siblings of a key that is written often.
+  // The run's detailed record, if kept, holds every value. Otherwise only the disks hold values:
+  // about two siblings of a key that is written often.
   const values = isRecorded ? puts : Math.min(puts, 2 * keys);
   const preloaded = surelyPreloaded(scenario);
   return [{
@@ -150,8 +178,9 @@ export function runMemory(scenario: Scenario): MemoryPart[] {
 }
 
 /**
- * How many keys the preload stores before anything can hinder it, even if puts take ten times as long as
- * usual. What a load stores is never certain: it may fail, delete, or draw few of its keys.
+ * Returns a lower bound on the keys that the preload stores before any fault can hinder it, even if
+ * puts take ten times as long as usual. The load itself adds nothing to this bound, because it may
+ * fail, delete, or touch few of its keys.
  */
 function surelyPreloaded(scenario: Scenario): number {
   const { workload, config, capacity, faults, durationMs, nodes } = scenario;
@@ -170,17 +199,20 @@ function gossipRoundsIn(ms: number, { config: { gossipIntervalMs } }: Scenario):
 }
 
 interface Load {
-  /** With those of the preload and the warm-up. */
+  /** The number of operations, including those of the preload and the warm-up. */
   readonly operations: number;
   readonly puts: number;
   readonly keys: number;
-  /** When the measured requests begin, and when they end. These three are in the cluster's own time. */
+  /**
+   * The time at which the measured requests begin. They end at `toMs`, and the run's load and
+   * faults at `lastsMs`. All three are in the cluster's own time.
+   */
   readonly fromMs: number;
   readonly toMs: number;
   readonly lastsMs: number;
 }
 
-/** A rough estimate. */
+/** Returns a rough estimate of the size and the duration of a scenario's load. */
 export function loadOf(scenario: Scenario): Load {
   const { workload, network, durationMs, endWhenIdle } = scenario;
   const lasting = (busyMs: number): number =>
@@ -193,7 +225,8 @@ export function loadOf(scenario: Scenario): Load {
     return { operations: length, puts, keys: length, fromMs: 0, toMs, lastsMs: lasting(toMs) };
   }
   const { rate, trace, clients, think, preload, inserts = 0, startMs = 0, warmUpMs = 0 } = workload;
-  // The limit of the bandwidth begins after the preload.
+  // The time to send a value applies to the load only, because the bandwidth limit begins after the
+  // preload.
   const sendMs = 1_000 * (FRAME_BYTES + workload.valueBytes) / (network.bytesPerSecond ?? Infinity);
   let apartMs = (requestMs(scenario) + sendMs + typicalMs(think)) / clients;
   if (trace !== undefined) apartMs = traceMs(trace) / operationsIn(trace);
@@ -216,7 +249,9 @@ export function loadOf(scenario: Scenario): Load {
   };
 }
 
-/** Roughly how many different keys so many draws give, if there is no lack of keys. */
+/**
+ * Estimates how many distinct keys come up in `draws` draws, assuming an unlimited supply of keys.
+ */
 function distinctIn(draws: number, workload: MixedWorkload): number {
   const { pattern, keys, trace } = workload;
   if (pattern === undefined || pattern === "uniform" || trace !== undefined) return draws;
@@ -230,7 +265,10 @@ function keysOf({ trace, keys }: MixedWorkload): number {
   return trace === undefined ? keys : columnsOf(trace).distinctKeys.length;
 }
 
-/** An update is a get and a put. */
+/**
+ * Returns the share of puts among the operations of a mix. An update counts as two operations: a
+ * get and a put.
+ */
 function putShareOf(
   acts: typeof ACTS_WITH_VALUE,
   weights: Readonly<Record<string, number>> = {},
@@ -248,13 +286,16 @@ function traceMs(trace: Trace): number {
   return (columnsOf(trace).timesUs.at(-1) ?? 0) / 1_000;
 }
 
-/** A heavy tail may have no mean. */
+/**
+ * Returns the mean of a latency distribution, or 100 ms for one with so heavy a tail that it has no
+ * mean.
+ */
 function typicalMs(latency: Distribution | string): number {
   const mean = (typeof latency === "string" ? parseDistribution(latency) : latency).mean();
   return Number.isFinite(mean) ? mean : 100;
 }
 
-/** Of a put. */
+/** Estimates the latency of one put, as its client sees it. */
 function requestMs({ network: { latency, clients, zones = {} }, disk }: Scenario): number {
   const { W, A, other, remoteMs } = parseLegs(latency);
   const farMs = Math.max(remoteMs, ...Object.values(zones).flatMap(Object.values).map(typicalMs));

@@ -1,4 +1,7 @@
-/** What one run adds to the tables of its point. It is plain data, which a worker can hand on. */
+/**
+ * Extracts from one run what it contributes to the tables of its point. The result is plain data,
+ * so that a worker can post it.
+ */
 import { endOf } from "../../faults/faults.ts";
 import { recurs, withOccurrences } from "../../faults/recurrence.ts";
 import { roundStep } from "../../stats/histogram.ts";
@@ -23,9 +26,15 @@ export interface RunTables {
   readonly samples: Samples;
   readonly slowest: readonly Row[];
   readonly warnings: readonly string[];
-  /** Only if the question asks for a figure that clients measure. */
+  /**
+   * How much of the load overlapped with a fault. Present only if the question asks for a figure
+   * that clients measure.
+   */
   readonly exposure?: Exposure;
-  /** These two are empty without a plot over time. */
+  /**
+   * The samples of each time interval. Both this and `faults` are empty unless the question has a
+   * plot over time.
+   */
   readonly spans: readonly (Span & { readonly samples: Samples })[];
   readonly faults: readonly Row[];
 }
@@ -36,8 +45,9 @@ export function tablesOf(run: MeasuredRun, warnings: readonly string[]): RunTabl
 }
 
 /**
- * The first run lays out the time axis; its `first` is null. Others add to the axis only if their faults
- * come at the same times.
+ * Returns a run's data for plots over time. A point's first run, for which `first` is null, decides
+ * the time intervals. Later runs contribute to the same intervals, but only if their faults come at
+ * the same times, so not if faults recur.
  */
 export async function overTime(
   run: MeasuredRun,
@@ -58,7 +68,10 @@ function samplesOf(run: MeasuredRun, span?: Span): Samples {
   }));
 }
 
-/** The scenario's seed and its slowest operation of a kind, which lead to an outlier in a replay. */
+/**
+ * Returns a row with the slowest operation of a kind and the run's seed, so that a user can replay
+ * the run and inspect that outlier. Returns null if there was no such operation.
+ */
 function slowestOf({ operations, outcome }: MeasuredRun, operation: Kind): Row | null {
   const ofKind = operations.filter(({ kind }) => kind === operation);
   if (ofKind.length === 0) return null;
@@ -69,7 +82,10 @@ function slowestOf({ operations, outcome }: MeasuredRun, operation: Kind): Row |
   return { operation, seed, key, endedUs: endedAt, tookMs: (endedAt - startedAt) / 1_000 };
 }
 
-/** The whole spans of a round length that lie between two times. */
+/**
+ * Divides the time between `fromUs` and `toUs` into intervals of a round length. Partial intervals
+ * at the ends are dropped.
+ */
 function spansOf(fromUs: number, toUs: number): Span[] {
   const stepUs = roundStep(Math.max(1, toUs - fromUs) / SPANS_MAX);
   const spans: Span[] = [];

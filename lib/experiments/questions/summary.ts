@@ -1,4 +1,7 @@
-/** What an own experiment has found, in one sentence and one table. Both follow its plots. */
+/**
+ * Summarises the results of a user's question in one sentence and one table. Both cover the figures
+ * that the question plots.
+ */
 import { formatCount } from "../../text/format.ts";
 import { rounded, type Row, type Series, type SummaryPart } from "../experiment.ts";
 import { concernsOfFigure } from "../figures/concerns.ts";
@@ -16,7 +19,10 @@ interface Measured {
   readonly series: Series;
 }
 
-/** A distribution is summed up as in the table of the original Dynamo Simulator. */
+/**
+ * Returns the figures that the plots show. A plot of the latency distribution counts as its mean,
+ * standard deviation and 99.9th percentile, as in the table of the original Dynamo Simulator.
+ */
 export function plottedFigures(plots: readonly OwnPlot[]): Figure[] {
   const names = plots.flatMap(({ table, x, y }) =>
     table === "distribution" ? ["mean", "sd", "p999"] : [y, x]
@@ -25,7 +31,8 @@ export function plottedFigures(plots: readonly OwnPlot[]): Figure[] {
 }
 
 export function plottedRows(plots: readonly OwnPlot[], { rows, series }: Measured): Row[] {
-  // Every row has the figures of the cluster, so these need no rows beside others.
+  // Every row repeats the cluster-wide figures, so their plots add no rows if another plot already
+  // selects some.
   const ofKinds = plots.filter(({ y }) => !(isFigure(y) && FIGURES[y].isOfCluster));
   const kinds = plottedFigures(plots).flatMap((name) => ONLY_OF[name] ?? KINDS);
   return [...rows.filter(({ operation }) => kinds.includes(`${operation}`)), ...series.all ?? []]
@@ -39,7 +46,10 @@ export function plottedRows(plots: readonly OwnPlot[], { rows, series }: Measure
 const hidesFailures = (name: Figure): boolean =>
   OF_SUCCESSES.includes(name) || name === "throughput";
 
-/** The row with the most failures, if the plots leave failures out. */
+/**
+ * Returns the row with the lowest share served, if any request failed and the plotted figures hide
+ * that. Otherwise returns undefined.
+ */
 function leastServed(plots: readonly OwnPlot[], rows: readonly Row[]): Row | undefined {
   const figures = plottedFigures(plots);
   if (figures[0] === "served" || !figures.some(hidesFailures)) {
@@ -67,14 +77,17 @@ export function summaryTable({ plots, varied }: Definition, measured: Measured):
   return { title: "The plotted figures", text: legendOf(shown), rows: shown };
 }
 
-/** The lowest and the highest value of the first plotted figure, for each kind of operation. */
+/**
+ * Returns the report's opening sentence: the lowest and the highest value of the first plotted
+ * figure, for each kind of operation.
+ */
 export function answerSentence({ plots, varied }: Definition, measured: Measured): string {
   const figure = plottedFigures(plots)[0] as Figure;
   const { title, label } = FIGURES[figure];
   const unit = label.startsWith("%") ? "%" : label.endsWith(", ms") ? " ms" : ` ${label}`;
   const valueOf = (row: Row): string => {
     const value = row[figure] as number;
-    // A share of 99.98% must not become 100%.
+    // Percentages are not rounded further, because 99.98% must not become 100%.
     const digits = value >= 1_000 ? formatCount(value) : unit === "%" ? value : rounded(value, 3);
     return `${digits}${unit}${hasTooFew(row, figure) ? "†" : ""}`;
   };
@@ -97,7 +110,8 @@ export function answerSentence({ plots, varied }: Definition, measured: Measured
   };
   const rows = plottedRows(plots.filter((plot) => plottedFigures([plot])[0] === figure), measured)
     .filter((row) => typeof row[figure] === "number");
-  // The throughput of one kind mostly tells its share of the mix, so the total comes first.
+  // The throughput of one kind of operation mostly reflects its share of the mix, so the total of
+  // all kinds is given first.
   const isSplit = figure === "throughput" && new Set(rows.map((row) => row.operation)).size > 1;
   const totals = isSplit ? measured.series.all?.filter((row) => row[figure] !== null) ?? [] : [];
   const kinds = Map.groupBy(new Set([...totals, ...rows]), (row) => row.operation);

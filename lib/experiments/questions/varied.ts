@@ -1,4 +1,7 @@
-/** What differs from point to point in an experiment's file: its field `vary`. */
+/**
+ * Reads the field `vary` of a question file, which lists the settings that differ from point to
+ * point, and applies a point's values to a scenario.
+ */
 import { type Fields, ScenarioError } from "../../config/fields.ts";
 import { isFigure } from "../figures/figures.ts";
 
@@ -6,19 +9,27 @@ const VARIED_MAX = 4;
 const VALUES_MAX = 100;
 const POINTS_MAX = 500;
 
-/** The column that tells gets, puts and deletes apart. */
+/** The name of the column that says whether a row is about gets, puts or deletes. */
 export const OPERATION = "operation";
 
 export type Value = string | number | boolean;
-/** A value for each varied thing, by column. */
+/**
+ * One point of a question's grid: the value of each varied setting, keyed by the setting's column.
+ */
 export type Point = Readonly<Record<string, Value>>;
 
 export interface Varied {
-  /** As the file gives it: `quorums`, or a path such as `cluster.config.r` or `faults[0].everyMs`. */
+  /**
+   * The setting's name as written in the file: `quorums`, or a path such as `cluster.config.r` or
+   * `faults[0].everyMs`.
+   */
   readonly path: string;
-  /** The names and indices that lead to the field in a scenario. */
+  /** The path split into the field names and indexes that lead to the setting in a scenario. */
   readonly steps: readonly string[];
-  /** Its name in tables and plots: the end of the path, or all of it if the end is taken. */
+  /**
+   * The setting's name in tables and plots. It is the last part of the path, or the whole path if a
+   * figure or another varied setting has that name too.
+   */
   readonly column: string;
   readonly values: readonly Value[];
 }
@@ -59,7 +70,10 @@ export function readVaried(fields: Fields, ownFields: readonly string[]): Varied
   return varied;
 }
 
-/** The column of the varied field that has this path, or this end of a path. Otherwise the name itself. */
+/**
+ * Returns the column of the varied setting whose path is `name`, or ends in `name`. Returns `name`
+ * itself unless exactly one setting matches.
+ */
 export function columnNamed(name: string, varied: readonly Varied[]): string {
   const named = varied.filter(({ steps }) =>
     steps.at(-1) === name || steps.join() === stepsOf(name).join()
@@ -67,7 +81,7 @@ export function columnNamed(name: string, varied: readonly Varied[]): string {
   return named.length === 1 ? (named[0] as Varied).column : name;
 }
 
-/** Columns whose names do not explain themselves on an axis. */
+/** Axis labels for the columns whose names would not explain themselves. */
 const LABELS = new Map([
   ["quorums", "N/R/W"],
   ["n", "N"],
@@ -90,7 +104,7 @@ export function labelOf(column: string): string {
   return LABELS.get(column) ?? column;
 }
 
-/** The point of a row in words, such as "300 requests a second, R=2". */
+/** Describes the point of a row in words, such as "300 requests a second, R=2". */
 export function placeOf(row: Readonly<Record<string, unknown>>, varied: readonly Varied[]): string {
   return varied.map(({ column }) => {
     if (column === "quorums") return row[column];
@@ -109,7 +123,10 @@ export function combinations(varied: readonly Varied[]): Point[] {
   );
 }
 
-/** A copy with the value at the end of the steps. It creates what is missing on the way, and shares the rest. */
+/**
+ * Returns a copy of `root` in which the field at `steps` is set to `value`. Missing objects and
+ * lists along the path are created, and everything off the path is shared with `root`.
+ */
 export function withValue<T>(
   root: T,
   { path, steps }: Pick<Varied, "path" | "steps">,

@@ -1,7 +1,10 @@
-/** The heads of columns for a reader: words with a unit. Files keep the names of the fields. */
+/**
+ * Turns the field names of results into column headings for people: words with a unit. The CSV and
+ * JSON files keep the field names.
+ */
 import type { Experiment } from "../experiment.ts";
 
-/** Abbreviations within the name of a field. */
+/** The full words for abbreviations that occur in field names. */
 const WORDS: Readonly<Record<string, string>> = {
   sd: "standard deviation",
   p50: "median",
@@ -16,7 +19,7 @@ const WORDS: Readonly<Record<string, string>> = {
   rmse: "RMSE",
 };
 
-/** Fields whose names do not fall into words. */
+/** The headings of the fields whose names cannot simply be split into words. */
 const HEADS: Readonly<Record<string, string>> = {
   T: "tokens a node",
   behindAtMost1: "at most one version behind, %",
@@ -47,7 +50,10 @@ const HEADS: Readonly<Record<string, string>> = {
   wRate: "rate of W, per ms",
 };
 
-/** "getP99" and its meaning "of gets, ms" give "get 99th percentile, ms". */
+/**
+ * Returns the heading of a column, from its field name and its description. For example, "getP99"
+ * with the description "of gets, ms" yields "get 99th percentile, ms".
+ */
 export function columnHead(name: string, meaning = ""): string {
   if (Object.hasOwn(HEADS, name)) return HEADS[name] as string;
   const [, figure = "", end] = /^(.+)(Low|High)$/.exec(name) ?? [];
@@ -61,18 +67,24 @@ export function columnHead(name: string, meaning = ""): string {
   return unit === null || unit === words ? words : `${words}, ${unit}`;
 }
 
-/** A unit ends the name, or stands at the start of the meaning or after a comma in it. */
+/**
+ * Returns a column's unit, or null if none is found. The unit is taken from the end of the field
+ * name, from the start of the description, or from after a comma in the description.
+ */
 function unitOf(name: string, meaning: string): string | null {
   if (name.endsWith("Ms")) return "ms";
   if (name.endsWith("Percent")) return "%";
   const unit =
     /(?:^|, (?:in )?)(ms|s|%|share|bytes|intervals|grace times|percentage points)(?=$|[ ,;:])/
       .exec(meaning)?.[1];
-  // "bytesPerKey" names its unit already.
+  // A name such as "bytesPerKey" already contains its unit, so the unit is not repeated.
   return unit === undefined || unit === "bytes" && /bytes/i.test(name) ? null : unit;
 }
 
-/** The head of each column of `rows`, or of a series, whose plot has named its axes. */
+/**
+ * Returns a function that maps each column of a table to its heading. `table` is "rows" or the name
+ * of a series. In a series, the plotted columns get the labels of the plot's axes.
+ */
 export function headsOf(
   { columns, plots }: Pick<Experiment, "columns" | "plots">,
   table = "rows",

@@ -1,4 +1,6 @@
-/** What differs between two results of the same experiment. */
+/**
+ * Compares two results of the same experiment, and lists the figures and parameters that differ.
+ */
 import type { Cell, Experiment, Row } from "../experiment.ts";
 import type { ParameterValue } from "../../config/parameters.ts";
 import { formatValue } from "../../config/parameters.ts";
@@ -14,23 +16,32 @@ interface Difference {
   readonly column: string;
   readonly a: Cell;
   readonly b: Cell;
-  /** (b - a) / |a|; null unless both are numbers and a is not 0. */
+  /**
+   * The relative change from `a` to `b`: (b - a) / |a|. Null unless both are numbers and `a` is not
+   * 0.
+   */
   readonly change: number | null;
 }
 
 interface Differences {
-  /** Figures that are drawn come first, and of these the largest changes. */
+  /**
+   * The figures that differ. Plotted figures come first, and within each group the largest changes
+   * come first.
+   */
   readonly figures: readonly Difference[];
-  /** Figures of the rows that both results have, equal ones included. */
+  /**
+   * The number of figures that were compared, in the rows that both results have. Equal figures
+   * count too.
+   */
   readonly compared: number;
-  /** Rows that only one of the results has. */
+  /** The number of rows that only the first result has. `onlyB` counts those of the second. */
   readonly onlyA: number;
   readonly onlyB: number;
 }
 
 /**
- * Compares the rows that both results have. The settings in a row identify it; everything else was
- * measured.
+ * Compares the rows that both results have. Rows are matched by the columns that hold settings, and
+ * all other columns are compared as measurements.
  */
 export function differencesOf(experiment: Described, a: Result, b: Result): Differences {
   const [ofA, ofB] = [a.rows.map(withoutQualifiers), b.rows.map(withoutQualifiers)];
@@ -71,7 +82,10 @@ export function differencesOf(experiment: Described, a: Result, b: Result): Diff
   };
 }
 
-/** The parameters that differ, as text; null for a parameter that one of the results lacks. */
+/**
+ * Returns the parameters whose values differ, formatted as text. A value is null if that result
+ * lacks the parameter.
+ */
 export function parameterDifferences(
   a: Result,
   b: Result,
@@ -84,8 +98,9 @@ export function parameterDifferences(
 }
 
 /**
- * The columns that hold settings: texts, and the keys of the published figures. A row begins with its
- * settings, so the first columns count too, while a plot varies them or rows are alike without them.
+ * Returns the columns that hold settings, and so identify a row. These are the text columns and the
+ * key columns of the published figures. A row lists its settings first, so leading columns count
+ * too, as long as a plot varies them or two rows would be indistinguishable without them.
  */
 function keysOf({ plots, reference }: Described, a: readonly Row[], b: readonly Row[]): string[] {
   const rows = [...a, ...b];
@@ -100,7 +115,7 @@ function keysOf({ plots, reference }: Described, a: readonly Row[], b: readonly 
   ]);
   const areDistinct = (of: readonly Row[]) =>
     new Set(of.map((row) => identityOf(row, keys))).size === of.length;
-  // At least one column was measured.
+  // The last column is never a setting, because at least one column must be a measurement.
   for (const name of columns.filter((name) => !keys.includes(name)).slice(0, -1)) {
     const isDrawn = plots.some(({ y }) => y === name);
     if (!varied.includes(name) && (isDrawn || areDistinct(a) && areDistinct(b))) break;
@@ -113,7 +128,10 @@ function identityOf(row: Row, keys: readonly string[]): string {
   return JSON.stringify(keys.map((name) => row[name] ?? null));
 }
 
-/** Rows by what identifies them. Rows with the same identity are told apart by their order. */
+/**
+ * Indexes the rows by the values of their `keys` columns. Rows with the same values are told apart
+ * by their order.
+ */
 function byKey(rows: readonly Row[], keys: readonly string[]): Map<string, Row> {
   const found = new Map<string, Row>();
   for (const row of rows) {

@@ -1,24 +1,37 @@
-/** How rows say that a figure is uncertain, and how tables show that. */
+/**
+ * The columns in which a row records how uncertain its figures are, and the formatting of that
+ * uncertainty in tables.
+ */
 import type { Cell, Row } from "../experiment.ts";
 
-/** The column that names the figures which rest on fewer than {@link BEYOND_MIN} events. */
+/**
+ * The name of the column that lists a row's unreliable figures: those that rest on fewer than
+ * {@link BEYOND_MIN} observations.
+ */
 export const TOO_FEW = "tooFew";
+/** The number of observations that a figure needs, such as operations beyond a percentile. */
 export const BEYOND_MIN = 10;
 export const TOO_FEW_NOTE = "† rests on too few operations or outages";
-/** The column that says why a row lacks a figure of the whole run. */
+/** The name of the column that explains why some figures of a row have no value. */
 export const WHY_EMPTY = "whyEmpty";
 
 export function hasTooFew(row: Row, column: string): boolean {
   return `${row[TOO_FEW]}`.split(" ").includes(column);
 }
 
-/** How many rows lack a figure that other rows of their operation have. */
+/**
+ * Returns the number of rows that have no value in `column`, although other rows of the same kind
+ * of operation have one.
+ */
 export function gapsIn(rows: readonly Row[], column: string): number {
   const kinds = new Set(rows.filter((row) => row[column] !== null).map((row) => row.operation));
   return rows.filter((row) => row[column] === null && kinds.has(row.operation)).length;
 }
 
-/** The row without the columns that only qualify others. */
+/**
+ * Returns the row without the columns about uncertainty: the interval ends such as `p99Low`,
+ * `tooFew` and `whyEmpty`.
+ */
 export function withoutQualifiers(row: Row): Row {
   if (!(TOO_FEW in row)) return row;
   const qualifiers = [
@@ -29,7 +42,10 @@ export function withoutQualifiers(row: Row): Row {
   return Object.fromEntries(Object.entries(row).filter(([name]) => !qualifiers.includes(name)));
 }
 
-/** The row for a reader, with cells such as "12.3† (11.9 to 12.8)". */
+/**
+ * Formats a row for display. Each figure's interval and its mark of too little data are merged into
+ * its cell, as in "12.3† (11.9 to 12.8)".
+ */
 export function readable(
   row: Row,
   columns: readonly string[] = Object.keys(withoutQualifiers(row)),
@@ -43,7 +59,9 @@ export function readable(
   return Object.fromEntries(columns.map((name) => [name, cellOf(name)]));
 }
 
-/** Explains the brackets and marks that {@link readable} rows have. */
+/**
+ * Returns the legend that explains the brackets and the † in rows formatted by {@link readable}.
+ */
 export function legendOf(rows: readonly Row[]): string {
   const cells = rows.flatMap(Object.values).join();
   return [

@@ -1,6 +1,6 @@
 /**
- * A plot reduced to its shape: for a picture of a few centimetres, without axes and words. Pages draw it
- * with their own colours.
+ * Reduces a plot to a thumbnail: only the shape of its data, without axes or text. The web pages
+ * draw it a few centimetres wide, in their own colours.
  */
 import { z } from "zod";
 import { type Cell, numberIn, type PlotSpec, type Row } from "../experiment.ts";
@@ -9,24 +9,31 @@ import type { Result } from "./result.ts";
 
 const LINES_MAX = 6;
 const POINTS_MAX = 24;
-/** A value so many times as high as 95% of the others is a peak, and cut off. */
+/**
+ * A value counts as a peak, and is cut off, if it exceeds this multiple of the 95th percentile of
+ * all values.
+ */
 const PEAK = 2;
 
 const picture = z.strictObject({
   mark: z.enum(["line", "dot", "bar"]),
-  /** For each colour the places of its marks, in percent of width and height, from bottom left. */
+  /**
+   * For each colour, the positions of its marks, in percent of the width and the height from the
+   * bottom left corner.
+   */
   lines: z.array(z.array(z.tuple([z.number(), z.number()]))),
 });
 export type Picture = z.infer<typeof picture>;
 
-/** Throws for anything that is not a picture by name. */
+/** Parses an object that maps names to thumbnails. Throws if the input has any other form. */
 export function readPictures(input: unknown): Readonly<Record<string, Picture>> {
   return z.record(z.string(), picture).parse(input);
 }
 
 /**
- * The picture of a result's first plot; null if there is nothing to draw. Of several facets it shows the
- * last one, where parameters usually have the greatest effect.
+ * Returns the thumbnail of a result's first plot, or null if there is nothing to draw. If the plot
+ * has several facets, the thumbnail shows the last one, where the parameters usually have the
+ * greatest effect.
  */
 export function pictureOf(plots: readonly PlotSpec[], result: Result): Picture | null {
   const [spec] = plots;
@@ -56,7 +63,7 @@ export function pictureOf(plots: readonly PlotSpec[], result: Result): Picture |
   return { mark: spec.mark === "steps" ? "bar" : spec.mark, lines };
 }
 
-/** Maps the values to 0 … 100, rounded. */
+/** Returns a scale that maps the range of `values` to whole numbers from 0 to 100. */
 function scaleOf(
   values: readonly Cell[],
   { isLog, isOrdinal }: { readonly isLog: boolean; readonly isOrdinal: boolean },
@@ -74,14 +81,17 @@ function scaleOf(
   };
 }
 
-/** A single high peak, as of a histogram at 0, would press everything else to the ground. */
+/**
+ * Drops the values that are far above the rest. A single high peak, such as a histogram's bucket at
+ * 0, would flatten everything else in the thumbnail.
+ */
 function withoutPeaks(values: readonly number[]): readonly number[] {
   const sorted = values.toSorted((a, b) => a - b);
   const usual = sorted[Math.floor(0.95 * (sorted.length - 1))] ?? 0;
   return values.filter((value) => value <= PEAK * usual);
 }
 
-/** Every n-th row, and the last one. */
+/** Returns about `POINTS_MAX` evenly spaced rows, always including the last one. */
 function thinned(rows: readonly Row[]): readonly Row[] {
   const step = Math.ceil(rows.length / POINTS_MAX);
   return rows.filter((_, i) => i % step === 0 || i === rows.length - 1);

@@ -1,29 +1,35 @@
-/** The rows that a plot shows. */
+/** Selects, orders and names the rows of a result that a plot shows. */
 import { type Cell, type PlotSpec, rounded, type Row, type Series } from "../experiment.ts";
 import { hasTooFew } from "./estimates.ts";
 
-/** The part of a result that plots show. */
+/** The parts of a result that are needed to draw its plots. */
 export interface Drawn {
   readonly rows: readonly Row[];
   readonly series: Series;
   readonly reference: { readonly rows: Row[]; readonly comparisons: { row: Row }[] } | null;
   readonly parameters?: Readonly<Record<string, unknown>>;
   readonly warnings?: readonly string[] | undefined;
-  /** For a page that has other names than the file: gives a warning in its words. */
+  /**
+   * Rewrites a warning for a web page whose controls have other names than the fields of the
+   * question file.
+   */
   readonly reworded?: (warning: string) => string;
   readonly environment?: { readonly points: { readonly done: number; readonly total: number } };
 }
 
-/** A second result in the same plot, drawn with dashes. */
+/** A second result that is drawn into the same plot with dashed lines, for comparison. */
 export interface Overlay {
   readonly result: Drawn;
-  /** Says which is which, in the plot's corner. */
+  /** A note for the plot's corner that says which result is solid and which is dashed. */
   readonly note: string;
-  /** What the saved rows call the first result and this one. */
+  /** The names of the solid and the dashed result in the plot's CSV file. */
   readonly names?: readonly [solid: string, dashed: string];
 }
 
-/** The published rows that have a measured counterpart for the same parameters. */
+/**
+ * Returns the published rows to draw in a plot: those that have a measured counterpart with the
+ * same parameters.
+ */
 export function comparableRows(spec: PlotSpec, { reference, parameters = {} }: Drawn): Row[] {
   const has = (all: Readonly<Record<string, unknown>>, part: Row) =>
     Object.entries(part).every(([name, value]) => all[name] === value);
@@ -33,7 +39,10 @@ export function comparableRows(spec: PlotSpec, { reference, parameters = {} }: D
   );
 }
 
-/** The rows that a plot is about, also those that cannot be drawn. */
+/**
+ * Returns all rows that belong to a plot, including those that cannot be drawn because a value is
+ * missing.
+ */
 export function pointRows(spec: PlotSpec, { rows, series }: Drawn): readonly Row[] {
   const { from, x, y, along, applies } = spec;
   const own = (from === "rows" ? rows : series[from] ?? [])
@@ -41,12 +50,15 @@ export function pointRows(spec: PlotSpec, { rows, series }: Drawn): readonly Row
   return along === undefined ? own : sortedBy(own, along);
 }
 
-/** The rows of a result that can be drawn. */
+/** Returns the rows of a plot that can be drawn. */
 export function drawnRows(spec: PlotSpec, result: Drawn): readonly Row[] {
   return pointRows(spec, result).filter((row) => isDrawable(spec, row));
 }
 
-/** All rows of a plot, for its CSV. If some are dashed, the column `drawn` says whose each row is. */
+/**
+ * Returns all rows of a plot for its CSV file. If the plot also has dashed rows, published or of a
+ * second result, the added column `drawn` names the source of each row.
+ */
 export function savedRows(spec: PlotSpec, result: Drawn, overlay?: Overlay): readonly Row[] {
   const own = pointRows(spec, result);
   const others = overlay ? pointRows(spec, overlay.result) : comparableRows(spec, result);
@@ -64,12 +76,18 @@ function sortedBy(rows: readonly Row[], column: string): Row[] {
   return rows.toSorted((a, b) => Number(a[column]) - Number(b[column]));
 }
 
-/** The same for all rows of one colour in one small plot. */
+/**
+ * Returns a key that identifies the line on which a row lies. Rows share a line if they have the
+ * same colour and facet.
+ */
 export function lineOf(spec: PlotSpec, row: Row): string {
   return `${facetOf(spec, row)} ${row[spec.color ?? ""]}`;
 }
 
-/** The rows of each line in order, with a `y` of NaN wherever the line must break. */
+/**
+ * Groups the rows into lines, each in drawing order. A row whose `y` is NaN marks each gap in a
+ * line.
+ */
 export function linesThrough(spec: PlotSpec, rows: readonly Row[]): Row[][] {
   const { x, y, along = x, points = [], xScale } = spec;
   const stops = distinct(sortedBy(points, along), along);
@@ -85,7 +103,7 @@ export function linesThrough(spec: PlotSpec, rows: readonly Row[]): Row[][] {
   );
 }
 
-/** The point of a row in words. */
+/** Describes the point of a row in words, for the notes below a plot. */
 export function placeIn(spec: PlotSpec, row: Row): string {
   if (spec.placeOf !== undefined) return spec.placeOf(row);
   const { x, xLabel, color = "", colorAbout = color } = spec;
@@ -97,7 +115,10 @@ export function placeIn(spec: PlotSpec, row: Row): string {
     .filter(Boolean).join(", ");
 }
 
-/** The name of the small plot that a row is in. A number, true or false alone would mean nothing. */
+/**
+ * Returns the title of the facet, or small plot, that a row is in. A number or a boolean is
+ * prefixed with its column's name, because it would mean nothing alone.
+ */
 export function facetOf({ facet, subfacets = [] }: PlotSpec, row: Row): string {
   return (facet === undefined ? [] : [facet, ...subfacets])
     .map((column) => typeof row[column] === "string" ? row[column] : `${column} ${row[column]}`)
@@ -108,7 +129,7 @@ export function hasValues({ x, y }: PlotSpec, row: Row): boolean {
   return Number.isFinite(row[y]) && row[x] !== undefined && row[x] !== null;
 }
 
-/** A logarithmic axis cannot show 0. */
+/** Returns true if the row has both coordinates, and neither is 0 or less on a logarithmic axis. */
 export function isDrawable(spec: PlotSpec, row: Row): boolean {
   return hasValues(spec, row) && !(spec.yScale === "log" && Number(row[spec.y]) <= 0) &&
     !(spec.xScale === "log" && Number(row[spec.x]) <= 0);
@@ -118,7 +139,7 @@ export function isUnsure({ x, y }: PlotSpec, row: Row): boolean {
   return hasTooFew(row, x) || hasTooFew(row, y);
 }
 
-/** The values of a column, each once. */
+/** Returns the distinct values of a column, in the order of their first occurrence. */
 export function distinct(rows: readonly Row[], column: string): Cell[] {
   return [...new Set(rows.map((row) => row[column] ?? null))];
 }

@@ -1,28 +1,41 @@
 /**
- * Marks the points whose figure leaves out failed requests. In an overload, two clusters can have
- * the same p99 while one of them serves half as much.
+ * Marks the points of a plot at which requests failed, if the plotted figure covers only successful
+ * requests. In an overload, two clusters can have the same p99 while one of them serves half as
+ * much.
  */
 import * as Plot from "@observablehq/plot";
 import { type PlotSpec, rounded, type Row } from "../experiment.ts";
 import { type Drawn, drawnRows, lineOf, placeIn } from "./plot_data.ts";
 import { COLOURS, type Placement } from "./plot_marks.ts";
 
-/** In each small plot. More labels would hide the lines. */
+/** The most "% served" labels in one facet. More labels would hide the lines. */
 const LABELS_MAX = 8;
 const LABEL_WIDTH = 76;
 const LABEL_HEIGHT = 12;
-/** Where a label may stand, in pixels below its point. The first free place is taken. */
+/**
+ * The vertical offsets at which a label may be placed, in pixels below its point. The first free
+ * one is used.
+ */
 const LABEL_OFFSETS = [-19, 19, -32, 32];
-/** The room above the bars for two lines of labels, which a neighbouring bar would hide. */
+/**
+ * The height, in pixels, that a bar chart reserves above its bars for two lines of labels. Next to
+ * a bar, a label could be hidden by the neighbouring bar.
+ */
 export const ABOVE_BARS = 3 * LABEL_HEIGHT;
 
-/** The points or curves with failures, the least served first. */
+/**
+ * Returns a row for each point or curve at which requests failed, sorted with the lowest share
+ * served first.
+ */
 export function failedRows(spec: PlotSpec, { rows, series }: Drawn): Row[] {
   return (spec.served?.(rows, series) ?? []).filter(({ served }) => Number(served ?? 100) < 100)
     .sort(byServed);
 }
 
-/** The drawn rows with failures, each with `served`. A whole curve's failures mark none of its rows. */
+/**
+ * Returns the drawn rows at which requests failed, each with its share `served`. Failures that are
+ * known only for a whole curve mark none of its rows.
+ */
 export function failedMarks(spec: PlotSpec, result: Drawn): Row[] {
   const keyOf = (row: Row): string => `${placeIn(spec, row)} ${row[spec.x]}`;
   const shares = new Map(failedRows(spec, result).map((row) => [keyOf(row), row.served]));
@@ -36,12 +49,18 @@ export function byServed(a: Row, b: Row): number {
   return Number(a.served) - Number(b.served);
 }
 
-/** A share of 99.98% must not become 100%. */
+/**
+ * Formats a row's share served. A share above 99.9% gets more digits, so that 99.98% does not
+ * become 100%.
+ */
 export function percent({ served }: Row): string {
   return `${rounded(Number(served), Number(served) > 99.9 ? 6 : 3)}%`;
 }
 
-/** A halo around each of the `failed` rows, and the share served beside the worst that have room. */
+/**
+ * Returns marks that draw a halo around each of the `failed` rows, and label the worst ones with
+ * their share served where there is room.
+ */
 export function haloMarks(
   spec: PlotSpec,
   failed: readonly Row[],
@@ -51,7 +70,8 @@ export function haloMarks(
   if (failed.length === 0) return [];
   const rows = failed.toSorted(byServed);
   const lines = [...Map.groupBy(rows, (row) => lineOf(spec, row)).values()];
-  // Among many halos, nobody could tell whose label is whose. Then a line labels only its worst.
+  // Among many halos, a reader could not tell which label belongs to which. So in a crowded plot,
+  // each line labels only its worst point.
   const isCrowded = lines.some(({ length }) => length > LABELS_MAX);
   const labelled = isCrowded ? lines.map(([worst]) => worst as Row) : rows;
   const { x, y, mark, color: fill = COLOURS[0] as string } = spec;
@@ -66,12 +86,16 @@ export function haloMarks(
   ];
 }
 
-/** Moves each label to where it covers no other label or its point, or else leaves the label out. */
+/**
+ * Returns a render function that moves each label to a place where it covers no other label and no
+ * labelled point. A label that has no such place is left out.
+ */
 function apart(shifts: readonly number[], areBars: boolean): Plot.RenderFunction {
   return (index, scales, values, frame, context, next) => {
     const x = shifts.map((shift, i) => shift + values.x?.[i]);
     const y: number[] = Array.from(values.y ?? []);
-    // Plot moves the labels of bars to the middle of their band.
+    // Observable Plot later shifts the label of a bar to the middle of its band, so the limits
+    // allow for that shift.
     const middle = (scales.scales.x?.bandwidth ?? 0) / 2;
     const left = frame.marginLeft + LABEL_WIDTH / 2 - middle;
     const right = frame.width - frame.marginRight - LABEL_WIDTH / 4 - middle;

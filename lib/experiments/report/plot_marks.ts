@@ -1,4 +1,7 @@
-/** What a plot draws between its axes. */
+/**
+ * Builds the *marks* of a plot, in Observable Plot's sense: the lines, dots, bars and labels
+ * between its axes.
+ */
 import * as Plot from "@observablehq/plot";
 import type { PlotSpec, Row } from "../experiment.ts";
 import { distinct, facetOf, isDrawable, isUnsure, linesThrough } from "./plot_data.ts";
@@ -17,19 +20,25 @@ export const COLOURS = [
   "#5f7d8c",
 ];
 const MOMENT_LINES = 6;
-/** More spans in one small plot have no labels. */
+/** The most shaded spans that one facet labels. If it has more, none of them gets a label. */
 const SPANS_NAMED_MAX = 6;
-/** Between the marks of two colours at one category, in pixels. */
+/** The horizontal distance, in pixels, between the marks of two colours in the same category. */
 const DODGE = 10;
 
-/** Options that all marks of some rows share. */
+/**
+ * Options of Observable Plot that position a group of marks: `fx` and `fy` choose the facet, and
+ * `dx` shifts the marks horizontally.
+ */
 export interface Placement {
   readonly fx?: (row: Row) => number;
   readonly fy?: (row: Row) => number;
   readonly dx?: number;
 }
 
-/** Those of the `points` that cannot be drawn break a line. */
+/**
+ * Returns the marks that draw `points` as lines, dots, bars or steps. A point that cannot be drawn
+ * leaves a gap in its line.
+ */
 export function marksOf(
   spec: PlotSpec,
   points: readonly Row[],
@@ -79,7 +88,8 @@ export function marksOf(
         ? [Plot.barY(rows, { x, y, fill: "none", stroke: "currentColor", ...dashes, ...facet })]
         : [Plot.barY(rows, { x, y, fill: stroke, ...facet }), Plot.ruleY([0])];
     case "steps": {
-      // With one y, Plot would put the buckets of one colour on top of those of another.
+      // Both ends of each rectangle are given, because with only `y` Observable Plot would stack
+      // the buckets of one colour on those of another.
       const ends = { x1: x, x2: spec.x2 ?? x, y1: 0, y2: y };
       return [
         Plot.rect(rows, { ...ends, fill: isDashed ? "none" : stroke, fillOpacity: 0.3, ...facet }),
@@ -89,13 +99,19 @@ export function marksOf(
   }
 }
 
-/** The points without a neighbour, which a line alone would not show. */
+/**
+ * Returns the points of a line that have a gap on both sides. They need a dot, because a line
+ * through one point is invisible.
+ */
 function lonePoints(line: readonly Row[], y: string): Row[] {
   const exists = (i: number): boolean => Number.isFinite(line[i]?.[y]);
   return line.filter((_, i) => exists(i) && !exists(i - 1) && !exists(i + 1));
 }
 
-/** The labels are at the bottom, where most lines are not, and neighbours on different lines. */
+/**
+ * Returns a labelled vertical line for each of the plot's `moments`. The labels are at the bottom,
+ * away from most curves, and neighbouring labels are at different heights.
+ */
 export function momentMarks({ moments = [], x }: PlotSpec, rows: readonly Row[]): Plot.Markish[] {
   const end = Math.max(...rows.map((row) => Number(row[x])));
   return moments.flatMap(({ at, label }, i) => {
@@ -114,7 +130,10 @@ export function momentMarks({ moments = [], x }: PlotSpec, rows: readonly Row[])
   });
 }
 
-/** The name of each small plot above it, and the words of `label` above the highest marks. */
+/**
+ * Returns the text marks of a plot: the title above each facet, and the text of `spec.label` above
+ * the highest mark at each x.
+ */
 export function labelMarks(
   spec: PlotSpec,
   rows: readonly Row[],
@@ -152,7 +171,7 @@ function symbolOf(color: string | undefined) {
   return color === undefined ? {} : { symbol: color };
 }
 
-/** Published figures as large dashed circles. */
+/** Returns marks that draw published figures as large dashed circles. */
 export function publishedMarks(
   spec: PlotSpec,
   rows: readonly Row[],
@@ -175,15 +194,15 @@ export function publishedMarks(
 }
 
 interface Dodge {
-  /** How far a row's mark stands from the middle of its category. */
+  /** Returns the horizontal offset of a row's mark from the middle of its category, in pixels. */
   readonly shiftOf: (row: Row) => number;
-  /** By how much a bar is narrower than its category, on each side. */
+  /** The number of pixels by which a bar is narrower than its category, on each side. */
   readonly inset: number;
 }
 
 /**
- * `band` is the width of a category on the x axis, if it has categories. Then the colours of estimates
- * stand side by side, as their error bars would hide each other.
+ * Returns the offsets that place the colours of one category side by side, so that their error bars
+ * do not hide each other. `band` is the width of a category in pixels, or 0 on a numeric axis.
  */
 export function dodgeOf(
   { color = "", mark, estimates }: PlotSpec,
@@ -198,7 +217,10 @@ export function dodgeOf(
   };
 }
 
-/** Rows with their error bars. The `others` are dashed. */
+/**
+ * Returns the marks for rows with confidence intervals, including their error bars. `solid` are the
+ * rows of the main result, and `others` are drawn dashed.
+ */
 export function estimateMarks(
   spec: PlotSpec,
   solid: readonly Row[],
@@ -214,7 +236,8 @@ export function estimateMarks(
     const own = rows.filter(isOwn);
     const place = { ...facet, dx: shiftOf(own[0] as Row) };
     const narrow = mark === "bar" && { insetLeft: inset, insetRight: inset };
-    // If all of a crowded plot is unsure, its note says so.
+    // If every point of a dense curve is unreliable, the note below the plot says so, and the
+    // points get no †.
     const marked = isCurve(spec, own) && unsure.length === rows.length ? [] : unsure.filter(isOwn);
     return [
       ...marksOf(spec, solid.filter(isOwn), { ...place, ...narrow }, false),
@@ -226,7 +249,10 @@ export function estimateMarks(
   });
 }
 
-/** An unseen shape on each mark, which tells a page the point that was clicked. */
+/**
+ * Returns an invisible shape over each mark, with the attribute `data-point`, so that a web page
+ * can tell which point was clicked.
+ */
 function targets(
   { x, y, mark, pointOf }: PlotSpec,
   rows: readonly Row[],
@@ -246,7 +272,10 @@ function targets(
     : Plot.dot(rows, { ...unseen, r: 7 });
 }
 
-/** A line of so many estimates would vanish under their symbols. */
+/**
+ * Returns true if the rows are estimates so dense that they are drawn as a bare line, because
+ * symbols would hide the line.
+ */
 function isCurve(spec: PlotSpec, rows: readonly Row[]): boolean {
   return spec.estimates === true &&
     rows.length > 20 * new Set(rows.map((row) => facetOf(spec, row))).size;
@@ -262,7 +291,8 @@ function errorBars(spec: PlotSpec, rows: readonly Row[], place: Placement): Plot
   } as const;
   const withInterval = (column: string): Row[] =>
     rows.filter((row) => typeof row[`${column}Low`] === "number");
-  // A logarithmic axis cannot reach down to 0.
+  // A logarithmic axis cannot reach 0, so an error bar on it ends at a tenth of the value at the
+  // lowest.
   const lowOf = (column: string, scale: string | undefined) => (row: Row): number =>
     Math.max(Number(row[`${column}Low`]), scale === "log" ? Number(row[column]) / 10 : 0);
   return [
@@ -271,7 +301,10 @@ function errorBars(spec: PlotSpec, rows: readonly Row[], place: Placement): Plot
   ];
 }
 
-/** Shades each span in the small plots that have rows with its other cells. */
+/**
+ * Returns marks that shade each span, such as a fault, in the facets whose settings match the
+ * span's cells.
+ */
 export function spanMarks(
   spec: PlotSpec,
   spans: readonly Row[],
@@ -286,7 +319,7 @@ export function spanMarks(
     const colours = distinct(own, spec.color ?? "").length;
     const alike = Map.groupBy(own, ({ label, from, to }) => `${label} ${from} ${to}`);
     const shown = [...alike.values()].map(([span]) => ({ ...row, ...span }));
-    // Where the lines differ in their spans, each span has the colour of its line.
+    // If the lines of a facet have different spans, each span is shaded in the colour of its line.
     const fill = shown.length * colours === own.length ? "currentColor" : spec.color as string;
     const labels = shown.length > SPANS_NAMED_MAX ? [] : shown.map((span, i) =>
       Plot.text([span], {

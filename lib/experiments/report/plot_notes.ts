@@ -10,13 +10,19 @@ import { TOO_FEW_NOTE } from "./estimates.ts";
 import { type Drawn, hasValues, isDrawable, isUnsure, placeIn, pointRows } from "./plot_data.ts";
 import { byServed, failedMarks, failedRows, percent } from "./plot_failures.ts";
 
-/** A note names so many points, and counts the others. */
+/** The most points that a note names. It only counts the remaining ones. */
 const NAMED_MAX = 4;
-/** A distribution has no marks to label, so its note names more curves. */
+/**
+ * The most curves that a note on failures names. The limit is higher than for points, because a
+ * distribution has no marks that could carry labels.
+ */
 const CURVES_NAMED_MAX = 12;
 const PLACE_LENGTH_MAX = 120;
 
-/** Beside a `dashed` result, a note that only one of the two has says which. */
+/**
+ * Returns the notes below a plot. If a second, `dashed` result is drawn too, a note that applies to
+ * only one of the two begins with "Solid:" or "Dashed:".
+ */
 export function plotNotes(spec: PlotSpec, solid: Drawn, dashed: Drawn | undefined): string[] {
   const first = notesOf(spec, solid);
   if (dashed === undefined) return first;
@@ -49,7 +55,8 @@ function failureNotes(spec: PlotSpec, result: Drawn): string[] {
   const failed = failedRows(spec, result);
   if (failed.length === 0) return [];
   const isMarked = failedMarks(spec, result).length > 0;
-  // Over time, the rows of one curve share a place.
+  // In a plot over time, all rows of one curve have the same description, so they are grouped and
+  // named once.
   const groups = [...Map.groupBy(failed, (row) => placeIn(spec, row)).values()];
   const named = groups.slice(0, isMarked ? NAMED_MAX : CURVES_NAMED_MAX);
   const shares = named.map((rows) => servedRange(rows) + inBrackets(spec, rows));
@@ -65,7 +72,11 @@ function servedRange(rows: readonly Row[]): string {
   return [...new Set([shares[0], shares.at(-1)])].join(" to ");
 }
 
-/** A warning reads "what happened: remedy". The remedy is of no use to the reader of a plot. */
+/**
+ * Returns a note for each warning of the run that concerns this plot. A warning has the form "what
+ * happened: remedy". The note drops the remedy, which is of no use to someone who only reads the
+ * plot.
+ */
 function warningNotes(spec: PlotSpec, { warnings = [], series, reworded }: Drawn): string[] {
   const { lag = [], warned = [] } = series;
   const { points = [] } = spec;
@@ -82,20 +93,29 @@ function warningNotes(spec: PlotSpec, { warnings = [], series, reworded }: Drawn
   });
 }
 
-/** A warning of one figure begins with its name, as in "At 1 of 2 points, stale may be too low". */
+/**
+ * Returns true if the warning is about a figure that this plot does not show. A warning about one
+ * figure starts with the figure's name, as in "At 1 of 2 points, stale may be too low".
+ */
 function isOfOtherFigure(warning: string, { x, y }: PlotSpec): boolean {
   const [, subject = ""] = /^At [^,]+, (\w+)/.exec(warning) ?? [];
   return isFigure(subject) && subject !== x && subject !== y;
 }
 
-/** The lags that their warning counts: those of the gravest kind that occurred. */
+/**
+ * Returns the rows of the series `lag` that the warning about lag refers to: those with the most
+ * serious kind of distortion that occurred.
+ */
 function worstLags(lags: readonly Row[]): Row[] {
   return (["times", "tails", "timeouts"] as const)
     .map((what) => lags.filter((lag) => whySpoiled([lag], what) !== null))
     .find(({ length }) => length > 0) ?? [];
 }
 
-/** The places of the rows in brackets, after a space. Empty if nothing tells rows apart. */
+/**
+ * Returns the descriptions of the rows' points in brackets, with a leading space. Returns "" if the
+ * points have no description.
+ */
 function inBrackets(spec: PlotSpec, rows: readonly Row[]): string {
   const all = [...new Set(rows.map((row) => placeIn(spec, row)))];
   const named = all.slice(0, NAMED_MAX).map((place) => shorten(place, PLACE_LENGTH_MAX));

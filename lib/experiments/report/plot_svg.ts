@@ -33,19 +33,22 @@ import {
 } from "./plot_marks.ts";
 
 const WIDTH = 720;
-/** For a phone, where the wide plot would be cut off or too small to read. */
+/**
+ * The width of a plot on a phone, in pixels. The usual width would be cut off there, or too small
+ * to read.
+ */
 export const NARROW = 360;
 const HEIGHT = 380;
-/** Of a plot that is narrower than usual. */
+/** The height of a plot that is narrower than `WIDTH`. */
 const HEIGHT_LOW = 280;
 const FACET_HEIGHT = 230;
-/** For three or more rows of small plots. */
+/** The height of each row of facets if there are three or more such rows. */
 const FACET_HEIGHT_MANY = 160;
-/** Between two small plots, with the name of the lower one. */
+/** The vertical gap between two facets, which includes the title of the lower one. */
 const FACET_GAP = 50;
 const FOOTNOTE_HEIGHT = 15;
 
-/** The plot of a result as a self-contained SVG; null when there is nothing to draw. */
+/** Draws one plot of a result as a self-contained SVG. Returns null if there is nothing to draw. */
 export function plotSvg(
   spec: PlotSpec,
   result: Drawn,
@@ -56,7 +59,8 @@ export function plotSvg(
   const others = overlay === undefined ? [] : drawnRows(spec, overlay.result);
   const all = [...rows, ...others];
   if (all.length === 0) {
-    // If all values are 0, only a linear axis can show them.
+    // The values may all be 0, which a logarithmic axis cannot show. So try again with a linear
+    // axis.
     const scale = (["yScale", "xScale"] as const).find((each) => spec[each] === "log");
     return scale ? plotSvg({ ...spec, [scale]: "linear" }, result, overlay, width) : null;
   }
@@ -73,7 +77,8 @@ export function plotSvg(
   const xs = distinct([...solid, ...dashed, ...published], spec.x)
     .filter((x) => x !== null && (isCategorical || spec.xScale !== "log" || Number(x) > 0));
   const isFaceted = facets.length > 1;
-  // Four or more small plots stand in two columns if their names fit, so that one screen holds them.
+  // Four or more facets are laid out in two columns if their titles fit, so that they fit on one
+  // screen.
   const fitsTwice = facets.every(({ length }) => 2 * CHARACTER * length < width - 80);
   const across = facets.length >= 4 && width > NARROW && fitsTwice ? 2 : 1;
   const lines = Math.ceil(facets.length / across);
@@ -92,7 +97,7 @@ export function plotSvg(
   const nameWidth = TICK_CHARACTER * Math.max(0, ...categories.map((name) => `${name}`.length));
   const room = (width - marginLeft - 24) / across;
   const isTilted = nameWidth * categories.length > room;
-  // Plot leaves a tenth of each category's room empty.
+  // Observable Plot leaves a tenth of each category's width empty, as padding.
   const band = isCategorical ? 0.9 * room / (categories.length + 0.1) : 0;
   const failed = results.flatMap((each) => failedMarks(spec, each));
   const dodge = dodgeOf(spec, all, band);
@@ -147,7 +152,7 @@ export function plotSvg(
       : {}),
     marks: [
       ...spans.length > 0 ? spanMarks(spec, spans, rows, facet) : [],
-      // A mark that draws nothing, but makes the axis reach the points without a value.
+      // This mark draws nothing. It only extends the x axis to the points that have no value.
       Plot.ruleX(xs, { render: () => null }),
       ...haloMarks(spec, failed, facet, dodge.shiftOf),
       ...spec.estimates
@@ -158,7 +163,8 @@ export function plotSvg(
       ...labelMarks(spec, rows, isFaceted ? all : [], facet),
     ],
   } as Plot.PlotOptions);
-  // Without a legend, Plot returns the svg element itself.
+  // Observable Plot returns the `svg` element itself unless it adds a legend, which wraps it in a
+  // `figure`.
   const svg = figure.tagName.toLowerCase() === "svg" ? figure : figure.querySelector("svg");
   if (svg === null) return null;
   const note = published.length > 0
@@ -174,7 +180,11 @@ export function plotSvg(
   );
 }
 
-/** Plot would label a short axis of counts with fractions, and a logarithmic one hardly at all. */
+/**
+ * Returns options that put the ticks of the x axis at the given values, if the axis is a short
+ * range of whole numbers or is logarithmic. By default, the first would be labelled with fractions
+ * and the second hardly at all.
+ */
 function ticksAtValues({ xScale }: PlotSpec, ticks: number[]): Plot.ScaleOptions {
   const isShort = ticks.every(Number.isInteger) && Math.max(...ticks) - Math.min(...ticks) < 10;
   return ticks.length <= 10 && (isShort || xScale === "log") ? { ticks, tickFormat: String } : {};
@@ -211,7 +221,8 @@ function heightFor(lines: number, width: number): number {
 }
 
 function numeric(isLog: boolean) {
-  // No SI prefixes: an "m" for a thousandth would look like "ms" on most axes.
+  // The ticks use no SI prefixes, because an "m" for a thousandth would be misread as "ms" on most
+  // axes.
   return isLog ? { type: "log", tickFormat: "~g", nice: true } : { type: "linear" };
 }
 
@@ -219,7 +230,10 @@ function domainOf(spec: PlotSpec, rows: readonly Row[]) {
   return spec.color === undefined ? {} : { domain: distinct(rows, spec.color) };
 }
 
-/** Adds title, legend and notes, and removes the style sheet, which a page's policy may forbid. */
+/**
+ * Wraps a drawn plot into a complete SVG with a title, a legend and notes. It removes the inline
+ * style sheet, which a page's content security policy may forbid.
+ */
 function standalone(
   svg: string,
   spec: PlotSpec,
@@ -234,7 +248,8 @@ function standalone(
     colour: COLOURS[i % COLOURS.length] as string,
     symbol: i,
   }));
-  // Values such as "yes" or "4" mean nothing without the column's name.
+  // The legend starts with the column's name, because values such as "yes" or "4" mean nothing
+  // alone.
   const label = spec.color === undefined || spec.color === "line"
     ? ""
     : `${spec.colorAbout ?? spec.color}:`;
@@ -244,7 +259,7 @@ function standalone(
     : 20 * (Math.max(...lines.map(({ line }) => line)) + 1) + 6;
   const height = Number(/height="(\d+)"/.exec(svg)?.[1] ?? HEIGHT);
   const titles = linesOf(spec.title, (width - 16) / TITLE_CHARACTER);
-  // Without room beside the title, the note has a line of its own below it.
+  // If the corner note does not fit beside the title, it gets its own line below the title.
   const isBeside =
     TITLE_CHARACTER * spec.title.length + TICK_CHARACTER * noteText.length < width - 16;
   const noteY = isBeside || noteText === "" ? 18 : 18 * (titles.length + 1);
@@ -261,7 +276,8 @@ function standalone(
     ? ""
     : `<text x="8" y="${44 + below}" fill-opacity="0.75">${escaped(label)}</text>`;
   const inner = svg.replace(/<style>[\s\S]*?<\/style>/g, "")
-    // Groups may not have labels; the drawing as a whole has one.
+    // ARIA labels are not allowed on the inner groups, so they are removed. The drawing as a whole
+    // has a label.
     .replace(/ aria-[a-z]+="[^"]*"/g, "")
     .replace(/^<svg/, `<svg y="${top}"`);
   const note = notes.map((line, i) =>
@@ -280,7 +296,10 @@ function standalone(
     `${note}${legendLabel}${legend}${inner}${foot.svg}</svg>\n`;
 }
 
-/** The notes from `top` down. A screen reader skips the text in an image, but reads its `desc`. */
+/**
+ * Lays out the notes below a plot, starting at the height `top`. They are repeated in a `desc`
+ * element, because a screen reader skips the text inside an image.
+ */
 function footOf(
   notes: readonly string[],
   top: number,
@@ -299,7 +318,10 @@ function footOf(
   return { svg, bottom: y + 2 };
 }
 
-/** The width of a character in the legend, in the title, on an axis and in a note, rounded up. */
+/**
+ * The approximate width of one character of the legend, in pixels, rounded up. The next three
+ * constants give the same for the title, the axes and the footnotes.
+ */
 const CHARACTER = 7.4;
 const TITLE_CHARACTER = 9;
 const TICK_CHARACTER = 6;
@@ -315,7 +337,10 @@ interface Placed {
   readonly left: number;
 }
 
-/** Places the entries from left to right after the label, on as many lines as needed. */
+/**
+ * Places the entries of the legend from left to right after its label, on as many lines as they
+ * need.
+ */
 function layOut(label: string, lengths: readonly number[], room: number): Placed[] {
   let line = 0;
   let left = 8 + (label === "" ? 0 : 8 + CHARACTER * label.length);
@@ -331,7 +356,10 @@ function layOut(label: string, lengths: readonly number[], room: number): Placed
   });
 }
 
-/** Plot's symbols for strokes: circle, plus, times, triangle, asterisk, square, diamond. */
+/**
+ * Returns the SVG path of a legend's symbol. The order matches that of Observable Plot's stroked
+ * symbols: circle, plus, times, triangle, asterisk, square, diamond.
+ */
 function symbolPath(index: number, colour: string): string {
   const stroke = `fill="none" stroke="${colour}" stroke-width="2"`;
   const paths = [

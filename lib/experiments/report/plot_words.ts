@@ -1,4 +1,7 @@
-/** A plot in words and as a table, for experiments that have no answer or summary of their own. */
+/**
+ * Describes a plot in a sentence and as a table. Reports use this for experiments that define no
+ * `answer` or `summary` of their own.
+ */
 import {
   type Experiment,
   type Headline,
@@ -11,7 +14,10 @@ import { columnHead, headsOf } from "./column_heads.ts";
 import { distinct, type Drawn, drawnRows } from "./plot_data.ts";
 import { plural } from "../../text/format.ts";
 
-/** What a drawing without axes shows. */
+/**
+ * Returns the caption of a plot's thumbnail, which has no axes of its own: the title, the two axes
+ * and the colours.
+ */
 export function captionOf({ title, xLabel, yLabel, color, colorAbout }: PlotSpec): string {
   const colours = color === undefined ? "" : ` Colours: ${colorAbout ?? columnHead(color)}.`;
   return `${title}. Up: ${yLabel}. Across: ${xLabel}.${colours}`;
@@ -22,13 +28,16 @@ interface MainFigures extends Headline {
   readonly headOf: (column: string) => string;
 }
 
-/** Those of the experiment's headline if the run has measured them, or else of its first plot. */
+/**
+ * Returns the figures that answer the experiment's question: those of its `headline` if the run has
+ * measured them, or else the figure of its first plot.
+ */
 function mainFigures(experiment: Experiment, result: Drawn): MainFigures {
   const { headline, plots } = experiment;
   if (
     headline && result.rows.some((row) => typeof row[headline.figures[0] as string] === "number")
   ) {
-    // The rows of one curve repeat its figures.
+    // All rows of one curve repeat the curve's headline figures, so only one row of each is kept.
     const alike = Map.groupBy(
       result.rows,
       (row) => [...headline.by, ...headline.figures].map((column) => row[column]).join(),
@@ -41,9 +50,10 @@ function mainFigures(experiment: Experiment, result: Drawn): MainFigures {
   }
   const plot = plots[0] as PlotSpec;
   const { title, from, facet, color, x, y, yLabel } = plot;
-  // A value of 0 counts, even if a logarithmic axis leaves it out.
+  // The scale is made linear so that values of 0 are included, which a logarithmic axis would drop.
   const rows = drawnRows({ ...plot, yScale: "linear" }, result);
-  // Where both axes are measured, only a row's first column tells the points apart.
+  // The first column is included because, if both axes are measurements, it alone tells the points
+  // apart.
   const [first] = Object.keys(rows[0] ?? {});
   const by = [...new Set([first, facet, color, x])].filter((column) => column !== undefined);
   return {
@@ -55,7 +65,10 @@ function mainFigures(experiment: Experiment, result: Drawn): MainFigures {
   };
 }
 
-/** The lowest and the highest value of the main figure, and where they are. */
+/**
+ * Returns a sentence with the lowest and the highest value of the main figure, and the points at
+ * which they occur.
+ */
 export function rangeSentence(experiment: Experiment, result: Drawn): string {
   if (experiment.plots.length === 0) return "";
   const main = mainFigures(experiment, result);
@@ -82,7 +95,7 @@ function rangeOf({ rows, by, figures: [figure = ""], headOf }: MainFigures): str
   return `from ${located(lowest)} to ${located(highest)}`;
 }
 
-/** The main figures; nothing if there are none. */
+/** Returns a table of the main figures, or an empty list if the result has none. */
 export function plottedTable(experiment: Experiment, result: Drawn): SummaryPart[] {
   if (experiment.plots.length === 0) return [];
   const { rows, by, figures, headOf } = mainFigures(experiment, result);

@@ -1,12 +1,12 @@
 /**
- * Published figures beside the measured ones. Those that are far apart are marked, with a reason
- * where it accounts for the gap.
+ * Builds the table that puts published figures beside the measured ones. A pair that is far apart
+ * is marked, with a reason if a known one explains the gap.
  */
 import type { Experiment, Row } from "../experiment.ts";
 import { columnHead } from "./column_heads.ts";
 import type { Comparison, Result } from "./result.ts";
 
-/** The relative error from which a figure is marked. */
+/** The relative error above which a measured figure is marked as far from the published one. */
 const FAR = 0.2;
 
 export function publishedRows(
@@ -14,7 +14,8 @@ export function publishedRows(
   comparisons: readonly Comparison[],
   values: Result["parameters"] = {},
 ): readonly Row[] {
-  // The published figures correspond to the defaults.
+  // The published figures correspond to the default parameters, so a changed parameter may explain
+  // a gap.
   const changed = Object.entries(parameters)
     .filter(([name, each]) => name in values && `${values[name]}` !== `${each.default}`)
     .map(([name]) => name);

@@ -1,4 +1,6 @@
-/** The files that show a result: for a directory, or as downloads. */
+/**
+ * Builds the files of a result's report, which are written to a directory or offered as downloads.
+ */
 import { rowsToCsv } from "../../tables/csv.ts";
 import type { Experiment } from "../experiment.ts";
 import { plotSvg } from "./plot_svg.ts";
@@ -10,7 +12,10 @@ interface ReportFile {
   readonly text: string;
 }
 
-/** `result.json`, `rows.csv`, `<series>.csv`, `<plot>.svg` and `report.html`. */
+/**
+ * Returns all files of a report: `result.json`, `rows.csv`, `<series>.csv`, `<plot>.svg` and
+ * `report.html`.
+ */
 export function reportFiles(experiment: Experiment, result: Result): ReportFile[] {
   return fileNames(experiment, result).flatMap((name) => {
     const text = fileText(name, experiment, result);
@@ -18,7 +23,10 @@ export function reportFiles(experiment: Experiment, result: Result): ReportFile[
   });
 }
 
-/** The names of all files. A plot without any data has none. */
+/**
+ * Returns the names of a report's files. The list includes every plot, although a plot without data
+ * yields no file.
+ */
 export function fileNames(experiment: Experiment, result: Result): string[] {
   return [
     "result.json",
@@ -29,7 +37,9 @@ export function fileNames(experiment: Experiment, result: Result): string[] {
   ];
 }
 
-/** Makes one of the files; null if the result has no such file. */
+/**
+ * Returns the content of the report's file with this name, or null if the result has no such file.
+ */
 export function fileText(name: string, experiment: Experiment, result: Result): string | null {
   if (name === "result.json") return JSON.stringify(result, null, 2) + "\n";
   if (name === "report.html") return reportHtml(experiment, result);

@@ -1,6 +1,7 @@
 /**
- * The report of a run: one self-contained HTML file, for light and dark, that loads nothing. The
- * question and its answer come first, then one plot beside the main table. The rest is folded.
+ * Renders the report of a run as one self-contained HTML file, with a light and a dark theme. The
+ * question and its answer come first, then one plot beside the main table. All other sections are
+ * collapsed.
  */
 import { formatSeconds } from "../../text/format.ts";
 import type { Cell, Experiment, PlotSpec, Row } from "../experiment.ts";
@@ -14,7 +15,7 @@ import { answerOf, readingOf, type Result, summaryOfResult } from "./result.ts";
 import { CHECK_HEADS, checkRows, noticesOf, verdictOf } from "./verdict.ts";
 import { legendOf, readable, TOO_FEW } from "./estimates.ts";
 
-/** Longer tables are cut; the CSV has all rows. */
+/** The most rows that a table of the report shows. The CSV file has all rows. */
 const ROWS_SHOWN_MAX = 200;
 
 const STYLE =
@@ -30,7 +31,7 @@ table{border-collapse:collapse;font-size:.88rem;font-variant-numeric:tabular-num
 td.n,th.n{text-align:right}.figures td.n{white-space:nowrap}thead th{border-bottom:2px solid var(--line);vertical-align:bottom}tbody td:first-child{white-space:nowrap}code,pre{font-family:ui-monospace,monospace;font-size:.86rem}
 pre{padding:.8rem 1rem;background:var(--soft);border:1px solid var(--line);border-radius:6px;overflow-x:auto}@media(max-width:40rem){.scroll table{min-width:34rem}}.ok,.good{color:var(--ok)}.bad{color:var(--bad)}td.ok,td.good,td.open,td.bad{white-space:nowrap}.notice{padding:.6rem 1rem;border:1px solid var(--line);border-left:4px solid var(--bad);background:var(--soft)}`;
 
-/** The report as one HTML file. */
+/** Returns the report of a result as the text of one HTML file. */
 export function reportHtml(experiment: Experiment, result: Result): string {
   const answer = answerOf(experiment, result);
   const verdict = verdictOf(result);
@@ -68,7 +69,10 @@ ${sections.filter((part) => part !== "").join("\n")}`;
   return reportPage(experiment.title, body);
 }
 
-/** A page in the style of the reports. It loads nothing. */
+/**
+ * Wraps `body` into a complete HTML page in the style of the reports. The page loads no other
+ * resources.
+ */
 export function reportPage(title: string, body: string): string {
   return `<!doctype html>
 <html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width">
@@ -93,7 +97,10 @@ function notice({ environment: { points, shard } }: Result): string {
     `${part} Run the command again to continue.</p>`;
 }
 
-/** Each plot in two widths, of which the page shows the one that fits. */
+/**
+ * Returns the HTML of each plot. Each is drawn in a wide and a narrow version, and the style sheet
+ * shows the one that fits the screen.
+ */
 export function plotFigures(specs: readonly PlotSpec[], result: Drawn): string[] {
   return specs.flatMap((spec) => {
     const svg = plotSvg(spec, result);
@@ -201,7 +208,7 @@ export function table(rows: readonly Row[], abouts: Readonly<Record<string, stri
 }
 
 function wrapped(table: string): string {
-  // Focusable, so that the keyboard can scroll it.
+  // The wrapper is focusable so that a wide table can be scrolled with the keyboard.
   return `<div class="scroll" tabindex="0">${table}</div>`;
 }
 

@@ -16,7 +16,7 @@ interface ListedReport {
   readonly path: string;
 }
 
-/** One HTML file, to be stored next to the reports. */
+/** Returns the index page as the text of one HTML file, to be stored next to the reports. */
 export function listHtml(reports: readonly ListedReport[]): string {
   const rows = reports.map(({ experiment, result, path }) => {
     const { engine, durationMs, environment: { points } } = result;

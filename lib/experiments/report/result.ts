@@ -1,6 +1,6 @@
 /**
- * `result.json`, the format for all experiments and engines, and how to make one from finished
- * points. The JSON schema is in `result.schema.json`.
+ * Defines the format of `result.json`, which all experiments and engines share, and builds a result
+ * from finished points. The JSON schema is in `result.schema.json`.
  */
 import { z } from "zod";
 import { RELEASE } from "../../simulation/scenario/release.ts";
@@ -32,7 +32,7 @@ const value = z.union([
 ]);
 
 const comparison = z.strictObject({
-  /** Identifies the row: the values of the reference's keys. */
+  /** The values of the reference's key columns, which identify the compared row. */
   row,
   column: z.string(),
   published: z.number(),
@@ -42,16 +42,18 @@ const comparison = z.strictObject({
 });
 
 const environment = z.strictObject({
-  /** The release that began the run. */
+  /** The release of Dynamo Simulator that began the run. */
   version: z.string(),
   runtime: z.string(),
   os: z.string(),
   cores: z.int().min(1),
   /** The command that repeats the run. */
   command: z.string(),
-  /** `i/n`, or null for the whole grid. */
+  /** The shard of the grid that the run covers, as `i/n`, or null if it covers the whole grid. */
   shard: z.string().nullable(),
-  /** In a run that was stopped, fewer points are done than there are. */
+  /**
+   * How many points are done, and how many the grid has. `done` is lower if the run was stopped.
+   */
   points: z.strictObject({ done: z.int().min(0), total: z.int().min(0) }),
 });
 
@@ -76,12 +78,12 @@ const resultSchema = z.strictObject({
   })),
   /** The checks that do not apply to these parameters; absent if there are none. */
   notChecked: z.array(z.strictObject({ name: z.string(), reason: z.string() })).optional(),
-  /** What a reader must know before trusting the figures; absent if there is nothing. */
+  /** Warnings that a reader should see before trusting the figures. Absent if there are none. */
   warnings: z.array(z.string()).optional(),
   environment,
-  /** ISO 8601. */
+  /** The time at which the run began, in ISO 8601. */
   startedAt: z.string(),
-  /** The sum over all points, ms. */
+  /** The sum of the durations of all points. With several workers, it exceeds the elapsed time. */
   durationMs: z.number().min(0),
 });
 
@@ -89,12 +91,12 @@ export type Result = z.infer<typeof resultSchema>;
 export type Environment = z.infer<typeof environment>;
 export type Comparison = z.infer<typeof comparison>;
 
-/** The published JSON schema of a result. */
+/** Returns the JSON schema of a result, as it is published in `result.schema.json`. */
 export function resultJsonSchema(): unknown {
   return { title: "Result of an experiment", ...z.toJSONSchema(resultSchema) };
 }
 
-/** A finished point. */
+/** The results of one finished point, with its index in the grid and the time that it took. */
 export interface PointResult extends Findings {
   readonly index: number;
   readonly durationMs: number;
@@ -124,7 +126,10 @@ interface RunFacts {
   readonly startedAt: string;
 }
 
-/** Makes a result from finished points. It contains only these; the environment says how many. */
+/**
+ * Builds a result from the finished points. If some points are missing, the result covers only the
+ * finished ones, and `environment.points` says how many those are.
+ */
 export function resultOf(
   prepared: Prepared,
   points: readonly PointResult[],
@@ -151,7 +156,8 @@ export function resultOf(
     ...exposureWarnings(series.exposure),
     ...ofPoints.keys(),
   ];
-  // Plots name the points of a warning that does not hold for all.
+  // For a warning that applies to only some points, record which ones, so that the notes of a plot
+  // can name them.
   const warned = [...ofPoints].filter(([, { length }]) => length < inOrder.length)
     .flatMap(([warning, indices]) => indices.map((point) => ({ point, warning })));
   if (warned.length > 0) series.warned = warned;
@@ -184,7 +190,10 @@ function scaleNote({ engine, parameters: { liveScale = 1 } }: Prepared): string[
   ];
 }
 
-/** Each warning as a sentence, with the numbers of the points that have it. */
+/**
+ * Turns each warning of the points into a sentence, and maps that sentence to the indexes of the
+ * points that have the warning.
+ */
 function warningsOf(points: readonly PointResult[]): Map<string, number[]> {
   const texts = new Set(points.flatMap(({ warnings = [] }) => warnings));
   return new Map([...texts].map((text) => {
@@ -196,8 +205,10 @@ function warningsOf(points: readonly PointResult[]): Map<string, number[]> {
 }
 
 /**
- * Checks need the whole grid. Those of the catalogue also need this release's points, as another may
- * have had other columns or rules. An experiment from a file brings its own checks.
+ * Returns the reason why a run's checks cannot be made, or null if they can. Checks need the whole
+ * grid. The catalogue's checks also need points from this release, because another release may have
+ * had other columns or rules. A question file carries its own checks, so its release does not
+ * matter.
  */
 function whyUnchecked(
   { pointCount, definition }: Prepared,
@@ -213,7 +224,10 @@ function referenceOf({ source, note, rows }: Reference) {
   return { source, note: note ?? null, rows };
 }
 
-/** Pairs every published figure with the measured one. Leaves out what was not measured. */
+/**
+ * Pairs every published figure with the measured one, and leaves out the figures that were not
+ * measured.
+ */
 export function compare(reference: Reference, rows: readonly Row[]): Comparison[] {
   return reference.rows.flatMap((published) => {
     const measured = rows.find((row) => reference.keys.every((key) => row[key] === published[key]));
@@ -229,13 +243,16 @@ export function compare(reference: Reference, rows: readonly Row[]): Comparison[
   });
 }
 
-/** A parameter that an older result lacks has its default. */
+/**
+ * Returns the parameter values of a result. A parameter that an older result lacks gets its
+ * default.
+ */
 export function valuesOf({ parameters }: Experiment, result: Result) {
   const defaults = Object.entries(parameters).map(([name, each]) => [name, each.default]);
   return { ...Object.fromEntries(defaults), ...result.parameters };
 }
 
-/** The sentences that the report opens with; empty if there are none. */
+/** Returns the sentences that open the report, or "" if there are none. */
 export function answerOf(experiment: Experiment, result: Result): string {
   const { version, points: { done, total } } = result.environment;
   if (version !== RELEASE) {
@@ -248,12 +265,18 @@ export function answerOf(experiment: Experiment, result: Result): string {
   return answer === "" ? "" : part + answer;
 }
 
-/** How to read the report, and whether forwards took no time. */
+/**
+ * Returns the text that explains how to read the report, followed by a note if forwarded requests
+ * took no time.
+ */
 export function readingOf(experiment: Experiment, result: Result): string {
   return [experiment.reading, ...forwardsNote(experiment, result)].join(" ");
 }
 
-/** A sentence if the run has latencies and its forwards took no time. */
+/**
+ * Returns a note if the run's latency spec lets forwarded requests take no time, and an empty list
+ * otherwise.
+ */
 export function forwardsNote({ delaysForwards }: Experiment, result: Result): string[] {
   const { engine, parameters: { latency } } = result;
   const isFree = engine !== "model" && !delaysForwards && typeof latency === "string" &&
@@ -263,7 +286,10 @@ export function forwardsNote({ delaysForwards }: Experiment, result: Result): st
   return isFree ? [note] : [];
 }
 
-/** The main table, which stands beside the first plot, and further ones. */
+/**
+ * Returns the summary tables of a result. The first is the main table, which is shown beside the
+ * first plot.
+ */
 export function summaryOfResult(experiment: Experiment, result: Result): readonly SummaryPart[] {
   const summary = () =>
     experiment.summary?.(result.rows, valuesOf(experiment, result), result.series);
@@ -271,7 +297,10 @@ export function summaryOfResult(experiment: Experiment, result: Result): readonl
   return parts.length > 0 ? parts : plottedTable(experiment, result);
 }
 
-/** What is computed from a run's rows; null if it needs a column that another release did not have. */
+/**
+ * Calls `compute`, which derives something from a run's rows. Returns null if that fails with a
+ * `TypeError` on the rows of another release, which may lack a column.
+ */
 function derived<T>(version: string, compute: () => T): T | null {
   try {
     return compute();
@@ -293,12 +322,18 @@ function firstOf({ issues: [issue] }: z.ZodError): string {
   return place === "" ? `${issue?.message}` : `${place}: ${issue?.message}`;
 }
 
-/** It lies beside `result.json`. */
+/**
+ * Returns the name of the file in which a user's question is saved. It shares a directory with
+ * `result.json`, so a question named "result" gets another file name.
+ */
 export function ownFileName(experiment: string): string {
   return experiment === "result" ? "experiment.json" : `${experiment}.json`;
 }
 
-/** The command that repeats a run. An experiment outside the catalogue is in a file with its name. */
+/**
+ * Returns the command that repeats a run. For a user's own question, the command names the file in
+ * which the question is saved.
+ */
 export function commandOf({ experiment, definition, engine, seed, given }: RunPlan): string {
   const source = definition === undefined ? experiment : ownFileName(experiment);
   const sets = Object.entries(given).map(([name, text]) => ` --set ${quoted(`${name}=${text}`)}`);

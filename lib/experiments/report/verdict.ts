@@ -1,15 +1,20 @@
-/** What the checks of a run amount to, in the same words wherever a run is shown. */
+/**
+ * Summarises the checks of a run, so that reports, pages and the terminal all use the same words.
+ */
 import { plural } from "../../text/format.ts";
 import type { Cell, Check, NotChecked } from "../experiment.ts";
 
 export interface Checked {
   readonly checks: readonly Check[];
-  /** Stored runs may lack it. */
+  /** The checks that did not apply to the run. A stored run may lack this field. */
   readonly notChecked?: readonly NotChecked[] | undefined;
   readonly warnings?: readonly string[] | undefined;
 }
 
-/** A run is good only if it has checks, and all of them were made and passed. */
+/**
+ * Returns the verdict on a run. It is `bad` if a check failed, `good` if the run has checks and all
+ * were made and passed, and `open` otherwise.
+ */
 export function verdictOf(
   { checks, notChecked = [] }: Checked,
 ): { readonly kind: "good" | "bad" | "open"; readonly text: string } {
@@ -22,12 +27,16 @@ export function verdictOf(
   return { kind: "good", text: `✓ ${all} passed` };
 }
 
-/** What a report never folds away: failed checks, and each warning. */
+/**
+ * Returns the notices that a report always shows, outside its collapsed sections: the failed checks
+ * and every warning.
+ */
 export function noticesOf({ checks, warnings = [] }: Checked): string[] {
   const failed = checks.filter(({ passed }) => !passed).map(({ name, measured, accepted }) =>
     `✗ Failed check: ${name}: ${measured ?? "no value"} (accepted: ${accepted})`
   );
-  // A long list would push the plot off the first screen.
+  // More than two failed checks are shortened to one line, because a long list would push the plot
+  // off the first screen.
   const shown = failed.length > 2
     ? [`${failed[0]}, and ${failed.length - 1} more under “Checks”`]
     : failed;
@@ -36,7 +45,7 @@ export function noticesOf({ checks, warnings = [] }: Checked): string[] {
 
 export const CHECK_HEADS = ["outcome", "check", "measured", "accepted, or why not checked"];
 
-/** One row for each check, under {@link CHECK_HEADS}. */
+/** Returns one table row for each check, with the columns of {@link CHECK_HEADS}. */
 export function checkRows({ checks, notChecked = [] }: Checked): [string, string, Cell, string][] {
   return [...checks, ...notChecked].map((each) =>
     "reason" in each
@@ -45,7 +54,7 @@ export function checkRows({ checks, notChecked = [] }: Checked): [string, string
   );
 }
 
-/** One line for each warning and each check, for a terminal. */
+/** Returns one line for each warning and each check, to print in a terminal. */
 export function checkLines({ checks, notChecked = [], warnings = [] }: Checked): string[] {
   return [
     ...warnings.map((text) => `warning: ${text}`),

@@ -21,20 +21,22 @@ export type Arrivals =
   | {
     readonly kind: "closed";
     readonly concurrency: number;
-    /** How long a client waits between an answer and its next operation, ms. */
+    /** Draws the time that a client waits between an answer and its next operation. */
     readonly thinkMs?: (random: FloatSource) => number;
   }
   | {
     readonly kind: "open";
-    /** With a curve, the rate at its peak. */
+    /** The arrival rate. With a `curve`, it is the rate at the curve's peak. */
     readonly ratePerSecond: number;
     /**
-     * Varies the rate. It spans `durationMs`, or without one the time in which all operations are
-     * expected. A ramp-up comes first and rises to the rate at which the curve starts.
+     * A curve that varies the rate over time. It spans `durationMs`, or without one the time in
+     * which all operations are expected. A ramp-up comes first and rises to the rate at which the
+     * curve starts.
      */
     readonly curve?: LoadCurve;
     /**
-     * Real time only: operations in flight at once. Later arrivals queue, their latency running.
+     * The most operations in flight at once, for loads in real time only. Further arrivals wait in
+     * a queue, and that wait counts towards their latency.
      */
     readonly inFlightMax?: number;
   };
@@ -42,20 +44,25 @@ export type Arrivals =
 export interface LoadOptions {
   readonly mix: Mix;
   readonly arrivals: Arrivals;
-  /** Operations measured. */
+  /** The number of operations to measure. */
   readonly count: number;
-  /** Operations sent first and not measured. */
+  /** The number of operations that are sent first and not measured. */
   readonly warmUp?: number;
-  /** The load ends after this time even if operations are left; the ramp-up comes on top of it. */
+  /**
+   * A time limit: the load ends after this time even if operations are left. The ramp-up does not
+   * count towards it.
+   */
   readonly durationMs?: number;
   /**
-   * The time in which the load grows from nothing: clients begin one after the other, or the rate
-   * rises evenly. Operations that begin in it are not measured.
+   * The time in which the load grows from nothing to its full size: clients start one after the
+   * other, or the rate rises linearly. Operations that begin in this time are not measured.
    */
   readonly rampUpMs?: number;
   readonly keys: KeySource;
   readonly valueBytes: number;
-  /** Ends the load: what was sent is awaited and counted. */
+  /**
+   * Aborting this signal ends the load. Operations that were already sent are awaited and counted.
+   */
   readonly signal?: AbortSignal;
 }
 
@@ -63,9 +70,9 @@ export interface LoadOptions {
 export interface LoadRequest {
   readonly operation: Operation;
   readonly key: string;
-  /** What to write; empty for a get. */
+  /** The value to write. It is empty for a get. */
   readonly value: Uint8Array<ArrayBuffer>;
-  /** Its latency counts from here. */
+  /** The time from which the operation's latency is measured. */
   readonly startMs: number;
   readonly isMeasured: boolean;
 }
@@ -75,9 +82,9 @@ export const COUNT_MAX = 1_000_000_000;
 const VALUE_BYTES_MAX = 1_048_576;
 export const IN_FLIGHT_MAX = 10_000;
 
-/** One load under way. */
+/** The state of a running load: it hands out the operations to send, and counts their outcomes. */
 export class Load {
-  /** By operation, in the order of the mix. */
+  /** The results so far for each kind of operation, in the order of the mix. */
   readonly tallies: ReadonlyMap<Operation, Tally>;
   private readonly warmUp: number;
   private readonly rampUpMs: number;
@@ -96,24 +103,30 @@ export class Load {
     this.firstMs = this.lastMs = begunMs + this.rampUpMs;
   }
 
-  /** Nothing more is to be sent. */
+  /**
+   * Returns true if no more operations are to be sent, because the load is complete, stopped or out
+   * of time.
+   */
   isOver(nowMs: number): boolean {
     const { durationMs, signal } = this.options;
     if (this.isStopped || this.isComplete || signal?.aborted === true) return true;
     return durationMs !== undefined && nowMs - this.begunMs >= this.rampUpMs + durationMs;
   }
 
-  /** All operations were sent. */
+  /** True if all operations have been sent. */
   get isComplete(): boolean {
     return this.sent >= this.warmUp && this.measured >= this.options.count;
   }
 
-  /** How many operations are still to be measured. */
+  /** The number of measured operations that have not been sent yet. */
   get left(): number {
     return this.options.count - this.measured;
   }
 
-  /** The next operation, or null when the load is over. `startMs` is its intended arrival. */
+  /**
+   * Returns the next operation to send, or null if the load is over. `startMs` is the time at which
+   * the operation was due.
+   */
   next(random: FloatSource, nowMs: number, startMs = nowMs): LoadRequest | null {
     const { keys, mix, valueBytes, arrivals, durationMs = Infinity } = this.options;
     const isOpen = arrivals.kind === "open";
@@ -135,7 +148,7 @@ export class Load {
     return { operation, key, value, startMs, isMeasured };
   }
 
-  /** Counts how an operation ended. */
+  /** Records the outcome and the latency of a finished operation. */
   note(request: LoadRequest, outcome: RequestOutcome, nowMs: number) {
     const { operation, key, startMs, isMeasured } = request;
     if (operation === "insert" && outcome === "ok") this.options.keys.acknowledge?.(key);
@@ -144,12 +157,12 @@ export class Load {
     this.lastMs = Math.max(this.lastMs, nowMs);
   }
 
-  /** Ends the load, because an operation could not be sent at all. */
+  /** Ends the load early. The caller does this if an operation could not be sent at all. */
   stop(): void {
     this.isStopped = true;
   }
 
-  /** How the operations of one kind went. Throws for a kind that the mix does not have. */
+  /** Returns the results of one kind of operation. Throws for a kind that is not in the mix. */
   tally(operation: Operation): Tally {
     const tally = this.tallies.get(operation);
     if (tally !== undefined) return tally;
@@ -157,15 +170,15 @@ export class Load {
     throw new RangeError(`operation must be one of the mix, ${known}: it is ${operation}`);
   }
 
-  /** The share of the operations that were sent. */
+  /** The share of all operations, including those of the warm-up, that have been sent. */
   get sentShare(): number {
     const { warmUp, measured, options: { count } } = this;
     return (Math.min(this.sent, warmUp) + measured) / (warmUp + count);
   }
 
   /**
-   * From the first measured operation to the end of the last. In an open loop, the quiet time before and
-   * after them counts too.
+   * The measured time, from the start of the first measured operation to the end of the last. In an
+   * open loop, the idle time before the first and after the last counts too.
    */
   get elapsedMs(): number {
     return this.lastMs - this.firstMs;
@@ -188,8 +201,8 @@ export class Load {
 }
 
 /**
- * The intended starts of Poisson arrivals, ms from the beginning, without end. The rate rises evenly
- * from 0 during `rampUpMs`.
+ * Yields the arrival times of a Poisson process without end, in ms from the beginning. The rate
+ * rises linearly from 0 during `rampUpMs`.
  */
 export function* poissonArrivals(
   ratePerSecond: number,
@@ -197,14 +210,17 @@ export function* poissonArrivals(
   rampUpMs = 0,
 ): Generator<number> {
   const meanMs = 1_000 / ratePerSecond;
-  // The times at full rate, mapped to those at which as many arrivals are expected with the ramp.
+  // Each arrival is drawn at the full rate, and then moved to the time by which the same number of
+  // arrivals is expected with the ramp-up.
   for (let at = 0;;) {
     at += -Math.log(1 - random.float()) * meanMs;
     yield at < rampUpMs / 2 ? Math.sqrt(2 * rampUpMs * at) : at + rampUpMs / 2;
   }
 }
 
-/** When the operations of an open loop are due. Times are ms from the beginning. */
+/**
+ * The times at which the operations of an open loop are due, in ms from the beginning of the load.
+ */
 export class Schedule {
   private readonly rampUpMs: number;
   private readonly spanMs: number;
@@ -216,7 +232,7 @@ export class Schedule {
     this.spanMs = durationMs ?? Math.max(1, warmUp + count) / meanPerMs;
   }
 
-  /** The intended starts, without end. */
+  /** Yields the time at which each operation is due, without end. */
   *starts(random: FloatSource): Generator<number> {
     const { arrivals: { ratePerSecond, curve }, rampUpMs } = this;
     if (curve === undefined) return yield* poissonArrivals(ratePerSecond, random, rampUpMs);
@@ -228,14 +244,16 @@ export class Schedule {
     }
   }
 
-  /** How many operations are expected from the end of the ramp-up until `atMs`. */
+  /** Returns the expected number of operations from the end of the ramp-up until `atMs`. */
   dueBy(atMs: number): number {
     const { arrivals: { ratePerSecond, curve }, spanMs } = this;
     const ms = Math.max(0, atMs - this.rampUpMs);
     return ratePerSecond * (curve === undefined ? ms : spanMs * curve.areaTo(ms / spanMs)) / 1_000;
   }
 
-  /** The inverse of {@link dueBy}. */
+  /**
+   * Returns the time by which `due` operations are expected. It is the inverse of {@link dueBy}.
+   */
   timeOf(due: number): number {
     const { arrivals: { ratePerSecond, curve }, spanMs } = this;
     const ms = 1_000 * due / ratePerSecond;
@@ -243,7 +261,10 @@ export class Schedule {
   }
 }
 
-/** When a client of a closed loop begins, ms from the beginning. */
+/**
+ * Returns when a client of a closed loop starts, in ms from the beginning. The starts are spread
+ * evenly over the ramp-up.
+ */
 export function clientStartMs(client: number, clients: number, rampUpMs = 0): number {
   return rampUpMs * client / clients;
 }

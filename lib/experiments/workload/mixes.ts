@@ -1,7 +1,7 @@
 /**
- * Which operations clients send, and how often: gets and puts, or the core workloads of YCSB (Cooper
- * et al., SoCC 2010, Table 2). E is left out: it scans, and a key-value store that hashes its keys has
- * no scans.
+ * Defines *mixes*: which operations clients send, and how often. A mix is either plain gets and
+ * puts, or one of the core workloads of YCSB (Cooper et al., SoCC 2010, Table 2). Workload E is
+ * left out, because it scans, and a key-value store that hashes its keys has no scans.
  */
 import type { FloatSource } from "../../random/seeded.ts";
 import type { KeyPattern } from "../../random/keys.ts";
@@ -12,7 +12,10 @@ export function isRead(operation: Operation): boolean {
   return operation === "get" || operation === "read-modify-write";
 }
 
-/** Operations and their shares; they need not add up to 1. */
+/**
+ * The kinds of operations in a load, each with its relative weight. The weights need not add up to
+ * 1.
+ */
 export type Mix = readonly { readonly operation: Operation; readonly share: number }[];
 
 export interface NamedMix {
@@ -55,12 +58,12 @@ export const YCSB: readonly NamedMix[] = [
   },
 ];
 
-/** Gets and puts; `gets` is the share of gets, 0 … 1. */
+/** Returns a mix of gets and puts. `gets` is the share of gets, from 0 to 1. */
 export function getsAndPuts(gets: number): Mix {
   return [{ operation: "get", share: gets }, { operation: "put", share: 1 - gets }];
 }
 
-/** The next operation of a mix. A mix of one kind draws nothing. */
+/** Draws the kind of the next operation. A mix of a single kind uses no random number. */
 export function drawOperation(mix: Mix, random: FloatSource): Operation {
   const first = mix[0] as Mix[number];
   if (mix.length === 1) return first.operation;
@@ -72,7 +75,10 @@ export function drawOperation(mix: Mix, random: FloatSource): Operation {
   return first.operation;
 }
 
-/** The mix of that letter. Throws {@link RangeError} with the letters allowed. */
+/**
+ * Returns the YCSB workload with this letter. Throws a {@link RangeError} that lists the valid
+ * letters.
+ */
 export function ycsb(name: string): NamedMix {
   const found = YCSB.find((mix) => mix.name === name.toUpperCase());
   if (found === undefined) {

@@ -1,5 +1,6 @@
 /**
- * The results of the operations of one kind: the outcomes, and the latencies of successful ones.
+ * A *tally* holds the results of one kind of operation: how many ended in each way, and the
+ * latencies of the successful ones.
  */
 import {
   type Bucket,
@@ -24,12 +25,15 @@ interface Counts {
 }
 
 export interface Progress extends Counts {
-  /** Operations to measure in all. */
+  /** The total number of operations that the load will measure. */
   readonly count: number;
   readonly elapsedMs: number;
 }
 
-/** The rate and the histogram are those of successful operations, and so are a `Tally`'s latencies. */
+/**
+ * The summary of a tally. The rate, the latencies and the histogram cover only successful
+ * operations.
+ */
 export interface LoadFigures extends Counts, LatencySummary {
   readonly elapsedMs: number;
   readonly opsPerSecond: number;
@@ -40,7 +44,10 @@ export interface LoadResult extends LoadFigures {
   readonly operation: Operation;
 }
 
-/** A tally as plain data. A point has thousands of them, so the latencies' counts are packed. */
+/**
+ * A tally as plain data, which a worker can post. One point may have thousands of tallies, so the
+ * latencies are packed into two arrays: the latency `us[i]` occurred `times[i]` times.
+ */
 export interface TallySnapshot extends Omit<Counts, "attempted"> {
   readonly latency: Omit<RecorderSnapshot, "counts">;
   readonly us: Uint32Array;
@@ -51,7 +58,7 @@ export class Tally implements Counts {
   ok = 0;
   failed = 0;
   indeterminate = 0;
-  /** Of successful operations. */
+  /** The latencies of the successful operations. */
   readonly latency = new LatencyRecorder();
 
   static from({ latency, us, times, ...outcomes }: TallySnapshot): Tally {
@@ -89,7 +96,10 @@ export class Tally implements Counts {
     return { operation, ...this.figures(elapsedMs, bucketMs) };
   }
 
-  /** `bucketMs` is the width of the histogram's buckets, to draw several in one plot. */
+  /**
+   * Returns the summary of this tally. `bucketMs` fixes the width of the histogram's buckets, so
+   * that several histograms can be drawn in one plot.
+   */
   figures(elapsedMs: number, bucketMs?: number): LoadFigures {
     const { attempted, ok, failed, indeterminate, latency } = this;
     return {

@@ -11,18 +11,19 @@ import type { ReplicaTrace } from "../../dynamo/types/client_messages.ts";
 import { LatencyRecorder } from "../../stats/histogram.ts";
 import type { Judged, Replies } from "../figures/staleness.ts";
 
-/** The reads at one t. */
+/** The results of all reads that were made `t` milliseconds after their write. */
 export interface AtTime {
   readonly t: number;
   reads: number;
-  /** The number of reads by how many versions they were behind, from 0. */
+  /** `behind[k]` is the number of reads that were k versions behind the latest write. */
   readonly behind: number[];
   /**
-   * The sum of the shares of replies that held the latest version, over reads with known replies.
+   * For each read, the share of its replies that held the latest version, summed over the
+   * `repliesKnown` reads whose replies are known.
    */
   latestReplies: number;
   repliesKnown: number;
-  /** The actual t of each read, ms. */
+  /** For each read, the time after the write at which it really began. */
   readonly agesMs: number[];
 }
 
@@ -54,14 +55,20 @@ export class TimedReads {
   }
 }
 
-/** The share of reads that returned one of the last `k` versions; NaN without reads. */
+/**
+ * Returns the share of the reads that returned one of the last `k` versions, or NaN if there are no
+ * reads.
+ */
 export function shareWithin({ reads, behind }: AtTime, k: number): number {
   let within = 0;
   for (let i = 0; i < k; i++) within += behind[i] ?? 0;
   return within / reads;
 }
 
-/** The mean share of the R replies that held the latest version; NaN when none are known. */
+/**
+ * Returns the mean share of a read's R replies that held the latest version, or NaN if no replies
+ * are known.
+ */
 export function latestReplyShare({ latestReplies, repliesKnown }: AtTime): number {
   return latestReplies / repliesKnown;
 }
@@ -72,7 +79,10 @@ interface Returned {
   readonly dot: readonly [string, number];
 }
 
-/** How many of the first R replicas to answer held the newest version returned. */
+/**
+ * Counts how many of the first R replicas to answer a read held the newest version that the read
+ * returned.
+ */
 export function repliesOf(
   traces: readonly ReplicaTrace[],
   returned: readonly Returned[],

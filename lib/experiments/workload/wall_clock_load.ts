@@ -16,32 +16,35 @@ import type { LoadResult, Progress, RequestOutcome, Tally } from "./tally.ts";
 
 export interface WallClockLoadOptions extends LoadOptions {
   readonly random: FloatSource;
-  /** Carries one operation out. `value` is empty for a get. A rejection ends the load. */
+  /** Performs one operation. `value` is empty for a get. If the promise rejects, the load ends. */
   readonly send: (
     operation: Operation,
     key: string,
     value: Uint8Array<ArrayBuffer>,
   ) => Promise<RequestOutcome | EndedOperation>;
-  /** Called at the beginning, for those who watch the load while it runs. */
+  /** Called when the load begins, so that the caller can watch the `Load` while it runs. */
   readonly onStart?: (load: Load, begunMs: number) => void;
-  /** Called whenever an operation has ended, also for those that are not measured. */
+  /** Called whenever an operation has ended, including the operations that are not measured. */
   readonly onEnded?: (request: LoadRequest, ended: EndedOperation, nowMs: number) => void;
-  /** Open loop: called at the end for each group of operations that were due but never sent. */
+  /**
+   * Called at the end of an open loop, once for each group of operations that were due but never
+   * sent.
+   */
   readonly onUnsent?: (operation: Operation, count: number, waitedMs: number) => void;
-  /** Called about ten times a second, and at the end. */
+  /** Called with the progress about ten times a second, and once more at the end. */
   readonly onProgress?: (progress: Progress) => void;
-  /** The real clock unless given. */
+  /** The clock to use, for tests. The default is the real clock. */
   readonly clock?: Clock;
 }
 
-/** How an operation ended, with details for those who count them. */
+/** The outcome of an operation, with details for reports. */
 export interface EndedOperation {
   readonly outcome: RequestOutcome;
   /** The kind of a failure, such as `timed-out`; or `absent`, for a read that found no value. */
   readonly code?: string;
-  /** For a person. */
+  /** A description of the failure, for a person to read. */
   readonly message?: string;
-  /** What a read found, if the sender says so. */
+  /** The values that a read found. Absent if the sender does not report them. */
   readonly values?: readonly Uint8Array[];
 }
 
@@ -50,29 +53,38 @@ export function endedOf(answer: RequestOutcome | EndedOperation): EndedOperation
 }
 
 export interface Clock {
-  /** Milliseconds since some moment. */
+  /** Returns the time in milliseconds since an arbitrary, fixed moment. */
   now(): number;
   sleep(ms: number): Promise<void>;
 }
 
 interface LoadRun {
-  /** One for each kind of operation, in the order of the mix. */
+  /** One result for each kind of operation, in the order of the mix. */
   readonly operations: readonly LoadResult[];
   readonly tallies: ReadonlyMap<Operation, Tally>;
   /** The time that was measured: see {@link Load.elapsedMs}. */
   readonly elapsedMs: number;
-  /** True when it ended before `count` operations. */
+  /** True if the load ended before it had measured `count` operations. */
   readonly isStopped: boolean;
-  /** Open loop: about how many operations were due, but still waiting to be sent at the end. */
+  /**
+   * In an open loop, the approximate number of operations that were due but still unsent when the
+   * load ended.
+   */
   readonly unsent: number;
 }
 
 const PROGRESS_MS = 100;
 /** Timers fire about this much too late, so an arrival that is due within this time is sent now. */
 const TIMER_MS = 1;
-/** Arrivals that wait longer at the end of an open loop show that somebody did not keep up. */
+/**
+ * If the next arrival is overdue by more than this when an open loop ends, the cluster or the load
+ * generator did not keep up, and the backlog is counted as unsent.
+ */
 const LATE_MS = 100;
-/** There may be billions of unsent operations, so they are counted in groups. */
+/**
+ * The most calls of `onUnsent`. There may be billions of unsent operations, so they are reported in
+ * groups.
+ */
 const UNSENT_GROUPS_MAX = 1_000;
 
 const realClock: Clock = {
@@ -114,7 +126,10 @@ class Run {
     options.onStart?.(this.load, this.begunMs);
   }
 
-  /** One client of a closed loop. */
+  /**
+   * Runs one client of a closed loop: it sends a request, waits for the answer, pauses, and
+   * repeats.
+   */
   async client({ thinkMs }: Arrivals & { kind: "closed" }, startMs: number): Promise<void> {
     const { clock, load, options: { random } } = this;
     if (startMs > 0) await this.waitUntil(this.begunMs + startMs);
@@ -126,7 +141,10 @@ class Run {
     }
   }
 
-  /** Poisson arrivals, whatever the store does. */
+  /**
+   * Runs an open loop: it starts operations at the times of a Poisson process, however slowly the
+   * store answers.
+   */
   async arrive(arrivals: Arrivals & { kind: "open" }): Promise<void> {
     const { clock, load, begunMs, options: { random, signal } } = this;
     const { inFlightMax = IN_FLIGHT_MAX } = arrivals;
@@ -156,7 +174,10 @@ class Run {
     if (failure !== null) throw (failure as { readonly error: unknown }).error;
   }
 
-  /** Counts the measured arrivals from `firstMs` to the end of the load, without their randomness. */
+  /**
+   * Counts the measured operations that were due from `firstMs` to the end of the load, and reports
+   * them as unsent. It uses their expected number and times, instead of drawing each arrival.
+   */
   private countUnsent(firstMs: number, stoppedMs: number, schedule: Schedule): void {
     const { mix, random, rampUpMs = 0, durationMs = Infinity, onUnsent } = this.options;
     const nowMs = this.clock.now();
@@ -171,7 +192,7 @@ class Run {
     }
   }
 
-  /** Ends early when the load is over. */
+  /** Waits until `atMs`, and reports progress meanwhile. Returns early if the load is over. */
   private async waitUntil(atMs: number): Promise<void> {
     const { clock, load } = this;
     for (;;) {

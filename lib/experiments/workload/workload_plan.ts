@@ -14,24 +14,27 @@ export interface WorkloadPlan {
   readonly quorums: Quorums;
   /** The latency spec of the messages between the nodes. */
   readonly latency: string;
-  /** Run one after the other, `operations` each. */
+  /** The mix of each phase. The phases run one after the other. */
   readonly phases: readonly Mix[];
-  /** Measured operations of each phase. */
+  /** The number of measured operations in each phase. */
   readonly operations: number;
-  /** Operations of each phase that come first and are not measured. */
+  /** The number of unmeasured operations at the start of each phase. */
   readonly warmUp: number;
   readonly arrivals: Arrivals;
   readonly pattern: KeyPattern;
   readonly keys: number;
-  /** Whether to write every key before anything is measured. */
+  /** True if every key is written once before anything is measured. */
   readonly fill: boolean;
   readonly valueBytes: number;
 }
 
-/** The results, by operation. */
+/** The results of a workload, with one tally for each kind of operation. */
 export type Tallies = ReadonlyMap<Operation, Tally>;
 
-/** The load of the original Dynamo Simulator's client page: all puts, then all gets. */
+/**
+ * The name of the workload that the original Dynamo Simulator's client page ran: all puts first,
+ * then all gets.
+ */
 export const PUTS_THEN_GETS = "puts-then-gets";
 const AS_THE_WORKLOAD = "as-the-workload";
 
@@ -75,14 +78,15 @@ export const WORKLOAD_PARAMETERS = {
   valueBytes: integer({ default: 100, least: 0, most: 1_048_576, about: "size of a value" }),
 } as const;
 
-/** The part of a plan that the parameters determine. */
+/** Returns the fields of a workload's plan that follow from `WORKLOAD_PARAMETERS`. */
 export function workloadOf(
   values: Values<typeof WORKLOAD_PARAMETERS>,
 ): Omit<WorkloadPlan, "nodes" | "quorums" | "latency"> {
   const { workload, pattern, keys, operations, warmUp, valueBytes } = values;
   const isOriginal = workload === PUTS_THEN_GETS;
   const ofMix = isOriginal ? "uniform" : ycsb(workload).keys;
-  // A saved experiment must give the same result again, so its default is the plain zipfian.
+  // YCSB scrambles its zipfian keys, but the default here is the plain zipfian, so that saved
+  // experiments still give the same results.
   const own = ofMix === "scrambled-zipfian" ? "zipfian" : ofMix;
   return {
     phases: isOriginal
@@ -100,19 +104,19 @@ export function workloadOf(
   };
 }
 
-/** Clients that write every key before anything is measured. */
+/** The number of concurrent clients that write every key before anything is measured. */
 const FILLERS = 64;
 
 /** The loads that a plan consists of, to be run one after the other. */
 interface PlannedLoads {
-  /** Writes every key once; null when nothing is to be written beforehand. */
+  /** The load that writes every key once, or null if the plan writes nothing beforehand. */
   readonly fill: LoadOptions | null;
   readonly phases: readonly LoadOptions[];
 }
 
 export function loadsOf(plan: WorkloadPlan): PlannedLoads {
   const { arrivals, operations: count, warmUp, valueBytes } = plan;
-  // One chooser for all phases: a key inserted in one of them can be read in the next.
+  // All phases share one key chooser, so that a key inserted in one phase can be read in the next.
   const keys = keyChooser(plan.pattern, plan.keys, { awaitsInserts: true });
   const fill: LoadOptions = {
     mix: [{ operation: "put", share: 1 }],
