@@ -12,30 +12,38 @@ import type { Evidence, Finding } from "../checkers/checker.ts";
 import { LINES, type Overrun } from "./lines.ts";
 import { asGetOf, isWrite } from "../workload/history.ts";
 
+/** The name of a line of the budget, which says why a finding was excused. */
 export type Cause = keyof typeof LINES;
 
+/** A time later than every event of a run, but still inside a period that never ends. */
 const END = Number.MAX_VALUE;
 
 export interface BudgetCounts {
   /**
-   * The clients' successful gets, puts and deletes. An operation is `beyond` the budget if a stale
-   * read involving it would have been excused, and otherwise `within`.
+   * The number of successful gets, puts and deletes of clients that were held to the guarantees. An
+   * operation is `beyond` the budget instead if a stale read involving it would have been excused.
    */
   readonly within: number;
+  /** The number of successful operations for which a stale read would have been excused. */
   readonly beyond: number;
-  /** The operations for which a rule did break, and was excused. */
+  /** The number of reads that broke a rule and were excused. */
   readonly excusedReads: number;
+  /** The number of writes that broke a rule and were excused. */
   readonly excusedWrites: number;
 }
 
 type Caused = Overrun & { readonly cause: Cause };
 
 export class Budget {
+  /** Caches the overruns at each position of the ring. */
   private readonly overruns = new Map<Position, Caused[]>();
 
   constructor(private readonly evidence: Evidence) {}
 
-  /** The overruns that excuse this checker's finding; none within the budget. */
+  /**
+   * Returns the overruns that excuse this finding of the checker. If there are none, the faults
+   * were within the budget, and the finding is a violation.
+   */
   excusesOf(checker: string, finding: Omit<Finding, "message">): Caused[] {
     const { history, record } = this.evidence;
     const { key, rule = checker, about = finding.operations ?? [], at = END, since = at } = finding;
@@ -65,7 +73,8 @@ export class Budget {
 
   /**
    * Counts how much of the run was held to the guarantees. A write is beyond the budget if some
-   * read would be allowed to miss it, and a read if it would be allowed to miss some write.
+   * read would be allowed to miss it. A read is beyond the budget if it would be allowed to miss
+   * some write. `excusedIds` lists the operations that did break a rule, and were excused.
    */
   counts(excusedIds: readonly number[]): BudgetCounts {
     const { history, news, nodes, record } = this.evidence;

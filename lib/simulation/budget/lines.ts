@@ -1,11 +1,12 @@
 /**
- * The lines of the fault budget: one function for each way in which faults can exceed what the
- * cluster promises to survive. Each returns the *overruns* at one point of the ring: periods in
- * which certain rules may break. All other rules still hold. An overrun should be as narrow as
- * possible, because it also excuses any real bug that falls into it.
+ * The *lines* of the fault budget. A line is one way in which faults can exceed what the cluster
+ * promises to survive, such as destroying W copies of a write at once. Each line is a function that
+ * returns the overruns (`overrun.ts`) at one point of the ring: the periods in which certain rules
+ * may break. All other rules still hold. An overrun should be as narrow as possible, because it
+ * also excuses any real bug that falls into it.
  *
- * The holes are numbered as in docs/guarantees.md. `news.ts` explains swaps and what a node "has
- * heard", and `checkers/copies.ts` explains wounds.
+ * The holes are numbered as in docs/guarantees.md. `news.ts` explains disk swaps, and when a node
+ * must know a fact. `copy_log.ts` explains destructions.
  */
 import { isWithin } from "../../dynamo/ring/ownership.ts";
 import type { Position } from "../../dynamo/ring/position.ts";
@@ -20,20 +21,26 @@ import { covers, type Fact } from "./news.ts";
 
 export interface Overrun {
   readonly from: number;
-  /** The end of the overrun. By default it never ends. */
+  /** The end of the overrun in virtual µs, exclusive. If absent, the overrun never ends. */
   readonly to?: number;
-  /** Names of checkers, or of single rules of theirs. */
+  /**
+   * The rules that may break during the overrun: names of checkers, or of single rules of a
+   * checker.
+   */
   readonly suspends: readonly string[];
-  /** If set, a finding is excused only if this node took part. */
+  /** If set, the overrun excuses a finding only if this node took part in it. */
   readonly node?: NodeId;
   /**
-   * If set, a finding is excused only if one of its operations passes this test. `r` is the
-   * smallest R of the finding's reads, or 0 if it has none.
+   * If set, the overrun excuses a finding only if one of the finding's operations passes this test.
+   * `r` is the smallest R of the finding's reads, or 0 if the finding has no reads.
    */
   readonly only?: (operation: Operation, r: number) => boolean;
 }
 
-/** A point of the ring, with its changes of owners, the key that lies there, and its writes. */
+/**
+ * A position on the ring, with its changes of owners, the key that lies there, and that key's
+ * writes.
+ */
 interface Point {
   readonly position: Position;
   readonly changes: readonly OwnerChange[];
@@ -45,9 +52,9 @@ interface Point {
 const FRESH = ["quorum-reads", "blind-deletes", "deleted-stays-deleted", "kept-copies"];
 /** Rules that can break when a quorum counts a node that is no longer an owner. */
 const COUNTED = [...FRESH, "distinct-copies", "vacancy"];
-/** Rules about which versions survive. */
+/** Rules that say which versions must survive to the end of the run. */
 const KEPT = ["no-lost-write", "exact-siblings"];
-/** Rules about what the cluster says of its own data: "absent", "Healthy" and doubts. */
+/** Rules that test the cluster's claims about its own data: "absent", "Healthy" and doubts. */
 const VERDICTS = [
   "honest-absence",
   "honest-health",
@@ -62,6 +69,7 @@ const VERDICTS = [
 const REST = ["convergence", "ownership", "tombstones-go", "bounds"];
 const NEVER = Infinity;
 
+/** Every line of the budget, by the name under which its excuses are reported. */
 export const LINES = {
   "rolled-back": rolledBack,
   "copies-lost": copiesLost,
@@ -75,8 +83,9 @@ export const LINES = {
 };
 
 /**
- * All nodes were restored. For what came before, `snapshots-hold` takes the place of the usual
- * rules.
+ * Returns the overruns caused by a restore of all nodes from snapshots. The restore undoes writes
+ * by design, so the usual rules are suspended for operations from before it. The checker
+ * `snapshots-hold` judges those operations instead.
  */
 function rolledBack(_: Point, evidence: Evidence): Overrun[] {
   const { causality, history } = evidence;
@@ -97,9 +106,11 @@ function rolledBack(_: Point, evidence: Evidence): Overrun[] {
 }
 
 /**
- * W copies of a write were destroyed before a repair. For example, n1, n2 and n3 have a write with
- * W = 2, and n1 and n2 are wiped. Reads may miss the write until the repair. But n3 still has a
- * copy, so the write must be there at the end: a loss is excused only if a fault took the last one.
+ * Returns the overruns in which W copies of a write were destroyed before a repair.
+ *
+ * For example, n1, n2 and n3 have a write with W = 2, and n1 and n2 are wiped. Reads may miss the
+ * write until the repair. But n3 still has a copy, so the write must be there at the end. A
+ * permanent loss is excused only if a fault destroyed the last copy.
  */
 function copiesLost({ key, writes, changes }: Point, evidence: Evidence): Overrun[] {
   const { copies } = evidence.record;
@@ -129,9 +140,9 @@ function copiesLost({ key, writes, changes }: Point, evidence: Evidence): Overru
 }
 
 /**
- * Hole 8: all owners of the range were removed, so it has no register writer. Two nodes may then each
- * take the range under the same epoch. Removing the last owner takes force, so a run without any
- * forced removal has no such excuse.
+ * Returns the overruns of hole 8 in which all owners of a range were removed. The range then has no
+ * register writer, so two nodes may each take it under the same epoch. Only a forced removal can
+ * remove the last owner, so a run without one has no such excuse.
  */
 function rangeTakenTwice({ changes }: Point, { news, scenario }: Evidence): Overrun[] {
   if (!scenario.faults.some((fault) => fault.kind === "remove" && fault.force)) return [];
@@ -142,14 +153,15 @@ function rangeTakenTwice({ changes }: Point, { news, scenario }: Evidence): Over
 }
 
 /**
- * Hole 9: all owners of a range, or all founders, have lost the disks that knew of its move.
+ * Returns the overruns of hole 9, in which the cluster forgets that a range has moved. That happens
+ * if all owners of the range, or all founders, lose their disks:
  *
  * 1. n1, n2 and n3 found a cluster. n4 joins, and takes over a range from n3.
  * 2. While n4 is down, the three founders are wiped.
  * 3. They start with the first ring, so n3 acts as an owner again, and may reuse an epoch.
  *
- * The overrun lasts until one of them must have heard of the move again. It never ends if the range
- * moves once more before that, nor for the cluster's verdicts.
+ * The overrun lasts until one of the wiped nodes must know of the move again. It never ends if the
+ * range moves once more before that. For claims such as "Healthy" it never ends at all.
  */
 function ownersForgotten({ changes }: Point, { news, scenario }: Evidence): Overrun[] {
   const founders = scenario.nodes.map(({ id }) => id);
@@ -188,14 +200,16 @@ function ownersForgotten({ changes }: Point, { news, scenario }: Evidence): Over
 }
 
 /**
- * Hole 5: a node serves on a backup, and no peer has told it that its disk had later changes.
+ * Returns the overruns of hole 5, in which a node serves on a rolled-back disk, and no peer has
+ * told it that the disk had later changes:
  *
  * 1. n1 and n2 acknowledge a put while n3 is cut off.
- * 2. n1 stops, and n2 is restored from a backup without the put.
+ * 2. n1 stops, and n2 is rolled back to a backup without the put.
  * 3. n3 remembers nothing later of n2, so a strict get at n2 and n3 misses the put.
  *
  * A read is excused only if its quorum need not overlap the copies that are left. If the node hands
- * the range on, its successor inherits the gap, so the excuse holds for any node and never ends.
+ * the range on, its successor lacks the same writes. The excuse then holds for any node, and never
+ * ends.
  */
 function backupUnnoticed({ changes }: Point, evidence: Evidence): Overrun[] {
   const { news, record, scenario: { config: { n, w } } } = evidence;
@@ -231,10 +245,11 @@ function backupUnnoticed({ changes }: Point, evidence: Evidence): Overrun[] {
 }
 
 /**
- * Hole 6: a node has a copy from before a reaping, and has not heard of the later eras.
+ * Returns the overruns of hole 6, in which a node has a value from before its tombstone was reaped,
+ * and has not heard of the later eras:
  *
  * 1. n2 is backed up with the value v. Then v is deleted, and its tombstone is reaped.
- * 2. n2 is restored, and reaches no member whose era would show that the backup is outdated.
+ * 2. n2 is rolled back, and reaches no member whose era would show that the backup is outdated.
  * 3. n2 serves v, and no tombstone is left to supersede it.
  */
 function reapingForgotten({ key }: Point, { news, record }: Evidence): Overrun[] {
@@ -267,11 +282,12 @@ function reapingForgotten({ key }: Point, { news, record }: Evidence): Overrun[]
 }
 
 /**
- * Hole 8: a removed node has not heard of its removal, and goes on as an owner. For example, n3 is
- * removed while it is cut off, and answers a get with R = 1 from its old copy.
+ * Returns the overruns of hole 8 in which a removed node has not heard of its removal, and still
+ * acts as an owner. For example, n3 is removed while it is cut off, and answers a get with R = 1
+ * from its old copy.
  *
- * A stale read is excused only if the read or the write counted no owner that stays (`isAlone`).
- * Such an owner would have made the request safe.
+ * A stale read is excused only if every owner that the read or the write counted had been removed.
+ * One remaining owner in the quorum would have made the request safe.
  */
 function removedUnaware({ key }: Point, evidence: Evidence): Overrun[] {
   const { news } = evidence;
@@ -300,14 +316,15 @@ function removedUnaware({ key }: Point, evidence: Evidence): Overrun[] {
 }
 
 /**
- * Hole 8: a node has lost its fence with its disk, and serves a range that it had given up.
+ * Returns the overruns of hole 8 in which a node has lost its fence with its disk, and serves a
+ * range that it had given up:
  *
  * 1. n1 hands a range to n4, while n2 is cut off.
  * 2. n1 is wiped, and then reaches only n2, which knows nothing of the move.
  * 3. n1 acknowledges writes as an owner, and n4 does not get them.
  *
- * The same can happen if the range's first owner, which writes its register, has lost the news of
- * the move with its own disk (`misled`).
+ * The same can happen if the range's first owner, which writes the register, has lost its own disk
+ * and so has forgotten the move.
  */
 function fenceLost({ position, changes }: Point, { news, record }: Evidence): Overrun[] {
   const fences = record.registers.fences.filter(({ start, end }) => isWithin(position, start, end));
@@ -331,7 +348,8 @@ function fenceLost({ position, changes }: Point, { news, record }: Evidence): Ov
 }
 
 /**
- * Hole 8: an owner has left without a successor, so fewer than W faults can hide a write.
+ * Returns the overruns of hole 8 in which an owner has left without a successor, so that fewer than
+ * W faults can hide a write:
  *
  * 1. In a cluster of three, n1 and n3 acknowledge a put with W = 2.
  * 2. n3 leaves, and no node can take its place.
@@ -354,6 +372,7 @@ function leftUnreplaced({ changes }: Point, { news, record: { copies } }: Eviden
   });
 }
 
+/** True if the change leaves the range with fewer owners than it had. */
 function isShrink({ before, owners }: OwnerChange): boolean {
   return owners.length < before.length;
 }

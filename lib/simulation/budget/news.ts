@@ -1,17 +1,20 @@
 /**
- * Works out when a node must know a fact, such as a move or a removal. The budget excuses some
+ * Works out when a node *must know* a fact, such as a move or a removal. The budget excuses some
  * findings only while a node could not know better. Asking the node would let a bug excuse itself:
  * a node that ignores the news or fails to save it would seem innocent. So this file follows the
  * messages that the simulator has delivered (`fault_log.ts`), without reading them.
  *
  * A node must know a fact once a peer that knows it has answered the node's boot check or sent it a
- * notice of the membership, or after `ROUNDS` rounds of gossip with such peers. The node may know
- * sooner. It can forget the fact in a *swap*, which gives it an empty or earlier disk. For example:
+ * notice of the membership, or after `GOSSIP_ROUNDS` rounds of gossip with such peers. The node may
+ * know sooner. It can forget the fact in a *swap*, which replaces its disk. A swap to an older copy
+ * of the disk is a *rollback*; any other swap leaves the disk empty. For example:
  *
  * 1. n2 takes a write after its backup was made. That is the fact, and n2 is its source.
  * 2. After four rounds of gossip with n2, n3 must know the fact.
- * 3. n2 is restored from the backup, and forgets the fact.
- * 4. n3 answers n2's boot check. From then on n2 must know that its disk is a backup.
+ * 3. n2 is rolled back to the backup, and forgets the fact.
+ * 4. n3 answers n2's boot check. From then on n2 must know that it was rolled back.
+ *
+ * All times are in virtual µs.
  */
 import type { NodeId } from "../../dynamo/types/ids.ts";
 import { KNOBS } from "../../dynamo/types/knobs.ts";
@@ -23,17 +26,19 @@ import type { Scenario } from "../scenario/scenario.ts";
 import { OPERATION_US_MAX } from "../world/disk_operations.ts";
 
 /**
- * Rounds of gossip after which a node must know what its peers know. One is not enough: the first
- * call only finds a difference, further calls carry the news, and any of them may be lost.
+ * The number of gossip rounds after which a node must know what its peers know. One round is not
+ * enough: the first call only finds a difference, further calls carry the news, and any of them may
+ * be lost.
  */
 const ROUNDS = 4;
 
 interface Period {
   readonly from: number;
-  /** Infinite while it lasts. */
+  /** The end of the period, exclusive; infinite if the period has not ended. */
   to: number;
 }
 
+/** True if the time `at` lies in the period. */
 export function covers({ from, to }: Period, at: number): boolean {
   return from <= at && at < to;
 }
@@ -49,13 +54,18 @@ type Kind = Entry["kind"];
 type Source = Pick<Entry, "node" | "at">;
 
 export class News {
-  /** The swaps to earlier disks. */
+  /** The swaps that gave a node an older copy of its disk. */
   readonly restores: readonly Entry[];
-  /** From each order to remove a node until that node joins again. */
+  /** The periods from each order to remove a node until that node joins again. */
   readonly removals: readonly (Period & Entry)[];
-  /** From each fault by which a node leaves or is removed until `peer` admits it again. */
+  /**
+   * The periods in which a node was out of the cluster: from the fault that made it leave or
+   * removed it, until `peer` admitted it again. `hasLeft` is true for a leave.
+   */
   readonly absences: readonly (NodePeriod & { peer: NodeId; hasLeft: boolean })[];
-  /** Each period in which a node need not have noticed its restore. */
+  /**
+   * The periods in which a rolled-back node need not have noticed the rollback, each with its swap.
+   */
   readonly hidden: readonly (Period & Entry)[];
   private readonly ailments: readonly NodePeriod[];
   private readonly facts = new Map<Entry | string, Fact>();
@@ -76,17 +86,24 @@ export class News {
       .flatMap((swap) => this.unnoticed(swap).map((period) => ({ ...swap, ...period })));
   }
 
+  /** Returns the log entries of this kind from `since` on, for one node or for all nodes. */
   all(kind: Kind, node?: NodeId, since = 0): Entry[] {
     const entries = this.byKind.get(kind) ?? [];
     return entries.filter((each) => each.at >= since && each.node === (node ?? each.node));
   }
 
-  /** The time of the node's first such entry from `since` on; infinite if there is none. */
+  /**
+   * Returns the time of the node's first log entry of this kind from `since` on, or infinity if
+   * there is none.
+   */
   next(kind: Kind, node: NodeId, since: number): number {
     return this.all(kind, node, since)[0]?.at ?? Infinity;
   }
 
-  /** The periods from each start of the node, from `since` on, until its next start or swap. */
+  /**
+   * Returns the node's lives that begin from `since` on. A life lasts from one start of the node
+   * until its next start or disk swap.
+   */
   lives(node: NodeId, since = 0): Period[] {
     return this.all("start", node, since).map(({ at }) => ({
       from: at,
@@ -95,7 +112,8 @@ export class News {
   }
 
   /**
-   * Follows a fact about the membership. It is cached, as all keys of a range need the same facts.
+   * Works out who must know a fact about the membership, such as a move, that arose at these
+   * sources. The result is cached, because all keys of a range need the same facts.
    */
   of(sources: readonly Source[]): Fact {
     const name = sources.map(({ node, at }) => `${node} ${at}`).join();
@@ -108,8 +126,9 @@ export class News {
   }
 
   /**
-   * Follows a fact that a node learns by learning the era. Notices do not count, because they need
-   * not carry the era. Nor do the messages of former members, which adopt no eras.
+   * Works out who must know a fact that a node learns by learning the era, such as a reaping.
+   * Membership notices do not spread such a fact, because they need not carry the era. Nor do the
+   * messages of former members, which adopt no eras.
    */
   ofEra(sources: readonly Source[], skipped: readonly Kind[] = ["notice"]): Fact {
     return this.spread(
@@ -170,12 +189,11 @@ export class News {
   }
 
   /**
-   * The periods in which a node may serve on the disk of that swap without knowing the fact.
+   * Returns the periods in which a node may serve on the disk that it got in `swap`, without having
+   * to know the fact.
    *
    * After each start the node has to wait for its peers, and nothing is excused during that wait.
-   * `ready` gets the end of the wait and the time of the first answer, and returns the time from
-   * which the node may serve. By default that is the end of the wait. With `Math.max` the node also
-   * needs an answer, and with `Math.min` either is enough.
+   * `servesAfter` says what ends the wait.
    */
   unaware(
     swap: Entry,
@@ -200,7 +218,10 @@ export class News {
     }).filter(({ from, to }) => from < to);
   }
 
-  /** The periods in which the node of a swap need not know that its disk is an earlier one. */
+  /**
+   * Returns the periods in which the node of `swap` need not know that it was rolled back. There
+   * are none if the swap gave it an empty disk.
+   */
   unnoticed(swap: Entry, ready?: typeof Math.max): Period[] {
     if (swap.diskAt === undefined) return [];
     if (!this.facts.has(swap)) this.facts.set(swap, this.laterDisk(swap, swap.diskAt));
@@ -208,8 +229,8 @@ export class News {
   }
 
   /**
-   * Follows the fact that a node started or wrote again after its backup was made at `copiedAt`.
-   * Peers learn that from the node's gossip, and can tell the node after the restore.
+   * Works out who must know that a node started or wrote again after its backup was made at
+   * `copiedAt`. Peers learn that from the node's gossip, and can tell the node after the rollback.
    */
   private laterDisk({ node, at: swappedAt }: Entry, copiedAt: number): Fact {
     const { config: { gossipIntervalMs, timeoutMs }, knobs } = this.scenario;
@@ -250,8 +271,9 @@ export class News {
   }
 
   /**
-   * The periods from each start of the node until a peer that knows it has answered its boot check,
-   * or all peers have. Peers remember nothing of a life that is not yet confirmed in this way.
+   * Returns the periods in which a life of the node is not yet confirmed. Each lasts from a start
+   * until a peer that knows the node has answered its boot check, or until all peers have. Peers
+   * remember nothing of an unconfirmed life.
    */
   private unconfirmed(node: NodeId): NodePeriod[] {
     const starts = this.all("start", node);
@@ -266,8 +288,8 @@ export class News {
   }
 
   /**
-   * Whether the node's disk must have saved an era by then. A new disk gets its era with the answer
-   * to a boot check, and is given `patienceMs` to save it.
+   * True if the node's disk must have saved an era by the time `at`. A new disk gets its era with
+   * the answer to a boot check, and is given `patienceMs` to save it.
    */
   isDated(node: NodeId, at: number): boolean {
     const { nodes, config } = this.scenario;
@@ -283,8 +305,8 @@ export class News {
 }
 
 /**
- * Whether the entry is a message whose sender was in one of these periods. In a round of gossip,
- * both nodes are senders.
+ * True if the log entry is a message whose sender was in one of these periods at the time. In a
+ * round of gossip, both nodes are senders.
  */
 function hits(periods: readonly NodePeriod[], { kind, node, peer, at }: Entry): boolean {
   return periods.some((each) =>
@@ -293,8 +315,9 @@ function hits(periods: readonly NodePeriod[], { kind, node, peer, at }: Entry): 
 }
 
 /**
- * The periods in which a node's disk is too full, slow or faulty to save what the node hears. A
- * node passes on only the membership that it has saved, so its messages need carry no news then.
+ * Returns the periods in which a node's disk is too full, slow or faulty to save what the node
+ * hears. A node passes on only the membership that it has saved, so during such an outage its
+ * messages need carry no news.
  */
 function ailmentsOf({ config, disk, faults }: Scenario): NodePeriod[] {
   return faults.flatMap((fault) => {
