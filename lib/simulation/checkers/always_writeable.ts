@@ -30,16 +30,16 @@ import { OPERATION_US_MAX } from "../world/disk_operations.ts";
 import { always, type Checker, type Finding, labelOf } from "./checker.ts";
 import { ZoneLatency } from "../../random/zone_latency.ts";
 
-/** Faults that leave the network and the running processes undisturbed. */
+/** The kinds of faults that leave the network and the running processes undisturbed. */
 export const CALM_FAULTS: readonly FaultKind[] = ["crash", "kill", "restart", "wipe", "disk-slow"];
-/** Further faults during which a sloppy quorum must accept writes. */
+/** The kinds of faults that hinder a running node. A sloppy quorum must still accept writes. */
 export const OBSTACLES: readonly FaultKind[] = ["pause", "disk-full"];
 export const CUTS: readonly FaultKind[] = ["partition", "partition-oneway"];
 export const WRITEABLE_FAULTS: readonly FaultKind[] = [...CALM_FAULTS, ...OBSTACLES, ...CUTS];
-/** Gossip rounds until all peers have heard from a node that is back. */
+/** The number of gossip rounds within which all peers hear from a node that has come back. */
 export const RECOVERY_ROUNDS = 10;
 const ALLOWED_REASONS = ["too-many-siblings", "overloaded", "invalid", "record-damaged", "gave up"];
-/** More hints than any scenario creates. */
+/** A limit on hints that no scenario reaches. With a lower limit, a put may be refused for it. */
 const HINTS_ENOUGH = 10_000;
 
 export const alwaysWriteable: Checker = {
@@ -69,7 +69,9 @@ export const alwaysWriteable: Checker = {
   },
 };
 
-/** Whether only processes that are down can make a put fail. */
+/**
+ * True if quorums are sloppy and all is fast, so that only stopped processes can make a put fail.
+ */
 export function isCalm(scenario: Scenario): boolean {
   return scenario.config.sloppy && hasOnly(scenario, CALM_FAULTS) && isFast(scenario);
 }
@@ -79,7 +81,7 @@ function hasOnly({ faults }: Scenario, kinds: readonly FaultKind[]): boolean {
 }
 
 /**
- * Whether messages, nodes and disks are fast, and there is room for hints and for waiting writes.
+ * True if messages, nodes and disks are fast, and there is room for hints and for waiting writes.
  */
 function isFast({ config, network, disk, capacity, knobs }: Scenario): boolean {
   if ((capacity ?? knobs?.forwardsMax ?? knobs?.changesPerKeyMax) !== undefined) return false;
@@ -96,7 +98,9 @@ function isFast({ config, network, disk, capacity, knobs }: Scenario): boolean {
   return config.hintsMax >= HINTS_ENOUGH && 4 * slowestMs + 2 * diskMs < config.patienceMs / 2;
 }
 
-/** The largest value that can be drawn, ms; infinite if there is no bound. */
+/**
+ * Returns the largest latency that the distribution can draw, in ms; infinite if it has no bound.
+ */
 function longest(shape: Shape): number {
   switch (shape.kind) {
     case "constant":
@@ -108,6 +112,7 @@ function longest(shape: Shape): number {
   }
 }
 
+/** True if the scenario's faults left the put enough reachable nodes, so that it must succeed. */
 function shouldSucceed(
   put: Operation,
   scenario: Scenario,
@@ -126,22 +131,25 @@ function shouldSucceed(
   const down = nodesOf(stopped.filter((fault) => isOn(fault, startedAt)));
   if (slow.has(node) || down.has(node)) return false;
   if (cutsBetween(CLIENTS, node, put, faults).length > 0) return false;
-  // An owner that has started again takes no write before a peer has confirmed its disk.
+  // A restarted owner takes no write before a peer has confirmed its disk, so a strict put may fail
+  // after any restart.
   if (!options.sloppy && stopped.some(({ atMs }) => usOf(atMs) <= endedAt)) return false;
   const full = nodesOf(faults.filter((fault) => isFullDuring(fault, startedAt, endedAt)));
   const waiting = new Set(owners.filter((owner) => mayAwaitPeers(owner, startedAt, scenario)));
   const unable = slow.union(down).union(full).union(waiting);
-  // The node that is asked may coordinate, or any owner that it can forward to. A partition can cut
-  // different links for each of them, so success is demanded only if all of them reach W nodes.
+  // The coordinator may be the node that was asked, or any owner that it can forward to. A
+  // partition can cut different links for each of them, so success is demanded only if all of them
+  // reach W nodes.
   const reached = owners.filter((owner) =>
     !cutsBetween(node, owner, put, faults).some((cut) => isOn(cut, startedAt) && isOn(cut, endedAt))
   );
-  // After a cut has ended, the nodes behind it are believed down until they are heard from.
+  // After a partition has ended, the nodes behind it are believed down until they are heard from.
+  // So a partition of the last few gossip rounds still counts.
   const lately = {
     startedAt: startedAt - usOf(RECOVERY_ROUNDS * config.gossipIntervalMs),
     endedAt,
   };
-  // A wiped node with a full disk is believed down too. Peers take its heartbeats for old ones
+  // A wiped node with a full disk is believed down, because peers take its heartbeats for old ones
   // until it has stored a new incarnation.
   const wiped = nodesOf(
     faults.filter(({ kind, atMs }) => kind === "wipe" && usOf(atMs) <= endedAt),
@@ -158,8 +166,9 @@ function shouldSucceed(
 }
 
 /**
- * A node that starts on a replaced disk asks its peers which ranges it has given up. It waits for a
- * silent one for `patienceMs`, and takes no write as an owner meanwhile.
+ * True if the node may still be waiting for its peers at the time `at`. A node that starts on a
+ * replaced disk asks its peers which ranges it has given up. It waits up to `patienceMs` for a
+ * silent peer, and takes no write as an owner meanwhile.
  */
 function mayAwaitPeers(node: string, at: number, { faults, config }: Scenario): boolean {
   const own = faults.filter((fault) =>
@@ -177,9 +186,10 @@ function mayAwaitPeers(node: string, at: number, { faults, config }: Scenario): 
 }
 
 /**
- * How many silent nodes a put can get past. It asks N nodes, and after each `patienceMs` others for
- * those that are silent. So each round that ends without W answers has met N - W + 1 silent nodes.
- * The last round needs half the patience, and a forward takes a tenth of the timeout.
+ * Returns how many silent nodes a put can get past before its timeout. The put asks N nodes, and
+ * after each `patienceMs` it replaces those that are silent. So each round that ends without W
+ * answers has met N - W + 1 silent nodes. The last round needs half the patience, and a forward
+ * takes a tenth of the timeout.
  *
  * For example, with N = 3, W = 2 and time for four rounds, it takes eight silent nodes to spoil
  * every round. So the put must get past seven.
@@ -190,7 +200,10 @@ function silentMax({ options: { w, timeoutMs } }: Operation, { config }: Scenari
 }
 type Period = Pick<Operation, "startedAt" | "endedAt">;
 
-/** The partitions that cut either direction of a link at some time of the period. */
+/**
+ * Returns the partitions that cut the link between `a` and `b`, in either direction, at some time
+ * in the period.
+ */
 function cutsBetween(a: string, b: string, period: Period, faults: readonly Fault[]): Fault[] {
   return faults.filter((fault) =>
     overlaps(fault, period.startedAt, period.endedAt) && (cuts(fault, a, b) || cuts(fault, b, a))
@@ -209,8 +222,9 @@ function cuts(fault: Fault, from: string, to: string): boolean {
 }
 
 /**
- * Whether a cut may leave the caller waiting. A cut that rejects the request gives the caller an
- * error at once. A cut that drops the request, or stops only the reply, does not.
+ * True if a partition may leave the caller waiting for an answer. A partition that rejects the
+ * request gives the caller an error at once. One that drops the request, or stops only the reply,
+ * does not.
  */
 function isSilentlyCut(from: string, to: string, put: Period, faults: readonly Fault[]): boolean {
   return cutsBetween(from, to, put, faults).some((cut) =>
@@ -219,7 +233,8 @@ function isSilentlyCut(from: string, to: string, put: Period, faults: readonly F
 }
 
 /**
- * Whether the put was forwarded to an owner that fell silent, and its sender could not know better.
+ * True if the put was forwarded to an owner that fell silent, and the forwarding node could not
+ * know better.
  */
 function hasLostItsCoordinator(
   put: Operation,
@@ -241,7 +256,8 @@ function nodesOf(faults: readonly Fault[]): Set<string> {
 }
 
 /**
- * Whether a process stops or starts during the put or shortly before, so that peers may not know.
+ * True if the fault stops or starts a process between `from` and `to`, or so shortly before that
+ * peers may not know.
  */
 function changesDuring(fault: Fault, from: number, to: number): boolean {
   return [fault.atMs, endOf(fault)].some((ms) => usOf(ms) >= from - DETECTION_US && usOf(ms) <= to);
@@ -254,8 +270,8 @@ function isOn(fault: Fault, at: number): boolean {
 }
 
 /**
- * Whether a process is frozen at any time of the put or shortly before, or its disk is slow or
- * still busy with accesses from before.
+ * True if the fault keeps its node silent at some time between `from` and `to`: the process is
+ * frozen or has only just resumed, or the disk is slow or still busy with earlier accesses.
  */
 function isSilentDuring(fault: Fault, from: number, to: number): boolean {
   if (fault.kind === "pause") return overlaps(fault, from - DETECTION_US, to);

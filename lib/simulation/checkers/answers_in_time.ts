@@ -16,7 +16,8 @@ export const answersInTime: Checker = {
   about: "a node without faults answers every request within its timeout",
   asserted: always,
   check({ scenario, history }) {
-    // A request's timeout begins only when the request leaves the queue.
+    // With limited capacity, a request's timeout begins only when the request leaves the node's
+    // queue, so a late answer is no fault.
     if (scenario.capacity !== undefined) return { examined: 0, findings: [] };
     const findings: Finding[] = [];
     let examined = 0;
@@ -32,7 +33,7 @@ export const answersInTime: Checker = {
   },
 };
 
-/** Whether the fault can prevent the node from answering the operation. */
+/** True if the fault can prevent the node from answering the operation. */
 function affects(fault: Fault, operation: Operation): boolean {
   const begins = usOf(fault.atMs);
   const ends = usOf(endOf(fault));

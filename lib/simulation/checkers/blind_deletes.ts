@@ -60,8 +60,11 @@ export const blindDeletes: Checker = {
   },
 };
 
+/**
+ * Finds deletes without a context that succeeded although the node knew its range to be in doubt.
+ */
 function deletesInDoubt({ history, news, record }: Evidence): Finding[] {
-  // No doubt ends before an operator accepts a loss, or some disk comes back.
+  // Every doubt stays open at least until an operator accepts a loss, or an older disk comes back.
   const openUntil = Math.min(...record.acceptances, ...news.restores.map(({ at }) => at));
   return [...record.doubts.values()].flatMap(({ node, at, ranges }) => {
     const knownUntil = Math.min(openUntil, news.next("swap", node, at));
@@ -79,7 +82,8 @@ function deletesInDoubt({ history, news, record }: Evidence): Finding[] {
 }
 
 /**
- * Whether the write had ended when the read began, and their quorums overlap. A delete reads too.
+ * True if the write had ended when the read began, and their quorums overlap. `read` may be a
+ * delete without a context, which reads first.
  */
 export function meets(write: Operation, read: Operation, evidence: Evidence): boolean {
   return precedes(write, read) && write.options.w + read.options.r > ownersCount(evidence);

@@ -61,8 +61,9 @@ const CLIENT_WORK = ["requestsInFlight"] as const;
 const ALL_WORK = ["requestsInFlight", "conversations", "calls", "recordsBusy"] as const;
 
 /**
- * The most entries that a clock may have. In `dvv` that is one for each actor. Each start of a node
- * adds an actor, and so does each failed store and each record that was replaced or reaped.
+ * Returns the most entries that a clock may have. In `dvv` that is one for each actor. Each start
+ * of a node adds an actor, and so does each failed store and each record that was replaced or
+ * reaped.
  */
 function clockEntriesMax({ scenario, boots, actorsRenewed }: Evidence): number {
   switch (scenario.config.mode) {

@@ -45,12 +45,15 @@ export const calmSuspicions: Checker = {
   },
 };
 
-/** Whether a process was down or a disk slow at that time, or until shortly before. */
+/** True if a process was down or a disk was slow at the time `at`, or shortly before. */
 function wasDisturbed(scenario: Scenario, at: number): boolean {
   return scenario.faults.some((fault) => isFelt(scenario, fault, at));
 }
 
-/** Whether the peer's disk may still be busy from a slow time, and can be the cause. */
+/**
+ * True if the suspected peer's disk may still be busy after a `disk-slow` fault, and that can
+ * explain the suspicion.
+ */
 function isDueToDisk(scenario: Scenario, { peer, cause, at }: Suspicion): boolean {
   const own = scenario.faults.filter((fault) => "node" in fault && fault.node === peer);
   const wasReplaced = own.some(({ kind, atMs }) => kind === "wipe" && usOf(atMs) <= at);
@@ -60,7 +63,10 @@ function isDueToDisk(scenario: Scenario, { peer, cause, at }: Suspicion): boolea
     );
 }
 
-/** Whether the fault has begun, and ended at most `longerUs` and some rounds of gossip ago. */
+/**
+ * True if the fault began by the time `at`, and its effects may still last. They last for some
+ * gossip rounds and a timeout after its end, plus `longerUs`.
+ */
 function isFelt({ config }: Scenario, fault: Fault, at: number, longerUs = 0): boolean {
   const afterMs = RECOVERY_ROUNDS * config.gossipIntervalMs + config.timeoutMs;
   return usOf(fault.atMs) <= at && usOf(endOf(fault) + afterMs) + longerUs >= at;

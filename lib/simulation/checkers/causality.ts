@@ -1,5 +1,5 @@
 /**
- * Which write supersedes which, according to the clients' history and not to the nodes' clocks.
+ * Works out which write supersedes which, from the clients' history and not from the nodes' clocks.
  *
  * A put with a context supersedes the writes from which the context was read (its parents) and all
  * writes that those superseded. The context that a write returns covers the write and everything
@@ -17,16 +17,17 @@ export class Causality {
   private wordsKept = 0;
   private vain = { earlier: 0, visited: new Set<number>() };
 
-  /** The history must be complete. */
+  /** `history` must be finished: operations that are added later are not taken into account. */
   constructor(private readonly history: History) {
     this.byKey = writesByKey(history);
   }
 
-  /** Whether `later` supersedes `earlier`, directly or through other writes. */
+  /** True if the write `later` supersedes the write `earlier`, directly or through other writes. */
   covers(later: number, earlier: number): boolean {
     if (later <= earlier) return false;
     const key = this.history.get(later).key;
-    // The table of a key grows with the square of its writes, and most questions are about close ones.
+    // A key's table of pasts grows with the square of its writes. Most questions are about writes
+    // that are close together, so a short search is tried before a table is built.
     const found = this.pasts.get(key)?.covers(later, earlier) ??
       searchPast(this.history, later, earlier, NEAR_WRITES_MAX);
     if (found !== null) return found;
@@ -34,12 +35,17 @@ export class Causality {
     return this.pasts.get(key)?.covers(later, earlier) ?? this.searchFar(later, earlier);
   }
 
-  /** All writes that these supersede. The writes themselves are not included. */
+  /**
+   * Returns the ids of all writes that these writes supersede, without adding the writes
+   * themselves.
+   */
   pastOf(writes: Iterable<number>): Set<number> {
     return pastOf(this.history, writes);
   }
 
-  /** For each write that one of these supersedes, the index of the first that does. */
+  /**
+   * Maps the id of each superseded write to the index of the first of `writes` that supersedes it.
+   */
   firstToCover(writes: readonly Operation[]): Map<number, number> {
     const firsts = new Map<number, number>();
     for (const [index, write] of writes.entries()) {
@@ -53,7 +59,11 @@ export class Causality {
     return firsts;
   }
 
-  /** Every later read asks about a write that was lost. So what a vain search has visited is remembered. */
+  /**
+   * Searches the past of `later` for `earlier`, without a limit. If a write was lost, every later
+   * read asks about that same write. So the writes that an unsuccessful search has visited are
+   * remembered, and the next search skips them.
+   */
   private searchFar(later: number, earlier: number): boolean {
     if (this.vain.earlier !== earlier) this.vain = { earlier, visited: new Set() };
     const found = searchPast(this.history, later, earlier, Infinity, this.vain.visited) === true;
@@ -61,7 +71,10 @@ export class Causality {
     return found;
   }
 
-  /** Checkers ask key by key. At the memory limit the results for other keys are discarded. */
+  /**
+   * Builds the key's table of pasts, or returns null if it would be too large. At the memory limit
+   * the tables of other keys are discarded, which is cheap because checkers work key by key.
+   */
   private pastsOf(key: string): KeyPasts | null {
     const { puts, deletes } = this.byKey.get(key) ?? { puts: [], deletes: [] };
     const words = KeyPasts.wordsFor(puts.length + deletes.length);
@@ -75,11 +88,15 @@ export class Causality {
   }
 }
 
+/** The most writes that a search visits before a table of pasts is built instead. */
 const NEAR_WRITES_MAX = 64;
-/** 128 MiB of bits. */
+/** The most 32-bit words that all tables of pasts may take together: 128 MiB. */
 const PAST_WORDS_MAX = 2 ** 25;
 
-/** For each write of one key, a row of bits: the writes that it supersedes. */
+/**
+ * A table of bits for one key. Each write has a row, in which the writes that it supersedes are
+ * set.
+ */
 class KeyPasts {
   private readonly ranks = new Map<number, number>();
   private readonly rowWords: number;
@@ -107,7 +124,8 @@ class KeyPasts {
   }
 
   private include(row: number, parent: number | undefined): void {
-    // `unique_dots.ts` reports parents of another key.
+    // A parent that belongs to another key has no row here. `unique_dots.ts` reports that as a
+    // finding.
     if (parent === undefined) return;
     const { bits, rowWords } = this;
     const to = row * rowWords;
@@ -120,7 +138,7 @@ class KeyPasts {
   }
 }
 
-/** The writes that these supersede, from the id `oldest` on. */
+/** Returns the ids of the writes that these writes supersede, leaving out ids below `oldest`. */
 export function pastOf(
   history: History,
   writes: Iterable<number>,
@@ -138,19 +156,25 @@ export function pastOf(
   return past;
 }
 
-/** The writes and all that they supersede. */
+/** Returns the ids of these writes and of all writes that they supersede. */
 export function withPast(history: History, writes: readonly number[]): Set<number> {
   const all = pastOf(history, writes);
   for (const id of writes) all.add(id);
   return all;
 }
 
-/** Like {@link Causality.covers}, but slower, and for a history that is not yet complete. */
+/**
+ * True if the write `later` supersedes `earlier`. Slower than {@link Causality.covers}, but works
+ * while the history is still growing.
+ */
 export function hadSeen(history: History, later: number, earlier: number): boolean {
   return searchPast(history, later, earlier, Infinity) === true;
 }
 
-/** Null if the answer needs a visit to more than `most` writes. */
+/**
+ * Searches the past of the write `later` for the write `earlier`, and returns whether it is there.
+ * Returns null if the search would have to visit more than `visitsMax` writes.
+ */
 function searchPast(
   history: History,
   later: number,
@@ -174,13 +198,13 @@ function searchPast(
   return false;
 }
 
-/** All of a key's writes. */
+/** All puts and deletes of one key. */
 export interface KeyWrites {
   readonly puts: Operation[];
   readonly deletes: Operation[];
 }
 
-/** The writes of every key, in the order of their starts. */
+/** Groups the history's writes by key, each group in the order in which its writes started. */
 export function writesByKey(history: History): Map<string, KeyWrites> {
   const byKey = new Map<string, KeyWrites>();
   for (const operation of history.operations) {
@@ -212,12 +236,18 @@ export class Deleted {
   }
 }
 
-/** The id of the last write that a delete without a context may remove. One without an answer may yet come. */
+/**
+ * Returns the id of the last write that a delete without a context may have removed. A delete that
+ * did not succeed may still take effect at any later time, so its result is infinite.
+ */
 export function lastInReach(deletion: Operation): number {
   return deletion.outcome === "ok" ? deletion.begunByEnd : Infinity;
 }
 
-/** The time after which the operation cannot take effect; infinite unless it has succeeded. */
+/**
+ * Returns the time after which the operation cannot take effect: its end if it succeeded, and
+ * otherwise infinity.
+ */
 export function endOfEffects(operation: Operation): number {
   return operation.outcome === "ok" ? operation.endedAt : Infinity;
 }

@@ -23,22 +23,25 @@ import type { History, Operation } from "../workload/history.ts";
 import type { Tracer } from "../world/tracer.ts";
 import type { Causality, KeyWrites } from "./causality.ts";
 
-/** What is known about a finished run. */
+/** Everything that the checkers know about a finished run. */
 export interface Evidence {
   readonly scenario: Scenario;
-  /** What the clients asked, and what they were told. */
+  /** The clients' requests, and the answers that the clients got. */
   readonly history: History;
-  /** What the simulator saw on the disks and in the network during the run. */
+  /** The simulator's own observations of the disks and the network during the run. */
   readonly record: RunRecord;
-  /** When nodes started, lost disks or were removed, and which node must have heard of what. */
+  /**
+   * The times at which nodes started, lost disks or were removed, and at which each node must know
+   * of such events.
+   */
   readonly news: News;
   readonly causality: Causality;
   readonly writes: ReadonlyMap<string, KeyWrites>;
-  /** The replicas of every key on its owners, at the end. */
+  /** For every key, the replicas on its owners at the end of the run. */
   readonly final: ReadonlyMap<string, readonly Holding[]>;
-  /** The replicas when the faults ended, one list for each key. */
+  /** The owners' replicas at the moment when the faults ended, one list for each key. */
   readonly holdingsAtHealing: readonly (readonly Holding[])[];
-  /** When all faults were ended, in virtual µs. */
+  /** The time at which all faults were ended and healing began, in virtual µs. */
   readonly healedAt?: number;
   readonly divergentKeys: readonly string[];
   readonly converged: boolean;
@@ -47,15 +50,23 @@ export interface Evidence {
    * reaping: see `mustReap`.
    */
   readonly tombstonesLeft?: readonly string[] | null;
-  /** Likewise the keys whose clocks have not been shortened. */
+  /**
+   * The keys whose clocks reaping has not shortened by the end. Null if this run does not demand
+   * reaping.
+   */
   readonly longPasts?: readonly string[] | null;
   /** The number of ranges that a membership change has split off, and that were never merged. */
   readonly rangesCut?: number;
-  /** Ranges at the end whose Merkle tree does not say what the node's disk has. */
+  /** The ranges whose Merkle tree on a node does not match that node's disk at the end. */
   readonly wrongTrees?: readonly { readonly node: string; readonly range: number }[];
-  /** What nodes still remember, at the end, of nodes that are no members any more. */
+  /**
+   * The entries that nodes still keep in memory, at the end, for nodes that are no longer members.
+   */
   readonly formerMembers?: readonly FormerMemberEntry[];
-  /** Membership changes and transfers that are unfinished at the end, as far as known. */
+  /**
+   * Descriptions of the membership changes, transfers and other work that are unfinished at the
+   * end.
+   */
   readonly unsettled?: readonly string[];
   /** Hints that nodes still hold at the end. */
   readonly hintsLeft: readonly {
@@ -70,9 +81,9 @@ export interface Evidence {
   readonly members: number;
   /** Each member's data directory at the end, as recorded in the membership. */
   readonly memberData: readonly { readonly node: string; readonly dataId: string }[];
-  /** The nodes that are not removed at the end, by index. */
+  /** The indexes of the nodes that have not left and are not removed at the end. */
   readonly notRemoved: readonly number[];
-  /** Copies, at the end, of keys that the node does not own. */
+  /** The copies that nodes still hold at the end, of keys that they do not own. */
   readonly orphanedReplicas: readonly { readonly node: string; readonly key: string }[];
   /** Each node's counters at the end. */
   readonly stats: readonly { readonly node: string; readonly stats: ReplicaStats }[];
@@ -83,22 +94,25 @@ export interface Evidence {
   /** The total number of starts of all nodes. */
   readonly boots: number;
   /**
-   * Records replaced or reaped together with their actor, and failed stores. The next write draws a
-   * new actor.
+   * How often a key's next write had to draw a new actor: because its record was replaced or reaped
+   * together with the actor, or because a store failed.
    */
   readonly actorsRenewed: number;
-  /** Node ids by index. {@link RunRecord} uses the indexes. */
+  /** The ids of all nodes. {@link RunRecord} refers to a node by its index in this list. */
   readonly nodes: readonly string[];
-  /** Simulates the first phase of another scenario, to compare this run with. */
+  /**
+   * Simulates the workload and faults of another scenario, without healing, and returns its history
+   * for comparison with this run.
+   */
   readonly rerun?: (scenario: Scenario, tracer: Tracer) => History;
 }
 
 export interface Violation {
   readonly checker: string;
-  /** For people: what was found, and what it violates. */
+  /** A sentence for the user that says what was found, and which rule it violates. */
   readonly message: string;
   readonly key?: string;
-  /** The operations concerned. */
+  /** The ids of the operations that are involved in the violation. */
   readonly operations?: readonly number[];
 }
 
@@ -108,7 +122,8 @@ export interface Violation {
  */
 export interface Finding extends Omit<Violation, "checker"> {
   /**
-   * For a checker with several rules, which the budget tells apart. By default the checker's name.
+   * The rule that broke, if the checker has several that the budget must tell apart. Defaults to
+   * the checker's name.
    */
   readonly rule?:
     | "quorum-reads"
@@ -121,13 +136,15 @@ export interface Finding extends Omit<Violation, "checker"> {
     | "doubt"
     | "false-doubt"
     | "vacancy";
-  /** The operations by which the budget judges this finding. By default all `operations`. */
+  /**
+   * The ids of the operations by which the budget judges this finding. Defaults to `operations`.
+   */
   readonly about?: readonly number[];
-  /** The point of the ring, for a finding without a key. */
+  /** The position on the ring where the rule broke, for a finding without a key. */
   readonly position?: Position;
   /**
-   * For a finding that is about no read: the nodes that took part, from `since` until `at`. By
-   * default `at` is the end of the run, and `since` is `at`.
+   * The nodes that were involved between `since` and `at`, for a finding that is not about a read.
+   * `at` defaults to the end of the run, and `since` defaults to `at`.
    */
   readonly nodes?: readonly string[];
   readonly since?: number;
@@ -139,44 +156,55 @@ export interface Finding extends Omit<Violation, "checker"> {
 interface Examination {
   readonly examined: number;
   readonly findings: readonly Finding[];
-  /** Allowed losses of stored keys. The budget cannot judge them, because they have no operations. */
+  /**
+   * Losses of the scenario's stored keys that the guarantee allows. The budget cannot judge these
+   * losses, because no operation wrote the keys.
+   */
   readonly storedLosses?: readonly Finding[];
-  /** For people: what was measured, or why nothing was examined. */
+  /** A sentence for the user that says what was measured, or why nothing was examined. */
   readonly note?: string;
 }
 
 export interface Checker {
-  /** Stable: tests, mutants and the shrinker refer to it. */
+  /**
+   * The checker's name. It must not change, because tests, mutants and the shrinker refer to it.
+   */
   readonly name: string;
   readonly about: string;
-  /** Whether findings are violations in this scenario. Otherwise they are only reported. */
+  /** True if findings count as violations in this scenario. Otherwise they are only reported. */
   asserted(scenario: Scenario): boolean;
   /** Returns the number of examined items and the findings. */
   check(evidence: Evidence): Examination;
 }
 
 /**
- * Whether the scenario must lose nothing. Only dotted version vectors with commits guarantee that.
- * The other modes exist to show how they fail.
+ * True if the scenario's settings promise that no write is lost. Only dotted version vectors with
+ * durable commits promise that. The other modes exist to show how they fail.
  */
 export function isExact({ config }: Scenario): boolean {
   return config.mode === "dvv" && config.durability === "commit";
 }
 
-/** Whether nodes exchange messages even without client requests. */
+/**
+ * True if the nodes exchange messages even without client requests, for gossip, anti-entropy or
+ * hints.
+ */
 export function isRestless({ config }: Scenario): boolean {
   return config.gossipIntervalMs > 0 || config.antiEntropyIntervalMs > 0 ||
     (config.sloppy && config.hintedHandoff);
 }
 
-/** The readable replicas. `convergence.ts` reports the unreadable ones. */
+/** Returns the replicas that can be read. `convergence.ts` reports the unreadable ones. */
 export function readable(holdings: readonly Holding[] | undefined): readonly Holding[] {
   return (holdings ?? []).filter(({ siblings }) => siblings !== null);
 }
 
 export const always = () => true;
 
-/** The ids of the writes whose values the replica holds. Unknown values are left out. */
+/**
+ * Returns the ids of the puts whose values the replica holds. Values that no put wrote are left
+ * out.
+ */
 export function writesIn({ siblings }: Holding, history: History): number[] {
   const ids: number[] = [];
   for (const { value } of siblings ?? []) {
@@ -186,12 +214,12 @@ export function writesIn({ siblings }: Holding, history: History): number[] {
   return ids;
 }
 
-/** The maximum number of owners of a key: N, or all nodes if there are fewer. */
+/** Returns the most owners that a key can have: N, or the number of nodes if that is smaller. */
 export function ownersCount({ scenario }: Pick<Evidence, "scenario">): number {
   return Math.min(scenario.config.n, scenario.nodes.length + scenario.spares.length);
 }
 
-/** How messages name an operation: `put #12 of k3`. */
+/** Returns the operation's name for use in messages, such as `put #12 of k3`. */
 export function labelOf({ act, kind, id, key }: Operation): string {
   if (act === "list") return `list #${id}`;
   return `${kind} #${id} of ${key}`;

@@ -48,6 +48,7 @@ export const convergence: Checker = {
   },
 };
 
+/** Finds the puts that one of two nodes still lacked after they reported a complete repair. */
 function missedBy({ node, from, to, report }: OrderedRepair, evidence: Evidence): Finding[] {
   const { history, record, scenario } = evidence;
   if (!report.completed || report.keysFailed > 0 || !isExact(scenario)) return [];
@@ -57,7 +58,8 @@ function missedBy({ node, from, to, report }: OrderedRepair, evidence: Evidence)
     if (kind !== "put" || outcome !== "ok" || endedAt >= from) return [];
     const lacking = pair.find((each) => !hasCommitted(put, each, to, evidence));
     if (lacking === undefined || !pair.some((each) => acks.includes(each))) return [];
-    // Nodes hear of a move at different times, and a destroyed copy is no source.
+    // Nothing is demanded if the range has moved, because nodes hear of a move at different times,
+    // or if a fault destroyed a copy, because the repair may then have had no source.
     const owners = steadyOwners(key, 0, Infinity, evidence);
     const isDestroyed = record.copies.woundsOf(put).some((wound) => wound.from <= to);
     if (isDestroyed || !pair.every((each) => owners.includes(each))) return [];

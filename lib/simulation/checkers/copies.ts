@@ -2,7 +2,7 @@
  * Questions that several checkers ask of the log of copies (`copy_log.ts`). That log has four kinds
  * of periods:
  *
- * - A *wound*: a fault has destroyed a node's record, and what the record held is not yet repaired.
+ * - A *destruction*: a fault has destroyed a node's record, and its writes are not yet repaired.
  * - A *gap*: an owner lacks a write that a fault took from it. The other owners that had the write
  *   at that moment are the gap's *keepers*.
  * - A *shortage*: the disks that had a write are missing at the same time.
@@ -20,8 +20,9 @@ import type { Evidence } from "./checker.ts";
 import { ZoneLatency } from "../../random/zone_latency.ts";
 
 /**
- * Whether the put, or a write that supersedes it, had been on the node's disk by that time. The log
- * cannot tell which delete a tombstone belongs to, so any delete that may cover the put counts.
+ * True if the put, or a write that supersedes it, had reached the node's disk by the time `at`. The
+ * log cannot tell which delete a tombstone belongs to, so any delete that may cover the put is
+ * taken to have reached the disk.
  */
 export function hasCommitted(
   put: Operation,
@@ -41,7 +42,7 @@ export function hasCommitted(
     );
 }
 
-/** Whether a delete that began before `at` may have removed the put. */
+/** True if a delete that began before `at` may have removed the put. */
 export function mayBeDeleted(put: Operation, at: number, { causality, writes }: Evidence): boolean {
   const deletes = (writes.get(put.key)?.deletes ?? [])
     .filter(({ outcome, startedAt }) => outcome !== "failed" && startedAt < at);
@@ -49,8 +50,11 @@ export function mayBeDeleted(put: Operation, at: number, { causality, writes }: 
 }
 
 /**
- * The periods in which a range was lost. A refill may have had the last copy of a write under way when
- * that disk went. The log sees such a copy arrive, and ends the loss, unless it meets a tombstone.
+ * Returns the periods in which a range was certainly lost.
+ *
+ * A refill may have had a write's last copy in the network when the source disk was wiped. Normally
+ * the log sees that copy arrive, and ends the loss. It sees nothing if the copy meets a tombstone,
+ * so such a loss is left out.
  */
 export function lostRanges(evidence: Evidence): CopyLog["losses"] {
   const { history, news, record, scenario: { config } } = evidence;
@@ -66,7 +70,7 @@ export function wasRemoved(node: NodeId, { news }: Evidence): boolean {
   return news.all("removal", node).length > 0;
 }
 
-/** The nodes that owned the key during all that time. */
+/** Returns the nodes that owned the key during the entire time from `from` to `until`. */
 export function steadyOwners(
   key: string,
   from: number,
@@ -78,7 +82,8 @@ export function steadyOwners(
 }
 
 /**
- * The gaps that prove that an owner's disk was incomplete during the whole period. For example:
+ * Returns the gaps that prove that an owner's disk was incomplete during the entire period. For
+ * example:
  *
  * 1. n1 and n2 have a write, and n2 is wiped.
  * 2. n1 stays an owner and keeps the write, so a complete refill would bring it to n2.
@@ -98,7 +103,7 @@ export function gapsDuring(key: string, from: number, until: number, evidence: E
     const moves = evidence.record.registers.changesAfter(positionOf(key), 0);
     const move = gap.how === "damaged" && moves.findLast(({ at }) => at <= gap.from);
     if (move && evidence.news.of([move])(gap.node, gap.from) > gap.from) return false;
-    // Nobody copies from a removed node.
+    // The gap needs a keeper that was never removed, because no refill copies from a removed node.
     const owners = steadyOwners(key, gap.from, until, evidence);
     const keepers = owners.filter((id) => (gap.keepers.get(id) ?? 0) > until);
     return owners.includes(gap.node) && keepers.some((id) => !wasRemoved(id, evidence));
@@ -106,8 +111,8 @@ export function gapsDuring(key: string, from: number, until: number, evidence: E
 }
 
 /**
- * Whether a new or restored disk still lacked the key at `at`, although it had had ample time.
- * Without this test, a refill that never ends would excuse the loss that it causes:
+ * True if an empty or rolled-back disk still lacked the key at `at`, although its refill had had
+ * ample time. Without this test, a refill that never ends would excuse the loss that it causes:
  *
  * 1. n1 and n2 have a write with W = 2. n2 is wiped, and a bug stalls its refill.
  * 2. Much later n1 is wiped, and the write is gone.
@@ -118,7 +123,7 @@ export function gapsDuring(key: string, from: number, until: number, evidence: E
  */
 export function isRefillOverdue(key: string, at: number, evidence: Evidence): boolean {
   const { news, rings, writes, scenario: { config, capacity, disk, faults, network } } = evidence;
-  // On narrow links, a refill may wait behind the clients' traffic for any length of time.
+  // With limited bandwidth, a refill may wait behind the clients' traffic for any length of time.
   if (network.bytesPerSecond !== undefined) return false;
   const { R, S, other, remoteMs, far } = parseLegs(network.latency);
   const diskMs = parseDistribution(disk.load).mean() + parseDistribution(disk.store).mean();
@@ -142,7 +147,10 @@ export function isRefillOverdue(key: string, at: number, evidence: Evidence): bo
   );
 }
 
-/** By how much the fault slows a call of a refill down; infinite if it can stop the call. */
+/**
+ * Returns the delay that the fault adds to one call of a refill, in ms; infinite if the fault can
+ * block the call.
+ */
 function delayMsOf(fault: Fault, diskMs: number): number {
   if (fault.kind.startsWith("clock") || fault.kind === "duplicate") return 0;
   if ("legs" in fault && fault.legs?.join() === "W") return 0;

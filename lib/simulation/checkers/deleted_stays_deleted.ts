@@ -1,21 +1,21 @@
 /**
  * Checker: deleted values do not return. There are three rules.
  *
- * At the end, no owner has a value that an acknowledged delete had seen. A delete without a context
- * counts as having seen what its read quorum must have returned. A concurrent put may survive. A
- * delete is a write, so the budget excuses its loss if W of its copies were destroyed.
- * Without strict quorums that overlap, the read of a delete may miss any value (hole 1). That breaks
- * no rule, but the client sees its key return, so the note counts those deletes.
+ * First, at the end no owner has a value that an acknowledged delete had seen. A delete without a
+ * context is taken to have seen what its read quorum must have returned. A concurrent put may
+ * survive. A delete is a write, so the budget excuses its loss if W of its copies were destroyed.
+ * Without strict quorums that overlap, the read of a delete may miss any value (hole 1). That
+ * breaks no rule, but the client sees its key return, so the checker's note counts those deletes.
  *
- * And no node ever stores a value again whose tombstone was reaped. This rule reads the log of
- * copies, because the final replicas can hide the bug:
+ * Second, no node ever stores a value again after its tombstone was reaped. This rule reads the log
+ * of copies, because the final replicas can hide the bug:
  *
  * 1. v is deleted, and the owners reap the tombstone while the stand-in n4 still has v.
  * 2. n4 hands v to n1, so v is back.
  * 3. A client deletes the key again, and at the end nothing looks wrong.
  *
- * Nor is a tombstone reaped while a late copy of its value would still be accepted, whether or not
- * the run has such a copy under way.
+ * Third, no tombstone is reaped while a late copy of its value would still be accepted, whether or
+ * not the run has such a copy in the network.
  */
 import { plural } from "../../text/format.ts";
 import type { Scenario } from "../scenario/scenario.ts";
@@ -74,7 +74,8 @@ export const deletedStaysDeleted: Checker = {
 };
 
 function earlyReapings({ history, news, record }: Evidence): Finding[] {
-  // An earlier disk brings its own era, and values that nobody was asked about.
+  // Reapings are judged only until the first rollback. An older disk brings back its own era, and
+  // values that the reaping node could not ask about.
   const until = news.restores[0]?.at ?? Infinity;
   return record.endings.earlyReapings.filter(({ at }) => at < until).map(({ node, write, at }) => ({
     message: `${node} reaped what had replaced ${labelOf(history.get(write))} at ${at} µs, ` +
@@ -86,7 +87,10 @@ function earlyReapings({ history, news, record }: Evidence): Finding[] {
   }));
 }
 
-/** Whether the write's quorum and the quorum of the delete's read share a node. */
+/**
+ * True if the delete's read must have seen the put: both are strict, the put came first, and their
+ * quorums share a node.
+ */
 export function mustHaveRead(deletion: Operation, put: Operation, scenario: Scenario): boolean {
   return !put.options.sloppy && !deletion.options.sloppy &&
     put.outcome === "ok" && precedes(put, deletion) &&

@@ -64,7 +64,7 @@ function problemWith(
   for (const node of new Set(acks)) {
     const own = places.get(node) ?? [];
     if (standIns.has(node) || own.length === 0) foreign++;
-    // The node gave up one place and took another, and may count for either.
+    // This node has held two places in the list of owners, and its copy may count for either.
     else if (own.length !== 1) ambiguous++;
     else held.add(own[0] as number);
   }
@@ -77,9 +77,9 @@ function problemWith(
 }
 
 /**
- * The places in the list of owners that each node has had. A node that takes over from another gets
- * its place. This is derived from who came and who went, not from the slots that nodes have
- * recorded.
+ * Returns, for each node, the places that it has held in the list of owners. A node that takes over
+ * from another gets the other's place. The places are derived from which nodes came and went, so
+ * the checker does not rely on the slots that the nodes have recorded.
  */
 function placesOf(registers: readonly RangeRegister[]): Map<NodeId, number[]> {
   const places = new Map<NodeId, number[]>();

@@ -49,7 +49,10 @@ export const exactSiblings: Checker = {
   },
 };
 
-/** Two of these writes, of which the first supersedes the second; null if there are none. */
+/**
+ * Returns two of these writes such that the first supersedes the second, or null if there is no
+ * such pair.
+ */
 function supersededPair(
   writes: readonly number[],
   causality: Causality,
@@ -63,18 +66,22 @@ function supersededPair(
 }
 
 /**
- * Whether the write was durable on a node that is not removed. Nobody copies from removed nodes.
+ * True if the write was durable on a node that is not removed. No repair copies from a removed
+ * node.
  */
 function hasReachedCluster(write: number, { record, notRemoved }: Evidence): boolean {
   return record.surfaced(write) &&
     notRemoved.some((node) => record.committedAt(write, node) !== undefined);
 }
 
-/** Writes that are still there although a write that took effect supersedes them. */
+/**
+ * Finds puts that an owner still has at the end, although a write that took effect supersedes them.
+ */
 function survivors(key: string, { puts }: KeyWrites, evidence: Evidence): Finding[] {
   const { causality, final, history, record } = evidence;
   const { vanished, earlyDrops } = record.copies;
-  // If the last holder dropped the write, `kept_copies.ts` judges that drop.
+  // A write whose last holder dropped it supersedes nothing here. `kept_copies.ts` judges that
+  // drop.
   const isDropped = (id: number): boolean =>
     earlyDrops.some(({ write, left }) => write === id && left === 0);
   const effective = puts.filter((put) =>
@@ -93,8 +100,8 @@ function survivors(key: string, { puts }: KeyWrites, evidence: Evidence): Findin
 }
 
 /**
- * Unacknowledged writes that were durable on some node and are gone, though no other write
- * supersedes them. `no_lost_write.ts` reports acknowledged ones.
+ * Finds unacknowledged puts that were durable on some node and are gone, although no write
+ * supersedes them. `no_lost_write.ts` reports the acknowledged ones.
  */
 function dropped(key: string, { puts, deletes }: KeyWrites, evidence: Evidence): Finding[] {
   const { causality, final, history, record } = evidence;

@@ -38,13 +38,19 @@ export const honestAbsence: Checker = {
   },
 };
 
-/** Any owner of the whole run will do, since nodes hear of a move at different times. */
+/**
+ * True if an owner of the key answered the read. A node that owned the key at any time of the run
+ * is accepted, because nodes hear of a move at different times.
+ */
 function hasAnyOwner({ key, acks }: Operation, { record: { registers } }: Evidence): boolean {
   const owners = registers.ownersDuring(positionOf(key), 0, Infinity).flat();
   return acks.some((id) => owners.includes(id));
 }
 
-/** Why the read should not have succeeded, or null. `isForRoom`: it relied on a full owner. */
+/**
+ * Returns the reason why the read should not have succeeded, or null if its answer was justified.
+ * `isDueToFullOwner` is set if the read relied on an owner that had no room for the key.
+ */
 export function unearnedAnswer(
   read: Operation,
   evidence: Evidence,
@@ -90,7 +96,8 @@ export function unearnedAnswer(
   if (read.kind === "get" && !isDeleted && !hasAnyOwner(read, evidence)) {
     return { message: `was absent by the word of ${acks.join(", ")}, none of them an owner` };
   }
-  // A stand-in may have become the owner, and not have heard of it.
+  // A node that holds a hint for the delete may since have become an owner without hearing of it,
+  // so it is still treated as a stand-in.
   const holders = evidence.writes.get(key)?.deletes.flatMap(({ hints }) =>
     hints.map(({ holder }) => holder)
   );
@@ -100,9 +107,9 @@ export function unearnedAnswer(
 }
 
 /**
- * Deletes without a context that succeeded in a lost range. They cannot cover what the missing
- * disks hold, so a disk that returns would undo them. Sloppy ones pass, because stand-ins cannot
- * know of the loss.
+ * Finds deletes without a context that succeeded in a lost range. Such a delete cannot cover what
+ * the missing disks hold, so a disk that returns would undo it. Sloppy deletes pass, because
+ * stand-ins cannot know of the loss.
  */
 function blindInLostRanges(evidence: Evidence): Finding[] {
   return lostRanges(evidence).flatMap(({ key, from, to }) =>
@@ -119,7 +126,10 @@ function blindInLostRanges(evidence: Evidence): Finding[] {
   );
 }
 
-/** Whether an owner without a record of the key would have refused one during all of the read. */
+/**
+ * True if the node was an owner without a record of the key, and had no room for one during the
+ * entire read.
+ */
 function wasRefusing(node: string, read: Operation, evidence: Evidence): boolean {
   const { scenario, record, writes, nodes, healedAt = Infinity } = evidence;
   const { key, startedAt, endedAt } = read;
@@ -133,7 +143,8 @@ function wasRefusing(node: string, read: Operation, evidence: Evidence): boolean
   const owners = steadyOwners(key, startedAt, endedAt, evidence);
   const hasStored = ({ id }: Operation): boolean =>
     (record.committedAt(id, nodes.indexOf(node)) ?? Infinity) <= endedAt;
-  // A sole owner may be the only member, and then there are no replicas to refuse.
+  // A sole owner may be the only member, and then no peer has sent it a copy that it could have
+  // refused.
   const isSole = owners.every((id) =>
     id === node || evidence.news.next("removal", id, 0) < endedAt
   );
@@ -141,8 +152,8 @@ function wasRefusing(node: string, read: Operation, evidence: Evidence): boolean
 }
 
 /**
- * Whether a value that nobody has deleted was damaged on the disk that this owner still has, or on
- * that of the owner whose place it took.
+ * True if this owner lacks an undeleted value of the key because its record was damaged. The damage
+ * may be on the owner's present disk, or on the disk of the owner whose place it took.
  */
 function hasLostRecord(node: string, read: Operation, evidence: Evidence): boolean {
   const { record: { copies }, news, writes } = evidence;
@@ -154,12 +165,17 @@ function hasLostRecord(node: string, read: Operation, evidence: Evidence): boole
     wound.node === node && wound.how === "damaged" && wound.from < startedAt &&
     news.next("swap", node, wound.from) > endedAt
   );
-  // A coordinator with an earlier ring asks a new owner as a stand-in.
+  // Only a node that has always owned the key is judged, because a coordinator with an older ring
+  // asks a new owner as a stand-in.
   return isDamaged && steadyOwners(key, 0, endedAt, evidence).includes(node) &&
     !mayStandIn(node, read, evidence);
 }
 
-/** A transfer brings the record or the mark of its loss, unless the key is lost too (hole 14). */
+/**
+ * True if the node took over the range from an owner whose record of the put was damaged, and so
+ * must know of the damage. A transfer brings the record or the mark of its loss, unless the key
+ * itself became unreadable (hole 14).
+ */
 function hasInheritedDamage(
   node: string,
   put: Operation,
@@ -177,7 +193,10 @@ function hasInheritedDamage(
   );
 }
 
-/** An owner that is giving the range up may be asked as a stand-in. */
+/**
+ * True if the read is sloppy and the node is about to give up the range, so that it may have been
+ * asked as a stand-in.
+ */
 function mayStandIn(node: string, read: Operation, { record }: Evidence): boolean {
   const [move] = record.registers.changesAfter(positionOf(read.key), read.startedAt);
   return read.options.sloppy && move?.senders.includes(node) === true;

@@ -19,11 +19,13 @@ import { type Evidence, type Finding, labelOf } from "./checker.ts";
 import { hasCommitted, mayBeDeleted, steadyOwners, wasRemoved } from "./copies.ts";
 
 /**
- * The periods in which a range must be in doubt, judged by the disks alone. There are two kinds of
- * shortage. With `isLast`, the missing disks had the last copies of a write. That demands a doubt
- * only if W owners had acknowledged the write, since nodes count only owners' disks (hole 7 in
- * docs/guarantees.md). Without `isLast`, a disk was wiped before other wiped owners had copied the
- * key from it.
+ * Returns the periods in which a range must be in doubt, judged by the disks alone. There are two
+ * kinds of shortage:
+ *
+ * - With `isLast`, the missing disks had the last copies of a write. That demands a doubt only if W
+ *   owners had acknowledged the write, because nodes count only owners' disks (hole 7 in
+ *   docs/guarantees.md).
+ * - Without `isLast`, a disk was wiped before other wiped owners had copied the key from it.
  */
 export function dueDoubts(evidence: Evidence): Shortage[] {
   const { history, news, record: { acceptances, copies, registers }, scenario: { config } } =
@@ -46,23 +48,26 @@ export function dueDoubts(evidence: Evidence): Shortage[] {
         copies.woundsOf(put).some(({ node, how }) => node === receiver && how === "damaged")
       ).flatMap(({ senders }) => senders);
     if (isLast && nodes.filter((id) => !succeeded.includes(id)).length < w) return [];
-    // The write had vanished once before, with fewer than W disks. No doubt held the eras back
-    // then, so the disk that brought the write back may have been outdated.
+    // No doubt is due if the write had vanished once before, with fewer than W disks. No doubt held
+    // the eras back then, so the disk that brought the write back may have been outdated.
     const first = copies.shortages.find((each) => each.write === write && each.isLast);
     if (isLast && first !== undefined && first.nodes.length < w) return [];
-    // A refilling node had already asked the last disk for its keys. The records may have been in
-    // the network when that disk was wiped, so the refill may still be complete.
+    // No doubt is due if a refilling node had already asked the last disk for its keys. The records
+    // may have been in the network when that disk was wiped, so the refill may still be complete.
     const listings = isLast ? [] : nodes.flatMap((id) => news.all("listing", id, since));
     if (listings.some(({ peer, at }) => peer === nodes.at(-1) && at <= from)) return [];
-    // A doubt may end when the operator accepts the loss, or when any earlier disk returns, since
-    // that may be the missing one. With `isLast`, a disk counts only if it brings the write back.
+    // A doubt may end when the operator accepts the loss, or when any older disk returns, since
+    // that may be the missing one. With `isLast`, only a disk that brings the write back ends it.
     const returns = isLast ? [] : news.restores.map(({ at }) => at);
     const to = Math.min(shortage.to, ...[...acceptances, ...returns].filter((at) => at >= since));
     return to > from ? [{ ...shortage, to }] : [];
   });
 }
 
-/** A finding for each doubt that was due at the time of a "Healthy" verdict. */
+/**
+ * Returns a finding for each doubt that was due at the time of this verdict, if the verdict is
+ * "Healthy".
+ */
 export function missedDoubts(
   verdict: Verdict,
   due: readonly Shortage[],
@@ -84,7 +89,7 @@ export function missedDoubts(
 }
 
 /**
- * Whether all nodes of the shortage stayed owners. If one did not, its successor may have copied
+ * True if all nodes of the shortage stayed owners. If one did not, its successor may have copied
  * the range in time, and no doubt can be demanded.
  */
 export function hasSteadyOwners(
@@ -96,11 +101,15 @@ export function hasSteadyOwners(
   return nodes.every((id) => owners.includes(id) && !wasRemoved(id, evidence));
 }
 
-/** Doubts that arose although the cluster was healthy between any two nodes' losses of disks. */
+/**
+ * Finds doubts without a cause: no two disks were missing at once, because the cluster became
+ * healthy after each loss of a disk and before the next.
+ */
 export function falseDoubts(evidence: Evidence): Finding[] {
   const { news, record: { doubts, swaps, verdicts } } = evidence;
   if (doubts.size === 0) return [];
-  // "Healthy" proves no repair while a node runs on a backup that nobody need have noticed.
+  // "Healthy" does not prove a repair while a node runs on a rolled-back disk that may be
+  // unnoticed.
   const healthyAt = verdicts.filter(({ isHealthy }) => isHealthy).map(({ at }) => at)
     .filter((at) => !news.hidden.some((period) => covers(period, at)));
   const expelled = evidence.scenario.faults
@@ -111,10 +120,11 @@ export function falseDoubts(evidence: Evidence): Finding[] {
     )
   );
   return [...doubts.values()].filter(({ at }) => at < (hasty?.at ?? Infinity))
-    // If a running node is removed, its disk is missing from the commit of the removal on. The log
-    // notes a later time, so the order of the losses is unknown.
+    // If a running node is removed, its disk is missing from the moment the removal is committed.
+    // The log notes a later time, so the order of the losses is unknown, and the doubt passes.
     .filter(({ missing }) => !missing.some((id) => expelled.includes(id)))
-    // A removed founder that starts on an empty disk looks like one more replacement.
+    // A removed founder that starts on an empty disk looks like one more replaced disk, so a doubt
+    // that names it passes unless the doubting node must have saved an era.
     .filter(({ missing, node, at }) =>
       news.isDated(node, at) || !missing.some((id) => wasRemoved(id, evidence))
     )
@@ -126,9 +136,10 @@ export function falseDoubts(evidence: Evidence): Finding[] {
 }
 
 /**
- * Doubts that a returned disk has ended before every owner had its writes. The disk could then go
- * missing again with the only copy. The log does not say which disk has returned, so only puts are
- * judged that all the missing nodes had acknowledged on their first disks.
+ * Finds doubts that ended too early: a missing disk returned, but not every owner had copied its
+ * writes yet. The disk could then go missing again with the only copy. The log does not say which
+ * disk has returned, so a put is judged only if all the missing nodes had acknowledged it on their
+ * first disks.
  */
 export function doubtsEndedEarly(evidence: Evidence): Finding[] {
   const { history, news, record: { acceptances, copies, doubts, endings } } = evidence;

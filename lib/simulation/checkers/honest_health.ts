@@ -36,7 +36,8 @@ export const honestHealth: Checker = {
     const findings = verdicts.flatMap((verdict) =>
       contradictions(verdict, evidence).concat(missedDoubts(verdict, due, evidence))
     );
-    // No era waits for a removed node's disk, or for a backup that nobody knows of.
+    // Eras must stop only for these periods. They do not wait for a removed node's disk, or for a
+    // backup that no member knows of.
     const awaited = [
       ...lostRanges(evidence),
       ...due.filter((each) => !each.isLast && hasSteadyOwners(each, each.to, evidence)),
@@ -55,6 +56,7 @@ export const honestHealth: Checker = {
   },
 };
 
+/** Finds lost ranges and incomplete disks that contradict a "Healthy" or a "safe to stop". */
 function contradictions(verdict: Verdict, evidence: Evidence): Finding[] {
   const { at, isHealthy, safeToStop, running } = verdict;
   if (!isHealthy && safeToStop === null) return [];
@@ -73,8 +75,9 @@ function contradictions(verdict: Verdict, evidence: Evidence): Finding[] {
       .filter((id) => id !== safeToStop && running.includes(id) && !unfit.includes(id));
     if (unfit.length === 0 || (!isHealthy && left.length >= Math.max(r, w))) return [];
     const message = `${said}, but ${unfit[0]} had not got its data of ${key} back`;
-    // A wrong "safe to stop" can have two causes. The members may count an owner that is gone, if
-    // one more owner would explain the verdict. Or they count the unfit node, as "Healthy" does.
+    // A wrong "safe to stop" can have two causes. The members may have counted an owner that is
+    // gone, if one more owner would explain the verdict. Or they counted the node with the
+    // incomplete disk, which is also the cause of a wrong "Healthy".
     const mayBeMiscounted = !isHealthy && left.length + 1 >= Math.max(r, w);
     const unfilled = { rule: "unfilled", nodes: unfit } as const;
     return mayBeMiscounted
@@ -85,7 +88,8 @@ function contradictions(verdict: Verdict, evidence: Evidence): Finding[] {
 }
 
 /**
- * Finds a "Healthy" that came too soon after an owner went without a successor. For example:
+ * Finds a "Healthy" that came too soon after an owner left or was removed without a successor. For
+ * example:
  *
  * 1. In a cluster of three, n1 and n3 acknowledge a put.
  * 2. n3 is removed, and no node can take its place. Only n1 has the put.

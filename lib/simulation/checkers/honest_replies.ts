@@ -41,15 +41,17 @@ export const honestReplies: Checker = {
 };
 
 /**
- * The log cannot tell which delete a tombstone belongs to. But each delete has a new dot, so a node that
- * acknowledges it must have stored some tombstone meanwhile, unless a later put has overtaken it.
+ * Finds deletes that a node acknowledged without storing a tombstone. The log cannot tell which
+ * delete a tombstone belongs to. But each delete has a new dot, so a node that acknowledges it must
+ * have stored some tombstone during the delete, unless a later put has overtaken it.
  */
 function unstoredDeletes({ record, scenario, writes }: Evidence): Finding[] {
   if (!isExact(scenario) || record.tombstoneCommits === null) return [];
   const commits = Map.groupBy(record.tombstoneCommits, ({ key }) => key);
   return [...writes].flatMap(([key, { puts, deletes }]) => {
     const stored = commits.get(key) ?? [];
-    // Both lists are in the order of time, so no commit is passed over twice.
+    // Deletes and commits are both ordered by time, so the search for each delete's commits
+    // continues where the last one began.
     let first = 0;
     return deletes.flatMap((deletion) => {
       const { id, acks, outcome, startedAt, endedAt } = deletion;
@@ -115,13 +117,15 @@ function validateWrite(operation: Operation, evidence: Evidence): string | null 
   const primaries = distinct.filter((node) =>
     owners.includes(node) && !hints.some(({ holder }) => holder === node)
   );
-  // Once the owners have changed, `distinct_copies.ts` counts them.
+  // PW is checked here only for the initial owners. `distinct_copies.ts` checks it once the owners
+  // have changed.
   const isInitial = registers.during(positionOf(key), startedAt, endedAt).length === 0;
   if (isInitial && primaries.length < pw) {
     return `succeeded with acknowledgements of ${primaries.length} owners, but PW is ${pw}`;
   }
   if (ownersCount(evidence) < w) return `succeeded with W = ${w}, but the key has fewer owners`;
-  // The other modes drop concurrent writes by design, also acknowledged ones.
+  // Durability is checked only in `dvv` with commits. The other modes drop even acknowledged writes
+  // by design.
   if (operation.kind !== "put" || !isExact(evidence.scenario)) return null;
   const without = distinct.filter((node) => !hasCommitted(operation, node, endedAt, evidence));
   return without.length === 0

@@ -1,7 +1,7 @@
 /**
- * Checker: nodes do not thin out the copies of an acknowledged write. A stand-in or former owner
- * may drop its copy only when every owner has the write, since it cannot know the write's W. And a
- * successor must have the writes that its predecessor acknowledged.
+ * Checker: nodes do not reduce the number of copies of an acknowledged write. A stand-in or former
+ * owner may drop its copy only when every owner has the write, since it cannot know the write's W.
+ * And a successor must have the writes that its predecessor acknowledged.
  *
  * The evidence is the logs of copies and of registers. For example, with W = 2:
  *
@@ -12,7 +12,7 @@
  * A drop passes if the put may have been deleted, or if a fault took the copy that an owner lacks.
  * That owner may have lost its copy just after confirming it.
  *
- * A hint is a promise of a further copy, so it ends only when its target has the record.
+ * A hint is a promise of a further copy, so it may end only when its target has the record.
  */
 import { positionOf } from "../../dynamo/ring/position.ts";
 import { clocksMs } from "../../faults/faults.ts";
@@ -50,7 +50,8 @@ function earlyDrops(evidence: Evidence): Finding[] {
   return evidence.record.copies.earlyDrops.flatMap(({ write, node, at, left, isThin }) => {
     const put = evidence.history.get(write);
     if (put.outcome !== "ok" || mayBeDeleted(put, at, evidence)) return [];
-    // After a move, the node may have asked the earlier owners. Then W remaining copies are enough.
+    // After a move, the dropping node may have asked the earlier owners. The drop then passes if W
+    // copies remain.
     const hasMoved = evidence.record.registers.during(positionOf(put.key), 0, at).length > 0;
     if (hasMoved && !isThin) return [];
     const message = `${node} dropped its copy of ${labelOf(put)} at ${at} µs, although an owner ` +
@@ -61,7 +62,8 @@ function earlyDrops(evidence: Evidence): Finding[] {
 
 function undeliveredHints(evidence: Evidence): Finding[] {
   const { history, record, scenario: { config, faults } } = evidence;
-  // A hint goes to another owner once it has expired, or if its target does not own the key.
+  // A hint may go to another owner once it has expired, or if its target does not own the key. Such
+  // hints are skipped.
   const expiresAt = usOf(config.hintTtlMs - clocksMs(faults));
   return record.endings.hints.flatMap(({ node, target, write, at }) => {
     const put = history.get(write);
@@ -73,7 +75,7 @@ function undeliveredHints(evidence: Evidence): Finding[] {
 }
 
 /**
- * The successors that lacked the write when they took the place of an owner that had acknowledged
+ * Finds successors that lacked the put when they took the place of an owner that had acknowledged
  * it.
  */
 function leftBehind(put: Operation, evidence: Evidence): Finding[] {
@@ -82,12 +84,14 @@ function leftBehind(put: Operation, evidence: Evidence): Finding[] {
   return changes.flatMap(({ senders, receiver: successor, before, owners, at }) => {
     const former = senders.find((id) => acks.includes(id));
     if (former === undefined || successor === undefined) return [];
-    // One save may hold a move and the end of another owner, who has no successor. If the put was on
-    // only one of the two, `honest-health` demands that the others copy it.
+    // One saved register may hold both a move and the departure of another owner without a
+    // successor. If only one of the two former owners had the put, `honest-health` demands that the
+    // others copy it, so nothing is demanded here.
     if (owners.length < before.length && !senders.every((id) => acks.includes(id))) return [];
     const holders = owners.filter((id) => hasCommitted(put, id, Math.max(at, endedAt), evidence));
     // In an ordinary move, the successor must have the put, whoever else has it. W copies on owners
-    // are enough if the put ended after the move, the sender was removed, or several owners went.
+    // are enough if the put ended after the move, the sender was removed, or several owners were
+    // replaced at once.
     const mayLack = endedAt > at || wasRemoved(former, evidence) || senders.length > 1;
     if (holders.includes(successor) || (mayLack && holders.length >= w)) return [];
     const message = `${successor} took the place of ${former} at ${at} µs without ` +

@@ -47,6 +47,7 @@ function checkPage(list: Operation, { keys, next }: ListReply, evidence: Evidenc
   );
 }
 
+/** Checks a key that a page leaves out, as if a get of that key had answered "absent". */
 function checkLeftOut(
   read: Operation,
   { puts, deletes }: KeyWrites,
@@ -57,14 +58,18 @@ function checkLeftOut(
   const missed = checkReads([read], seen, deletes, evidence.causality).flat()
     .map((finding): Finding => ({ ...finding, rule: "quorum-reads" }));
   const unearned = unearnedAnswer(read, evidence);
-  // Unlike a get, a page may count full owners, if it says that their range is in doubt.
+  // Unlike a get, a page of keys may count owners with full disks, if it says that their range is
+  // in doubt.
   const slice = listed?.slices.findLast(({ start }) => start <= positionOf(key));
   if (unearned === null || (unearned.isForRoom && slice?.isInDoubt)) return missed;
   const message = `in ${labelOf(read)}, the read of ${key} ${unearned.message}`;
   return [...missed, { rule: "honest-absence", ...unearned, message, key, operations: [id] }];
 }
 
-/** A named key passes if one of its puts may be live: no write that the page must see covers it. */
+/**
+ * Checks a key that a page lists. The key passes if one of its puts may be live, which means that
+ * no write that the page must see covers that put.
+ */
 function checkNamed(read: Operation, { puts, deletes }: KeyWrites, evidence: Evidence): Finding[] {
   const seen = [...puts, ...deletes].filter((write) => mustSee(read, write, evidence));
   const about = [read.id];

@@ -64,34 +64,43 @@ export const CHECKERS: readonly Checker[] = [
   listedKeys,
 ];
 
-/** A broken rule that a known hole explains. */
+/** A broken rule that one of the known holes in docs/guarantees.md explains. */
 export interface HoleMet {
   readonly hole: Exclude<Cause, "copies-lost" | "rolled-back">;
   readonly checker: string;
   readonly message: string;
 }
 
-/** What one checker found in one run. */
+/** The result of one checker for one run. */
 export interface CheckResult {
   readonly name: string;
   readonly about: string;
-  /** Whether findings count as violations in this scenario. Otherwise they are only reported. */
+  /** True if findings count as violations in this scenario. Otherwise they are only reported. */
   readonly asserted: boolean;
   /** The number of examined items. */
   readonly examined: number;
-  /** The number of all findings. {@link violations} has the first few. */
+  /** The number of findings that nothing excuses. {@link violations} has the first few. */
   readonly found: number;
   readonly violations: readonly Violation[];
-  /** The number of losses that the guarantee allows. {@link excuses} has the first few, and why. */
+  /**
+   * The number of lost writes that the guarantee allows. {@link excuses} has the first few, each
+   * with its reason.
+   */
   readonly excused: number;
   readonly excuses: readonly Violation[];
-  /** How many of those losses are of stored keys, if any are. */
+  /**
+   * How many of the excused losses are of keys that the scenario stored at the start. Absent if
+   * none are.
+   */
   readonly storedLost?: number;
-  /** The reads and writes for which the rule broke beyond the fault budget, by their ids. */
+  /** The ids of the reads and writes that broke the rule, but that the fault budget excuses. */
   readonly excusedOperations?: readonly number[];
-  /** The first finding of each known hole. These are not among those that were `found`. */
+  /**
+   * For each known hole that the run met, its first finding. These findings are not counted in
+   * `found`.
+   */
   readonly holes?: readonly HoleMet[];
-  /** What was measured, or why nothing was examined. */
+  /** A sentence for the user that says what was measured, or why nothing was examined. */
   readonly note?: string;
 }
 
@@ -109,7 +118,8 @@ export function runCheckers(
     const { name, about } = checker;
     const byCause = Map.groupBy(findings, (finding) => budget.excusesOf(name, finding)[0]?.cause);
     const unexcused = byCause.get(undefined) ?? [];
-    // These two checkers count each wrong replica. The others count each operation once.
+    // `noLostWrite` and `exactSiblings` count each wrong replica. The other checkers count each
+    // operation once.
     const found = [noLostWrite, exactSiblings].includes(checker) ? unexcused : onceEach(unexcused);
     byCause.delete(undefined);
     const ids = [...byCause.values()].flat()
@@ -145,8 +155,8 @@ export function runCheckers(
 }
 
 /**
- * The first finding of each operation: a read may miss several writes, and several owners lack a
- * lost one.
+ * Keeps only the first finding of each operation. One read may miss several writes, and several
+ * owners may lack the same lost write.
  */
 function onceEach(findings: readonly Finding[]): Finding[] {
   const groups = Map.groupBy(findings, (each) => each.operations?.[0] ?? each);

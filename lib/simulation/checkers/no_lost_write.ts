@@ -59,9 +59,10 @@ export const noLostWrite: Checker = {
 };
 
 /**
- * A stored key counts as a put that W owners acknowledged before the run. So it must survive unless W
- * copies were destroyed. The log does not follow its repairs, so all copies of the run are added up,
- * and one for each removed node.
+ * True if a key that the scenario stored at the start must survive. Such a key is treated as a put
+ * that W owners acknowledged before the run, so it must survive unless W copies were destroyed. The
+ * log does not follow its repairs, so all copies destroyed during the run are added up, plus one
+ * for each removed node.
  */
 function isOwed(key: string, { record, news, scenario }: Evidence): boolean {
   const owners = record.registers.ownersDuring(positionOf(key), 0, Infinity);

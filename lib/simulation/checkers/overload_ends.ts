@@ -21,13 +21,16 @@ import { type Capacity, stepUsOf } from "../world/capacity.ts";
 import { always, type Checker } from "./checker.ts";
 
 /**
- * The promise: once the busiest node's load has been at most `LOAD_MAX` for this many timeouts, at
- * most `SLOW_SHARE_MAX` of the requests are slow.
+ * The time that a cluster gets to recover, in request timeouts. Once the busiest node's load has
+ * been at most `LOAD_MAX` for this long, at most `SLOW_SHARE_MAX` of the requests may be slow.
  */
 export const RECOVERY_TIMEOUTS = 10;
 const LOAD_MAX = 0.7;
 const SLOW_SHARE_MAX = 0.05;
-/** The requests of this many timeouts are judged together, if there are enough for a share. */
+/**
+ * The length of a *span*, in request timeouts. The requests of one span are judged together, if
+ * there are at least `REQUESTS_MIN` of them.
+ */
 export const SPAN_TIMEOUTS = 5;
 const REQUESTS_MIN = 100;
 
@@ -61,8 +64,8 @@ export const overloadEnds: Checker = {
     if (due.length === 0) return notExamined(note);
     const findings = due.flatMap(({ start, requests, level }) => {
       const slow = slowShare(requests, patienceMs);
-      // The second run has no queues. A request that takes half of `patienceMs` there counts as
-      // slow anyway, because ordinary queueing may add the other half.
+      // The comparison run has no queues. A request that takes half of `patienceMs` there already
+      // counts as slow, because ordinary queueing may add the other half.
       if (slow <= slowShare(others.get(start) ?? [], patienceMs / 2) + SLOW_SHARE_MAX) return [];
       const message =
         `${percent(slow)} of ${requests.length} requests from ${
@@ -85,13 +88,19 @@ function notExamined(why: string) {
   return { examined: 0, findings: [], note: `not examined: ${why}` };
 }
 
-/** Counts each node's steps in the second run, and models its queue under the real capacity. */
+/**
+ * Counts each node's steps in the comparison run with unlimited capacity, and models the queue that
+ * the node would have had with its real capacity.
+ */
 class Load {
-  /** By node: its steps in each timeout, and when its queue would be empty, µs. */
+  /**
+   * For each node, its number of steps in each timeout-long interval, and the time at which its
+   * modelled queue would be empty, in µs.
+   */
   private readonly nodes = new Map<string, { readonly steps: number[]; freeAt: number }>();
   /**
-   * For each timeout, the longest wait in these queues, µs. Longer than the patience is an
-   * overload.
+   * For each timeout-long interval, the longest wait in any node's modelled queue, in µs. A wait
+   * longer than `patienceMs` is an overload.
    */
   private readonly waits: number[] = [];
   private readonly timeoutUs: number;
@@ -136,7 +145,8 @@ class Load {
   }
 
   /**
-   * Whether there was an overload, but neither one nor a fault in this span and its recovery time.
+   * True if there was an overload earlier in the run, but neither an overload nor a fault during
+   * the span that begins at `start` or the recovery time before it.
    */
   hasCalmedBy(start: number): boolean {
     const [from, to] = [start - RECOVERY_TIMEOUTS, start + SPAN_TIMEOUTS];
@@ -146,7 +156,10 @@ class Load {
       !faults.some((fault) => fault.atMs < to * timeoutMs && endOf(fault) > from * timeoutMs);
   }
 
-  /** The busiest node's load in this span, or in its recovery time if that is higher. */
+  /**
+   * Returns the busiest node's load in the span that begins at `start`, or in the recovery time
+   * before it if that is higher.
+   */
   levelAt(start: number): number {
     return Math.max(
       this.busiest(start - RECOVERY_TIMEOUTS, start),
@@ -164,8 +177,8 @@ class Load {
 }
 
 /**
- * The share that failed or took longer than `ms`. A key's limit of siblings says nothing about
- * load.
+ * Returns the share of the requests that failed or took longer than `ms`. A refusal for too many
+ * siblings is not counted, because it says nothing about load.
  */
 function slowShare(requests: readonly Operation[], ms: number): number {
   const slow = requests.filter(({ outcome, reason, startedAt, endedAt }) =>

@@ -23,7 +23,9 @@ import {
   ownersCount,
 } from "./checker.ts";
 
-/** Gives the operation whose start counts as the start of the read. */
+/**
+ * Returns the operation whose start is taken as the start of the read, such as its first attempt.
+ */
 type StartOf = (read: Operation) => Operation;
 
 export const quorumReads: Checker = {
@@ -54,9 +56,9 @@ export const quorumReads: Checker = {
 };
 
 /**
- * Reads that missed an acknowledged write, whatever the quorums: the first operation of each
- * finding is the read, the last one the write. As for its latency, a read that has failed over
- * began with its first attempt.
+ * Finds reads that missed an acknowledged write, whatever their quorums. The first operation of
+ * each finding is the read, and the last is the write. A read that has failed over is taken to
+ * begin with its first attempt, as it is for latency.
  */
 export function staleReads(
   { history, writes, causality }: Pick<Evidence, "history" | "writes" | "causality">,
@@ -76,8 +78,9 @@ export function staleReads(
 }
 
 /**
- * The reads that returned a value although a delete without a context came between its put and the
- * read. Such a delete supersedes nothing in the history, so {@link checkReads} cannot find them.
+ * Finds reads that returned a value although a delete without a context came between the value's
+ * put and the read. Such a delete supersedes nothing in the history, so {@link checkReads} cannot
+ * find these reads.
  */
 function missedBlindDeletes(
   reads: readonly Operation[],
@@ -89,7 +92,8 @@ function missedBlindDeletes(
   if (toCome.length === 0) return [];
   const startOf: StartOf = (read) => history.firstAttemptOf(read);
   const findings: Finding[] = [];
-  // Of the deletes that precede a read, the one that began last follows the most puts.
+  // Only one of the deletes that precede a read needs checking: the one that began last, because it
+  // follows the most puts.
   let latest: Operation | undefined;
   for (const read of reads.toSorted((a, b) => startOf(a).id - startOf(b).id)) {
     while (toCome.length > 0 && precedes(toCome.at(-1) as Operation, startOf(read))) {
@@ -109,8 +113,8 @@ function missedBlindDeletes(
 }
 
 /**
- * Returns, for each stale read, a finding for each write that it missed, up to `most`. All
- * operations must be of one key, and the deletes in the order of their starts.
+ * Returns, for each stale read, a finding for each write that it missed, up to `missesMax`. All
+ * operations must be of one key, and the deletes must be in the order of their starts.
  *
  * The reads are visited in the order of their starts. The *frontier* holds the writes acknowledged
  * by then that no other such write supersedes. Checking those is enough, because a read that covers
@@ -141,9 +145,10 @@ export function checkReads(
     const misses: Finding[] = [];
     const deletedUpTo = deletions.blindReachBefore(startOf(read));
     for (const write of frontier) {
-      // Reads return no tombstones, so nothing may ever supersede a delete, or a put that was deleted
-      // blindly. No read needs to return those. So they can go once they are older than every value
-      // that the remaining reads return, because they supersede none of them.
+      // A delete, or a put that was deleted without a context, could stay in the frontier for ever:
+      // reads return no tombstones, so no later write need supersede it. No read has to return such
+      // a write. So it leaves the frontier once it is older than every value that the remaining
+      // reads return, because then it supersedes none of them.
       const isSpent = (write.kind === "delete" || write.id <= deletedUpTo) &&
         write.id < (oldest[i] as number);
       if (isSpent || (supersededBy.get(write.id) ?? next) < next) {
@@ -159,7 +164,7 @@ export function checkReads(
   return findings;
 }
 
-/** For each read, the oldest write that it or a later one returns. */
+/** Returns, for each read, the lowest id of a write that this read or a later one returned. */
 function oldestReturnedFrom(reads: readonly Operation[]): number[] {
   let oldest = Infinity;
   return reads.toReversed().map(({ returned }) => oldest = Math.min(oldest, ...returned)).reverse();
@@ -199,10 +204,16 @@ function findingOf(read: Operation, others: readonly number[], what: string): Fi
   };
 }
 
-/** The deletes of one key that may have taken effect. A hot key has too many to visit for each read. */
+/**
+ * An index of the deletes of one key that may have taken effect. A hot key has too many deletes to
+ * visit them all for each read.
+ */
 class Deletions {
   private readonly deletes: readonly Operation[];
-  /** For each delete, the last write that it or an earlier one may have removed without a context. */
+  /**
+   * For each delete, the id of the last write that a delete without a context may have removed by
+   * then.
+   */
   private readonly blindReach: readonly number[];
   private readonly coveredBy: ReadonlyMap<number, number>;
 
@@ -218,7 +229,7 @@ class Deletions {
     return this.blindReach[this.countUpTo(operation.id) - 1] ?? 0;
   }
 
-  /** Whether a delete that began before the end of the read may have removed the write. */
+  /** True if a delete that began before the end of the read may have removed the write. */
   mayHaveRemoved(write: Operation, read: Operation): boolean {
     const begun = this.countUpTo(read.begunByEnd);
     return write.id <= (this.blindReach[begun - 1] ?? 0) ||

@@ -29,16 +29,22 @@ import { steadyOwners } from "./copies.ts";
 /** A restore of all nodes. The times are in µs. */
 interface Rollback {
   readonly snapshots: readonly Snapshot[];
-  /** The times of the first snapshot, of the last one, and of the restore. */
+  /** The time at which the earliest snapshot was taken. */
   readonly first: number;
+  /** The time at which the latest snapshot was taken. */
   readonly last: number;
+  /** The time of the restore. */
   readonly at: number;
-  /** The last restore before the snapshots (or 0), and the next one after this (or infinity). */
+  /** The time of the last restore before the snapshots were taken, or 0 if there was none. */
   readonly since: number;
+  /** The time of the next restore, or infinity if there is none. */
   readonly until: number;
 }
 
-/** The values of a key that a strict read has returned, or that an owner has at the end. */
+/**
+ * The values of a key that were seen after a restore: in the result of a strict read, or on an
+ * owner at the end.
+ */
 interface Sight {
   readonly key: string;
   readonly where: string;
@@ -58,7 +64,8 @@ export const snapshotsHold: Checker = {
       const sound = rollback.snapshots.map(({ fault }) => fault.node)
         .filter((id) => !harmed.has(id));
       if (sound.length === 0) return [];
-      // A key may have moved on to nodes that all lose their disks.
+      // A key is skipped if all its final owners lost data in other ways, since it may have moved
+      // to them and been lost there.
       const sights = sightsAfter(rollback, sound, evidence)
         .filter(({ key }) => evidence.final.get(key)?.some(({ node }) => !harmed.has(node)));
       examined += sights.length;
@@ -69,7 +76,10 @@ export const snapshotsHold: Checker = {
   },
 };
 
-/** The restores of all nodes: moments at which each founder gets a named snapshot or loses data. */
+/**
+ * Returns the restores of all nodes in the run. A restore is a moment at which named snapshots are
+ * put in place, and every founder gets one or loses data.
+ */
 export function rollbacksIn({ record, scenario: { faults, nodes } }: Evidence): Rollback[] {
   const isHit = (id: NodeId, atMs: number): boolean =>
     faults.some((each) => each.atMs === atMs && destroys(each) && each.node === id);
@@ -88,7 +98,10 @@ function destroys(fault: Fault): fault is Fault & { node: NodeId } {
   return FAULTS[fault.kind].destroys || (fault.kind === "kill" && fault.torn > 0);
 }
 
-/** The nodes that lose copies in other ways, or have no snapshot from their time as members. */
+/**
+ * Returns the nodes whose data cannot be relied on: they lose copies through other faults, or have
+ * no snapshot from their time as members.
+ */
 function harmedNodes(rollbacks: readonly Rollback[], { scenario }: Evidence): Set<NodeId> {
   const own = new Set<Fault>(
     rollbacks.flatMap(({ snapshots }) => snapshots)
@@ -107,8 +120,9 @@ function operationsAfter({ at, until }: Rollback, { history }: Evidence): Operat
 }
 
 /**
- * What was seen of each key after the restore. A get counts only if a node with a sound snapshot
- * answered, since other disks may answer among themselves until they reach a member (hole 6).
+ * Returns the values that were seen of each key after the restore. A get is included only if a node
+ * with an intact snapshot answered it, because other disks may answer among themselves until they
+ * reach a member (hole 6).
  */
 function sightsAfter(rollback: Rollback, sound: readonly NodeId[], evidence: Evidence): Sight[] {
   const reads = operationsAfter(rollback, evidence)
@@ -143,8 +157,9 @@ function wrongValues(
   const promised = [...puts, ...deletes].filter((each) =>
     isEarlier(each) || kept.includes(each.id)
   );
-  // Deletes of the abandoned run normally explain no missing value. But a client may write with a
-  // context that it kept from that run, and such a context also covers what that run had deleted.
+  // A delete made between the snapshots and the restore is undone, so it normally explains no
+  // missing value. But a client may write with a context that it kept from that time, and such a
+  // context also covers what was deleted then.
   const hasOldContext = [...puts, ...deletes].some((each) =>
     endOfEffects(each) > at && each.contextFrom > 0 && history.get(each.contextFrom).startedAt < at
   );
@@ -153,8 +168,8 @@ function wrongValues(
     (each.startedAt < last || endOfEffects(each) > at || hasOldContext);
   const deleted = new Deleted(causality, deletes.filter(counts));
   const replaced = causality.pastOf(seen);
-  // If the key was reaped between the snapshots, an early one may have the old value while no later
-  // one has the tombstone. The value may then return.
+  // If the key was reaped between the snapshots, an early snapshot may have the old value while no
+  // later snapshot has the tombstone. The value may then return.
   const wasReaped = record.copies.reapings.get(key)
     ?.some((each) => each.at >= first && each.at <= last);
   const ended = causality.pastOf(wasReaped ? [] : promised.map(({ id }) => id));
@@ -175,7 +190,10 @@ function wrongValues(
   ];
 }
 
-/** Whether the snapshots are of different timelines, none of which this very restore has begun. */
+/**
+ * True if the snapshots belong to different timelines, and this very restore has begun none of
+ * those timelines.
+ */
 function areMixed(snapshots: readonly Snapshot[]): boolean {
   const name = snapshots[0]?.fault.name ?? "";
   const timelines = snapshots.map(({ disk }) => disk.document?.state.restored);
@@ -191,7 +209,8 @@ function wrongCourse(rollback: Rollback, harmed: Set<NodeId>, evidence: Evidence
   const isAfter = ({ at }: { at: number }): boolean => at > rollback.at && at < rollback.until;
   const staying = nodes.map(({ id }) => id)
     .filter((id) => !harmed.has(id) && !news.absences.some(({ node }) => node === id));
-  // A node that has left between the snapshots has taken its copies with it.
+  // A node that left before the last snapshot has taken its copies with it, so its disk is missing
+  // too.
   const left = news.absences.filter(({ from }) => from < rollback.last).map(({ node }) => node);
   const missing = new Set([...harmed, ...left]);
   const allCameAt = Math.max(...staying.map((id) => news.next("start", id, rollback.at)));

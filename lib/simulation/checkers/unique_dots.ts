@@ -64,7 +64,8 @@ function foreignValues({ record, history, nodes, scenario }: Evidence): Finding[
       const writer = history.get(id);
       return writer.key !== get.key || precedes(get, writer);
     });
-    // The reads of the healing phase include the stored keys.
+    // The reads of the healing phase also return the keys that were stored at the start, which no
+    // client wrote.
     const isStored = storedIndexOf(get.key, scenario.stored) >= 0;
     const foreign = get.foreign.filter((value) => !isStored || value !== STORED_VALUE);
     if (others.length === 0 && foreign.length === 0) return [];
@@ -79,7 +80,10 @@ function foreignValues({ record, history, nodes, scenario }: Evidence): Finding[
   return [...stored, ...read];
 }
 
-/** Describes a value in base64. A description of a tombstone is returned unchanged. */
+/**
+ * Returns a base64 value in readable form for a message. The description of a tombstone is returned
+ * unchanged.
+ */
 function described(content: string): string {
   return content.startsWith("a tombstone") ? content : `'${describeValue(content)}'`;
 }
@@ -89,9 +93,11 @@ function brokenMerges(holdings: readonly Holding[], { rules, news }: Evidence): 
   const [a = [], b = [], c = []] = held;
   const same = (x: Siblings, y: Siblings) => sameSiblings(x, y);
   const { merge } = rules;
-  // A version at the limit of detached dots may have dropped one. It then supersedes its parent,
-  // but not all that the parent superseded, so the order of merges can matter (hole 10).
-  // So can that of a version whose clock reaping has shortened, and of an outdated disk's (hole 6).
+  // In two known cases the order of merges can matter, so associativity is not demanded:
+  // - A version at the limit of detached dots may have dropped one. It then supersedes its parent,
+  //   but not all that the parent superseded (hole 10).
+  // - Reaping has shortened a version's clock, and an outdated disk brings the longer one back
+  //   (hole 6).
   const all = [...a, ...b, ...c];
   const hasOutdated = news.restores.length > 0 &&
     all.some((one) =>

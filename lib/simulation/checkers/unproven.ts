@@ -8,14 +8,17 @@ interface Counts {
   readonly indeterminate: number;
 }
 
-/** Says why the run proves nothing, or returns null. `byKind` counts the clients' operations. */
+/**
+ * Returns the reason why the run proves nothing, or null if it proves something. `byKind` counts
+ * the clients' operations.
+ */
 export function whyUnproven(byKind: Readonly<Record<string, Counts>>): string | null {
   const { get, list, ...writes } = byKind;
   const examined = Object.values(writes);
   const [what, ended, counts] = examined.length > 0
     ? ["writes", "acknowledged", examined]
     : ["reads", "answered", [get, list].filter((each) => each !== undefined)];
-  // A scenario without operations examines the membership alone.
+  // A scenario without operations is not unproven, because it is meant to test only the membership.
   if (counts.length === 0 || counts.some(({ ok }) => ok > 0)) return null;
   const total = counts.reduce((sum, each) => sum + each.failed + each.indeterminate, 0);
   return `none of the ${total} ${what} was ${ended}, so the checks had nothing to examine`;
