@@ -1,6 +1,7 @@
 /**
- * Begins and ends faults. Faults of one kind may overlap on a node or link. So each active fault has a
- * number, and a node's state is computed from all of them.
+ * Begins and ends the faults of a simulated run. Faults of one kind may overlap on a node or link.
+ * So each fault gets a number when it begins, and a node's state is computed from all active
+ * faults.
  */
 import type { MembershipAct } from "../../dynamo/types/membership_plan.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
@@ -25,26 +26,32 @@ import {
 import { ruleOf, usOf } from "../../faults/link_rules.ts";
 import { copyFields } from "../../copy_fields.ts";
 
-/** How often a machine is looked at that is to be switched off when its node has left. */
+/**
+ * The interval at which a leaving node is polled, so that its machine can be switched off once it
+ * has left.
+ */
 const LEFT_CHECK_MS = 20;
 
 type Newcomer = Omit<Extract<MembershipAct, { kind: "join" }>, "kind">;
 
 export class FaultDriver {
-  /** How often the operator's slips have led to each situation: see `sometimes.ts`. */
+  /** Counts the rare situations that an operator's mistakes have led to, for `sometimes.ts`. */
   readonly reached = { diskReturned: 0, halfFilledReturned: 0, ownerReadmitted: 0 };
   readonly holds = new Holds();
-  /** Active faults by number. */
+  /** The active faults, by fault number. */
   private readonly faults = new Map<number, Fault>();
-  /** Copies of disks that faults will restore. */
+  /** The disk backups that have been taken, by the `restore` fault that will put each in place. */
   private readonly backups = new Map<RestoreFault, Backup>();
-  /** The disks that are not mounted, by the number of the fault. */
+  /** The disks that `unmount` faults have taken away for now, by fault number. */
   private readonly unmounted = new Map<number, Backup>();
-  /** The disks of destroyed machines, by node. */
+  /** The disks of destroyed machines, by node index. A `return` fault can bring one back. */
   private readonly removedDisks = new Map<number, Backup>();
-  /** Nodes that joined again. They are not removed again, as the two changes could overlap. */
+  /**
+   * The indexes of removed nodes that have rejoined. Such a node is not removed again, because the
+   * two changes could overlap.
+   */
   private readonly rejoined = new Set<number>();
-  /** After healing, no fault begins any more. */
+  /** True once healing has begun. From then on no fault begins. */
   private closed = false;
 
   constructor(private readonly random: SeededRandom, readonly tally = new FaultTally()) {}
@@ -55,12 +62,12 @@ export class FaultDriver {
     return copy;
   }
 
-  /** Whether everything has been healed. */
+  /** True once all faults have been healed. */
   get isClosed(): boolean {
     return this.closed;
   }
 
-  /** Faults that have begun and not ended, by number. */
+  /** The faults that have begun and not ended, by fault number. */
   get active(): ReadonlyMap<number, Fault> {
     return this.faults;
   }
@@ -87,12 +94,13 @@ export class FaultDriver {
     else if ("downMs" in fault) liftAfter(world, fault.downMs, act);
   }
 
-  /** Copies the disk that the fault will restore. */
+  /** Takes the backup of the disk that this `restore` fault will put in place later. */
   backUp(world: World, fault: RestoreFault): void {
     const { disk } = world.machine(world.indexOf(fault.node));
     if (!this.closed) this.backups.set(fault, { disk: disk.clone(), at: world.now });
   }
 
+  /** Records that the machine's active faults of these kinds have taken effect. */
   onFelt({ id }: Machine, kinds: readonly FaultKind[]): void {
     for (const [act, fault] of this.faults) {
       if (kinds.includes(fault.kind) && "node" in fault && fault.node === id) {
@@ -107,7 +115,7 @@ export class FaultDriver {
     return act !== null;
   }
 
-  /** Ends a fault. Does nothing if healing has ended it before. */
+  /** Ends the fault with this number. Does nothing if healing has already ended it. */
   lift(world: World, act: number): void {
     const fault = this.faults.get(act);
     if (fault === undefined || fault.kind === "accept-loss") return;
@@ -166,11 +174,14 @@ export class FaultDriver {
     world.orders.repeatLost(world);
   }
 
-  /** Whether the fault has taken effect at once. A lasting one may do so later: see {@link onFelt}. */
+  /**
+   * Begins a fault on one machine. Returns true if the fault has taken effect at once. A lasting
+   * fault may take effect later: see {@link markEffective}.
+   */
   private beginOnMachine(world: World, act: number, fault: MachineFault): boolean {
     const machine = world.machine(world.indexOf(fault.node));
     const { isUp, disk } = machine;
-    // A disk that no process has used is as good as any empty one.
+    // Replacing a disk that no process has used changes nothing, so such a fault has no effect.
     const isUsed = disk.lastBoot !== null;
     const watcher = world.processes.diskWatcher(machine);
     if ("forMs" in fault || "downMs" in fault) this.faults.set(act, fault);
@@ -220,7 +231,10 @@ export class FaultDriver {
     }
   }
 
-  /** A change takes effect when a member commits it. */
+  /**
+   * Orders the membership change of this fault. The fault takes effect only when a member commits
+   * the change.
+   */
   private changeMembership(world: World, number: number, fault: MembershipFault): void {
     const { node } = fault;
     const machine = world.machine(world.indexOf(node));
@@ -262,8 +276,9 @@ export class FaultDriver {
   }
 
   /**
-   * Switches the machine off when every running node knows that its node has left, and there is
-   * another one. That promises that nothing is lost, so nothing is excused.
+   * Switches a leaving node's machine off once at least two nodes run and all of them know that it
+   * has left. Otherwise polls again later. A finished leave promises that no data is lost, so the
+   * budget excuses nothing for this disk.
    */
   private endIfLeft(world: World, act: number, fault: MembershipFault, machine: Machine): void {
     const running = world.machines.flatMap(({ replica }) => replica ?? []);
@@ -281,7 +296,7 @@ export class FaultDriver {
     world.tracer?.acted?.(world.now, `${machine.id} is switched off`, fault);
   }
 
-  /** Puts the disk back in place of the directory that the node has used meanwhile. */
+  /** Puts an unmounted disk back, in place of the directory that the node has used meanwhile. */
   private mount(world: World, act: number, machine: Machine): void {
     const backup = this.unmounted.get(act);
     this.unmounted.delete(act);
@@ -291,7 +306,10 @@ export class FaultDriver {
     restartAround(world, machine, () => putBack(world, machine, backup));
   }
 
-  /** Restores the backup, unless the machine was destroyed. Returns whether that has undone anything. */
+  /**
+   * Puts the fault's backup in place of the machine's disk, unless the machine was destroyed.
+   * Returns true if that has undone any change.
+   */
   private restore(world: World, machine: Machine, fault: RestoreFault): boolean {
     const backup = this.backups.get(fault);
     this.backups.delete(fault);
@@ -307,7 +325,7 @@ export class FaultDriver {
     return true;
   }
 
-  /** Destroys the machine with its disk. Returns the disk's data id, if a member knows it. */
+  /** Destroys the machine with its disk. Returns the disk's data id if the members know it. */
   private destroy(world: World, machine: Machine, act: number): string | undefined {
     if (machine.disk.lastBoot !== null) this.tally.tookEffect(act, "wipe");
     const backup = { disk: machine.disk.clone(), at: world.now };
@@ -324,8 +342,8 @@ export class FaultDriver {
   }
 
   /**
-   * Gives a removed node its old disk, to join with. Returns false before a member knows that the node was
-   * removed, or while another change still removes it.
+   * Prepares a removed node to join again, by giving it back its old disk. Returns false if no
+   * member knows yet that the node was removed, or while another change is still removing it.
    */
   private rejoin(world: World, machine: Machine, isRebuilt: boolean): boolean {
     const backup = this.removedDisks.get(machine.index);
@@ -363,7 +381,7 @@ export class FaultDriver {
     return { member: world.memberOf(machine.id), ...machine.disk.directory };
   }
 
-  /** Whether a fault still keeps the machine down. */
+  /** True if an active fault still keeps the machine down. */
   private isDown(machine: Machine): boolean {
     for (const fault of this.faults.values()) {
       if ("downMs" in fault && "node" in fault && fault.node === machine.id) return true;
@@ -376,7 +394,7 @@ function liftAfter(world: World, ms: number, act: number): void {
   world.schedule(world.now + usOf(ms), { kind: "lift", act });
 }
 
-/** The fault with its details, in one line. */
+/** Describes the fault and its settings in one line of text. */
 export function describeFault(fault: Fault): string {
   const { kind, atMs: _at, ...rest } = fault;
   const details = Object.entries(rest).map(([name, value]) =>

@@ -1,34 +1,48 @@
-/** Counts the faults that took effect. One that met no message, process or record has tested nothing. */
+/**
+ * Counts the faults that took effect. A fault that affected no message, process or record has
+ * tested nothing.
+ */
 import type { FaultKind } from "../../faults/faults.ts";
 import { copyFields } from "../../copy_fields.ts";
 
 export class FaultTally {
-  /** The kinds of the faults that have begun, by their numbers less one. */
+  /**
+   * The kind of each fault that has begun. Fault numbers start at 1, so fault n is at index n - 1.
+   */
   private kinds: FaultKind[] = [];
-  /** What each fault that took effect has amounted to, by its number. */
+  /** For each fault that took effect, by its number, the kind under which it is counted. */
   private felt = new Map<number, FaultKind>();
 
   clone(): FaultTally {
     return copyFields<FaultTally>(this, new FaultTally());
   }
 
-  /** Returns the number of the fault. */
+  /** Records that a fault of this kind begins, and returns the number that identifies it. */
   begin(kind: FaultKind): number {
     return this.kinds.push(kind);
   }
 
-  /** `as`: the kind that it has amounted to so far, such as a crash for a restore that undid nothing. */
+  /**
+   * Records that the fault took effect. `as` is the kind under which it is counted, if that differs
+   * from its own: a removal that has so far only destroyed a disk is a `wipe`.
+   */
   tookEffect(act: number, as = this.kinds[act - 1] as FaultKind): void {
     this.felt.set(act, as);
   }
 
-  /** The fault has kept a process down. */
+  /**
+   * Records that the fault has kept a process down. Unless it has had another effect, it is counted
+   * as a crash or a kill.
+   */
   keptDown(act: number): void {
     const kind = this.kinds[act - 1] === "kill" ? "kill" : "crash";
     if (!this.felt.has(act)) this.felt.set(act, kind);
   }
 
-  /** `rules`: the numbers of the link faults that took effect. */
+  /**
+   * Returns how many faults of each kind took effect. `rules` has the numbers of the link faults
+   * that did.
+   */
   counts(rules: ReadonlySet<number>): Partial<Record<FaultKind, number>> {
     const counts: Partial<Record<FaultKind, number>> = {};
     for (const [i, begun] of this.kinds.entries()) {

@@ -1,7 +1,7 @@
 /**
- * Carries out the faults of the kind `hold`. Each keeps one message or disk access back, and lets it
- * go on when the fault ends. It takes the first that *arrives*, so it can also take one that was
- * under way when the fault began: that is how the fuzzer picks one that it has seen leave.
+ * Carries out the faults of the kind `hold`. Each one keeps a single message or disk access back,
+ * and releases it when the fault ends. A hold takes the first match that *arrives*, even one that
+ * was sent before the fault began. That lets the fuzzer hold a message that it has just seen leave.
  */
 import { copyFields } from "../../copy_fields.ts";
 import type { PeerRequest } from "../../dynamo/types/peer_messages.ts";
@@ -10,18 +10,21 @@ import type { DiskRequest } from "../world/disk_operations.ts";
 import type { Task } from "../world/tasks.ts";
 
 export class Holds {
-  /** The active faults that have taken nothing yet, by their numbers. */
+  /** The active holds that have not caught anything yet, by fault number. */
   private readonly open = new Map<number, HoldFault>();
-  /** What the others have taken. */
+  /** The message or disk access that each hold is keeping back, by fault number. */
   readonly taken = new Map<number, Task>();
-  /** The faults that have kept something back, also those that have ended. */
+  /** The holds that have caught something, including holds that have ended. */
   readonly felt: HoldFault[] = [];
 
   clone(): Holds {
     return copyFields<Holds>(this, new Holds());
   }
 
-  /** False in most runs, which then need not describe their messages. */
+  /**
+   * True if a hold is waiting for something to catch. In most runs none is, which saves describing
+   * each message.
+   */
   get areOpen(): boolean {
     return this.open.size > 0;
   }
@@ -30,7 +33,10 @@ export class Holds {
     this.open.set(act, fault);
   }
 
-  /** Returns the number of the fault that keeps the task back, or null if none does. */
+  /**
+   * Offers an arriving task to the holds. Returns the number of the fault that keeps it back, or
+   * null if none does.
+   */
   take(task: Task, arrived: Held): number | null {
     for (const [act, fault] of this.open) {
       const { node, what, answer, peer = arrived.peer, key = arrived.key } = fault;
@@ -44,7 +50,7 @@ export class Holds {
     return null;
   }
 
-  /** Ends the fault, and returns what it has kept back. */
+  /** Ends the hold with this number, and returns the task that it kept back, if any. */
   end(act: number): Task | undefined {
     const task = this.taken.get(act);
     this.open.delete(act);

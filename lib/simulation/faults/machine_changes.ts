@@ -1,4 +1,7 @@
-/** What faults do to one machine: to its speed, the health of its disk, and which disk it has. */
+/**
+ * Applies faults to one machine: they change its speed, the health of its disk, or which disk it
+ * has.
+ */
 import type { Fault } from "../../faults/faults.ts";
 import { usOf } from "../../faults/link_rules.ts";
 import type { SimulatedDisk } from "../world/disk.ts";
@@ -6,13 +9,13 @@ import { HEALTHY } from "../world/disk_operations.ts";
 import type { Machine } from "../world/machine.ts";
 import type { World } from "../world/world.ts";
 
-/** A copy of a disk, and when it was made. */
+/** A copy of a disk, with the time at which the copy was made. */
 export interface Backup {
   readonly disk: SimulatedDisk;
   readonly at: number;
 }
 
-/** Sets the state of a node's disk and its speed from all active faults. */
+/** Sets the machine's speed and the health of its disk from all active faults. */
 export function applyFaults(machine: Machine, active: Iterable<Fault>): void {
   const condition = { ...HEALTHY };
   let stepUs = 0;
@@ -36,14 +39,20 @@ export function applyFaults(machine: Machine, active: Iterable<Fault>): void {
   machine.disk.condition = condition;
 }
 
-/** Gives the machine an earlier disk. One from before the node's first start is an empty disk. */
+/**
+ * Gives the machine an older copy of its disk. A copy from before the node's first start is an
+ * empty disk.
+ */
 export function putBack(world: World, machine: Machine, { disk, at }: Backup): void {
   const watcher = world.processes.diskWatcher(machine);
   if (disk.lastBoot === null) machine.wipe(watcher);
   else machine.disk.restore(disk, at, watcher);
 }
 
-/** Changes the machine while its process, if it has one, is stopped. */
+/**
+ * Stops the machine's process, calls `change`, and starts the process again. A machine that is down
+ * stays down.
+ */
 export function restartAround(world: World, machine: Machine, change: () => void): void {
   const { isUp } = machine;
   if (isUp) world.processes.stop(machine, 0);

@@ -6,13 +6,13 @@ import { type DynamoError, refusal } from "../../dynamo/types/errors.ts";
 
 export interface Capacity {
   readonly stepsPerSecond: number;
-  /** With this many events in its queue, a node refuses the requests of clients. */
+  /** The queue length at which a node starts to refuse the requests of clients. */
   readonly queueMax: number;
 }
 
 const US_PER_SECOND = 1_000_000;
 
-/** The time of one step, µs. It need not be a whole number. */
+/** Returns the time that one step takes, in µs. The result may be fractional. */
 export function stepUsOf(capacity: Capacity | undefined): number {
   return capacity === undefined ? 0 : US_PER_SECOND / capacity.stepsPerSecond;
 }

@@ -8,7 +8,7 @@ import { FIRST_DATA_ID } from "./disk.ts";
 import type { SimulationOptions } from "./simulation.ts";
 import { ZoneLatency } from "../../random/zone_latency.ts";
 
-/** The initial configuration. The ring is drawn from the scenario's seed. */
+/** Returns the cluster's initial configuration. The ring is drawn from the scenario's seed. */
 export function initialConfigOf({ nodes, config, seed }: Scenario): InitialClusterConfig {
   const ring = makeInitialRing(nodes, config, SeededRandom.from(seed).child("founding"));
   const members = nodes.map((node) => ({
@@ -19,7 +19,7 @@ export function initialConfigOf({ nodes, config, seed }: Scenario): InitialClust
   return { config, members, ring };
 }
 
-/** All options of the simulation that follow from the scenario. */
+/** Returns all options of the simulation that follow from the scenario. */
 export function worldOf(scenario: Scenario): Omit<SimulationOptions, "driver" | "json"> {
   return {
     initialConfig: initialConfigOf(scenario),

@@ -1,33 +1,43 @@
 /**
- * What makes the states of an ordered run comparable and its choices visible: random numbers that are
- * counted and can be changed, and ids that can be told from other numbers.
+ * Support for ordered runs (`ordered_queue.ts`). The replicas' random draws are counted and can be
+ * changed, so that a search can try other choices. Ids start at high numbers, so that a comparison
+ * of two states can recognise them.
  */
 import type { Random } from "../../dynamo/types/random.ts";
 
-/** Ids of calls, and of messages, start above these numbers, so that they can be told from others. */
+/**
+ * In an ordered run, the ids of calls and of messages start above these numbers, so that they can
+ * be told from all other numbers.
+ */
 export const CALL_IDS_FROM = 2 ** 40;
 export const MESSAGE_IDS_FROM = 2 ** 41;
 
-/** Counts what replicas draw in a step, and changes one of the numbers if asked to. */
+/** Counts the random numbers that replicas draw in a step, and can change one of them. */
 export class Dice {
-  /** How many numbers the present step has drawn. */
+  /** The count of random numbers that the present step has drawn. */
   drawn = 0;
   private changed: { readonly index: number; readonly by: number } | null = null;
 
-  /** Before a step. */
+  /**
+   * Prepares for a new step. If `changed` is given, the step's draw with that index is increased by
+   * `by`.
+   */
   reset(changed: { readonly index: number; readonly by: number } | null): void {
     this.drawn = 0;
     this.changed = changed;
   }
 
-  /** The number that the step gets in place of this one. */
+  /**
+   * Counts one draw, and returns the number that the step gets for it: `drawn`, unless this draw is
+   * to be changed.
+   */
   turn(drawn: number): number {
     const isChanged = this.changed?.index === this.drawn++;
     return isChanged && this.changed !== null ? (drawn + this.changed.by) >>> 0 : drawn;
   }
 }
 
-/** A replica's randomness whose draws are counted. */
+/** A replica's random generator that reports each draw to the {@link Dice}. */
 export class CountedRandom implements Random {
   constructor(private readonly random: Random, private readonly dice: Dice, public draws = 0) {}
 

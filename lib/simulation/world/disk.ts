@@ -30,34 +30,37 @@ import { PlaceIndex } from "./place_index.ts";
 /** The data id of a machine's first disk. */
 export const FIRST_DATA_ID = "d1";
 
-/** What a starting process finds on its disk. */
+/** The state that a starting process finds on its disk. */
 type DiskBoot = Omit<Boot, "self">;
 
 export class SimulatedDisk {
   condition: Readonly<DiskHealth> = HEALTHY;
-  /** The id of its data directory. */
+  /** The id of the data directory on this disk. */
   dataId = FIRST_DATA_ID;
-  /** The node's stored state; null before the node was a member. */
+  /** The disk's record of its own condition; null until the node has been a member. */
   state: DiskState | null = null;
-  /** The last boot with this disk. */
+  /** The node's last start on this disk; null if no process has used the disk. */
   lastBoot: { readonly incarnation: number; readonly bootNumber: number } | null = null;
-  /** The number of changes so far. */
+  /** The number of changes that the disk has stored so far. */
   writes = 0;
   /**
    * How often a key's next write had to draw another actor: its record was replaced or removed, or a
    * store failed.
    */
   actorsRenewed = 0;
-  /** Grows whenever {@link peek} may give another answer. It starts again in a clone. */
+  /**
+   * A counter that grows whenever a result of {@link peek} may have changed. A clone starts again
+   * at 0.
+   */
   revision = 0;
-  /** The stored membership. */
+  /** The membership document on the disk; null if none was saved. */
   document: MembershipDocument | null = null;
   private readonly records = new Map<string, StoredRecord>();
   private places = new PlaceIndex();
   private readonly damaged = new DiskDamage();
-  /** The index of hints: the nodes that a key's record is for. */
+  /** The index of hints by key: the nodes to which each key's record is to be handed. */
   private readonly hints = new Map<string, readonly NodeId[]>();
-  /** The same hints, by the node that they are for. */
+  /** The index of hints by target: the keys whose records are to be handed to each node. */
   private readonly hinted = new Map<NodeId, PlaceIndex>();
 
   constructor(
@@ -74,7 +77,7 @@ export class SimulatedDisk {
     return copy;
   }
 
-  /** Copies the contents of the other disk. */
+  /** Copies the contents of the other disk to this one, which must be empty. */
   private copyFrom(other: SimulatedDisk): void {
     this.dataId = other.dataId;
     this.state = other.state;
@@ -88,7 +91,7 @@ export class SimulatedDisk {
     for (const [node, places] of other.hinted) this.hinted.set(node, places.clone());
   }
 
-  /** All that is on it, for comparing two disks. */
+  /** Everything that the disk holds, in a form that lets two disks be compared. */
   get contents(): readonly unknown[] {
     const { dataId, state, document, records, damaged, hints, condition } = this;
     return [dataId, state, document, records, damaged, hints, condition];
@@ -103,7 +106,7 @@ export class SimulatedDisk {
     return this.records.size;
   }
 
-  /** The durable record of the key; undefined if there is none, null if it is unreadable. */
+  /** Returns the key's durable record: undefined if there is none, and null if it is unreadable. */
   peek(key: string): StoredRecord | null | undefined {
     return this.damaged.isReadable(key) ? this.records.get(key) : null;
   }
@@ -112,13 +115,16 @@ export class SimulatedDisk {
     return this.records.keys();
   }
 
-  /** The number of hints by the node that they are for. */
+  /** Returns the number of hints for each target node, sorted by node id. */
   hintCounts(): [NodeId, number][] {
     return Array.from(this.hinted, ([node, { size }]): [NodeId, number] => [node, size])
       .sort(([a], [b]) => a < b ? -1 : 1);
   }
 
-  /** Begins an operation. Call `finish` after {@link delayUs}. */
+  /**
+   * Begins a disk operation, and decides whether it will fail. The caller must call `finish` after
+   * {@link delayUs}.
+   */
   begin(request: DiskRequest): DiskOperation {
     const { full, isAtKeyLimit, loadFailures, storeFailures } = this.condition;
     const changes = isChange(request);
@@ -136,14 +142,17 @@ export class SimulatedDisk {
     return { request, failure, doneAnyway };
   }
 
-  /** How long the operation takes, µs. */
+  /** Draws the time that the operation takes, in µs. */
   delayUs({ request }: DiskOperation): number {
     const latency = isChange(request) ? this.storeLatency : this.loadLatency;
     const us = latency.sample(this.random) * US_PER_MS * this.condition.slowness;
     return Math.round(Math.min(us, OPERATION_US_MAX));
   }
 
-  /** Completes an operation. A change is durable from now on. */
+  /**
+   * Completes a disk operation, and returns the event for the replica. A change is durable from
+   * this moment.
+   */
   finish(operation: DiskOperation, watcher: DiskWatcher): DiskAnswer {
     const { request, failure } = operation;
     const { id } = request;
@@ -197,9 +206,9 @@ export class SimulatedDisk {
   }
 
   /**
-   * The process ended during these operations, which are in the order of their start. Each change is
-   * stored with a probability of one half. After a power loss, `torn` is the probability that it leaves
-   * an unreadable record.
+   * Decides the fate of the operations that were in progress when the process ended, given in the
+   * order of their starts. Each change is stored with a probability of one half. After a power
+   * loss, `torn` is the probability that a change leaves an unreadable record.
    */
   interrupt(underWay: readonly DiskOperation[], torn: number, watcher: DiskWatcher): void {
     for (const { request } of underWay) {
@@ -214,7 +223,10 @@ export class SimulatedDisk {
     }
   }
 
-  /** Damages up to this many random records; false if there is none. `cached`: the process has them. */
+  /**
+   * Damages up to `records` random records. Returns false if the disk has no readable record. With
+   * `cached`, the running process can still read them from its cache.
+   */
   corrupt({ records, cached }: Corruption, watcher: DiskWatcher): boolean {
     const readable = [...this.records.keys()].filter((key) => this.damaged.isReadable(key));
     if (readable.length === 0) return false;
@@ -235,7 +247,10 @@ export class SimulatedDisk {
     if (isLost) watcher.destroyed(key, "damaged");
   }
 
-  /** Stores a record without an operation of the replica: for mutants, and before a run starts. */
+  /**
+   * Stores a record directly, bypassing the replica. Mutants use this, and so does the setup of a
+   * run.
+   */
   overwrite(record: StoredRecord, watcher: DiskWatcher): void {
     this.put(record, positionOf(record.key));
     watcher.committed(record.key, record);
@@ -254,7 +269,7 @@ export class SimulatedDisk {
     for (const key of lost) watcher.destroyed(key, "wiped");
   }
 
-  /** Replaces the contents by those of the backup. */
+  /** Replaces the disk's contents by those of a backup that was made at `copiedAt`. */
   restore(backup: SimulatedDisk, copiedAt: number, watcher: DiskWatcher): void {
     const readable = [...this.records].filter(([key]) => this.damaged.isReadable(key));
     this.empty();
@@ -278,7 +293,10 @@ export class SimulatedDisk {
     this.hinted.clear();
   }
 
-  /** A process starts with this disk. Durably increases the incarnation. */
+  /**
+   * Records that a process starts on this disk, which durably increases the incarnation. Returns
+   * the state that the process finds.
+   */
   boot(bootNumber: number): DiskBoot {
     const found = this.bootOver(bootNumber);
     const { incarnation } = found;
@@ -289,18 +307,21 @@ export class SimulatedDisk {
     return found;
   }
 
-  /** What a joining node says about its disk. */
+  /** The id and condition of the data directory, as a joining node reports them. */
   get directory(): { readonly dataId: string; readonly condition?: DiskCondition } {
     const { dataId, state } = this;
     return state === null ? { dataId } : { dataId, condition: state.condition };
   }
 
-  /** The highest incarnation that it has stored. */
+  /** The highest incarnation that the disk has stored. */
   get incarnation(): number {
     return Math.max(this.lastBoot?.incarnation ?? 0, this.state?.incarnation ?? 0);
   }
 
-  /** What a process would find if it started with this disk. */
+  /**
+   * Returns the state that a process would find if it started on this disk, without changing the
+   * disk.
+   */
   private bootOver(bootNumber: number): DiskBoot {
     const { dataId, state, lastBoot, writes, incarnation: before } = this;
     const incarnation = before + 1;

@@ -1,10 +1,10 @@
 /**
- * The damaged records of a disk. The store may still have one in a cache: then loads find it until the
- * process ends, and only a scan that reads the disk itself sees the damage.
+ * Tracks the damaged records of a disk. A damaged record may still be in the store's cache. Loads
+ * then find it until the process ends, and only a scan that reads the disk itself sees the damage.
  */
 import { digitAt, type Position, positionOf } from "../../dynamo/ring/position.ts";
 
-/** How many records are damaged, and whether a cache still has them. */
+/** The damage that a fault does: the number of records, and whether the cache still has them. */
 export interface Corruption {
   readonly records: number;
   readonly cached?: boolean;
@@ -22,7 +22,7 @@ export class DiskDamage {
     return this.unreadable.size === 0 || !this.unreadable.has(key);
   }
 
-  /** Whether only the disk's copy of the record is damaged. */
+  /** True if the record is damaged on the disk, but can still be read from the cache. */
   isCached(key: string): boolean {
     return this.cached.has(key) && this.isReadable(key);
   }
@@ -31,14 +31,17 @@ export class DiskDamage {
     (isCached ? this.cached : this.unreadable).add(key);
   }
 
-  /** The record was written anew, or removed. */
+  /** Forgets the damage of a record that has been rewritten or removed. */
   mend(key: string): void {
     if (this.size === 0) return;
     this.unreadable.delete(key);
     this.cached.delete(key);
   }
 
-  /** The process has ended, and its cache with it. */
+  /**
+   * Makes all damaged records unreadable, because the cache that had them has ended with its
+   * process.
+   */
   dropCache(): void {
     for (const key of this.cached) this.unreadable.add(key);
     this.cached.clear();
@@ -55,12 +58,18 @@ export class DiskDamage {
   }
 }
 
-/** Whether the key cannot be read when its record is damaged: half of all keys. */
+/**
+ * True if damage to this key's record also makes the key itself unreadable. That holds for half of
+ * all keys.
+ */
 export function isLostWithRecord(key: string): boolean {
   return digitAt(positionOf(key), 31) % 2 === 1;
 }
 
-/** What a scan says of these unreadable records. */
+/**
+ * Returns the fields with which a scan reports these unreadable records: by key, or by position if
+ * the key is unreadable too.
+ */
 export function damageInScan(
   keys: readonly string[],
 ): { damaged?: string[]; keyless?: Position[] } {

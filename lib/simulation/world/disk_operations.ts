@@ -1,4 +1,7 @@
-/** What a simulated disk is asked, what it answers and reports, and how it can be faulty. */
+/**
+ * The types of a simulated disk: its requests, answers and reports, and the ways in which it can be
+ * faulty.
+ */
 import type { MembershipDocument } from "../../dynamo/membership/membership_state.ts";
 import type { Effect, Event } from "../../dynamo/types/events.ts";
 import type { StoredRecord } from "../../dynamo/types/records.ts";
@@ -15,12 +18,12 @@ export type ChangeRequest = Extract<
   { kind: "store" | "remove" | "save" | "save-disk-state" }
 >;
 
-/** An operation in progress. */
+/** A disk operation that has begun and not finished. */
 export interface DiskOperation {
   readonly request: DiskRequest;
-  /** Why it will fail; null if it will succeed. */
+  /** The reason why the operation will fail; null if it will succeed. */
   readonly failure: string | null;
-  /** Whether a failed change is stored anyway. */
+  /** True if the change is stored even though the disk reports a failure. */
   readonly doneAnyway: boolean;
 }
 
@@ -29,26 +32,35 @@ export type DiskAnswer = Extract<
   { kind: "loaded" | "stored" | "storage-failed" | "scanned" | "hints-scanned" }
 >;
 
-/** Removed, replaced by an older record, unreadable, or on a removed node that is still running. */
+/**
+ * How a copy was destroyed: its disk was wiped, its disk was replaced by an older copy
+ * (`restored`), the record became unreadable, or its node was removed and keeps running
+ * (`disowned`).
+ */
 export type Destroyed = "wiped" | "restored" | "damaged" | "disowned";
 
 /** Observes changes of records, for the checkers. */
 export interface DiskWatcher {
   committed(key: string, record: StoredRecord): void;
   destroyed(key: string, how: Destroyed): void;
-  /** The node itself has removed the record: a delivered hint or a reaped tombstone. */
+  /**
+   * Called when the node itself removes a record, such as a delivered hint or a reaped tombstone.
+   */
   removed(key: string): void;
-  /** The disk has another membership document. */
+  /** Called when the disk has saved a new membership document. */
   saved?(document: MembershipDocument): void;
-  /** The disk was replaced by an empty one, or by a copy from that time. */
+  /**
+   * Called when the disk is replaced: by a copy that was made at `copiedAt`, or else by an empty
+   * disk.
+   */
   replaced?(copiedAt?: number): void;
 }
 
-/** The active faults of a disk; there may be several. */
+/** The combined effect of all active faults on a disk. */
 export interface DiskHealth {
   slowness: number;
   full: boolean;
-  /** It takes changes of the records that it has, but no further one. */
+  /** True if the disk accepts changes to its existing records, but refuses new keys. */
   isAtKeyLimit: boolean;
   loadFailures: number;
   storeFailures: number;
@@ -56,7 +68,9 @@ export interface DiskHealth {
 
 export const NO_SPACE = "no space left on device";
 
-/** Limits how slow a disk can be made. */
+/**
+ * The longest time that a disk operation can take, in µs, however much faults slow the disk down.
+ */
 export const OPERATION_US_MAX = 10_000_000;
 
 export const HEALTHY: Readonly<DiskHealth> = {

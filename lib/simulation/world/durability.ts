@@ -1,7 +1,7 @@
 /**
- * Compares what a node tells others about the membership and about itself with its disk. A register, a
- * fence, a member, its data directory or an incarnation must be durable before others learn it. Otherwise a crash could undo it, and
- * then two nodes would act on different histories.
+ * Compares what a node tells its peers with what is on its disk. A register, a fence, a member, a
+ * data directory or an incarnation must be durable before peers learn of it. Otherwise a crash
+ * could undo it, and two nodes would act on different histories.
  */
 import { type StateLine, stateOf } from "../../dynamo/gossip/gossip_core.ts";
 import { isNewer, isNewerToken } from "../../dynamo/membership/membership.ts";
@@ -18,8 +18,9 @@ const NO_STATE: MembershipState = { members: [], tokens: [], registers: [] };
 type Message = Extract<Effect, { kind: "call" | "respond" }>;
 
 /**
- * Describes the first part of the message that is not yet on the disk; null if all of it is, undefined if
- * the message has no such part. `asked`: the peer's request that the message answers.
+ * Describes the first part of the message that is not yet on the sender's disk. Returns null if all
+ * is on the disk, and undefined if the message carries nothing that must be. If the message is a
+ * reply, `asked` is the request that it answers.
  */
 export function notYetDurable(
   node: string,
@@ -33,7 +34,7 @@ export function notYetDurable(
     const isFenced = marks.some((each) =>
       each.mark === "fenced" && each.epoch === epoch && isWithin(start, each.start, each.end)
     );
-    // Under a later epoch, the disk need not remember the fence.
+    // Once the disk has a later epoch of the range, it need not remember the fence.
     const isOver = registers.some((each) =>
       each.epoch > epoch && isWithin(start, each.start, each.end)
     );
@@ -55,7 +56,10 @@ function isStored(message: Message): boolean {
   return message.kind === "respond" && message.reply.status === "stored";
 }
 
-/** The range that a message gives up for its sender; null for all other messages. */
+/**
+ * Returns the range that the sender of this message promises to stop serving, or null if the
+ * message makes no such promise.
+ */
 export function fencePromised(
   node: string,
   message: Message,
@@ -66,7 +70,10 @@ export function fencePromised(
   return request?.method === "range.advance" && request.sender === node ? request : null;
 }
 
-/** The write or the slice of a listing that the message serves as an owner; null for all others. */
+/**
+ * Returns the write or the slice of a listing that the node serves as an owner with this message,
+ * or null if it serves none.
+ */
 export function servedAsOwner(
   node: string,
   message: Message,
@@ -82,7 +89,7 @@ export function servedAsOwner(
 
 interface Content {
   readonly state: MembershipState | null;
-  /** The sender's own. */
+  /** The sender's own life, if the message carries it. */
   readonly life: Life | null;
 }
 
@@ -136,7 +143,8 @@ function unknownOf(
   const known = document?.state ?? NO_STATE;
   for (const entry of members) {
     const { member: { id, dataId }, version, epochsFrom = 1 } = entry;
-    // Another entry of the same version may have won since.
+    // The disk need not have this very entry, because another entry of the same version may have
+    // won since.
     const isKnown = known.members.some((each) =>
       each.member.id === id && !isNewer(entry, each) && (each.epochsFrom ?? 1) >= epochsFrom
     );

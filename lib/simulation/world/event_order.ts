@@ -1,10 +1,12 @@
 /**
- * Exact orders of events, so that a run that needs a rare one can be repeated and read.
+ * Describes the exact order of a run's events, so that a run that needs a rare order can be
+ * repeated and read.
  *
- * An ordered run has a default order (`ordered_queue.ts`). A deviation says before which event
- * something else happens. Events are named by what they are and how often that has happened:
- * `n1>n3 replica.put 2` is the second such call that n3 gets from n1. These names are the same in
- * runs that differ elsewhere, so an order survives the removal of what does not matter.
+ * An ordered run has a default order (`ordered_queue.ts`). A *deviation* makes something else
+ * happen before a named event. An event's name says what it is and how often that has happened:
+ * `n1>n3 replica.put 2` is the second such call that n3 gets from n1. These names stay the same in
+ * runs that differ elsewhere, so an order stays valid when the shrinker removes unrelated faults
+ * and requests.
  */
 import type { Fault } from "../../faults/faults.ts";
 import { Dice } from "./dice.ts";
@@ -14,20 +16,25 @@ import type { World } from "./world.ts";
 import { copyFields } from "../../copy_fields.ts";
 
 interface DeviationPoint {
-  /** The event that would be next. */
+  /**
+   * The name of the event at which the deviation applies: the one that would otherwise come next.
+   */
   readonly next: string;
 }
 
 export type Deviation =
-  /** The message or disk access takes long: it arrives before `until`, or after all requests. */
+  /**
+   * Delays the next message or disk access until just before the event `until`, or else until after
+   * all requests.
+   */
   | DeviationPoint & { readonly do: "delay"; readonly until?: string }
   | DeviationPoint & { readonly do: "lose" }
   | DeviationPoint & { readonly do: "duplicate" }
-  /** A request or a fault of the scenario begins ahead of its time. */
+  /** Begins the scenario's request or fault named `event` now, ahead of its time. */
   | DeviationPoint & { readonly do: "begin"; readonly event: string }
-  /** The fault begins now, whatever its `atMs`. */
+  /** Begins this fault now, whatever its `atMs` says. */
   | DeviationPoint & { readonly do: "fault"; readonly fault: Fault }
-  /** The event's random number with this index, from 0, is higher by `by`. */
+  /** Adds `by` to one random number that the next event draws. `index` counts its draws from 0. */
   | DeviationPoint & { readonly do: "draw"; readonly index: number; readonly by: number };
 
 export const DEVIATION_KINDS: readonly Deviation["do"][] = [
@@ -44,12 +51,15 @@ interface Late {
   readonly deviation: Deviation & { readonly do: "delay" };
 }
 
-/** The order of one run: what has happened how often, and which deviations are still to come. */
+/**
+ * Applies the deviations of one ordered run. Counts the events so far, so that each new event can
+ * be named.
+ */
 export class EventOrder {
   private readonly counts = new Map<string, number>();
   private readonly toCome: Deviation[];
   private readonly late: Late[] = [];
-  /** Events that a deviation has looked or waited for in vain. */
+  /** The names of events that a deviation needed, but that did not happen when they were needed. */
   private readonly missed: string[] = [];
   private change: (Deviation & { readonly do: "draw" }) | null = null;
 
@@ -65,7 +75,7 @@ export class EventOrder {
     return copyFields<EventOrder>(this, new EventOrder(this.deviations, this.nameWake, this.dice));
   }
 
-  /** The events that deviations name and that have not come. */
+  /** The names of the events that deviations refer to, but that have not happened. */
   get missing(): readonly string[] {
     return [...this.toCome.map(({ next }) => next), ...this.missed, ...this.awaited];
   }
@@ -74,13 +84,16 @@ export class EventOrder {
     return this.late.flatMap(({ deviation }) => deviation.until ?? []);
   }
 
-  /** The name of the task if it happens now. */
+  /** Returns the name that the task's event gets if it happens next. */
   nameOf(world: World, task: Task): string {
     const kind = kindOf(world, task, this.nameWake);
     return `${kind} ${(this.counts.get(kind) ?? 0) + 1}`;
   }
 
-  /** Makes everything happen that comes before the next task, and counts that. */
+  /**
+   * Applies all deviations that are due before the next task, and then counts the task that comes
+   * next.
+   */
   arrange(world: World, queue: OrderedQueue): void {
     while (this.toCome.length > 0 || this.late.length > 0) {
       const { next } = queue;
@@ -97,23 +110,27 @@ export class EventOrder {
     this.change = null;
   }
 
-  /** What is late comes now. */
+  /** Releases all delayed tasks, so that they happen next. */
   releaseAll(queue: OrderedQueue): void {
     this.missed.push(...this.awaited);
     for (const { task } of this.late.splice(0).reverse()) queue.release(task);
   }
 
-  /** The late task comes next. */
+  /** Releases this delayed task, so that it happens next. */
   releaseNow(queue: OrderedQueue, task: Task): void {
     this.late.splice(this.late.findIndex((each) => each.task === task), 1);
     queue.release(task);
   }
 
-  /** These deviations, in which the late task arrives before the event `until`. */
+  /**
+   * Returns a copy of the deviations in which the delayed task arrives just before the event
+   * `until`.
+   */
   arrivingBefore(deviations: readonly Deviation[], task: Task, until: string): Deviation[] {
     const late = this.late.find((each) => each.task === task);
     if (late === undefined) throw new Error("The task is not late");
-    // At the end of the list: of tasks that are late until one event, the first released comes first.
+    // The changed deviation goes to the end of the list, because tasks that are delayed until the
+    // same event arrive in the order of the list.
     const others = deviations.filter((each) => each !== late.deviation);
     return [...others, { ...late.deviation, until }];
   }
@@ -137,7 +154,7 @@ export class EventOrder {
     switch (deviation.do) {
       case "delay":
         this.late.push({ task: queue.delay(), deviation });
-        // Those that are late until the same event come in the order of the list.
+        // Tasks that are delayed until the same event must arrive in the order of their deviations.
         this.late.sort((a, b) =>
           this.deviations.indexOf(a.deviation) - this.deviations.indexOf(b.deviation)
         );
@@ -164,7 +181,7 @@ export class EventOrder {
   }
 }
 
-/** Whether the task can be lost or duplicated: a call between nodes, or its answer. */
+/** True if the task is a call between nodes or its reply, and so can be lost or duplicated. */
 export function isCallOrReply(task: Task): task is Delivery {
   return task.kind === "delivery" && task.event.kind !== "client";
 }

@@ -1,7 +1,7 @@
 /**
- * Where a mutant (`mutants.ts`) changes a correct node. It may replace the versioning rules, the boot, a
- * replica's events or its effects, or if none of these is enough a method of the replica. The protocol
- * core itself contains no such code.
+ * The hooks through which a mutant (`mutants.ts`) plants a bug in a correct node. A mutant may
+ * replace the versioning rules, the boot, a replica's events or effects, or as a last resort a
+ * method of the replica. The protocol core itself contains no such code.
  */
 import type { Replica } from "../../dynamo/replica.ts";
 import type { Boot } from "../../dynamo/types/boot.ts";
@@ -12,20 +12,20 @@ import type { Machine } from "./machine.ts";
 import type { World } from "./world.ts";
 
 export interface FaultHook {
-  /** Replaces the mode's versioning. */
+  /** Returns versioning rules to use instead of those of the configured mode. */
   rules?(initialConfig: InitialClusterConfig): Versioning;
   boot?(boot: Boot): Boot;
   /** Changes a new replica before its first step. */
   replica?(replica: Replica): void;
-  /** Returns the event that the replica gets instead; null: none. */
+  /** Returns the event that the replica gets in place of this one, or null to drop the event. */
   event?(world: World, machine: Machine, event: Event): Event | null;
   /** Changes the effects of one step in place. Returns events that the replica gets next, at the same time. */
   effects?(machine: Machine, effects: Effect[]): readonly Event[];
-  /** Must copy its state, if it has any. */
+  /** Returns the hook for a cloned simulation. A hook that has state must copy that state. */
   clone(): FaultHook;
 }
 
-/** A hook without state. */
+/** Builds a hook that has no state, so that all clones of a simulation can share it. */
 export function stateless(hooks: Omit<FaultHook, "clone">): FaultHook {
   const hook: FaultHook = { ...hooks, clone: () => hook };
   return hook;

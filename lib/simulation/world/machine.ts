@@ -29,11 +29,11 @@ export type Route =
     readonly leg: MessageLeg;
     readonly request: PeerRequest;
   }
-  /** The operator who changes the membership. */
+  /** The answer goes to the simulated operator, who has ordered a membership change. */
   | { readonly kind: "order"; readonly order: number; readonly attempt: number }
-  /** The operator who has ordered a repair at this time. */
+  /** The answer goes to the simulated operator, who ordered a repair at the time `at`. */
   | { readonly kind: "repair"; readonly at: number }
-  /** The request was a duplicate, so its answer is discarded. */
+  /** The answer is discarded, for example because the request was a duplicate. */
   | { readonly kind: "discarded" };
 
 /** An event on its way into the process. */
@@ -42,45 +42,65 @@ export interface Arrival {
   readonly route: Route | null;
 }
 
-/** Most events that wait for a paused process. Further ones are lost, like with a full socket buffer. */
+/**
+ * The most events that can wait for a paused process. Further events are lost, as with a full
+ * socket buffer.
+ */
 export const BACKLOG_MAX = 100_000;
 
-/** Where node clocks start, µs, so that none can be set back to before zero. */
+/**
+ * The time at which node clocks start, in µs. It is high enough that no fault sets a clock back to
+ * before zero.
+ */
 export const CLOCK_START_US = 1_000_000_000;
 
 export class Machine {
   replica: Replica | null = null;
-  /** How often the process was started. */
+  /** The number of times that the process has started, which also identifies its present boot. */
   boot = 0;
-  /** The last boot that has got its `start` event. Until then a process refuses connections. */
+  /**
+   * The last boot that has received its `start` event. A process refuses connections until then.
+   */
   listeningBoot = 0;
-  /** How often the disk was replaced. Each disk has a data id of its own. */
+  /** The number of times that the disk was wiped. It gives each new disk a data id of its own. */
   private wipes = 0;
-  /** Hints from other nodes that are being stored, and the most at once so far. */
+  /**
+   * The ids of the hinted-handoff requests that the node is storing. `handoffsPeak` is the most
+   * that it has had at once.
+   */
   readonly handoffs = new Set<number>();
   handoffsPeak = 0;
-  /** The events that its processes have handled, without timers. */
+  /** The number of events, other than timers, that this machine's processes have handled. */
   work = 0;
-  /** Destroyed with its disk: it is not started again. */
+  /** True if the machine was destroyed with its disk, and so is not started again. */
   isGone = false;
-  /** The name that its process is given with `--restored`. */
+  /** The name of the restore that the process is started with, as with the flag `--restored`. */
   restored: string | undefined = undefined;
-  /** Active pauses. */
+  /** The number of active `pause` faults. The process is frozen while this is above 0. */
   pauses = 0;
   backlog: Arrival[] = [];
-  /** The time that faults add to each event, µs, and when the process is free again. */
+  /** The time that `slow-node` faults add to each event, in µs. */
   stepUs = 0;
+  /** The time at which the process will have handled all events in its queue, in virtual µs. */
   freeAt = 0;
-  /** When an event last left its queue. */
+  /** The last time at which an event left the process's queue, in virtual µs. */
   dequeuedAt = -1;
   clockOffsetUs = CLOCK_START_US;
-  /** The replica's only timer: its id, when it is due, and the time of its task in the queue. */
+  /**
+   * The id of the replica's only timer. `timerDue` is when it is due, and `timerScheduled` is the
+   * time of its task in the event queue.
+   */
   timerId = 0;
   timerDue = Infinity;
   timerScheduled = Infinity;
-  /** A timer waits for its turn. As in a real event loop, at most one does. */
+  /**
+   * True while a timer event waits in the process's queue. As in a real event loop, at most one
+   * waits there.
+   */
   isTimerQueued = false;
-  /** Requests that have arrived and are not answered yet. */
+  /**
+   * The requests that have arrived and are not answered yet, each with the route for its answer.
+   */
   inbound = new IdTable<Route>();
 
   constructor(
@@ -88,10 +108,10 @@ export class Machine {
     readonly id: string,
     readonly zone: string | undefined,
     public disk: SimulatedDisk,
-    /** For the delays of its calls. */
+    /** The generator from which the network delays of this machine's calls are drawn. */
     readonly networkRandom: SeededRandom,
     private readonly replicaRandom: SeededRandom,
-    /** Only in an ordered run. */
+    /** Counts the replica's random draws. Set only in an ordered run. */
     private readonly dice?: Dice,
   ) {}
 
@@ -109,7 +129,7 @@ export class Machine {
     this.disk.wipe(`d${this.wipes + 1}`, watcher);
   }
 
-  /** Starts the process with a new incarnation and the disk's contents. */
+  /** Starts the process on the machine's disk, with a new incarnation. */
   start(
     initialConfig: InitialClusterConfig,
     alter: (boot: Boot) => Boot,
@@ -133,16 +153,16 @@ export class Machine {
   }
 
   /**
-   * The turn of the queued timer has come. A replica replaces a timer that is overdue, and ignores the
-   * old one. So the turn goes to the newest timer that is due: otherwise none would ever ring while the
-   * queue is long.
+   * Returns the timer event to deliver when the queued timer `id` reaches the front of the queue. A
+   * replica replaces an overdue timer, and ignores the old id. So the newest timer that is due is
+   * delivered instead: otherwise no timer would ever fire while the queue is long.
    */
   takeQueuedTimer(id: number): Event {
     this.isTimerQueued = false;
     return { kind: "timer", id: this.timerDue === Infinity ? this.timerId : id };
   }
 
-  /** Ends the process. Returns the requests that it leaves unanswered. */
+  /** Ends the process. Returns the routes of the requests that it leaves unanswered. */
   stop(): Route[] {
     const unanswered = [...this.inbound.entries()].sort(([a], [b]) => a - b);
     const left = [

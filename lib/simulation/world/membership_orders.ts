@@ -1,6 +1,7 @@
 /**
- * Makes membership changes in a simulated cluster, as an operator would. One running member after another
- * is asked to plan and commit the change, until one commits it or it is no longer possible.
+ * Makes membership changes in a simulated cluster, as an operator would. Each change is an *order*.
+ * One running member after another is asked to plan and commit it, until one does or the change
+ * becomes impossible.
  */
 import { afterRefusal, isMemberFor } from "../../dynamo/membership/act_refusals.ts";
 import { compareEntries } from "../../dynamo/membership/membership.ts";
@@ -16,7 +17,7 @@ import { runningOf } from "./running.ts";
 import type { Requested, World } from "./world.ts";
 import { copyFields } from "../../copy_fields.ts";
 
-/** The time between two attempts, and the most attempts for one change. */
+/** The pause between two attempts at a change. `TRIES_MAX` is the most attempts for one change. */
 const RETRY_MS = 100;
 const TRIES_MAX = 400;
 /** How long to wait for a member's answer. */
@@ -24,15 +25,20 @@ const ANSWER_TIMEOUT_MS = 5_000;
 
 interface Order extends Requested {
   readonly tries: number;
-  /** The current attempt. Answers to earlier ones are ignored. */
+  /** The id of the current attempt. Answers to earlier attempts are ignored. */
   readonly attempt: number;
-  /** The machine that was asked. */
+  /**
+   * The index of the machine that the current attempt has asked, or -1 if no member could be asked.
+   */
   readonly asked: number;
 }
 
 export class MembershipOrders {
   private readonly open = new Map<number, Order>();
-  /** Ended removals of destroyed machines, by node. */
+  /**
+   * For each destroyed machine, the finished order to remove its node. It is kept in case the
+   * removal is lost and must be repeated.
+   */
   private readonly removals = new Map<NodeId, Requested>();
   private orders = 0;
   private attempts = 0;
@@ -43,19 +49,19 @@ export class MembershipOrders {
     return copyFields<MembershipOrders>(this, new MembershipOrders(this.random));
   }
 
-  /** Whether all changes are decided. */
+  /** True if every ordered change has been committed or given up. */
   get isIdle(): boolean {
     return this.open.size === 0;
   }
 
-  /** Requests a change until it is decided. */
+  /** Orders a change, and keeps asking members until it is committed or given up. */
   request(world: World, order: Requested): void {
     const id = ++this.orders;
     this.open.set(id, { ...order, tries: 0, attempt: 0, asked: 0 });
     this.ask(world, id);
   }
 
-  /** Asks again, unless the attempt has been answered. */
+  /** Asks a member again, unless the order has ended or a later attempt has begun. */
   retry(world: World, id: number, attempt: number): void {
     if (this.open.get(id)?.attempt === attempt) this.ask(world, id);
   }
@@ -71,7 +77,8 @@ export class MembershipOrders {
     const target = act.kind === "join" ? act.member.id : act.node;
     const members = world.machines.filter(({ id, replica }) =>
       id !== target && replica?.membership.isActive(id) === true && !isFormerMember(world, id) &&
-      // A snapshot may be of a node that has left since. It knows once all that can come have come.
+      // A node that waits in a restore is not asked, because its snapshot may be from before it
+      // left. It knows its status once every peer that can still start has started.
       (replica.restoring === null ||
         replica.recovery.waitingFor.every((peer) => world.machine(world.indexOf(peer)).isGone))
     );
@@ -88,19 +95,21 @@ export class MembershipOrders {
     const { attempt } = this.open.get(order) as Order;
     const event = { kind: "admin", id: world.router.nextId(), request } as const;
     const route = { kind: "order", order, attempt } as const;
-    // Scheduled, not called: the member may be in the middle of the step that answers.
+    // The request is scheduled instead of delivered at once, because the member may be in the
+    // middle of the step that answered the last one.
     const { index: node, boot } = machine;
     world.schedule(world.now, { kind: "arrival", node, boot, event, route, ready: false });
   }
 
   /**
-   * Removes nodes once more whose removal is lost. It is committed when it is on one disk. That disk may be
-   * destroyed before its node has told another, and the node's return, committed at the same time, may be
-   * newer. Then all take the dead node for a member, and its ranges cannot move. An operator sees it in the
-   * list of members.
+   * Orders a removal again if the cluster has lost it. A removal is committed once it is on one
+   * disk. That disk may be destroyed before its node has told a peer, or a rejoin that was
+   * committed at the same time may win. All nodes then take the dead node for a member, and its
+   * ranges cannot move. A real operator would see that in the list of members.
    */
   repeatLost(world: World): void {
-    // A running node may also have been removed by an order whose answer was lost.
+    // A running node may have been removed by an order whose answer was lost, so the witness is
+    // told here.
     for (const { id, index, replica } of world.machines) {
       const isOut = replica?.membership.memberStatus(id) === "removed" &&
         isKnownAsRemoved(world, id);
@@ -116,26 +125,35 @@ export class MembershipOrders {
     }
   }
 
-  /** The node has left for good. If all who knew of that lose their disks, it is removed. */
+  /**
+   * Notes that a node has left and its machine is off for good. If all nodes that knew of the leave
+   * lose their disks, the node is removed by force.
+   */
   onSwitchedOff(node: NodeId, fault: number): void {
     this.removals.set(node, { act: { kind: "remove", node, force: true }, fault });
   }
 
-  /** Whether an open change removes or replaces this node. */
+  /** True if a pending order removes or replaces this node. */
   isBeingRemoved(node: NodeId): boolean {
     return [...this.open.values()].some(({ act }) =>
       (act.kind === "remove" || act.kind === "replace") && act.node === node
     );
   }
 
-  /** A destroyed machine runs again before its node is removed, so the removal may name its new disk. */
+  /**
+   * Notes that a destroyed machine runs again before its node is removed. Pending removals forget
+   * its old directory, because they may now name the new one.
+   */
   onRebuilt(world: World, node: NodeId): void {
     for (const [id, { act }] of this.open) {
       if ("node" in act && act.node === node) this.forgetDirectory(world, id, node);
     }
   }
 
-  /** The order will not name the directory that was destroyed with the node's machine. */
+  /**
+   * Makes the order forget the data directory that was destroyed with the node's machine, because
+   * the removal will not name it.
+   */
   private forgetDirectory(world: World, id: number, node: NodeId): void {
     const { removedDataId, ...order } = this.open.get(id) as Order;
     if (removedDataId === undefined) return;
@@ -143,14 +161,17 @@ export class MembershipOrders {
     this.open.set(id, order);
   }
 
-  /** Whether an open change lets this node join. */
+  /** True if a pending order makes this node join. */
   isJoining(node: NodeId): boolean {
     return [...this.open.values()].some(({ act }) =>
       (act.kind === "join" || act.kind === "replace") && act.member.id === node
     );
   }
 
-  /** Gives up a change. A node that should have been removed starts again with an empty disk. */
+  /**
+   * Gives up an order. If it was to remove a destroyed machine's node, that node starts again with
+   * an empty disk.
+   */
   private drop(world: World, id: number): void {
     const order = this.open.get(id);
     this.open.delete(id);
@@ -161,7 +182,8 @@ export class MembershipOrders {
     const machine = world.machine(world.indexOf(act.node));
     const isRemoved = isKnownAsRemoved(world, act.node);
     if (isRemoved && isAlive) this.onRemoved(world, machine, order);
-    // Another order may remove the destroyed machine. If that removal is lost, this one is repeated.
+    // Another order may remove the destroyed machine's node. This order is kept, to be repeated if
+    // that removal is lost.
     if (!isAlive && !this.removals.has(act.node)) this.removals.set(act.node, order);
     if (isRemoved || this.isBeingRemoved(act.node)) return;
     const destroyedBy = !isAlive ? order : machine.isGone ? this.removals.get(act.node) : undefined;
@@ -174,8 +196,8 @@ export class MembershipOrders {
   }
 
   /**
-   * The cluster refused the node's old disk, so it joins with an empty one: on another machine, if its
-   * own was destroyed since the join was ordered.
+   * Lets a node join with an empty disk, after the cluster has refused its old one. If its machine
+   * was destroyed since the join was ordered, it gets a new machine.
    */
   private joinEmpty(world: World, member: Member, fault: number): void {
     world.unshare();
@@ -187,12 +209,16 @@ export class MembershipOrders {
     this.request(world, { act: { kind: "join", member, ...machine.disk.directory }, fault });
   }
 
-  /** The member has answered; null if it went down before. */
+  /**
+   * Handles a member's answer to an attempt. `reply` is null if the member went down before it
+   * answered.
+   */
   answered(world: World, id: number, attempt: number, reply: AdminReply | null): void {
     const order = this.open.get(id);
     if (order === undefined || order.attempt !== attempt) return;
     if (reply?.status === "plan") {
-      // A real member calls the newcomer, and would not admit one whose machine is destroyed.
+      // A real member calls the joining node first, and so would not admit one whose machine is
+      // destroyed.
       if ("member" in order.act && world.machine(world.indexOf(order.act.member.id)).isGone) {
         return this.drop(world, id);
       }
@@ -215,7 +241,7 @@ export class MembershipOrders {
       const { act } = order;
       world.faults.tally.tookEffect(order.fault);
       this.open.delete(id);
-      // The node may run again after an earlier change that was not possible.
+      // The removed node may be running again, because an earlier order to remove it was given up.
       if (act.kind === "remove" || act.kind === "replace") {
         world.unshare();
         this.onRemoved(world, world.machine(world.indexOf(act.node)), order);
@@ -227,7 +253,8 @@ export class MembershipOrders {
 
   private onRemoved(world: World, machine: Machine, order: Order): void {
     const { driver: { witness }, now } = world;
-    // Before a slow member has answered, the node may have been let in again.
+    // The status is checked again, because the node may have rejoined before a slow member
+    // answered.
     if (isKnownAsRemoved(world, machine.id)) {
       if (order.isAlive) witness?.disowned?.(machine.index, now);
       else world.processes.destroy(machine);
@@ -241,7 +268,8 @@ export class MembershipOrders {
   private refused(world: World, id: number, order: Order, reply: AdminReply | null): void {
     const { act, attempt, isAlive } = order;
     if (isAlive && world.faults.isClosed) {
-      // Nothing hides the node from the members any more.
+      // After healing, no fault hides the running node from the members, so they would go on
+      // refusing to remove it.
       this.drop(world, id);
       return;
     }
@@ -263,8 +291,9 @@ export class MembershipOrders {
 }
 
 /**
- * Whether a member has used the directory, and the others of these running nodes know it as that
- * member's. A removal cannot name a directory that was put in place unnoticed: only its era keeps that one out.
+ * True if the node has used this disk as a member, and the other running machines that know the
+ * node all know the disk's directory. A removal cannot name a directory that was put in place
+ * unnoticed. Only its old era keeps such a directory out.
  */
 export function isKnownDirectory(
   machines: readonly Machine[],
@@ -277,29 +306,38 @@ export function isKnownDirectory(
   return disk.state !== null && views.length > 0 && views.every((ids) => ids.includes(disk.dataId));
 }
 
-/** The directories of the node that the machine knows of; null if it does not know the node. */
+/**
+ * Returns the ids of the node's data directories that the machine knows of, or null if it does not
+ * know the node.
+ */
 function directoriesKnown({ replica }: Machine, id: NodeId): (string | undefined)[] | null {
   const entry = replica?.membership.entry(id);
   if (entry === undefined) return null;
   return [entry.member.dataId, replica?.remembers(id)?.dataId, ...entry.removedData ?? []];
 }
 
-/** Whether the member that commits a removal has got another disk, which does not know the node's directory. */
+/**
+ * True if the member that commits a removal has had its disk swapped, and so does not know the
+ * removed node's directory.
+ */
 function hasLostDirectory(world: World, member: Machine, id: NodeId, order: Order): boolean {
   const entries = world.driver.witness?.faults?.entries ?? [];
   return entries.some(({ kind, node }) => kind === "swap" && node === member.id) &&
     directoriesKnown(member, id)?.includes(order.removedDataId) === false;
 }
 
-/** The operator remembers which nodes were removed or have left, also if they do not know it. */
+/**
+ * True if the node was removed or has left. The operator knows that even if the node itself does
+ * not.
+ */
 function isFormerMember(world: World, id: NodeId): boolean {
   const memberStatus = latestStatus(world, id);
   return memberStatus === "removed" || memberStatus === "left";
 }
 
 /**
- * Switches off the former members that take themselves for members, and know of no running node that could
- * tell them otherwise. On an empty disk, a founder knows only the other founders.
+ * Switches off each former member that believes it is still a member, and knows no running node
+ * that could correct it. For example, a founder on an empty disk knows only the other founders.
  */
 export function switchOffStranded(world: World): void {
   const stranded = world.machines.filter(({ id, replica }) =>
@@ -312,17 +350,21 @@ export function switchOffStranded(world: World): void {
   for (const { index } of stranded) world.processes.destroy(world.machine(index));
 }
 
-/** Whether the node was removed, as far as any running node knows. */
+/** True if the newest entry that any running node has for this node says that it was removed. */
 export function isKnownAsRemoved(world: World, id: NodeId): boolean {
   return latestStatus(world, id) === "removed";
 }
 
-/** By the newest entry that any running node has: the others may not know that it has joined again. */
+/**
+ * Returns the node's status according to the newest entry that any running node has. Nodes with
+ * older entries may not know that it has joined again.
+ */
 export function latestStatus({ machines }: World, id: NodeId): MemberStatus | null {
   let latest: MemberEntry | null = null;
   let memberStatus: MemberStatus | null = null;
   for (const { id: witness, replica: { membership } } of runningOf(machines)) {
-    // Members take no news from a node that was removed.
+    // A removed node's entries about other nodes are skipped, because members accept no news from
+    // it.
     if (witness !== id && membership.isGone(witness)) continue;
     const entry = membership.entry(id);
     if (entry === undefined || (latest !== null && compareEntries(entry, latest) <= 0)) continue;

@@ -36,7 +36,7 @@ export class MessageRouter {
     );
   }
 
-  /** A new number for an exchange. */
+  /** Returns a new id for a request or message. */
   nextId(): number {
     return ++this.exchanges;
   }
@@ -77,7 +77,10 @@ export class MessageRouter {
     this.send(caller.id, callee.id, requestLeg, request, delayUs, delivery);
   }
 
-  /** Sends a node's answer back. Throws if the node has answered the request before. */
+  /**
+   * Sends a node's answer back to whoever asked. Throws if the node has already answered that
+   * request.
+   */
   respond(machine: Machine, { id, reply: given }: Effect & { kind: "respond" }): void {
     const route = machine.inbound.take(id);
     machine.handoffs.delete(id);
@@ -108,7 +111,10 @@ export class MessageRouter {
     }
   }
 
-  /** A message arrives. If the receiver is down or has restarted, the sender's connection breaks. */
+  /**
+   * Delivers a message that has arrived. If the receiver is down or has restarted, the sender's
+   * connection breaks.
+   */
   deliver(delivery: Delivery): void {
     const { world } = this;
     const machine = world.machine(delivery.node);
@@ -120,7 +126,8 @@ export class MessageRouter {
       (delivery.boot === ANY_BOOT ? machine.listeningBoot : delivery.boot) === machine.boot;
     if (!machine.isUp || !isSameBoot) {
       world.tracer?.lost?.(delivery.message, world.now, "process not running");
-      // Without a connection nothing arrived. A connection that broke may have carried the message.
+      // A message to a node that was already down certainly never arrived. A connection that broke
+      // later may have carried the message.
       const certain = delivery.boot === ANY_BOOT;
       const reason = certain ? "connection refused" : "connection reset";
       if (delivery.route !== null) this.failCaller(machine, delivery.route, certain, reason);
@@ -144,7 +151,7 @@ export class MessageRouter {
       });
   }
 
-  /** Reports over the network, to the sender of a request, that the request failed. */
+  /** Tells the sender of a request, over the network, that the request failed. */
   failCaller(callee: Machine, route: Route, undelivered: boolean, reason: string): void {
     if (route.kind === "order") {
       this.world.orders.answered(this.world, route.order, route.attempt, null);
@@ -159,8 +166,8 @@ export class MessageRouter {
   /** Lifts a network rule and releases the messages that it held back. */
   liftRule(id: number): void {
     for (const { message, packet } of this.network.liftRule(id)) {
-      // Judged again, because another rule may apply to the message. One that was held only for a
-      // moment has the rest of its latency to go.
+      // The released message passes the rules again, because another one may apply to it. A message
+      // that was held only briefly still has the rest of its latency to go.
       this.route(message, Math.max(0, (message.dueAt ?? 0) - this.world.now), packet);
     }
   }
@@ -232,7 +239,7 @@ export class MessageRouter {
     }
   }
 
-  /** Reports to the sender at once that there is no route to the receiver. */
+  /** Tells the sender at once that there is no route to the receiver. */
   private refuseToSender({ route }: Delivery): void {
     const { world } = this;
     if (route?.kind === "client") {
@@ -249,8 +256,9 @@ export class MessageRouter {
   }
 
   /**
-   * Sent only after the original has arrived, so that a copy never executes a call that failed. Both
-   * use one connection, so only the process (`boot`) that got the original accepts the copy.
+   * Schedules the duplicate of a message. It is sent only after the original has arrived, so that a
+   * duplicate never executes a call that failed. Both use one connection, so only the process
+   * (`boot`) that got the original accepts the duplicate.
    */
   private sendCopy({ node, event, copyAfterUs }: Delivery, boot: number): void {
     const isRequest = event.kind === "peer";

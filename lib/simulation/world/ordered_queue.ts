@@ -1,8 +1,9 @@
 /**
- * The queue of an ordered run, in which the order of events counts and not their duration.
+ * The event queue of an *ordered run*, in which only the order of events matters, and not how long
+ * they take.
  *
  * Messages and disk accesses come first, in the order in which they began. Time stands still
- * meanwhile: it moves on when none is left, to the next timer, request or fault. So there are few
+ * meanwhile. When none is left, time moves on to the next timer, request or fault. So there are few
  * different moments, and two runs that differ only in the order of independent events end in the
  * same state. `explore/` searches such runs, and `event_order.ts` repeats one.
  */
@@ -11,35 +12,54 @@ import { copyFields } from "../../copy_fields.ts";
 
 interface Planned {
   readonly at: number;
-  /** Of two plans of one moment, the lower one comes first. */
+  /**
+   * Breaks ties between tasks that are planned for the same moment: the lower number comes first.
+   */
   readonly order: number;
   readonly task: Task;
 }
 
-/** The order of all plans that are no acts of the scenario. */
+/**
+ * The `order` of every task that the scenario does not list. Such tasks come last in their moment.
+ */
 const AS_PLANNED = Infinity;
 
-/** Time moves in whole milliseconds, so that no difference of single events is left in it. */
+/**
+ * The step by which time moves, in µs. Rounding to whole milliseconds keeps the number of earlier
+ * events from showing in the time.
+ */
 const MOMENT_US = 1_000;
 
 export class OrderedQueue {
-  /** The time that clocks show, µs. Within one moment it does not pass. */
+  /**
+   * The time that the nodes' clocks show, in µs. It stands still while messages and disk accesses
+   * are in progress.
+   */
   moment = 0;
-  /** Each event has a time of its own in the history, 1 µs after the one before. */
+  /**
+   * The time of the last event in the history. Each event is recorded at least 1 µs after the one
+   * before, even within a moment.
+   */
   private lastAt = 0;
   private moving: Task[] = [];
-  /** In the order in which they come. */
+  /**
+   * The tasks that are planned for a certain time, other than timers, in the order in which they
+   * will happen.
+   */
   private planned: Planned[] = [];
-  /** Each node's only timer, by node. */
+  /** Each node's only timer, indexed by node. */
   private timers: (Planned | undefined)[] = [];
-  /** Messages and disk accesses that are taking long. */
+  /** The messages and disk accesses that a deviation has delayed. */
   private late: Task[] = [];
 
   get size(): number {
     return this.moving.length + this.planned.length + this.late.length;
   }
 
-  /** Whether only time is left to pass: no message is on its way and no disk is busy, except for the late ones. */
+  /**
+   * True if no message or disk access is in progress, apart from delayed ones, so that time moves
+   * on next.
+   */
   get isQuiet(): boolean {
     return this.moving.length === 0;
   }
@@ -49,12 +69,12 @@ export class OrderedQueue {
     return at === undefined ? undefined : Math.max(at, this.lastAt + 1);
   }
 
-  /** The next task; undefined if there is none. */
+  /** The task that happens next; undefined if there is none. */
   get next(): Task | undefined {
     return this.moving[0] ?? this.earliest()?.task;
   }
 
-  /** What is on its way, in order. */
+  /** The messages and disk accesses in progress, in the order in which they will arrive. */
   get inProgress(): readonly Task[] {
     return this.moving;
   }
@@ -63,7 +83,7 @@ export class OrderedQueue {
     return this.late;
   }
 
-  /** What will happen at a later moment, without the nodes' timers. */
+  /** The tasks that are planned for a certain time, without the nodes' timers. */
   get plans(): readonly Planned[] {
     return this.planned;
   }
@@ -75,7 +95,10 @@ export class OrderedQueue {
     } else this.pushEarly(at, AS_PLANNED, task);
   }
 
-  /** An act of the scenario comes before everything else of its moment. */
+  /**
+   * Plans a task that comes before the timers and unlisted tasks of its moment, such as a fault of
+   * the scenario. `order` ranks such tasks.
+   */
   pushEarly(at: number, order: number, task: Task): void {
     const plan = { at: this.momentFor(at), order, task };
     const index = this.planned.findIndex((other) =>
@@ -88,7 +111,7 @@ export class OrderedQueue {
     return Math.max(this.moment, Math.ceil(at / MOMENT_US) * MOMENT_US);
   }
 
-  /** Drops plans that are not needed any more. */
+  /** Drops the planned tasks for which `isNeeded` is false. */
   keep(isNeeded: (task: Task) => boolean): void {
     this.planned = this.planned.filter(({ task }) => isNeeded(task));
   }
@@ -115,9 +138,9 @@ export class OrderedQueue {
     return copyFields<OrderedQueue>(this, new OrderedQueue());
   }
 
-  // Other orders ----------------------------------------------------------------------------------
+  // Deviations from the default order -------------------------------------------------------------
 
-  /** The next message or disk access takes long: others come before it. */
+  /** Delays the next message or disk access until it is released, and returns it. */
   delay(): Task {
     const task = this.moving.shift();
     if (task === undefined) throw new Error("Only a message or a disk access can be delayed");
@@ -125,24 +148,27 @@ export class OrderedQueue {
     return task;
   }
 
-  /** The late task happens next. */
+  /** Releases a delayed task, so that it happens next. */
   release(task: Task): void {
     this.late.splice(this.late.indexOf(task), 1);
     this.moving.unshift(task);
   }
 
-  /** The planned task happens next, ahead of its time. */
+  /** Makes a planned task happen next, ahead of its time. */
   bringForward(task: Task): void {
     this.planned = this.planned.filter((plan) => plan.task !== task);
     this.moving.unshift(task);
   }
 
-  /** Replaces the next task, which is on its way; null: it is lost. */
+  /** Replaces the next message or disk access by `task`, or drops it if `task` is null. */
   replaceNext(task: Task | null): void {
     this.moving.splice(0, 1, ...(task === null ? [] : [task]));
   }
 
-  /** What happens first when time moves on: acts, then the timers of the nodes in order, then the rest. */
+  /**
+   * Returns the task that happens first when time moves on. Within one moment, the scenario's
+   * faults and requests come first, then the nodes' timers by node index, then the rest.
+   */
   private earliest(): Planned | undefined {
     let first: Planned | undefined;
     for (const timer of this.timers) {

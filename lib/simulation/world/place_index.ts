@@ -1,6 +1,7 @@
 /**
- * The places of a disk's records, ordered by position and then key, for scans over a range of the ring.
- * They are kept in short sorted chunks, so neither a change nor a page has to touch all of them.
+ * An index of a disk's records by *place*: ring position, then key. It serves scans over a range of
+ * the ring. The places are kept in short sorted chunks, so neither a change nor a page has to touch
+ * all of them.
  */
 import { firstWhere } from "../../dynamo/util/search.ts";
 import type { Effect } from "../../dynamo/types/events.ts";
@@ -9,13 +10,16 @@ import { compareText } from "../../dynamo/util/compare.ts";
 
 type Scan = Pick<Extract<Effect, { kind: "scan" }>, "from" | "to" | "after" | "limit">;
 
-/** It must hold for all places from some point on, and for no earlier one. */
+/**
+ * A test for binary search. It must be false for all places before some point, and true for all
+ * from there on.
+ */
 type IsReached = (place: KeyPlace) => boolean;
 
 const CHUNK_MAX = 512;
 
 export class PlaceIndex {
-  /** No chunk is empty. */
+  /** All places in order, cut into chunks. No chunk is empty. */
   private chunks: KeyPlace[][] = [];
 
   constructor(places: Iterable<KeyPlace> = []) {
@@ -49,8 +53,8 @@ export class PlaceIndex {
   }
 
   /**
-   * One page of [from, to), clockwise, and where the next page starts; null after the last page.
-   * Equal ends mean the whole ring.
+   * Returns one page of the places in [from, to), clockwise. Equal ends mean the entire ring.
+   * `next` is the place after which the next page starts, or null after the last page.
    */
   page(
     { from = "", to, after, limit }: Scan,
@@ -61,7 +65,7 @@ export class PlaceIndex {
       places.slice(0, firstWhere(places, ({ position }) => to !== undefined && position >= to));
     const isUnread: IsReached = (place) =>
       after === null ? place.position >= from : comparePlaces(place, after) > 0;
-    // One place more tells whether another page follows.
+    // One place more than the limit is taken, to find out whether another page follows.
     const unread = hasWrapped && !wraps ? [] : this.take(isUnread, limit + 1);
     const found = wraps && !hasWrapped
       ? unread.concat(untilEnd(this.take(() => true, limit + 1 - unread.length)))
@@ -70,7 +74,7 @@ export class PlaceIndex {
     return { places, next: found.length > limit ? places.at(-1) ?? null : null };
   }
 
-  /** At most `count` places, from the first one that is reached. */
+  /** Returns at most `count` places, starting with the first for which `isReached` is true. */
   private take(isReached: IsReached, count: number): KeyPlace[] {
     const places: KeyPlace[] = [];
     let { number, offset } = this.find(isReached);
@@ -81,7 +85,10 @@ export class PlaceIndex {
     return places;
   }
 
-  /** The chunk and the offset of the first place that is reached, or else the end of the last chunk. */
+  /**
+   * Returns the chunk number and offset of the first place for which `isReached` is true, or else
+   * the end of the last chunk.
+   */
   private find(isReached: IsReached): { readonly number: number; readonly offset: number } {
     const { chunks } = this;
     const first = firstWhere(chunks, (chunk) => isReached(chunk.at(-1) as KeyPlace));

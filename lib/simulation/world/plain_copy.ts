@@ -10,24 +10,30 @@ export function plainCopy(value: unknown): unknown {
     if (Array.isArray(value)) return copyOfArray(value);
     if (isPlainObject(value)) return copyOfObject(value);
   }
-  // JSON has one zero.
+  // Only -0 gets here as a zero, and JSON turns it into 0.
   if (value === 0) return 0;
   throw new Error(`JSON cannot carry ${Object.prototype.toString.call(value)} ${String(value)}`);
 }
 
-/** The constructor is found faster than the prototype, but a property may have its name. */
+/**
+ * True if the value is a plain object. Testing the constructor is faster, but the prototype is
+ * needed too, because the object may have its own property named `constructor`.
+ */
 function isPlainObject(value: object): boolean {
   return value.constructor === Object || Object.getPrototypeOf(value) === Object.prototype;
 }
 
-/** What nobody can change, and JSON carries as it is. */
+/** True if the value is immutable and survives JSON unchanged, so that it needs no copy. */
 function isTakenAsIs(value: unknown): boolean {
   return typeof value === "string" ||
     (typeof value === "number" && Number.isFinite(value) && !Object.is(value, -0)) ||
     typeof value === "boolean" || value === null;
 }
 
-/** Literals are made much faster than slices, and most arrays are dots, clocks and siblings of one or two. */
+/**
+ * Copies an array. Short arrays are built as literals, which is much faster than `slice`, because
+ * most arrays are dots, clocks and siblings with one or two items.
+ */
 function copyOfArray(from: readonly unknown[]): unknown[] {
   const { length } = from;
   if (length === 0) return [];
@@ -41,7 +47,10 @@ function copyOfArray(from: readonly unknown[]): unknown[] {
   return copy;
 }
 
-/** Spreading keeps the object's layout in V8, so the code that reads it meets fewer layouts. */
+/**
+ * Copies an object. Spreading keeps its hidden class in V8, so the code that reads such objects
+ * stays fast.
+ */
 function copyOfObject(from: object): object {
   const copy: Record<string, unknown> = { ...from };
   for (const name in copy) {

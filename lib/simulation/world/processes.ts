@@ -22,9 +22,9 @@ const OPERATOR_US = 500_000;
 export class Processes {
   /** The number of steps that replicas have taken, also called protocol events. */
   steps = 0;
-  /** The number of replicas' observations, by type. */
+  /** The number of observations that replicas have emitted, by type. */
   readonly observations = new Map<Observation["type"], number>();
-  /** The guards that have refused something. */
+  /** The core's guards that have refused something at least once in this run. */
   readonly guards = new Set<Guard>();
   private readonly rules: Versioning | undefined;
   private readonly executors: readonly EffectSink[];
@@ -84,7 +84,10 @@ export class Processes {
     machine.isGone = true;
   }
 
-  /** Starts the node again with an empty disk, as an operator does who is told to. */
+  /**
+   * Restarts the node on an empty disk, as an operator does when the node reports that its disk is
+   * outdated.
+   */
   renewDisk(machine: Machine, boot: number): void {
     if (!machine.isUp || machine.boot !== boot) return;
     this.stop(machine, 0);
@@ -93,7 +96,7 @@ export class Processes {
     this.start(machine);
   }
 
-  /** The disk operations that the process has in progress, in the order of their start. */
+  /** Returns the disk operations that the process has in progress, in the order of their starts. */
   private diskWorkOf({ index, boot }: Machine): DiskOperation[] {
     return [...this.world.waiting, ...this.world.faults.holds.taken.values()].flatMap((task) =>
       task.kind === "disk" && task.node === index && task.boot === boot ? [task.operation] : []
@@ -114,7 +117,10 @@ export class Processes {
     return this.diskWatchers[machine.index] as DiskWatcher;
   }
 
-  /** An event has arrived from the network or the disk. A paused or slow process handles it later. */
+  /**
+   * Hands an event from the network or the disk to the process. A paused or slow process handles it
+   * later. `ready` is true if the event has already waited in the process's queue.
+   */
   arrive(
     machine: Machine,
     boot: number,
@@ -145,18 +151,21 @@ export class Processes {
     if (isHandoff) machine.handoffs.add(event.id);
     world.driver.witness?.faults?.onDelivered(machine.id, event, world.now);
     this.step(machine, event);
-    // A refused hint has been answered already, so it does not count.
+    // The peak is measured after the step, so that a hint that was refused at once is not counted.
     if (isHandoff) machine.handoffsPeak = Math.max(machine.handoffsPeak, machine.handoffs.size);
   }
 
-  /** Gives the event the next free turn of the process. A refusal takes no turn. */
+  /**
+   * Queues the event behind the process's other work. If the queue is full, a client's request is
+   * refused at once, which takes no time.
+   */
   private enqueue(machine: Machine, event: Event, route: Route | null): void {
     const { world } = this;
     const stepUs = machine.stepUs + stepUsOf(world.capacity);
     if (machine.stepUs > 0) world.faults.onFelt(machine, ["slow-node"]);
     const turn = Math.max(world.now, machine.freeAt);
     if (event.kind === "client" && route !== null) {
-      // An event that has left the queue in this very microsecond waits no more.
+      // An event that left the queue in this very microsecond is not counted as waiting.
       const aheadUs = turn - world.now - (machine.dequeuedAt === world.now ? 1 : 0);
       const error = whyQueueFull(world.capacity, aheadUs / stepUs);
       if (error !== null) {
@@ -190,7 +199,10 @@ export class Processes {
     this.arrive(machine, boot, event, null, false);
   }
 
-  /** Only the earliest time is in the queue. A timer that was moved to later is scheduled again here. */
+  /**
+   * Handles a timer task. The queue holds only the earliest time that a node's timer was set to, so
+   * a timer that has since been postponed is scheduled again here.
+   */
   onTimer(machine: Machine, boot: number): void {
     const { world } = this;
     if (machine.boot !== boot) return;
@@ -298,13 +310,17 @@ export class Processes {
     }
   }
 
-  /** A timer runs for a duration, as with `setTimeout`, so setting the clock does not move it. */
+  /**
+   * Sets the node's timer. A timer runs for a duration, as with `setTimeout`, so setting the node's
+   * clock later does not move it.
+   */
   private setTimer(machine: Machine, id: number, at: number): void {
     const { world } = this;
     const due = Math.max(world.clock, at - machine.clockOffsetUs);
     machine.timerId = id;
     machine.timerDue = due;
-    // An ordered queue keeps only the last timer of a node.
+    // An ordered queue keeps only the last timer of each node, so there every new timer must be
+    // scheduled.
     if (due < machine.timerScheduled || world.isOrdered) {
       machine.timerScheduled = due;
       world.schedule(due, { kind: "timer", node: machine.index, boot: machine.boot });
@@ -334,20 +350,24 @@ export class Processes {
     world.tracer?.observed?.(machine.id, observation, world.now);
     if (observation.type === "old-directory" || observation.type === "disk-outdated") {
       const { index: node, boot } = machine;
-      // A node sets a disk aside by itself if others can refill it.
+      // If peers can refill the disk, the node sets it aside by itself, without waiting for an
+      // operator.
       const waitUs = "refillable" in observation && observation.refillable ? 0 : OPERATOR_US;
       world.schedule(world.now + waitUs, { kind: "renew-disk", node, boot });
     }
   }
 }
 
-/** The kinds of faults that the operation shows, if they are active. */
+/** Returns the kinds of faults that have affected this disk operation, if they are active. */
 function faultsShownBy({ failure }: DiskOperation, isFull: boolean): FaultKind[] {
   if (failure === null) return ["disk-slow"];
   return ["disk-slow", failure !== NO_SPACE ? "disk-failing" : isFull ? "disk-full" : "key-limit"];
 }
 
-/** Executes a replica's effects at once, which is faster than a list if no hook reads or changes them. */
+/**
+ * Executes each effect of a replica at once. That is faster than collecting a list, which is needed
+ * only if a hook or tracer reads the effects.
+ */
 class EffectExecutor implements EffectSink {
   constructor(
     private readonly processes: Processes,

@@ -39,7 +39,7 @@ import type { ListRequest } from "../../dynamo/types/listing.ts";
 
 export interface SimulationOptions {
   readonly initialConfig: InitialClusterConfig;
-  /** Nodes that may join later. */
+  /** The nodes that are not members at the start, but may join later. */
   readonly spares?: readonly Member[];
   readonly seed: number;
   readonly latency: Legs;
@@ -49,11 +49,16 @@ export interface SimulationOptions {
   /** The capacity of each node. Without it, steps take no time. */
   readonly capacity?: Capacity | undefined;
   readonly knobs?: Partial<Knobs> | undefined;
-  /** Copies every message, request and record through JSON. This does not change the trace hash. */
+  /**
+   * True to copy every message, request and record as JSON would. This does not change the trace
+   * hash.
+   */
   readonly json: boolean;
   readonly driver: Driver;
   readonly hook?: FaultHook;
-  /** Makes an ordered run (`ordered_queue.ts`) with these deviations from the default order. */
+  /**
+   * If set, the run is ordered (`ordered_queue.ts`), with these deviations from the default order.
+   */
   readonly order?: readonly Deviation[];
 }
 
@@ -77,17 +82,25 @@ export class Simulation implements World {
   readonly faults: FaultDriver;
   readonly router: MessageRouter;
   readonly processes: Processes;
-  /** Set it to null if nobody will ask for the trace hash. */
+  /**
+   * The running hash of all events. Set this to null to save time if the trace hash is not needed.
+   */
   hash: TraceHash | null;
   readonly wire: Wire;
-  /** Only of an ordered run. */
+  /** The queue and the deviations of an ordered run; null in a normal run. */
   readonly ordered: OrderedEvents | null;
   private readonly queue: EventQueue<Task> | OrderedQueue;
   private readonly indexes: ReadonlyMap<string, number>;
-  /** Machines that this copy shares with its original, until they change. */
+  /**
+   * The indexes of the machines that this fork still shares with its original. Each is copied
+   * before it changes.
+   */
   private readonly shared = new Set<number>();
 
-  /** `isFork`: see {@link fork}. */
+  /**
+   * Starts a new simulation, or copies `original`. With `isFork` the copy shares its machines: see
+   * {@link fork}.
+   */
   constructor(
     private readonly options: SimulationOptions,
     original?: Simulation,
@@ -141,14 +154,17 @@ export class Simulation implements World {
     driver.begin(this);
   }
 
-  /** An independent copy that reaches the same trace hash. It has no tracer. */
+  /**
+   * Returns an independent copy of the simulation, without the tracer. The copy reaches the same
+   * trace hash.
+   */
   clone(driver = this.driver.clone()): Simulation {
     return new Simulation({ ...this.options, driver }, this);
   }
 
   /**
-   * A copy that costs little: it copies a machine only when that takes a step. The original must not
-   * go on before the copy is done with.
+   * Returns a cheap copy of the simulation, which copies a machine only when that machine takes a
+   * step. The original must not continue while the copy is in use.
    */
   fork(): Simulation {
     return new Simulation({ ...this.options, driver: this.driver.clone() }, this, true);
@@ -164,7 +180,7 @@ export class Simulation implements World {
     return Ring.over(this.initialConfig.ring, this.initialConfig.config.n);
   }
 
-  /** The member entry of a member or spare. Throws for any other node. */
+  /** Returns the member entry of a founder or spare. Throws for any other node. */
   memberOf(node: string): Member {
     return membersOf(this.options)[this.indexOf(node)] as Member;
   }
@@ -174,7 +190,10 @@ export class Simulation implements World {
     return this.queue.nextAt;
   }
 
-  /** No message and no disk access is in progress: only timers and wake-ups are left. */
+  /**
+   * True if no message and no disk access is in progress, so that only timers and wake-ups are
+   * left.
+   */
   get isQuiet(): boolean {
     return this.router.network.heldCount + this.faults.holds.taken.size === 0 &&
       !this.queue.waiting().some(isMoving);
@@ -207,7 +226,7 @@ export class Simulation implements World {
     return this.ordered === null ? this.now : this.ordered.queue.moment;
   }
 
-  /** Executes the next task; false if there is none. */
+  /** Executes the next task. Returns false if there is none. */
   step(): boolean {
     if (this.ordered !== null) this.arrange(this.ordered);
     const at = this.queue.nextAt;
@@ -264,7 +283,7 @@ export class Simulation implements World {
     return true;
   }
 
-  /** The deviations that come before the next task. */
+  /** Applies the deviations that are due before the next task of an ordered run. */
   private arrange({ order, queue }: OrderedEvents): void {
     if (this.faults.isClosed) order.releaseAll(queue);
     order.arrange(this, queue);
@@ -294,7 +313,9 @@ export class Simulation implements World {
 
   // For drivers -----------------------------------------------------------------------------------
 
-  /** The index of a node among `machines`. Throws if it is neither a member nor a spare. */
+  /**
+   * Returns the node's index in `machines`. Throws if the node is neither a founder nor a spare.
+   */
   indexOf(node: string): number {
     const index = this.indexes.get(node);
     if (index === undefined) throw new Error(`There is no node '${node}' in the simulation`);
@@ -316,8 +337,9 @@ export class Simulation implements World {
   }
 
   /**
-   * An act comes before everything else of its moment, so that a run is the same whether the act was
-   * in the scenario from the beginning or added later.
+   * Schedules the scenario's faults and operations that lie after the time `after`. Each comes
+   * before all other tasks of its moment, so that a run is the same whether the scenario listed it
+   * from the beginning or it was added later.
    */
   scheduleActs({ faults = [], operations = [] }: Acts, after = -1): void {
     for (const [i, fault] of faults.entries()) this.scheduleFault(fault, i, after);
@@ -326,7 +348,10 @@ export class Simulation implements World {
     }
   }
 
-  /** `index`: its place among the scenario's faults. */
+  /**
+   * Schedules a fault, and for a `restore` its backup. `index` is the fault's index in the
+   * scenario, which orders faults of the same moment.
+   */
   scheduleFault(fault: Fault, index: number, after = -1): void {
     const add = (ms: number, order: number, task: Task) => {
       const at = Math.round(ms * 1_000);
@@ -343,22 +368,24 @@ export class Simulation implements World {
   }
 
   /**
-   * The end of a hold comes first in its moment. So the run is the same whether that time was known
-   * from the beginning, or was decided while the hold lasted.
+   * Sets or moves the end of the `hold` with this number. The end comes first in its moment, so the
+   * run is the same whether that time was known from the beginning, or was decided while the hold
+   * lasted.
    */
   releaseAt(at: number, act: number): void {
     this.queue.keep((task) => task.kind !== "lift" || task.act !== act);
     this.queue.pushEarly(at, -act, { kind: "lift", act });
   }
 
-  /** Drops every act that has not begun. */
+  /** Drops every fault, backup and operation of the scenario that has not begun. */
   dropActs(): void {
     this.queue.keep((task) => !isAct(task));
   }
 
   /** Begins the fault now. A fault with a duration ends by itself. */
   inject(fault: Fault): void {
-    // Without the duration: a program decides only later when its fault ends.
+    // The fault's duration is not hashed, because a user's program decides only later when its
+    // fault ends.
     this.hash?.fault(this.now, JSON.stringify({ ...fault, forMs: undefined, downMs: undefined }));
     this.faults.begin(this, fault);
   }

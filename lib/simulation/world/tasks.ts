@@ -13,7 +13,10 @@ import type { ListReply } from "../../dynamo/types/listing.ts";
 /** The boot number of a message that was sent while its receiver was down. */
 export const ANY_BOOT = -1;
 
-/** A message to a process. Only the boot that it was sent to accepts it. */
+/**
+ * A message on its way to a process. If the process has restarted since it was sent, the message is
+ * lost.
+ */
 export interface Delivery {
   readonly kind: "delivery";
   readonly node: number;
@@ -22,9 +25,12 @@ export interface Delivery {
   readonly route: Route | null;
   /** The message's id for the tracer; 0 if there was no message. */
   readonly message: number;
-  /** How long after the arrival a copy follows, µs; -1: no copy. */
+  /**
+   * The time after the arrival at which a duplicate of the message follows, in µs; -1 for no
+   * duplicate.
+   */
   readonly copyAfterUs: number;
-  /** For a reply: who sends it, and the request that it answers. */
+  /** If the message is a reply, its sender and the request that it answers; otherwise null. */
   readonly answers: { readonly by: string; readonly request: PeerRequest } | null;
 }
 
@@ -44,7 +50,9 @@ interface Waiting extends Arrival {
   readonly kind: "arrival";
   readonly node: number;
   readonly boot: number;
-  /** Whether it has had its turn in a slow process's queue. */
+  /**
+   * True if the event has already waited in the queue of a slow process, and is to be handled now.
+   */
   readonly ready: boolean;
 }
 
@@ -61,23 +69,32 @@ export type Task =
   | DiskWork
   | { readonly kind: "timer"; readonly node: number; readonly boot: number }
   | { readonly kind: "wake"; readonly token: number }
-  /** An operation that the scenario lists, by its index there. */
+  /** Starts the operation that the scenario lists at this index. */
   | { readonly kind: "request"; readonly index: number }
   | { readonly kind: "fault"; readonly fault: Fault }
-  /** A node's disk is copied, so that a later fault can restore it. */
+  /** Copies a node's disk, so that a later `restore` fault can put the copy in place. */
   | { readonly kind: "backup"; readonly fault: RestoreFault }
   | { readonly kind: "lift"; readonly act: number }
-  /** An operator gives a node an empty disk, as its own was removed from the cluster. */
+  /**
+   * Gives a node an empty disk, because the cluster has rejected its own disk as removed or
+   * outdated.
+   */
   | { readonly kind: "renew-disk"; readonly node: number; readonly boot: number }
-  /** A membership change is requested again, unless the attempt was answered. */
+  /** Requests a membership change again, unless this attempt has been answered. */
   | { readonly kind: "order"; readonly order: number; readonly attempt: number };
 
-/** Whether the scenario itself lists the task: a fault, what it prepares, or an operation. */
+/**
+ * True if the task comes from the scenario's own lists: a fault, the backup for a fault, or an
+ * operation.
+ */
 export function isAct({ kind }: Task): boolean {
   return kind === "fault" || kind === "backup" || kind === "request";
 }
 
-/** Whether the task is a message or a disk access in progress, rather than a scheduled time. */
+/**
+ * True if the task is a message or a disk access in progress, rather than something planned for a
+ * certain time.
+ */
 export function isMoving(task: Task): boolean {
   const { kind } = task;
   return kind !== "timer" && kind !== "wake" && kind !== "lift" && kind !== "order" &&
@@ -87,7 +104,7 @@ export function isMoving(task: Task): boolean {
 /** How a client's request to a node ended. */
 export type ClientOutcome =
   | { readonly kind: "reply"; readonly reply: ClientReply | ListReply }
-  /** The node was down: the request certainly did not arrive. */
+  /** The node was down or unreachable, so the request certainly did not arrive. */
   | { readonly kind: "refused" }
   /** The connection broke: the request may have arrived. */
   | { readonly kind: "reset" };

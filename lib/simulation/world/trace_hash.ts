@@ -1,17 +1,17 @@
 /**
- * A short text that is equal for two runs exactly if they were the same run.
+ * The trace hash: a short text that is equal for two runs exactly if they were the same run.
  *
- * It covers every event that a replica gets, with its time, its node and a digest of its contents, every
- * action of the fault driver, and every answer that a client gets. Digests are short, because a run has
- * millions of events: of a version the counter of its dot, its time, the end of its value and the size of
- * its clock; of a text its length and its last few characters. Any other difference soon changes which
- * messages are sent, and when.
+ * It covers every event that a replica gets, with its time, its node and a digest of its contents.
+ * It also covers every fault that begins, and every answer that a client gets. Digests are short,
+ * because a run has millions of events. For a version, they cover the counter of its dot, its time,
+ * the end of its value and the size of its clock. For a text, they cover its length and its last
+ * few characters. Any other difference soon changes which messages are sent, and when.
  *
- * Each event is hashed to one word like in Firefox's FxHash; a text inside it becomes a word by rotation
- * only. The word goes into two lanes of 32 bits, which mix by multiplying and rotating with different
- * constants and are joined to 64 bits at the end. The hash is well distributed, but not cryptographic.
- * Integers wrap at 32 bits, equally on every machine. Copies through JSON make no difference, because
- * only contents are hashed.
+ * Each event is hashed to one word as in Firefox's FxHash; a text inside it becomes a word by
+ * rotation only. The word goes into two lanes of 32 bits, which mix by multiplying and rotating
+ * with different constants and are joined to 64 bits at the end. The hash is well distributed, but
+ * not cryptographic. Integers wrap at 32 bits, equally on every machine. Copies through JSON make
+ * no difference, because only contents are hashed.
  */
 import type { ClientReply, ClientRequest } from "../../dynamo/types/client_messages.ts";
 import type { Event } from "../../dynamo/types/events.ts";
@@ -24,7 +24,7 @@ import type { ListReply, ListRequest } from "../../dynamo/types/listing.ts";
 const TWO_32 = 2 ** 32;
 const TEXT_HASHED = 4;
 
-/** Used instead of a node's index. */
+/** Takes the place of a node's index when a client's answer or a fault is hashed. */
 const NO_NODE = -1;
 const ANSWER_CODE = 20;
 const FAULT_CODE = 30;
@@ -43,19 +43,19 @@ export class TraceHash {
     return copy;
   }
 
-  /** 16 hex digits. */
+  /** The hash of everything so far, as 16 hex digits. */
   get hex(): string {
     const high = finish(this.a ^ this.count);
     const low = finish(this.b + high | 0);
     return (high >>> 0).toString(16).padStart(8, "0") + (low >>> 0).toString(16).padStart(8, "0");
   }
 
-  /** A replica gets an event at that time (virtual µs). */
+  /** Adds to the hash an event that a replica gets at the time `at` (virtual µs). */
   event(at: number, node: number, event: Event): void {
     this.add(eventHash(mixNumber(node << 8, at), event));
   }
 
-  /** A client gets its answer. */
+  /** Adds to the hash an answer that a client gets. */
   answer(at: number, token: number, outcome: ClientOutcome): void {
     const hash = mix(mixNumber(NO_NODE << 8 ^ ANSWER_CODE, at), token);
     this.add(
@@ -63,7 +63,7 @@ export class TraceHash {
     );
   }
 
-  /** A fault begins. */
+  /** Adds to the hash the beginning of a fault. */
   fault(at: number, text: string): void {
     this.add(mixText(mixNumber(NO_NODE << 8 ^ FAULT_CODE, at), text));
   }
@@ -81,13 +81,13 @@ function mix(hash: number, word: number): number {
   return Math.imul((hash << 5 | hash >>> 27) ^ word, 0x9e3779b1);
 }
 
-/** An integer of up to 53 bits. */
+/** Mixes an integer of up to 53 bits into the hash. */
 function mixNumber(hash: number, value: number): number {
   const mixed = mix(hash, value | 0);
   return value >= TWO_32 || value < 0 ? mix(mixed, Math.floor(value / TWO_32) | 0) : mixed;
 }
 
-/** The length and the last {@link TEXT_HASHED} code units. */
+/** Mixes a text's length and its last {@link TEXT_HASHED} code units into the hash. */
 function mixText(hash: number, text: string): number {
   const { length } = text;
   let word = length;
@@ -97,7 +97,7 @@ function mixText(hash: number, text: string): number {
   return mix(hash, word);
 }
 
-/** Each kind of event has a number of its own. */
+/** Mixes an event into the hash. Each kind of event is marked with its own constant. */
 function eventHash(hash: number, event: Event): number {
   switch (event.kind) {
     case "client":
@@ -109,7 +109,8 @@ function eventHash(hash: number, event: Event): number {
     case "call-failed":
       return mix(mix(hash, event.id << 4 ^ 4), event.undelivered ? 1 : 2);
     case "loaded":
-      // Its contents were hashed when they were stored, and will be when they are sent.
+      // Only the number of versions is hashed here. The versions themselves are hashed when they
+      // are sent.
       return mix(mix(hash, event.id << 4 ^ 5), event.record?.siblings.length ?? -1);
     case "stored":
       return mix(hash, event.id << 4 ^ 6);

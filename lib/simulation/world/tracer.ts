@@ -13,26 +13,35 @@ export interface TracedMessage {
   readonly from: string;
   readonly to: string;
   readonly leg: MessageLeg;
-  /** A request or a reply (`lib/dynamo/types/events.ts`). */
+  /** The request or reply that the message carries (`lib/dynamo/types/events.ts`). */
   readonly content: unknown;
-  /** To or from a client: the id of its operation. For a node's answer: the request it answers. */
+  /**
+   * For a message to or from a client, the id of the client's operation. For a reply between nodes,
+   * the request that it answers.
+   */
   readonly about?: number | PeerRequest | undefined;
 }
 
-/** For transcripts, diagrams and the time machine. A clone of a simulation has no tracer. */
+/**
+ * The callbacks from which transcripts, diagrams and the time machine are built. A clone of a
+ * simulation has no tracer.
+ */
 export interface Tracer {
   sent?(message: TracedMessage, at: number): void;
-  /** `event` is what the receiving replica will get; clients get none. */
+  /**
+   * Called when a message arrives. `event` is what the receiving replica gets; it is absent if the
+   * receiver is a client.
+   */
   arrived?(id: number, at: number, event?: Event): void;
-  /** The message was dropped or refused, or its receiver was down. */
+  /** Called when a message is dropped or refused, or finds its receiver down. */
   lost?(id: number, at: number, why: string): void;
-  /** A replica took one step. */
+  /** Called after each step of a replica, with the event and the effects of that step. */
   stepped?(node: string, event: Event, effects: readonly Effect[], at: number): void;
   observed?(node: string, observation: Observation, at: number): void;
-  /** A coordinator is done with a request, or its process ends. */
+  /** Called when a coordinator is done with a request, or its process ends during the request. */
   concluded?(node: string, request: RequestProgress, at: number): void;
   started?(operation: Operation, at: number): void;
   ended?(operation: Operation, at: number): void;
-  /** A fault began or ended; a node was started. */
+  /** Called when a fault begins or ends, or when a node starts. For a start, `fault` is null. */
   acted?(at: number, text: string, fault: Fault | null): void;
 }

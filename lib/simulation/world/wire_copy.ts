@@ -1,9 +1,11 @@
 /**
- * The copies that a wire and a disk make: equal to a round trip through JSON, with nothing shared.
+ * Copies messages and records as a wire and a disk would: the result equals a round trip through
+ * JSON, and shares nothing with the original.
  *
- * What gets and puts send is copied by its type, which V8 compiles to much faster code than `plainCopy`
- * for the rest. Of these types, JSON can carry everything but numbers that are not finite. So counters,
- * times and options are checked; ids are not, as they only count up.
+ * The data of gets and puts is copied by code written for each type, which V8 runs much faster than
+ * the generic `plainCopy` that handles the rest. In these types, the only values that JSON cannot
+ * carry are numbers that are not finite. So counters, times and options are checked. Ids are not,
+ * as they only count up.
  */
 import type { ClientRequest } from "../../dynamo/types/client_messages.ts";
 import type { Reply } from "../../dynamo/types/events.ts";
@@ -15,7 +17,7 @@ import type { CausalContext, Version } from "../../dynamo/versions/versions.ts";
 import type { DiskAnswer, DiskRequest } from "./disk_operations.ts";
 import { plainCopy } from "./plain_copy.ts";
 
-/** What the receiver gets of each kind of data. */
+/** Turns each kind of data that is sent into the data that its receiver gets. */
 export interface Wire {
   clientRequest(request: ClientRequest | ListRequest): ClientRequest | ListRequest;
   peerRequest(request: PeerRequest): PeerRequest;
@@ -26,7 +28,7 @@ export interface Wire {
 
 const same = <T>(value: T): T => value;
 
-/** Makes no copies. */
+/** A wire that passes all data on by reference, without copying it. */
 export const DIRECT_WIRE: Wire = {
   clientRequest: same,
   peerRequest: same,
@@ -46,7 +48,7 @@ export const JSON_WIRE: Wire = {
 
 function copyOfClientRequest(request: ClientRequest): ClientRequest {
   const { r = 0, w = 0, pr = 0, pw = 0, timeoutMs = 0 } = request;
-  // A sum is finite only if all its terms are.
+  // One check covers all five options, because a sum is finite only if all its terms are.
   finite(r + w + pr + pw + timeoutMs);
   return request.method === "get" || request.context === null
     ? { ...request }
@@ -109,7 +111,8 @@ function copyOfDiskAnswer(answer: DiskAnswer): DiskAnswer {
   const { kind, id } = answer;
   if (kind === "stored") return { ...answer };
   if (kind === "scanned") {
-    // A record from `plainCopy` has another layout in V8, and all that reads records is compiled again.
+    // The records are copied by type. `plainCopy` would give them another hidden class in V8, and
+    // all code that reads records would be recompiled.
     const { records, ...rest } = answer;
     return { ...plainCopy(rest), records: copiesOf(records, copyOfRecord) };
   }
@@ -127,7 +130,9 @@ function copyOfRecord(record: StoredRecord): StoredRecord {
     : { key, siblings, actor } satisfies Required<Omit<StoredRecord, "hintFor" | "isLost">>;
 }
 
-/** With `satisfies`, a new optional field is an error of the compiler until it is copied too. */
+/**
+ * Copies a version. `satisfies` makes a new optional field a compile error until it is copied too.
+ */
 function copyOfVersion(version: Version): Version {
   const { value, contentType, dots } = version;
   const dot = copyOfDot(version.dot);
@@ -148,8 +153,9 @@ function copyOfContext(context: CausalContext): CausalContext {
 }
 
 /**
- * Once V8 has optimized a call of `map`, it returns another kind of array than before. All code that
- * reads siblings and clocks is then compiled again, for both kinds.
+ * Copies each item of a list. It avoids `map`, because once V8 has optimized a call of `map`, that
+ * call returns another internal kind of array. All code that reads siblings and clocks would then
+ * be recompiled for both kinds.
  */
 function copiesOf<T>(list: readonly T[], copyOf: (item: T) => T): T[] {
   if (list.length === 1) return [copyOf(list[0] as T)];

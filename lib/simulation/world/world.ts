@@ -33,13 +33,16 @@ import type { ListRequest } from "../../dynamo/types/listing.ts";
 export interface World {
   /** Virtual time since the start, µs. */
   readonly now: number;
-  /** The same as the nodes' clocks show it: in an ordered run it stands still for a while. */
+  /**
+   * The virtual time as the nodes' clocks see it, in µs. It equals `now`, except in an ordered run,
+   * where it stands still while messages are in flight.
+   */
   readonly clock: number;
-  /** Whether this is an ordered run (`ordered_queue.ts`). */
+  /** True if this is an ordered run (`ordered_queue.ts`). */
   readonly isOrdered: boolean;
   readonly tracer: Tracer | null;
   readonly hash: TraceHash | null;
-  /** Carries messages, and data to and from the disks. */
+  /** Copies the messages, and the data that goes to and from the disks. */
   readonly wire: Wire;
   readonly initialConfig: InitialClusterConfig;
   /** The capacity of each node; undefined if steps take no time. */
@@ -55,57 +58,66 @@ export interface World {
   readonly faults: FaultControl;
   /** All scheduled tasks, in no particular order. */
   readonly waiting: readonly Task[];
-  /** No message and no disk access is in progress: only timers and wake-ups are left. */
+  /**
+   * True if no message and no disk access is in progress, so that only timers and wake-ups are
+   * left.
+   */
   readonly isQuiet: boolean;
   schedule(at: number, task: Task): void;
   /** Sets or moves the end of the `hold` with this number. */
   releaseAt(at: number, act: number): void;
   /**
-   * Must come before any change of a machine that does not take a step itself: another copy of this
-   * world may share it.
+   * Gives this world its own copy of every machine. Call it before changing a machine outside that
+   * machine's own step, because a fork shares machines with its original.
    */
   unshare(): void;
-  /** The index of a node among `machines`. Throws if there is no such node. */
+  /** Returns the node's index in `machines`. Throws if there is no such node. */
   indexOf(node: string): number;
   machine(index: number): Machine;
-  /** The member entry of a member or spare. */
+  /** Returns the member entry of a founder or spare. */
   memberOf(node: string): Member;
   /** Sends a client's request to a node. The driver's `answered` gets the outcome with the token. */
   ask(node: number, token: number, request: ClientRequest | ListRequest): void;
   /** Calls the driver's `woken` with the token at that time. */
   wakeAt(at: number, token: number): void;
   /**
-   * Schedules the acts that a scenario lists and that come after `after` (virtual µs). An act comes
-   * before everything else of its moment.
+   * Schedules the scenario's faults and operations that lie after the time `after` (virtual µs).
+   * Each comes before all other tasks of its moment.
    */
   scheduleActs(acts: Acts, after?: number): void;
   /** Begins the fault now. */
   inject(fault: Fault): void;
 }
 
-/** What a scenario lists with its time. */
+/** The faults and operations that a scenario lists, each with its time. */
 export interface Acts {
   readonly faults?: readonly Fault[];
-  /** The driver's `requested` gets the index of each. */
+  /**
+   * The scripted operations. When the time of one comes, the driver's `requested` is called with
+   * its index.
+   */
   readonly operations?: readonly { readonly atUs: number }[];
 }
 
-/** Sends requests to the cluster and gets the outcomes. It is cloned with the simulation. */
+/**
+ * The clients' side of a simulation: sends requests to the cluster, and gets their outcomes. A
+ * driver is cloned with its simulation.
+ */
 export interface Driver {
   begin(world: World): void;
-  /** A time that was requested with `wakeAt` has come. */
+  /** Called when a time that the driver requested with `wakeAt` has come. */
   woken(world: World, token: number): void;
   answered(world: World, token: number, outcome: ClientOutcome): void;
-  /** The time of an operation that the scenario lists has come. */
+  /** Called when the time of the scenario's operation with this index has come. */
   requested?(world: World, index: number): void;
-  /** Is told what happens on the nodes. */
+  /** Receives reports of what happens on the nodes and their disks, for the checkers. */
   readonly witness?: Witness | undefined;
-  /** What a wake-up is for, for the names of events. */
+  /** Returns a name for the wake-up with this token, for the event names of an ordered run. */
   nameOfWake?(token: number): string;
   clone(): Driver;
 }
 
-/** A node began to believe that a peer is down. */
+/** Records that a node began to believe that a peer is down. */
 export interface Suspicion {
   readonly node: number;
   readonly peer: string;
@@ -113,24 +125,30 @@ export interface Suspicion {
   readonly at: number;
 }
 
-/** A node has sent a request to another one, which is to coordinate it. */
+/** Records that a node has forwarded a request to another node, which is to coordinate it. */
 export interface Forwarding {
   readonly node: string;
   readonly key: string;
   readonly to: string;
   readonly at: number;
-  /** The receiver was paused, and the sender believed it down. */
+  /** True if the receiver was paused, and the sender already believed it down. */
   readonly isKnownFrozen: boolean;
 }
 
-/** A disk that a restore with a name has put in place, and when it was copied. */
+/**
+ * A copy of a disk that a named `restore` fault has put in place. `at` is the time at which the
+ * copy was made.
+ */
 export interface Snapshot {
   readonly fault: RestoreFault;
   readonly disk: SimulatedDisk;
   readonly at: number;
 }
 
-/** What a node has reported of one co-owner, with the times of the operator's order and the answer. */
+/**
+ * A node's report on its repair with one other owner. `from` is the time of the operator's order,
+ * and `to` the time of the answer.
+ */
 export interface OrderedRepair {
   readonly node: NodeId;
   readonly from: number;
@@ -138,48 +156,69 @@ export interface OrderedRepair {
   readonly report: ExchangeReport;
 }
 
-/** Gets what checkers need to know about nodes and their disks. `node`: its id or index. */
+/**
+ * Receives the reports about nodes and their disks that the checkers need. A `node` is given by its
+ * id or by its index, as its type shows.
+ */
 export interface Witness {
   readonly faults?: FaultLog;
   readonly snapshots?: Snapshot[];
   readonly repairs?: OrderedRepair[];
-  /** A node begins to store a record. It may send it at the same time. */
+  /**
+   * Called when a node begins to store a record. The node may send the record to peers at the same
+   * time.
+   */
   storing?(node: number, record: StoredRecord): void;
-  /** A record became durable on a node. */
+  /** Called when a record becomes durable on a node. */
   committed?(node: number, key: string, record: StoredRecord, at: number): void;
-  /** A node's copy is gone or unreadable. */
+  /** Called when a fault destroys a node's copy of a key, or makes it unreadable. */
   destroyed?(node: number, key: string, how: Destroyed, at: number): void;
-  /** A node has dropped its copy. */
+  /** Called when a node itself drops its copy of a key. */
   removed?(node: number, key: string, at: number): void;
-  /** A node's disk has this membership document from now on. */
+  /** Called when a node's disk has saved this membership document. */
   saved?(node: NodeId, document: MembershipDocument, at: number): void;
-  /** A node's disk was replaced: by an empty one, or by one that was copied at `diskAt`. */
+  /**
+   * Called when a node's disk is replaced: by a copy that was made at `diskAt`, or else by an empty
+   * disk.
+   */
   diskReplaced?(node: NodeId, diskAt: number | undefined, at: number): void;
-  /** A node has found its disk outdated, and goes on with an empty one. */
+  /** Called when a node has found its disk outdated, and continues with an empty one. */
   setAside?(node: number, at: number): void;
   suspected?(suspicion: Suspicion): void;
   forwarded?(forwarding: Forwarding): void;
-  /** A node told another one that it serves the range no more. */
+  /** Called when a node promises `peer` that it has stopped serving a range. */
   fenced?(node: NodeId, fence: Fence, told: NodeId, at: number): void;
-  /** A node has served a peer's write or listing as an owner. `ring`: as it knows it. */
+  /**
+   * Called when a node has served a peer's write or listing as an owner. `ring` is the ring as that
+   * node knows it.
+   */
   served?(node: NodeId, served: Served, ring: Ring, at: number): void;
   /**
-   * A node sent membership state, its life or a fence. `notDurable` names the part that was not yet on
-   * its disk; null if all of it was.
+   * Called when a node sends membership state, its life or a fence. `notDurable` names the part
+   * that was not yet on its disk; null if all of it was.
    */
   stateSent?(node: number, notDurable: string | null, at: number): void;
-  /** A node was removed with this data directory, or its machine was destroyed to that end. */
+  /**
+   * Called when a node is removed with this data directory, or its machine is destroyed so that it
+   * can be removed.
+   */
   removedWith?(node: NodeId, dataId: string): void;
-  /** A running node was removed: until it joins again, what its disk holds counts for nobody. */
+  /**
+   * Called when a running node is removed. Until it joins again, its copies are treated as
+   * destroyed.
+   */
   disowned?(node: number, at: number): void;
   joined?(node: number, admittedBy: number, at: number): void;
-  /** An operator accepts the loss of all ranges that are lost. */
+  /** Called when the operator accepts the loss of all lost ranges. */
   lossAccepted?(at: number): void;
-  /** The node could not be removed. It is still a member, with this data directory. */
+  /**
+   * Called when a removal has failed, or will not name this data directory. Takes back
+   * `removedWith`.
+   */
   removalFailed?(node: NodeId, dataId: string): void;
 }
 
-/** `message_router.ts` */
+/** The part of `message_router.ts` that the other parts of the simulation use. */
 interface MessageRouting {
   readonly network: Network<Packet>;
   nextId(): number;
@@ -189,9 +228,9 @@ interface MessageRouting {
   liftRule(id: number): void;
 }
 
-/** `processes.ts` */
+/** The part of `processes.ts` that the other parts of the simulation use. */
 interface ProcessControl {
-  /** The number of replicas' observations, by type. */
+  /** The number of observations that replicas have emitted, by type. */
   readonly observations: ReadonlyMap<Observation["type"], number>;
   start(machine: Machine): void;
   stop(machine: Machine, torn: number): void;
@@ -204,18 +243,19 @@ interface ProcessControl {
 /** A change of the membership that a fault asks for. */
 export interface Requested {
   readonly act: MembershipAct;
-  /** The number of the fault. */
+  /** The number of the fault that asks for the change. */
   readonly fault: number;
   /**
-   * The directory that the node is removed with: the one that was destroyed with its machine, or that a
-   * running node had when the commit was sent. By the time of the answer it may have returned with another.
+   * The data directory that the node is removed with. That is the one destroyed with its machine,
+   * or the one that a running node had when the commit was sent. By the time of the answer, the
+   * node may have returned with another.
    */
   readonly removedDataId?: string | undefined;
-  /** The node to be removed is running, and its machine is not destroyed. */
+  /** True if the node to be removed keeps running, instead of having its machine destroyed. */
   readonly isAlive?: boolean;
 }
 
-/** `membership_orders.ts` */
+/** The part of `membership_orders.ts` that the other parts of the simulation use. */
 interface MembershipOrdering {
   readonly isIdle: boolean;
   request(world: World, order: Requested): void;
@@ -227,14 +267,17 @@ interface MembershipOrdering {
   answered(world: World, id: number, attempt: number, reply: AdminReply | null): void;
 }
 
-/** `fault_driver.ts` */
+/** The part of `fault_driver.ts` that the other parts of the simulation use. */
 interface FaultControl {
   readonly isClosed: boolean;
   readonly tally: FaultTally;
   readonly holds: Holds;
-  /** True if a `hold` has taken the task, which brings this message or access. */
+  /**
+   * Offers a task to the `hold` faults, and returns true if one keeps it back. `arrived` describes
+   * the task's message or disk access.
+   */
   holdsBack(task: Task, arrived: Held): boolean;
-  /** The machine's active faults of these kinds have taken effect. */
+  /** Records that the machine's active faults of these kinds have taken effect. */
   onFelt(machine: Machine, kinds: readonly FaultKind[]): void;
   heal(world: World): void;
 }
