@@ -1,4 +1,7 @@
-/** What `admin` would see of a simulated cluster, and the orders of its operator. */
+/**
+ * Lets a simulated operator do what `admin` does: view the cluster's health, accept a loss, and
+ * order a repair.
+ */
 import {
   type ClusterView,
   doubtOf,
@@ -14,7 +17,10 @@ import type { Machine } from "./world/machine.ts";
 import { activeReplicasOf } from "./world/running.ts";
 import type { World } from "./world/world.ts";
 
-/** Null while no member runs, or the running ones do not agree on the ring. */
+/**
+ * Returns the cluster as `admin` would see it. Returns null while no member runs, or the running
+ * members do not agree on the ring.
+ */
 export function clusterViewOf(world: World): ClusterView | null {
   const running = activeReplicasOf(world.machines);
   const [first] = running;
@@ -24,7 +30,9 @@ export function clusterViewOf(world: World): ClusterView | null {
   return viewAt(world, first);
 }
 
-/** With the ring and the members that this replica knows. */
+/**
+ * Returns a view of the cluster that uses the ring and the list of members known to this replica.
+ */
 export function viewAt(world: World, { ring, membership }: Replica): ClusterView {
   const ranges = rangeViewsOf(ring);
   const members = world.machines.filter(({ id }) => membership.isActive(id));
@@ -44,13 +52,13 @@ function reportOf({ id, replica, disk, boot, listeningBoot }: Machine): MemberRe
   };
 }
 
-/** What `admin status` and `admin safe-to-stop` would have said at one time. */
+/** The answers that `admin status` and `admin safe-to-stop` would have given at one time. */
 export interface Verdict {
   readonly at: number;
   readonly isHealthy: boolean;
   /**
-   * The member that was asked about, if all ranges keep their quorums without it. The command demands
-   * more, so the checker sees every stop that it would allow.
+   * The member that was asked about, if all ranges keep their quorums without it; otherwise null.
+   * The real command is stricter, so the checker sees every stop that the command would allow.
    */
   readonly safeToStop: NodeId | null;
   readonly running: readonly NodeId[];
@@ -58,7 +66,10 @@ export interface Verdict {
   readonly era: number;
 }
 
-/** `turn` chooses the member that is to be stopped. Null if there is no view of the cluster. */
+/**
+ * Returns the operator's verdict on the cluster as it is, or null if there is no view of the
+ * cluster. `turn` selects the member for which "safe to stop" is asked.
+ */
 export function verdictOn(world: World, turn: number, eraPeak: number): Verdict | null {
   const view = clusterViewOf(world);
   if (view === null) return null;
@@ -73,7 +84,7 @@ export function verdictOn(world: World, turn: number, eraPeak: number): Verdict 
   };
 }
 
-/** Does what `admin accept-loss` does; false if no range is lost or in doubt. */
+/** Does what `admin accept-loss` does. Returns false if no range is lost or in doubt. */
 export function acceptLoss(world: World): boolean {
   const owners = world.machines.filter(({ replica }) => {
     const { neverComplete, doubtful } = replica?.recovery ?? {};
@@ -92,7 +103,10 @@ export function acceptLoss(world: World): boolean {
   return true;
 }
 
-/** Does what `admin repair` does at one node; false if the node is down or keeps no trees. */
+/**
+ * Does what `admin repair` does at one node. Returns false if the node is down or keeps no Merkle
+ * trees.
+ */
 export function orderRepair(world: World, id: NodeId): boolean {
   const { index: node, boot, replica } = world.machine(world.indexOf(id));
   if (replica === null || replica.config.antiEntropyIntervalMs === 0) return false;

@@ -1,6 +1,7 @@
 /**
- * What nodes remember of nodes that have left or were removed. It has to go with them, or it grows
- * with every change of the membership. Only the membership itself keeps them, up to a limit.
+ * Finds what nodes still remember of nodes that have left or were removed. Such state must be
+ * dropped, or it grows with every change of the membership. Only the membership itself keeps former
+ * members, up to a limit.
  */
 import { Membership } from "../dynamo/membership/membership.ts";
 import type { Replica } from "../dynamo/replica.ts";
@@ -9,11 +10,11 @@ import { Ring } from "../dynamo/ring/ring.ts";
 /** An entry for a former member in one of a node's collections. */
 export interface FormerMemberEntry {
   readonly former: string;
-  /** The collection, as the path of fields that leads there. */
+  /** The path of fields that leads from the replica to the collection. */
   readonly where: string;
 }
 
-/** Every map and set of the node's state that has an entry for a former member. */
+/** Returns every entry for a former member in the maps and sets of the node's state. */
 export function formerMembersIn(replica: Replica): FormerMemberEntry[] {
   const { membership } = replica;
   return membership.entries().map(({ member: { id } }) => id)
@@ -21,7 +22,7 @@ export function formerMembersIn(replica: Replica): FormerMemberEntry[] {
     .flatMap((id) => collectionsWith(replica, id).map((where) => ({ former: id, where })));
 }
 
-/** The maps and sets of the node's state that have an entry for the peer. */
+/** Returns the paths of the maps and sets in the node's state that have an entry for the peer. */
 export function collectionsWith(replica: Replica, peer: string): string[] {
   const found: string[] = [];
   const seen = new Set<object>();

@@ -1,9 +1,11 @@
 /**
- * The end of every run: all faults are healed, then the replicas must become equal.
+ * Inspects the disks at the end of a run, when all faults are healed and the replicas must become
+ * equal.
  *
- * With anti-entropy this must happen without reads. The exception is damaged records, if there is no scrub
- * or no disk can tell their key: only reads find those. Without anti-entropy, every key is read repeatedly
- * with R = all its owners, within the same time limit (`convergeWithinMs`).
+ * With anti-entropy they must become equal without reads. The exception is a damaged record, if
+ * there is no scrub or no disk can tell its key: only a read finds such a record. Without
+ * anti-entropy, every key is read repeatedly from all its owners, within the same time limit
+ * (`convergeWithinMs`).
  */
 import { MerkleTree, NOTHING, recordDigest } from "../dynamo/repair/merkle.ts";
 import { positionOf } from "../dynamo/ring/position.ts";
@@ -15,13 +17,16 @@ import type { World } from "./world/world.ts";
 import type { Scenario } from "./scenario/scenario.ts";
 import { healsItself } from "./unfinished.ts";
 
-/** One owner's replica of a key: `undefined` if there is none, `null` if it is unreadable. */
+/**
+ * One owner's replica of a key. `siblings` is undefined if the owner has no record, and null if the
+ * record is unreadable.
+ */
 export interface Holding {
   readonly node: string;
   readonly siblings: Siblings | null | undefined;
 }
 
-/** The replicas of the key on all its owners. */
+/** Returns the replicas of the key on all its owners. */
 export function holdingsOf(world: World, key: string): Holding[] {
   return world.ring.primariesOfKey(key).map((node) => {
     const record = world.machine(world.indexOf(node)).disk.peek(key);
@@ -29,10 +34,11 @@ export function holdingsOf(world: World, key: string): Holding[] {
   });
 }
 
-/** Whether all replicas are equal and readable. */
+/** True if all replicas are equal and readable. */
 export function areEqual(holdings: readonly Holding[]): boolean {
   const first = holdings[0]?.siblings ?? [];
-  // Without copies on the wire, equal replicas mostly have the very same versions.
+  // Identity is tested first, because in a run that does not copy messages, equal replicas mostly
+  // share their version objects.
   const isSame = (version: Version, i: number): boolean =>
     version === first[i] || JSON.stringify(version) === JSON.stringify(first[i]);
   return holdings.every(({ siblings = [] }) =>
@@ -40,12 +46,12 @@ export function areEqual(holdings: readonly Holding[]): boolean {
   );
 }
 
-/** The keys whose owners differ. */
+/** Returns the keys whose owners have different replicas. */
 export function divergentKeys(world: World, keys: Iterable<string>): string[] {
   return [...keys].filter((key) => !areEqual(holdingsOf(world, key)));
 }
 
-/** The keys that only reads can repair. */
+/** Returns the keys that healing has to read, because no background repair would fix them. */
 export function keysToRead(world: World, keys: Iterable<string>, scenario: Scenario): string[] {
   if (!healsItself(scenario)) return [...keys];
   const isScrubbed = scenario.config.scrubIntervalMs > 0;
@@ -55,13 +61,16 @@ export function keysToRead(world: World, keys: Iterable<string>, scenario: Scena
   );
 }
 
-/** Whether the key itself was lost with its damaged record, and no member has another copy. */
+/**
+ * True if the key became unreadable together with its damaged record, and no member has another
+ * copy.
+ */
 function isKeyLost({ machines }: World, key: string): boolean {
   return isLostWithRecord(key) &&
     machines.every((machine) => isRemoved(machine) || (machine.disk.peek(key) ?? null) === null);
 }
 
-/** The keys of which an owner still has a tombstone, and no value. */
+/** Returns the keys for which some owner still has only tombstones. */
 export function tombstonesLeft(world: World, keys: Iterable<string>): string[] {
   return [...keys].filter((key) =>
     holdingsOf(world, key).some(({ siblings }) =>
@@ -71,7 +80,10 @@ export function tombstonesLeft(world: World, keys: Iterable<string>): string[] {
   );
 }
 
-/** The keys of which an owner still has a version with a long past. */
+/**
+ * Returns the keys for which some owner has a version whose clock is so long that reaping should
+ * shorten it.
+ */
 export function longPasts(world: World, keys: Iterable<string>): string[] {
   return [...keys].filter((key) =>
     holdingsOf(world, key).some(({ siblings }) =>
@@ -81,8 +93,9 @@ export function longPasts(world: World, keys: Iterable<string>): string[] {
 }
 
 /**
- * The ranges of which a node's Merkle tree says something else than its disk. Ranges with an
- * unreadable record are left out. `hadTime`: the node has had the time to read its disk again.
+ * Returns the ranges whose Merkle tree on a node does not match that node's disk. Ranges with an
+ * unreadable record are left out. `hadTime` says whether a node has had the time to read its disk
+ * again; if not, trees that the node is unsure of are skipped.
  */
 export function wrongTrees(
   { machines, knobs }: World,
@@ -112,18 +125,25 @@ export function wrongTrees(
   });
 }
 
-/** The number of ranges that begin at no token. */
+/** Returns the number of ranges that do not begin at a token, because a move has split them off. */
 export function rangesCut({ ring }: World): number {
   return Array.from({ length: ring.rangeCount }, (_, range) => ring.range(range))
     .filter(({ start }) => !ring.isBoundary(start)).length;
 }
 
-/** Whether the machine runs a node that knows of its removal. It will not use its disk again. */
+/**
+ * True if the machine runs a node that knows of its removal. Such a node will not use its disk
+ * again.
+ */
 function isRemoved({ id, replica }: Machine): boolean {
   return replica?.membership.memberStatus(id) === "removed";
 }
 
-/** The hints of running nodes, by target: on their disks, or else by their own count, which may be wrong. */
+/**
+ * Returns how many hints each running node holds for each target. The numbers come from the disk.
+ * For a target that the disk lacks, the node's own count is used, so that a wrong count shows up
+ * too.
+ */
 export function hintsHeld(world: World) {
   return runningOf(world.machines).flatMap((machine) => {
     const { id: node, replica, disk } = machine;
@@ -133,7 +153,9 @@ export function hintsHeld(world: World) {
   });
 }
 
-/** Whether {@link hintsHeld} has any. It stops at the first, so a run can ask often. */
+/**
+ * True if {@link hintsHeld} would find any hint. Stops at the first one, so a run can ask often.
+ */
 export function hasHints({ machines }: World): boolean {
   return runningOf(machines).some((machine) =>
     (machine.replica.hintCounts.length > 0 || machine.disk.hintCounts().length > 0) &&
@@ -141,7 +163,7 @@ export function hasHints({ machines }: World): boolean {
   );
 }
 
-/** Orphaned replicas: copies of keys, without hints, on nodes that do not own the keys. */
+/** Returns the orphaned replicas: copies without a hint on nodes that do not own their keys. */
 export function orphanedReplicas(world: World): { readonly node: string; readonly key: string }[] {
   const { ring } = world;
   return runningOf(world.machines).flatMap((machine) => {
@@ -154,5 +176,5 @@ export function orphanedReplicas(world: World): { readonly node: string; readonl
   });
 }
 
-/** Number of concurrent reads, so that healing does not exceed the nodes' limits. */
+/** The most reads that healing sends at once, so that it does not exceed the nodes' limits. */
 export const KEYS_AT_ONCE = 32;

@@ -1,4 +1,7 @@
-/** The rounds of a run's liveness phase: what each round reads, and whether another must follow. */
+/**
+ * Tracks the rounds of a run's liveness phase, in which the cluster must converge. Decides which
+ * keys each round reads, and whether another round must follow.
+ */
 import { copyFields } from "../copy_fields.ts";
 import { acceptLoss } from "./cluster_view.ts";
 import { divergentKeys, hintsHeld, keysToRead, longPasts, tombstonesLeft } from "./healing.ts";
@@ -11,7 +14,10 @@ import type { World } from "./world/world.ts";
 export class LivenessRounds {
   /** The number of rounds so far. */
   count = 0;
-  /** When the owners of every key were found to be equal, in virtual µs; null if they never were. */
+  /**
+   * The time at which the owners of every key were found equal, in virtual µs; null while they are
+   * not.
+   */
   convergedAt: number | null = null;
   /** The keys whose owners differ at the end of the run. */
   divergent: readonly string[] = [];
@@ -30,13 +36,16 @@ export class LivenessRounds {
     this.count++;
     this.workAtStart = world.machines.map(({ replica }) => replica?.workUnderWay ?? []);
     switchOffStranded(world);
-    // Every disk that will ever return is back.
+    // Every disk that will ever return is back by now, so the operator accepts the remaining
+    // losses.
     acceptLoss(world);
     world.orders.repeatLost(world);
     this.toRead = keysToRead(world, keys, scenario).reverse();
   }
 
-  /** A get from all owners of the round's next key; null if no key is left. */
+  /**
+   * Returns a get that reads the round's next key from all its owners, or null if no key is left.
+   */
   nextRead(world: World): PlannedOperation | null {
     const key = this.toRead.pop();
     if (key === undefined) return null;
@@ -45,19 +54,22 @@ export class LivenessRounds {
     return { act: "get", key, node, options: { r: owners.length } };
   }
 
-  /** What the members have yet to finish, at the end of a round. */
+  /** Describes the work that the members have yet to finish at the end of a round. */
   workLeft(world: World, scenario: Scenario): string[] {
     return [...unsettled(world), ...unrest(world, scenario, this.workAtStart)];
   }
 
-  /** Ends the round. True if the cluster needs no further one. */
+  /**
+   * Ends the round. Returns true if the cluster has converged, so that no further round is needed.
+   */
   end(world: World, keys: ReadonlySet<string>, scenario: Scenario): boolean {
     this.divergent = divergentKeys(world, keys);
     const isEqual = this.divergent.length === 0 && hintsHeld(world).length === 0 &&
       this.workLeft(world, scenario).length === 0;
     const isReaped = !mustReap(world, scenario) ||
       (tombstonesLeft(world, keys).length === 0 && longPasts(world, keys).length === 0);
-    // Owners that were equal before reaping must be equal after it.
+    // Each round overwrites the result, because owners that were equal before reaping must still be
+    // equal after it.
     this.convergedAt = isEqual ? world.now : null;
     return isEqual && isReaped;
   }

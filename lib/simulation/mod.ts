@@ -1,15 +1,21 @@
-/** `runScenario` of `dynamo-simulator/simulation`. Its types are a promise to users. */
+/**
+ * The package's export `dynamo-simulator/simulation`, with `runScenario`. Its types are released,
+ * so they must stay compatible.
+ */
 import type { Fault } from "../faults/faults.ts";
 import { type RunResult, runScenario as run } from "./run.ts";
 import { parseScenario, type ScenarioInput } from "./scenario/scenario.ts";
 
-/** The fields of faults that have a default. `operations` is that of `disk-failing`. */
+/**
+ * The fields of faults that users may omit because they have a default. `operations` belongs to
+ * `disk-failing`.
+ */
 type OptionalFaultField = "how" | "torn" | "operations";
 type FaultInput<F> = F extends Fault
   ? Omit<F, OptionalFaultField> & Partial<Pick<F, Extract<keyof F, OptionalFaultField>>>
   : never;
 
-/** A fault that recurs needs neither a time nor a node. */
+/** A fault that repeats every `everyMs`. Its time and its node are optional. */
 type RecurringFault<F> = F extends unknown
   ? Omit<F, "atMs" | "node"> & Partial<F> & { readonly everyMs: number }
   : never;
@@ -19,7 +25,10 @@ export interface Scenario extends Omit<ScenarioInput, "faults"> {
   readonly faults?: readonly FaultInput<Fault>[];
 }
 
-/** A scenario whose faults may recur. Readers of a {@link Scenario} can rely on each fault's time. */
+/**
+ * A scenario whose faults may recur. It is a separate type so that every fault of a {@link
+ * Scenario} keeps a required time.
+ */
 interface RecurringScenario extends Omit<Scenario, "faults"> {
   readonly faults?: readonly (FaultInput<Fault> | RecurringFault<FaultInput<Fault>>)[];
 }
@@ -27,37 +36,47 @@ interface RecurringScenario extends Omit<Scenario, "faults"> {
 export interface ScenarioResult {
   /** True if no guarantee was violated and the run proves something. */
   readonly ok: boolean;
-  /** Why the run proves nothing, as when no write succeeded; otherwise null. */
+  /** The reason why the run proves nothing, for example that no write succeeded; otherwise null. */
   readonly unproven: string | null;
-  /** The first violations of each guarantee that the scenario's settings give. */
+  /** The first few violations of each guarantee that holds under the scenario's settings. */
   readonly violations: readonly { readonly checker: string; readonly message: string }[];
-  /** Every checker. One that is not `asserted` only counts what the settings allow. */
+  /**
+   * The result of every checker. If a checker is not `asserted`, the scenario's settings allow its
+   * findings, and they are only counted.
+   */
   readonly checks: readonly {
     readonly name: string;
     readonly asserted: boolean;
     readonly examined: number;
     readonly found: number;
-    /** What the counts do not say, such as how many deletes a partition has undone. */
+    /** A remark that adds to the counts, such as how many deletes a partition has undone. */
     readonly note?: string;
   }[];
-  /** How many acknowledged writes are lost because faults destroyed W of their copies. */
+  /** The number of acknowledged writes that are lost because faults destroyed W of their copies. */
   readonly excused: number;
-  /** The first of these writes, each with the faults that excuse its loss. */
+  /** The first few excused losses of writes, each with the faults that excuse it. */
   readonly excuses: readonly { readonly checker: string; readonly message: string }[];
-  /** Rules that were broken through a known hole (docs/guarantees.md). They are no violations. */
+  /**
+   * The rules that broke because of a known hole (docs/guarantees.md). These are not violations.
+   */
   readonly holes: readonly {
     readonly hole: string;
     readonly checker: string;
     readonly message: string;
   }[];
-  /** Successful operations within and beyond the fault budget, and the reads and writes that were excused. */
+  /**
+   * The numbers of successful operations within and beyond the fault budget, and of the reads and
+   * writes that were excused.
+   */
   readonly budget?: Readonly<
     Record<"within" | "beyond" | "excusedReads" | "excusedWrites", number>
   >;
-  /** The clients' operations, by outcome. */
+  /** The number of the clients' operations, in total and by outcome. */
   readonly operations: Readonly<Record<"total" | "ok" | "failed" | "indeterminate", number>>;
   readonly virtualMs: number;
-  /** The same for the same scenario and release, on every machine. */
+  /**
+   * A hash of the run's events. The same scenario and release give the same hash on every machine.
+   */
   readonly traceHash: string;
 }
 

@@ -47,9 +47,15 @@ import type { Tracer } from "./world/tracer.ts";
 import { withOccurrences } from "../faults/recurrence.ts";
 
 export interface RunOptions {
-  /** Whether messages and records go through JSON (default). The trace hash is the same without it. */
+  /**
+   * True (the default) to copy messages and records as JSON would. This does not change the trace
+   * hash.
+   */
   readonly json?: boolean;
-  /** For figures alone: no trace hash, no samples for the checkers, and a compact history. */
+  /**
+   * True for a run that only measures figures: it keeps no trace hash and no samples for the
+   * checkers, and its history is compact.
+   */
   readonly isLean?: boolean;
   readonly hook?: FaultHook;
   readonly tracer?: Tracer;
@@ -58,14 +64,14 @@ export interface RunOptions {
 export interface RunResult extends OperationCounts {
   readonly name: string;
   readonly seed: number;
-  /** Whether no asserted checker found a violation, and the run shows something. */
+  /** True if no asserted checker found a violation, and the run proves something. */
   readonly ok: boolean;
-  /** Why the run shows nothing; null if it does. */
+  /** The reason why the run proves nothing, for example that no write succeeded; otherwise null. */
   readonly unproven: string | null;
   readonly checks: readonly CheckResult[];
   /** The first violations of each asserted checker. */
   readonly violations: readonly Violation[];
-  /** Acknowledged writes that are lost because faults destroyed W of their copies. */
+  /** The number of acknowledged writes that are lost because faults destroyed W of their copies. */
   readonly excused: number;
   readonly holes: readonly HoleMet[];
   readonly budget: BudgetCounts;
@@ -76,14 +82,20 @@ export interface RunResult extends OperationCounts {
   /** How many faults of each kind took effect. */
   readonly faults: Readonly<Partial<Record<FaultKind, number>>>;
   readonly sometimes: SometimesCounts;
-  /** Events that the scenario's order names and that did not come. */
+  /** The events that the scenario's `order` names, but that never happened. */
   readonly missingEvents: readonly string[];
   readonly traceHash: string;
 }
 
-/** The requests in flight and the cluster's health are sampled once in this many steps, and at the end. */
+/**
+ * The number of steps between two samples of the requests in flight and of the cluster's health.
+ * One more sample is taken at the end.
+ */
 const SAMPLE_EVERY = 256;
-/** No sound run takes so many steps in one instant, for each of its operations and ranges. */
+/**
+ * A node is in an endless loop if the run takes more than this many steps, for each of its
+ * operations and ranges, without time passing.
+ */
 const SPIN_STEPS = 1_000;
 const VERDICTS_MAX = 1_000;
 
@@ -91,9 +103,12 @@ export class Run {
   readonly simulation: Simulation;
   private requestsInFlightPeak = 0;
   private sinceSample = 0;
-  /** The time and the number of operations when either last changed, and the steps until then. */
+  /**
+   * Detects endless loops. `mark` is the time plus the number of operations, and `steps` is the
+   * step count when `mark` last grew.
+   */
   private progress = { mark: 0, steps: 0 };
-  /** What has ended the run before its time, if anything. */
+  /** The message of the error that ended the run early, or null if there was none. */
   exception: string | null = null;
 
   private constructor(
@@ -123,7 +138,10 @@ export class Run {
     return this.simulation.driver as RunDriver;
   }
 
-  /** The scenario, with each occurrence of its recurring faults until now as a fault of its own. */
+  /**
+   * The scenario as it has run so far: each past occurrence of a recurring fault is listed as a
+   * separate fault.
+   */
   get scenarioSoFar(): Scenario {
     const { phase, healedAt } = this.driver;
     return withOccurrences(
@@ -153,7 +171,7 @@ export class Run {
     if (++this.sinceSample >= SAMPLE_EVERY || this.isDone) this.sample();
   }
 
-  /** Executes at most this many steps. Returns whether the run is done. */
+  /** Executes at most `steps` steps. Returns true if the run is done. */
   advance(steps: number): boolean {
     for (let left = steps; left > 0 && !this.isDone; left--) this.step();
     return this.isDone;
@@ -165,12 +183,15 @@ export class Run {
     return this.result();
   }
 
-  /** An independent copy, without the tracer. It reaches the same trace hash. */
+  /**
+   * Returns an independent copy of the run, without the tracer. The copy reaches the same trace
+   * hash.
+   */
   clone(): Run {
     return this.copyWith(this.scenario, this.simulation.clone());
   }
 
-  /** A cheap copy: see `Simulation.fork`. */
+  /** Returns a cheap copy of the run that shares unchanged machines: see `Simulation.fork`. */
   fork(): Run {
     return this.copyWith(this.scenario, this.simulation.fork());
   }
@@ -182,9 +203,9 @@ export class Run {
   }
 
   /**
-   * A copy that goes on with another scenario. Until now (inclusive) both must list the same acts,
-   * and they may differ only in faults and in listed operations. The copy reaches the trace hash
-   * that a run of the other scenario reaches from its beginning.
+   * Returns a copy of the run that continues with another scenario. The two scenarios may differ
+   * only in faults and listed operations, and only after the present moment. The copy reaches the
+   * same trace hash as a run of the other scenario from its beginning.
    */
   continuedWith(scenario: Scenario): Run {
     const driver = this.driver.clone();
@@ -197,8 +218,8 @@ export class Run {
   }
 
   /**
-   * What these checkers find before the run is done, without operations that have not ended. They
-   * must need no end state.
+   * Returns the violations that these checkers find before the run is done. Violations that involve
+   * a pending operation are left out. The checkers must not need the run's end state.
    */
   findingsSoFar(checkers: readonly Checker[]): Violation[] {
     const { exception, scenario, driver: { history } } = this;
@@ -211,7 +232,7 @@ export class Run {
       );
   }
 
-  /** The results of the checkers. The run must be done. */
+  /** Runs the checkers, and returns the result. Throws if the run is not done. */
   result(checkers: readonly Checker[] = CHECKERS): RunResult {
     if (!this.isDone) throw new Error("Cannot check a run that is not done");
     const { scenario, simulation } = this;
@@ -246,8 +267,9 @@ export class Run {
   }
 
   /**
-   * What is known, for checkers and explanations. `isOver`: with the end state. The getters cost much in
-   * a large cluster and serve one checker each, so read them before the run goes on.
+   * Collects the evidence for checkers and explanations. With `isOver` it includes the end state.
+   * Some fields are getters, because they are expensive in a large cluster and serve only one
+   * checker. Read those before the run continues.
    */
   evidence(isOver = this.exception === null): Evidence {
     const { simulation, driver, requestsInFlightPeak } = this;
@@ -256,6 +278,7 @@ export class Run {
     const causality = new Causality(history);
     const up = runningOf(simulation.machines);
     // Concurrent membership changes can leave a dead member that is neither restarted nor removed.
+    // Such a cluster cannot finish its transfers.
     const canSettle = isOver && !hasLostMember(simulation);
     const isReaped = isOver && mustReap(simulation, scenario);
     const { antiEntropyIntervalMs: treesMs } = scenario.config;
@@ -340,7 +363,8 @@ export class Run {
     }
     if (this.options.isLean) return;
     const { verdicts, copiesDestroyed, eraPeak } = this.driver.record;
-    // Until a copy is destroyed, the disks can contradict no verdict.
+    // No verdicts are sampled until a copy is destroyed, because until then the disks can
+    // contradict none.
     if (copiesDestroyed > 0 && verdicts.length < VERDICTS_MAX && this.exception === null) {
       const verdict = verdictOn(this.simulation, verdicts.length, eraPeak);
       if (verdict !== null) verdicts.push(verdict);
@@ -363,8 +387,9 @@ export function runScenario(scenario: Scenario, options: RunOptions = {}): RunRe
 const SET_BACK_MS_MAX = 1_000;
 
 /**
- * Whether a clock was set back by more than a moment, at the beginning of a skew or at its end. Then
- * timeouts come late, and what waits for them may still be there when the run is over.
+ * True if a clock was set back by more than `SET_BACK_MS_MAX`, by a jump or at either end of a
+ * skew. Timeouts then come late, and state that waits for them may still be there when the run is
+ * over.
  */
 function wasClockSetBack({ faults }: Scenario): boolean {
   return faults.some((fault) =>

@@ -39,13 +39,16 @@ import { type Recurrence, recurrencesOf, singleFaults } from "../faults/recurren
 
 type Phase = "safety" | "healing" | "liveness" | "done";
 
-/** The client number of the healing reads. */
+/** The client number under which healing sends its reads. */
 const HEALER = -1;
 
-/** A node remembers a forward for two timeouts, and its answer can take another one. */
+/**
+ * The timeouts that healing waits for requests to end. A node remembers a forward for two, and its
+ * answer can take one more.
+ */
 const SETTLE_TIMEOUTS = 3;
 
-/** The kinds of wake-ups; a token is `number * WAKES + kind`. */
+/** The number of kinds of wake-ups. A wake-up's token is `number * WAKES + kind`. */
 const WAKES = 4;
 const THINK = 0;
 const GIVE_UP = 1;
@@ -56,7 +59,10 @@ const WAKE_NAMES = ["client", "patience", "phase", "recurrence"];
 
 const NO_PARENTS: readonly number[] = [];
 
-/** The write that made every stored key. Its actor has the form of a node's, but is no node. */
+/**
+ * The write behind every key stored at the start. Its actor looks like a node's, but belongs to no
+ * node.
+ */
 const STORED_WRITE = {
   actor: "stored/d1/1-0.1",
   context: EMPTY_CONTEXT,
@@ -65,7 +71,10 @@ const STORED_WRITE = {
   nowUs: CLOCK_START_US,
 };
 
-/** An operation in progress, with the context that it has sent, and the put that follows it. */
+/**
+ * An operation in progress. `known` is the context that it sent, and `then` is the put that follows
+ * it.
+ */
 interface Pending {
   readonly planned: PlannedOperation;
   readonly known: Knowledge | undefined;
@@ -80,22 +89,27 @@ export class RunDriver implements Driver {
   healedAt = 0;
   /** The replicas of each key at the end of the safety phase. */
   holdingsAtHealing: (readonly Holding[])[] = [];
-  /** How long requests in progress at the healing may take, in µs. */
+  /** The time that requests in progress get to finish once healing begins, in µs. */
   private settleUs = 0;
   clients: Clients;
   readonly keys = new Set<string>();
-  /** Is told how each request of a client ends; null: without an answer. A clone has none. */
+  /**
+   * Called when a client's request ends; `outcome` is null if no answer came. Not copied to clones.
+   */
   onEnd: ((operation: Operation, outcome: ClientOutcome | null) => void) | null = null;
-  /** While it is set, the healing reads wait, so that the cluster's own repair can be timed. */
+  /** While true, healing sends no reads, so that the cluster's own repair can be timed. */
   holdsReads = false;
-  /** A run that will not be checked is faster without its record. */
+  /** False to skip the record for the checkers, which speeds up a run that will not be checked. */
   isRecorded = true;
   private readonly pending = new IdTable<Pending>();
-  /** Puts of updates whose reads are in progress. They count towards the workload's operations. */
+  /**
+   * The puts that updates will send after their reads. They count towards the workload's
+   * operations.
+   */
   private putsToCome = 0;
   private scriptLeft: number;
   private readonly recurrences: readonly Recurrence[];
-  /** The round whose end is scheduled. */
+  /** The number of the last liveness round whose end has been scheduled. */
   private roundEnding = 0;
 
   constructor(private scenario: Scenario) {
@@ -119,8 +133,8 @@ export class RunDriver implements Driver {
   }
 
   /**
-   * Goes on with another scenario, which must list the same acts up to `now` (virtual µs). The
-   * simulation schedules the others.
+   * Continues with another scenario, which must list the same faults and operations up to `now`
+   * (virtual µs). The simulation schedules the later ones.
    */
   continueWith(scenario: Scenario, now: number): void {
     this.scenario = scenario;
@@ -152,7 +166,10 @@ export class RunDriver implements Driver {
     this.endSafetyWhenIdle(world);
   }
 
-  /** No node has taken a step yet, so each finds these keys when it builds its trees. */
+  /**
+   * Writes the scenario's stored keys to their owners' disks. No node has taken a step yet, so each
+   * finds these keys when it builds its trees.
+   */
   private storeKeys(world: World, ring: Ring): void {
     const { stored, config } = this.scenario;
     const { siblings } = versioning(config.mode).write([], STORED_WRITE);
@@ -197,7 +214,10 @@ export class RunDriver implements Driver {
     return `${WAKE_NAMES[token % WAKES]} ${Math.floor(token / WAKES)}`;
   }
 
-  /** Numbers go round the recurring faults: of two, the first has the occurrences 0, 2, 4 and so on. */
+  /**
+   * Returns an occurrence of a recurring fault. The faults take turns: the first of two has the
+   * numbers 0, 2, 4 and so on.
+   */
   private occurrence(number: number): Fault {
     const { length } = this.recurrences;
     return (this.recurrences[number % length] as Recurrence).occurrence(
@@ -211,7 +231,7 @@ export class RunDriver implements Driver {
 
   // Operations ------------------------------------------------------------------------------------
 
-  /** Goes on with the preload. When nothing is left of it, the clients begin. */
+  /** Sends the next puts of the preload. Once the preload is finished, starts the clients. */
   private preload(world: World): void {
     while (this.phase === "safety" && this.pending.size < PRELOADS_AT_ONCE) {
       const put = this.clients.preload(world, world.now);
@@ -220,7 +240,8 @@ export class RunDriver implements Driver {
     }
     if (this.pending.size > 0) return;
     this.limitBandwidth(world);
-    // A put of the preload that took no time must not count as measured.
+    // The load begins 1 µs after a preload, so that a preload put that took no time is not
+    // measured.
     const atUs = this.clients.beginLoad(this.history, world.now + Math.sign(this.history.size));
     for (let i = 0; i < this.scenario.workload.clients; i++) this.think(world, i, atUs);
     this.endSafetyWhenIdle(world);
@@ -245,7 +266,8 @@ export class RunDriver implements Driver {
         clients.draw(world, client, world.now, this.hasRoomFor(2)),
       );
     } else clients.skip();
-    // The room that updates have reserved becomes free again if their gets fail.
+    // The open loop ignores the room reserved for the puts of updates, as it is freed if their gets
+    // fail.
     if (clients.isOpenLoop && clients.hasRoomFor(1, history)) this.think(world, client, world.now);
   }
 
@@ -299,7 +321,8 @@ export class RunDriver implements Driver {
       blind: kind === "delete" && known === undefined,
       healing: client === HEALER,
     };
-    // A program's own requests are answered with what each replica said, as by real nodes.
+    // Requests of a user's program are traced, so that answers list each replica's reply, as real
+    // nodes do.
     const given = waitMs === undefined ? options : { ...options, traced: true };
     const operation = sendOperation(world, this.history, start, given, known);
     this.pending.set(operation.id, { planned, known, then });
@@ -325,7 +348,8 @@ export class RunDriver implements Driver {
       this.readNext(world);
       return;
     }
-    // A client's request can outlast the healing phase, and a round ends only when none is pending.
+    // A client's request can outlast the healing phase, and a round ends only when no request is
+    // pending.
     if (this.phase === "liveness" && this.pending.size === 0) this.endRoundLater(world);
     const { client } = operation;
     const isRecorded = planned.waitMs !== undefined;
@@ -397,7 +421,7 @@ export class RunDriver implements Driver {
     } else if (this.phase === "liveness" && step === this.rounds.count) this.endRound(world);
   }
 
-  /** When the owners must be equal. */
+  /** The deadline by which the owners of every key must be equal, in virtual µs. */
   private get boundUs(): number {
     return this.healedAt + this.scenario.convergeWithinMs * US_PER_MS;
   }
@@ -415,7 +439,10 @@ export class RunDriver implements Driver {
     else if (this.pending.size === 0) this.endRoundLater(world);
   }
 
-  /** Waits at the end of a round, because read repair and anti-entropy take some time. */
+  /**
+   * Schedules the end of the round after a pause, because read repair and anti-entropy take some
+   * time.
+   */
   private endRoundLater(world: World): void {
     const { count } = this.rounds;
     if (this.roundEnding === count) return;

@@ -1,4 +1,6 @@
-/** The work that a simulated cluster still has to do. A run ends only when there is none. */
+/**
+ * Finds the work that a simulated cluster still has to do. A run ends only when no work is left.
+ */
 import type { Replica } from "../dynamo/replica.ts";
 import type { ClusterConfig } from "../dynamo/types/config.ts";
 import type { Life } from "../dynamo/types/life.ts";
@@ -7,19 +9,25 @@ import type { Scenario } from "./scenario/scenario.ts";
 import { activeReplicasOf } from "./world/running.ts";
 import type { World } from "./world/world.ts";
 
-/** Comparing the lives of all pairs of nodes is skipped in larger clusters. */
+/**
+ * The largest cluster in which every node is checked for knowing every other node's life. That
+ * check is quadratic.
+ */
 const COMPARED_NODES_MAX = 64;
-/** More than a round of reaping takes. */
+/** An upper bound on the duration of a round of reaping, in request timeouts. */
 const ROUND_TIMEOUTS = 12;
 
-/** Whether a permanently removed machine is still a member. Then its ranges cannot move. */
+/** True if a destroyed machine's node is still a member. That node's ranges then cannot move. */
 export function hasLostMember({ machines }: World): boolean {
   return machines.some(({ id, isGone }) =>
     isGone && machines.some(({ replica }) => replica?.membership.isActive(id) === true)
   );
 }
 
-/** The unfinished membership changes and transfers; empty if everything is complete. */
+/**
+ * Describes the unfinished recoveries, membership changes and transfers. Returns nothing if all are
+ * finished.
+ */
 export function unsettled(world: World): string[] {
   const replicas = activeReplicasOf(world.machines);
   const version = replicas[0]?.membership.version;
@@ -39,8 +47,9 @@ export function unsettled(world: World): string[] {
 }
 
 /**
- * Whether a period leaves enough of the time to heal in, also if wrong clocks prolong it. With `node`, it is
- * a timer of that node, which is late only if its own clock is set back.
+ * True if `periodMs` fits into half of the time to converge, even if wrong clocks prolong it. If
+ * `node` is given, the period is a timer of that node, which is late only if that node's clock is
+ * set back.
  */
 export function hasTimeFor(periodMs: number, scenario: Scenario, node?: string): boolean {
   const faults = scenario.faults.filter((each) =>
@@ -50,15 +59,15 @@ export function hasTimeFor(periodMs: number, scenario: Scenario, node?: string):
   return periodMs + clocksMs(faults) <= scenario.convergeWithinMs / 2;
 }
 
-/** Whether anti-entropy makes the owners equal without reads. */
+/** True if anti-entropy is on, so that the owners become equal without reads. */
 export function healsItself({ config }: Scenario): boolean {
   return config.antiEntropyIntervalMs > 0 && config.gossipIntervalMs > 0;
 }
 
 /**
- * Whether all tombstones must go before the run ends. Only after that can a resurrected key be
- * detected. A run does not wait for a grace time that takes most of its limit, nor for a member that
- * is dead and was not removed.
+ * True if all tombstones must be reaped before the run ends. Only after reaping can a resurrected
+ * key be detected. A run does not wait for a grace time that takes most of its time limit, nor for
+ * a member that is dead and was not removed.
  */
 export function mustReap(world: World, scenario: Scenario): boolean {
   const { reapIntervalMs, tombstoneGraceMs } = scenario.config;
@@ -67,8 +76,9 @@ export function mustReap(world: World, scenario: Scenario): boolean {
 }
 
 /**
- * What keeps members from rest. Gossip, comparisons and scrubs never end, so some work is always under
- * way. It counts only if it is the same as `earlier`, several timeouts ago.
+ * Describes the work on which members are stuck. Gossip, comparisons and scrubs never end, so some
+ * work is always in progress. Work is stuck only if it is also listed in `earlier`, which was
+ * sampled several timeouts ago.
  */
 export function unrest(world: World, scenario: Scenario, earlier: readonly string[][]): string[] {
   const { antiEntropyIntervalMs: treesMs, reapIntervalMs, tombstoneGraceMs, timeoutMs } =
@@ -90,7 +100,10 @@ export function unrest(world: World, scenario: Scenario, earlier: readonly strin
   });
 }
 
-/** Nodes whose current life is unknown to others; those could not recognise an older copy of its disk. */
+/**
+ * Describes each pair of nodes in which one does not know the other's current life, and so could
+ * not recognise an older copy of its disk.
+ */
 function unknownLives(replicas: readonly Replica[]): string[] {
   if (replicas.length > COMPARED_NODES_MAX) return [];
   return replicas.flatMap(({ self: id, life }) =>
@@ -99,18 +112,24 @@ function unknownLives(replicas: readonly Replica[]): string[] {
   );
 }
 
-/** Whether the life is known. Without gossip, nodes do not learn of first starts. */
+/**
+ * True if a peer that remembers `remembered` knows the life. Without gossip, peers need not learn
+ * of a node's first start.
+ */
 function knows(remembered: Life | null, life: Life, { gossipIntervalMs }: ClusterConfig): boolean {
   if (remembered === null) return gossipIntervalMs === 0;
   return remembered.bootNumber === life.bootNumber;
 }
 
-/** Whether requests are open. A clock that was set back can delay their timeouts. */
+/**
+ * True if any node has a request in flight. A clock that was set back can delay a request's
+ * timeout.
+ */
 export function hasRequests(world: World): boolean {
   return world.machines.some(({ replica }) => (replica?.requestsInFlight ?? 0) > 0);
 }
 
-/** Whether a process that was slow has events left to handle, such as the end of a store. */
+/** True if a process that was slow has events left to handle, such as the end of a store. */
 export function hasBacklog({ waiting }: World): boolean {
   return waiting.some(({ kind }) => kind === "arrival");
 }

@@ -1,23 +1,29 @@
 /**
- * What faults and nodes did to the copies of each write, as only the simulator can know it. A node
- * holds a write if it has the write or a successor. `run_record.ts` works that out, and checkers
- * hold the nodes' answers and verdicts against this log.
+ * Logs what faults and nodes did to the copies of each write, which only the simulator can know.
+ * Checkers compare the nodes' answers and verdicts with this log. `checkers/copies.ts` defines its
+ * four kinds of periods: destructions, gaps, shortages and losses.
+ *
+ * A node *holds* a write if it has that write or one that supersedes it. `run_record.ts` works that
+ * out. Writes are identified by the ids of their operations.
  */
 import type { NodeId } from "../../dynamo/types/ids.ts";
 import type { Operation } from "../workload/history.ts";
 import type { Destroyed } from "../world/disk_operations.ts";
 
-/** What happens to one node's record of a key. */
+/** The state of a key's copies at the moment when one node's record is destroyed or removed. */
 export interface CopyChange {
   readonly node: NodeId;
   readonly key: string;
   readonly at: number;
-  /** The writes that the record holds, each with its W, or the fewest owners since then. */
+  /**
+   * Maps each write that the record holds to its W. If the range has had fewer than W owners since
+   * the write, that number is used instead.
+   */
   readonly writes: ReadonlyMap<number, number>;
-  /** The writes that each other node holds. */
+  /** For each other node, the writes of this key that it holds. */
   readonly others: ReadonlyMap<NodeId, ReadonlySet<number>>;
   readonly owners: readonly NodeId[];
-  /** Whether every owner had the same versions as this record. */
+  /** True if every owner had the same versions as this record. */
   readonly isUniform: boolean;
 }
 
@@ -27,13 +33,13 @@ export interface DestroyedCopy {
   readonly at: number;
 }
 
-/** A node has dropped its copy of a write that an owner lacks. */
+/** Records that a node dropped its copy of a write while an owner still lacked the write. */
 interface EarlyDrop {
   readonly write: number;
   readonly node: NodeId;
   readonly at: number;
   readonly left: number;
-  /** Fewer than W copies are left. */
+  /** True if the drop left fewer than W copies. */
   readonly isThin: boolean;
 }
 
@@ -41,36 +47,50 @@ interface Period {
   readonly key: string;
   readonly write: number;
   readonly from: number;
-  /** Infinite while it lasts. */
+  /** The end of the period; infinite if the period has not ended. */
   to: number;
 }
 
-/** A fault has taken a write from an owner, which has not got it back. */
+/** A period in which an owner lacks a write that a fault took from it. */
 export interface Gap extends Period {
   readonly node: NodeId;
   readonly how: Destroyed;
-  /** When the node first stored or dropped a record of the key again. */
+  /** The first time after the fault at which the node stored or dropped a record of the key. */
   touchedAt?: number;
-  /** The other owners that had the write then, and until when. */
+  /**
+   * The other owners that had the write when the gap began, each with the time until which it kept
+   * the write.
+   */
   readonly keepers: Map<NodeId, number>;
 }
 
-/** The disks of these nodes had the write, and were missing at once from `from` on. */
+/**
+ * A period in which the disks of `nodes`, which all had the write, are missing at the same time.
+ */
 export interface Shortage extends Period {
   readonly nodes: readonly NodeId[];
-  /** When the first of them went. */
+  /** The time at which the first of these disks went missing. */
   readonly since: number;
-  /** They had its last copies. Otherwise the others had yet to copy it from the last of them. */
+  /**
+   * True if the missing disks had the write's last copies. False if the last of them was wiped
+   * before the others had copied the write back from it.
+   */
   readonly isLast: boolean;
 }
 
-/** A record's versions: the writes whose values it has, and a name for each tombstone. */
+/**
+ * A record's versions: the ids of the puts whose values it has, and the dot of each tombstone as
+ * text.
+ */
 export interface Versions {
   readonly values: readonly number[];
   readonly tombstones: readonly string[];
 }
 
-/** A fault has destroyed a node's record, and what it held is not repaired yet. */
+/**
+ * The period from a fault's destruction of a node's record until the writes in that record are
+ * repaired.
+ */
 interface Wound extends Pick<Period, "from" | "to"> {
   readonly node: NodeId;
   readonly how: Destroyed;
@@ -82,28 +102,41 @@ interface Wound extends Pick<Period, "from" | "to"> {
 type Repair = (wound: Wound, write: number, w: number) => boolean;
 
 export class CopyLog {
-  /** Writes whose last copy a fault has destroyed. */
+  /** The writes whose last copy a fault has destroyed. */
   readonly vanished = new Set<number>();
-  /** Those of them of which W copies were destroyed before a repair. */
+  /**
+   * The vanished writes whose loss is excused because W copies were destroyed before a repair, each
+   * with those copies.
+   */
   readonly excused = new Map<number, readonly DestroyedCopy[]>();
   readonly earlyDrops: EarlyDrop[] = [];
   readonly gaps = new Map<string, Gap[]>();
-  /** A write was on all owners, and is on no disk. No disk can be complete, so its range is lost. */
+  /**
+   * The periods in which a write that all owners had is on no disk. No disk can be complete then,
+   * so the write's range is lost.
+   */
   readonly losses: Period[] = [];
   readonly shortages: Shortage[] = [];
-  /** Writes whose tombstones were reaped. */
+  /** The writes that were deleted, and whose tombstones have been reaped. */
   readonly reaped = new Set<number>();
-  /** By key: an owner has dropped its tombstone, or the past of its versions. */
+  /**
+   * For each key, the times at which an owner reaped its tombstone or shortened the clocks of its
+   * versions.
+   */
   readonly reapings = new Map<string, { readonly node: NodeId; readonly at: number }[]>();
-  /** Reaped writes that a node has stored again, with the first such node. */
+  /** Maps each reaped write that came back to the first node that stored it again. */
   readonly revived = new Map<number, NodeId>();
-  /** By key, the writes that all owners had, and that have since gone only with whole disks. */
+  /**
+   * For each key, the writes that all owners once had, and whose copies have since been lost only
+   * to wiped disks.
+   */
   private readonly everywhere = new Map<string, Set<number>>();
   private readonly wounds = new Map<string, Wound[]>();
 
   /**
-   * When so many copies of the write had first been destroyed while one of them was not yet made up for;
-   * infinite if never. By default on any nodes.
+   * Returns the first time at which `count` nodes had lost their copy of the write with no full
+   * repair in between, or infinity if that never happened. If `nodes` is given, only their copies
+   * are counted.
    */
   missingFrom(write: Operation, count: number, nodes?: readonly NodeId[]): number {
     const wounds = this.woundsOf(write).filter(({ node }) => nodes?.includes(node) ?? true);
@@ -115,8 +148,9 @@ export class CopyLog {
   }
 
   /**
-   * The copies of the write that faults have destroyed. The log cannot tell which delete a
-   * tombstone is of, so for a delete every record counts that was destroyed since it began.
+   * Returns the destructions of records that held the write. The log cannot tell which delete a
+   * tombstone belongs to, so for a delete it returns every destruction of the key since the delete
+   * began.
    */
   woundsOf({ id, kind, key, startedAt }: Operation): readonly Wound[] {
     return (this.wounds.get(key) ?? []).filter(({ from, writes }) =>
@@ -129,12 +163,14 @@ export class CopyLog {
     const { owners, others } = change;
     const copiesOf = (write: number): number =>
       owners.filter((id) => (id === node ? writes : others.get(id))?.has(write)).length;
-    // A former owner never gets its copy back, so it is enough that W owners have one.
+    // A former owner never gets its copy back, so its destroyed copy is repaired once W owners have
+    // the write.
     const isRepaired: Repair = (wound, write, w) =>
       copiesOf(write) >= (owners.includes(wound.node) ? owners.length : Math.min(w, owners.length));
     this.mend(key, null, isRepaired, isUniform ? tombstones : [], at);
     const wound = { node, how, from: at, to: Infinity, writes, tombstones, isUniform };
-    // A tombstone that is replaced meanwhile never returns, and must not keep the writes missing.
+    // Writes and tombstones are logged as separate destructions. A tombstone that is superseded
+    // meanwhile never returns, and must not keep the writes marked as missing.
     const parts = [
       { ...wound, tombstones: [] },
       ...tombstones.length === 0 ? [] : [{ ...wound, writes: new Map() }],
@@ -149,7 +185,10 @@ export class CopyLog {
     if (how !== "wiped") this.everywhere.delete(key);
   }
 
-  /** For real disks, which nobody watches: these copies of the write were destroyed, and never repaired. */
+  /**
+   * Records that these copies of the write were destroyed and never repaired. Runs on real
+   * processes use this, because their disks cannot be observed.
+   */
   assumeDestroyed({ id, key, options }: Operation, copies: readonly DestroyedCopy[]): void {
     const lasting = {
       to: Infinity,
@@ -174,7 +213,10 @@ export class CopyLog {
     this.shortages.push({ ...period, nodes: disks.map(({ node }) => node), since, isLast: true });
   }
 
-  /** The node loses its disk. Owners that have lost theirs may not have copied the key from it yet. */
+  /**
+   * Logs a shortage if the node loses its disk before other wiped owners have copied the key from
+   * it.
+   */
   private noteUncopied(node: NodeId, key: string, at: number): void {
     const open = (this.gaps.get(key) ?? [])
       .filter(({ how, to, touchedAt = to, keepers }) =>
@@ -187,10 +229,14 @@ export class CopyLog {
     this.shortages.push({ ...period, nodes, since: first.from, isLast: false });
   }
 
-  /** The destroyed copies of the write that are not made up for: the last one of each node. */
+  /**
+   * Returns the destroyed copies of the write that are not repaired, at most one (the latest) for
+   * each node.
+   */
   private missing(write: number, { key, at, others, owners }: CopyChange): DestroyedCopy[] {
     const open = (this.wounds.get(key) ?? []).filter(({ node, writes, to }) =>
-      // A receiver may lose its copy while all owners have theirs, and then become one of them.
+      // An owner's destruction counts even if it has ended: the receiver of a range may lose its
+      // copy while all owners have theirs, and then become an owner.
       (to > at || owners.includes(node)) && writes.has(write) &&
       others.get(node)?.has(write) !== true
     );
@@ -214,16 +260,21 @@ export class CopyLog {
     this.gaps.set(key, [...this.gaps.get(key) ?? [], { ...period, node, how, keepers }]);
   }
 
-  /** The node has removed its record. `change` is null if all owners have the same versions. */
+  /**
+   * Logs that the node itself has removed its record. `change` is null if enough other nodes have
+   * the same values.
+   */
   onRemoved(node: NodeId, key: string, at: number, change: CopyChange | null): void {
     this.endKeeping(node, key, at);
     this.touch(node, key, new Set(), at);
     this.everywhere.delete(key);
-    // An owner removes only tombstones that all members have agreed on.
+    // An owner's removal is never an early drop, because an owner removes only tombstones that all
+    // members have agreed on.
     if (change === null || change.owners.includes(node)) return;
     for (const [write, w] of change.writes) {
       const holders = holdersOf(write, change);
-      // An owner may lose its copy just after it has said that it has one.
+      // An owner may lose its copy just after confirming it. So the drop is early only if more
+      // owners lack the write than faults can explain.
       const lacking = change.owners.filter((id) => !holders.includes(id)).length;
       if (lacking > this.missing(write, change).length) {
         this.earlyDrops.push({ write, node, at, left: holders.length, isThin: holders.length < w });
@@ -235,14 +286,20 @@ export class CopyLog {
     this.reapings.set(key, [...this.reapings.get(key) ?? [], { node, at }]);
   }
 
-  /** Whether {@link onCommitted} has to hear of the key. */
+  /**
+   * True if the key has an open destruction or gap, so that its commits must be reported to {@link
+   * onCommitted}.
+   */
   isWatched(key: string): boolean {
     return [this.wounds, this.gaps].some((each) =>
       each.get(key)?.some(({ to }) => to === Infinity)
     );
   }
 
-  /** The node holds these writes from now on. */
+  /**
+   * Logs that the node has stored a record that holds these writes, which may repair earlier
+   * losses.
+   */
   onCommitted(
     node: NodeId,
     key: string,
@@ -260,7 +317,10 @@ export class CopyLog {
     end(vanished.filter(({ write }) => writes.has(write)), at);
   }
 
-  /** An earlier disk of the node is back. It may be complete, and lack later writes nevertheless. */
+  /**
+   * Logs that the node has got an older copy of its disk back. That ends its gaps, because the disk
+   * may be complete and still lack later writes.
+   */
   onDiskReturned(node: NodeId, at: number): void {
     end([...this.gaps.values()].flat().filter((gap) => gap.node === node), at);
     this.endLosses(at);
@@ -271,7 +331,11 @@ export class CopyLog {
     this.everywhere.clear();
   }
 
-  /** Ends the wounds of the node, or of all, whose writes are repaired and whose tombstones are these. */
+  /**
+   * Ends the key's destructions that are repaired, on one node or, if `node` is null, on all. A
+   * destruction is repaired if `isRepaired` accepts each of its writes, and all its tombstones are
+   * among `tombstones`.
+   */
   private mend(
     key: string,
     node: NodeId | null,

@@ -1,4 +1,7 @@
-/** A map from a key and a dot. One string of both would have to be made and hashed for each access. */
+/**
+ * Maps a key and a dot to a value. It nests three maps, because a combined string key would have to
+ * be built and hashed for each access.
+ */
 import type { Actor, Dot } from "../../dynamo/versions/clock.ts";
 
 export class DotMap<T> {
@@ -16,7 +19,7 @@ export class DotMap<T> {
     byCounter.set(counter, value);
   }
 
-  /** An independent copy that shares the values. */
+  /** Returns an independent copy of the map. The values themselves are shared. */
   clone(): DotMap<T> {
     const copy = new DotMap<T>();
     for (const [key, byActor] of this.byKey) {

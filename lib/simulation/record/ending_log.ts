@@ -1,14 +1,17 @@
 /**
- * When hints, tombstones and doubts have ended on the disks. Each protects a write until its work is
- * done. One that ends too soon does harm only if a further fault follows in time, which few runs draw.
- * With this log the checkers judge the end itself.
+ * Logs when hints, tombstones and doubts end on the disks. Each of them protects a write until its
+ * work is done. If one ends too soon, data is lost only if a further fault follows in time, which
+ * happens in few runs. With this log the checkers can judge the early end itself.
  */
 import { copyFields } from "../../copy_fields.ts";
 import type { MembershipDocument } from "../../dynamo/membership/membership_state.ts";
 import type { NodeId } from "../../dynamo/types/ids.ts";
 import type { Holding } from "./holding.ts";
 
-/** A copy is accepted in the era in which it was read, and in the next. */
+/**
+ * The number of eras for which a copy in the network is accepted: the era in which it was read, and
+ * the next.
+ */
 const ERAS_ACCEPTED = 2;
 
 interface Ending {
@@ -18,15 +21,24 @@ interface Ending {
 }
 
 export class EndingLog {
-  /** The node's record had the write and a hint for `target`, and has lost the hint. */
+  /**
+   * The hints that have ended: each time that a node's record with this write lost its hint for
+   * `target`.
+   */
   readonly hints: (Ending & { readonly target: NodeId })[] = [];
-  /** The node has reaped what replaced the write, and would still have accepted a late copy of it. */
+  /**
+   * The reapings that came too early: the node reaped the version that replaced the write, and
+   * would still have accepted a late copy of the write.
+   */
   readonly earlyReapings: Ending[] = [];
-  /** By its id, when each doubt had first ended on some disk. */
+  /** For each doubt, by its id, the first time at which some disk recorded its end. */
   readonly doubts = new Map<string, number>();
   private readonly eras = new Map<NodeId, number>();
   private eraPeak = 0;
-  /** The last era above 0 in which a node replaced or dropped each write, and so could still read it. */
+  /**
+   * For each write, the last era in which a node replaced or dropped it, and so could still have
+   * read and sent it. Era 0 is not recorded.
+   */
   private readonly readableIn = new Map<number, number>();
 
   clone(): EndingLog {
@@ -45,7 +57,10 @@ export class EndingLog {
     for (const id of doubts?.ended ?? []) if (!this.doubts.has(id)) this.doubts.set(id, at);
   }
 
-  /** The node has replaced its record, or removed it if there is none `after`. */
+  /**
+   * Logs that the node has replaced the record `before` with `after`, or has removed it if `after`
+   * is undefined.
+   */
   onChanged(node: NodeId, before: Holding, after: Holding | undefined, at: number): void {
     const era = this.eras.get(node) ?? 0;
     if (era === 0 && before.hintFor === undefined) return;
@@ -60,7 +75,9 @@ export class EndingLog {
     }
   }
 
-  /** The node has dropped the tombstone, or the clock entries, that replaced these writes. */
+  /**
+   * Logs that the node has reaped the tombstone, or the clock entries, that replaced these writes.
+   */
   onReaped(node: NodeId, replaced: Iterable<number>, at: number): void {
     for (const write of replaced) {
       const erasSince = (this.eras.get(node) ?? 0) - (this.readableIn.get(write) ?? -Infinity);

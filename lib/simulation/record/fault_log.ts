@@ -1,4 +1,7 @@
-/** What the simulator did to nodes, and which calls it delivered. It notes nothing that a node has said. */
+/**
+ * Logs what the simulator did to nodes, and which calls it delivered. The log ignores the content
+ * of messages, so a node with a bug cannot influence it. `budget/news.ts` reads the log.
+ */
 import { copyFields } from "../../copy_fields.ts";
 import type { Effect, Event } from "../../dynamo/types/events.ts";
 import type { NodeId } from "../../dynamo/types/ids.ts";
@@ -8,16 +11,26 @@ type Message = "ask" | "answer" | "round" | "notice" | "listing";
 
 export interface Entry {
   /**
-   * `swap`: the node got another disk. `removal`, `join`: `peer` was ordered to remove or admit it.
-   * `ask`: it sent `peer` a boot check. `quiet`: it awaits no first answer any more. `answer`, `round`:
-   * `peer` answered that check, or its gossip, in time. `notice`: `peer` sent it news of the membership.
-   * `listing`: it asked `peer` for the keys of a range.
+   * What happened to `node`:
+   *
+   * - `start`: its process started.
+   * - `swap`: it got another disk.
+   * - `removal`, `join`: `peer` was ordered to remove it, or has admitted it.
+   * - `ask`: it sent `peer` a boot check.
+   * - `answer`: `peer` answered its boot check in time.
+   * - `quiet`: it has stopped waiting for first answers to its boot checks.
+   * - `round`: `peer` answered its gossip in time.
+   * - `notice`: `peer` sent it news of the membership.
+   * - `listing`: it asked `peer` for the keys of a range.
    */
   readonly kind: "start" | "swap" | "removal" | "join" | "quiet" | Message;
   readonly node: NodeId;
   readonly at: number;
   readonly peer?: NodeId;
-  /** For a swap to an earlier disk, when that was copied. For a call, the caller's last start or store. */
+  /**
+   * For a swap to an older copy of the disk, the time at which that copy was made. For a call, the
+   * time of the caller's last start or store before it.
+   */
   readonly diskAt?: number | undefined;
 }
 
@@ -30,10 +43,16 @@ const KINDS: Partial<Record<string, Message>> = {
 
 export class FaultLog {
   readonly entries: Entry[] = [];
-  /** When each disk last took a record, and when it last did so without reporting a failure. */
+  /** For each node, the time at which its disk last committed a record. */
   readonly committedAt = new Map<NodeId, number>();
+  /**
+   * For each node, the time of its last start, or of its last commit that was reported as
+   * successful.
+   */
   private readonly changedAt = new Map<NodeId, number>();
-  /** Each node's open calls. The time of these entries is that of the timeout. */
+  /**
+   * Each node's unanswered calls. In these entries, `at` is the time at which the call times out.
+   */
   private readonly calls = new Map<NodeId, readonly (Entry & { id: number })[]>();
 
   clone(): FaultLog {
@@ -59,7 +78,7 @@ export class FaultLog {
     } else if (event.kind === "stored" && this.committedAt.get(node) === at) {
       this.changedAt.set(node, at);
     } else if (event.kind === "peer" && event.request.method === "membership") {
-      // A notice that was held up has only old news.
+      // A notice that arrives after its timeout is not logged, because its news may be out of date.
       const sent = this.calls.get(event.from)?.findLast(({ kind, peer }) =>
         kind === "notice" && peer === node
       );
@@ -76,7 +95,10 @@ export class FaultLog {
     }
   }
 
-  /** Whether the call is a boot check of a peer that has answered none since the node's start. */
+  /**
+   * True if the call is a boot check to a peer that has answered no boot check since the node's
+   * start.
+   */
   private isAwaited({ kind, node, peer }: Entry): boolean {
     return kind === "answer" &&
       this.entries.findLast((each) =>

@@ -1,4 +1,4 @@
-/** What a node's record says about the writes of a run. */
+/** Works out which writes of a run a node's record holds or has replaced. */
 import type { StoredRecord } from "../../dynamo/types/records.ts";
 import type { Dot } from "../../dynamo/versions/clock.ts";
 import { pastOf, sameDot, type Siblings, type Version } from "../../dynamo/versions/versions.ts";
@@ -14,28 +14,32 @@ export interface Holding {
 }
 
 /**
- * The ancestry of a record that a node has stored or is about to store. The record has replaced all that the
- * earlier ones held: the node's record before it, and the first record with each of its versions. For nodes
- * send whole records, so who has a version has also merged what came with it.
+ * The ancestry of a record that a node has stored or is about to store. The record has replaced all
+ * that its ancestors held. Its ancestors are the node's previous record, and the first record that
+ * had each of its versions. Nodes send entire records, so a node that has a version has also merged
+ * everything that came with it.
  *
- * The clients' history does not show all of this. A client that reads a deleted key gets no value, but
- * its next write replaces what the tombstone had replaced.
+ * The clients' history does not show all of this. A client that reads a deleted key gets no value,
+ * but its next write replaces what the tombstone had replaced.
  *
- * A run keeps the descents of all its records, so they leave out the versions with their clocks.
+ * A run keeps the descents of all its records, so to save memory they leave out the versions and
+ * their clocks.
  */
 export interface Descent {
-  /** For each version the put that wrote it; none for a tombstone. */
+  /** For each version, the id of the put that wrote it; undefined for a tombstone. */
   readonly writes: readonly (number | undefined)[];
-  /** For each version the first record with it, unless this is the one. */
+  /** For each version, the first record that had it; undefined if this record is the first. */
   readonly firsts: readonly (Descent | undefined)[];
+  /** The node's previous record of the key; undefined if it had none. */
   readonly before: Descent | undefined;
 }
 
-/** The writes that the record holds or has replaced. */
+/** Returns the ids of the writes that the record holds or has replaced. */
 export function effectsOf({ descent }: Holding, history: History): Set<number> {
   const all = new Set([descent]);
   const writes: number[] = [];
-  // The loop also visits what it adds.
+  // Iterating over a set also visits the items that are added meanwhile, so this loop reaches all
+  // ancestors.
   for (const { firsts, before, writes: own } of all) {
     for (const first of firsts) if (first !== undefined) all.add(first);
     if (before !== undefined) all.add(before);
@@ -48,7 +52,7 @@ export function haveSameDots({ siblings: a }: Holding, { siblings: b }: Holding)
   return a.length === b.length && a.every((one) => b.some(({ dot }) => sameDot(one.dot, dot)));
 }
 
-/** Whether reaping has shortened the clocks of the record since it was as `before`. */
+/** True if `holding` has the same versions as `before`, but reaping has cleared their clocks. */
 export function hasLostPast(holding: Holding, before = holding): boolean {
   const hasPast = ({ siblings }: Holding): boolean => siblings.some((each) => pastOf(each) > 0);
   return !hasPast(holding) && hasPast(before) && haveSameDots(holding, before);

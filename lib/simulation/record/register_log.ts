@@ -11,14 +11,20 @@ import type { RangeRegister } from "../../dynamo/ring/ring_state.ts";
 import type { NodeId } from "../../dynamo/types/ids.ts";
 
 interface LoggedRegister extends RangeRegister {
-  /** The node whose disk had it first, and the virtual µs. */
+  /** The node whose disk had this register first. `at` is the time of that save, in virtual µs. */
   readonly node: NodeId;
   readonly at: number;
-  /** The owners that this disk had until then. It may not have heard of the register before. */
+  /**
+   * The range's owners according to that node's disk just before the save. The node may have missed
+   * the previous register.
+   */
   readonly basis: readonly NodeId[];
 }
 
-/** `senders` have given a range up, and `node` was the first to learn it. */
+/**
+ * A step in a range's move: `senders` have given up the range, and `node` was the first to learn of
+ * it.
+ */
 interface Step extends Pick<LoggedRegister, "node" | "at"> {
   readonly senders: readonly NodeId[];
 }
@@ -26,17 +32,23 @@ interface Step extends Pick<LoggedRegister, "node" | "at"> {
 export interface OwnerChange extends Step {
   readonly before: readonly NodeId[];
   readonly owners: readonly NodeId[];
-  /** Nothing was handed to an owner that is back because its register has won over an unheard one. */
+  /**
+   * The new owner to which the range was transferred, if any. An owner that is back only because
+   * its register won over one that it never heard of has received nothing, and is not the receiver.
+   */
   readonly receiver: NodeId | undefined;
 }
 
-/** A range that a node has given up. */
+/** A range that a node has promised to stop serving under this epoch. */
 export type Fence = Pick<RangeRegister, "start" | "end" | "epoch">;
 
-/** A write of this key, or a slice of a listing that starts at this position. */
+/**
+ * What an owner has served: a write of this key, or a slice of a listing that starts at this
+ * position.
+ */
 export type Served = { readonly key: string } | { readonly position: Position };
 
-/** Two lists of owners for one point of the ring under one epoch. */
+/** Two different lists of owners for one point of the ring under the same epoch. */
 interface RegisterConflict {
   readonly first: LoggedRegister;
   readonly second: LoggedRegister;
@@ -45,16 +57,16 @@ interface RegisterConflict {
 const CONFLICTS_MAX = 100;
 
 export class RegisterLog {
-  /** The ring that the cluster was created with. No disk has its registers. */
+  /** The ring that the cluster was created with. Its registers are not stored on any disk. */
   initialRing: Ring | null = null;
   readonly conflicts: RegisterConflict[] = [];
   private readonly byEpoch = new Map<number, LoggedRegister[]>();
   /**
-   * Each time that a node has told another one that it serves a range no more under an epoch. The promise
-   * binds it even with a new disk.
+   * Every promise that a node has made to a peer to stop serving a range under an epoch. The
+   * promise binds the node even after it gets a new disk.
    */
   readonly fences: (Fence & Step)[] = [];
-  /** The registers that each node's disk had last. */
+  /** For each node, the registers that its disk saved last. */
   private readonly saved = new Map<NodeId, readonly RangeRegister[]>();
 
   clone(): RegisterLog {
@@ -63,18 +75,20 @@ export class RegisterLog {
     return copy;
   }
 
-  /** The start of each different register. */
+  /**
+   * The start position of each distinct register in the log. Empty if no range has ever changed.
+   */
   get starts(): Position[] {
     return [...this.byEpoch.values()].flat().map(({ start }) => start);
   }
 
-  /** The node's disk has this document from now on. */
+  /** Logs the new registers in a membership document that the node's disk has just saved. */
   note(node: NodeId, { state: { registers } }: MembershipDocument, at: number): void {
     const before = this.saved.get(node) ?? [];
     this.saved.set(node, registers);
     let i = 0;
     for (const register of registers) {
-      // Both are sorted by start, and most registers are the same as before.
+      // Both lists of registers are sorted by start, so one pass finds the few that have changed.
       while (i < before.length && (before[i] as RangeRegister).start < register.start) i++;
       const former = before[i];
       if (former !== undefined && isSame(former, register)) continue;
@@ -91,7 +105,10 @@ export class RegisterLog {
     }
   }
 
-  /** Whether the node has promised to give up that range, under the epoch that this ring has for it. */
+  /**
+   * True if the node has promised to stop serving the range of `served`, under the epoch that
+   * `ring` has for that range.
+   */
   isFenced(node: NodeId, served: Served, ring: Ring): boolean {
     if (this.fences.length === 0) return false;
     const position = "key" in served ? positionOf(served.key) : served.position;
@@ -114,7 +131,9 @@ export class RegisterLog {
     others.push(register);
   }
 
-  /** The new epochs of the point after that time. */
+  /**
+   * Returns the changes of the position's register after the time `from`, one for each new epoch.
+   */
   changesAfter(position: Position, from: number): OwnerChange[] {
     const registers = this.during(position, from, Infinity);
     return registers.slice(1).map((register, i) => {
@@ -128,7 +147,10 @@ export class RegisterLog {
     });
   }
 
-  /** Each list of owners that the point has had in this time, the earliest first. */
+  /**
+   * Returns each list of owners that the position had between `from` and `until`, the earliest
+   * first.
+   */
   ownersDuring(position: Position, from: number, until: number): (readonly NodeId[])[] {
     const { initialRing: ring } = this;
     const registers = this.during(position, from, until);
@@ -137,9 +159,10 @@ export class RegisterLog {
   }
 
   /**
-   * The registers under which a request could be served in this time, in the order of their epochs:
-   * the last one that was on a disk before it began, and all that came until it ended. Empty if the
-   * owners of that point have not changed by then.
+   * Returns the registers under which a request at the position could be served between `from` and
+   * `until`, in the order of their epochs. These are the last register that was on a disk by
+   * `from`, and all that followed by `until`. Returns none if the position's owners have not
+   * changed by `until`.
    */
   during(position: Position, from: number, until: number): readonly RangeRegister[] {
     const { initialRing } = this;

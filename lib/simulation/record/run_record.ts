@@ -27,7 +27,7 @@ import type { Destroyed } from "../world/disk_operations.ts";
 import type { Forwarding, OrderedRepair, Snapshot, Suspicion, Witness } from "../world/world.ts";
 import { copyFields } from "../../copy_fields.ts";
 
-/** One dot with two different values. */
+/** Records that one dot was used for two different values, which must never happen. */
 interface DotClash {
   readonly key: string;
   readonly dot: string;
@@ -40,19 +40,25 @@ const CLASHES_MAX = 100;
 const SENT_BEFORE_DURABLE_MAX = 100;
 const SUSPICIONS_MAX = 10_000;
 
-/** The version with a dot. */
+/** What is known about the version that has a certain dot. */
 interface KnownDot {
-  /** The meaning with which it is on its way to a disk. */
+  /** The version's content while its coordinator is still storing it. */
   readonly stored?: string;
-  /** Its value; null while its coordinator is storing it, and no disk has it. */
+  /** The version's value, or a description of its tombstone; null while no disk has the version. */
   readonly meaning: string | null;
-  /** The put that wrote this value; none for a tombstone, a foreign value, or while `meaning` is null. */
+  /**
+   * The put that wrote the version. Undefined for a tombstone, for a value that no client wrote,
+   * and while no disk has the version.
+   */
   readonly writer: number | undefined;
-  /** The first record that had it: what its coordinator stored, and sent. */
+  /** The first record that had the version: the one that its coordinator stored and sent. */
   readonly first: Descent;
 }
 
-/** When a write first became durable on a node. Those of one write are a linked list, newest first. */
+/**
+ * The time at which a write first became durable on a node. The commits of one write form a linked
+ * list, newest first.
+ */
 interface Commit {
   readonly node: number;
   readonly at: number;
@@ -62,32 +68,44 @@ interface Commit {
 export class RunRecord implements Witness {
   readonly clashes: DotClash[] = [];
   copies = new CopyLog();
-  /** How many records nodes have removed. */
+  /** The number of records that nodes have removed by themselves. */
   copiesRemoved = 0;
-  /** How many records faults have destroyed. */
+  /** The number of records that faults have destroyed. */
   copiesDestroyed = 0;
-  /** How many copies faults have destroyed of each key that no client wrote, such as a stored one. */
+  /**
+   * For each key that no client wrote, such as one stored at the start, the number of copies that
+   * faults have destroyed.
+   */
   readonly unwrittenDestroyed = new Map<string, number>();
-  /** Samples from the time after the first copy was destroyed. */
+  /**
+   * Samples of the operator's verdicts, such as "Healthy". Sampling begins when the first copy is
+   * destroyed.
+   */
   readonly verdicts: Verdict[] = [];
-  /** Keys with a tombstone on any disk, with the time of the first one. */
+  /** Maps each key that has had a tombstone on any disk to the time of its first one. */
   readonly tombstones = new Map<string, number>();
   /** Values on disks that no put of this run wrote. */
   readonly foreign: { readonly key: string; readonly value: string; readonly node: number }[] = [];
-  /** Writes that were applied under two dots. */
+  /** The writes that were applied twice, each with its two dots. */
   readonly appliedTwice = new Map<number, readonly [string, string]>();
   siblingsPeak = 0;
   clockEntriesPeak = 0;
   eraPeak = 0;
-  /** State that nodes sent before it was durable. */
+  /** The cases in which a node sent state to a peer before that state was on its disk. */
   readonly sentBeforeDurable: {
     readonly node: number;
     readonly what: string;
     readonly at: number;
   }[] = [];
-  /** What nodes have served as owners, in ranges that they had durably given up. */
+  /**
+   * The writes and listings that nodes served as owners, in ranges that they had promised to give
+   * up.
+   */
   readonly servedBehindFence: { node: NodeId; served: Served; at: number }[] = [];
-  /** Disks that nodes took for outdated, although no fault can have made them so. */
+  /**
+   * The cases in which a node set its disk aside as outdated, although no fault can have made it
+   * so.
+   */
   readonly setAsideInVain: { readonly node: NodeId; readonly at: number }[] = [];
   readonly suspicions: Suspicion[] = [];
   readonly forwardings: Forwarding[] = [];
@@ -96,34 +114,45 @@ export class RunRecord implements Witness {
   endings = new EndingLog();
   /** The data directories that nodes were removed with, as `node/dataId`. */
   readonly removedData = new Set<string>();
-  /** Each doubt by its id: the first node that saved it, and the nodes whose disks it names. */
+  /**
+   * For each doubt, by its id: the first node that saved it, and the nodes whose disks it names as
+   * missing.
+   */
   readonly doubts = new Map<
     string,
     { node: NodeId; at: number; missing: NodeId[]; ranges: readonly Interval[] }
   >();
-  /** Null where the disks cannot be watched, as on real processes. */
+  /**
+   * Every commit of a tombstone, in order. Null if the disks cannot be observed, as with real
+   * processes.
+   */
   readonly tombstoneCommits: { key: string; node: NodeId; at: number }[] | null = [];
   readonly snapshots: Snapshot[] = [];
   readonly repairs: OrderedRepair[] = [];
   readonly acceptances: number[] = [];
-  /** A node has got another disk, or was removed with its own. */
+  /** The times at which a node got another disk, or was removed while it kept running. */
   readonly swaps: { node: NodeId; at: number }[] = [];
-  /** The number of messages that were checked for such state. */
+  /** The number of messages that were checked for state that was not yet durable. */
   messagesChecked = 0;
-  /** When an earlier disk was last put in place. Its records count as committed at that time. */
+  /**
+   * The last time at which an older copy of a disk was put in place, or -1. That copy's records are
+   * reported as committed at this time.
+   */
   private restoredAt = -1;
-  /** Removed nodes that go on running. */
+  /** The indexes of the nodes that were removed but keep running. */
   private readonly expelled = new Set<number>();
-  /** By write. */
+  /** The newest commit of each write, indexed by the write's id. */
   private commits: (Commit | undefined)[] = [];
   private dots = new DotMap<KnownDot>();
   readonly dotOf = new Map<number, Dot>();
   private readonly holdings = new Map<string, Map<number, Holding>>();
 
-  /** `nodes`: their ids, by index. */
+  /** `nodes` lists the ids of all nodes, in the order of their indexes. */
   constructor(private readonly history: History, private readonly nodes: readonly NodeId[]) {}
 
-  /** `history`: the history of the copy. */
+  /**
+   * Returns an independent copy of this record that refers to `history`, the cloned run's history.
+   */
   clone(history: History): RunRecord {
     const copy = copyFields<RunRecord>(this, new RunRecord(history, this.nodes), ["history"]);
     copy.copies = deepClone(this.copies);
@@ -136,7 +165,8 @@ export class RunRecord implements Witness {
     for (const version of siblings) {
       const { dot } = version;
       if (dot[0] !== actor || typeof this.dots.get(key, dot)?.meaning === "string") continue;
-      // The dot of a store that failed is used again, for a version that has nothing to do with it.
+      // After a failed store, its dot is used again for an unrelated version. What was known about
+      // the dot is then ignored.
       const known = this.knownOf(key, siblings).map((each, i) =>
         each?.meaning === null && each.stored !== meaningOf(siblings[i] as Version)
           ? undefined
@@ -149,10 +179,11 @@ export class RunRecord implements Witness {
   }
 
   committed(node: number, key: string, { siblings, hintFor }: StoredRecord, at: number): void {
-    // The mark of a lost record is no copy of anything.
+    // A record without versions only marks a lost record, so it is treated as a removal.
     if (siblings.length === 0) return this.removed(node, key, at);
     this.faults.committedAt.set(this.idOf(node), at);
-    // The logs below go by the clients' writes, and a stored key has none.
+    // Keys that were stored at the start are not logged, because the logs follow the clients'
+    // writes.
     if (siblings.every(({ value }) => value === STORED_VALUE)) return;
     this.siblingsPeak = Math.max(this.siblingsPeak, siblings.length);
     const known = this.knownOf(key, siblings);
@@ -167,7 +198,7 @@ export class RunRecord implements Witness {
         this.tombstoneCommits?.push({ key, node: this.idOf(node), at });
       } else if (writer === undefined) this.foreign.push({ key, value: version.value, node });
       else this.noteCommit(writer, node, at, descent);
-      // The rest was noted when this dot first came with this value.
+      // If this dot is already known with this value, its writer and content are recorded too.
       if (version.value !== null && known[i]?.meaning === version.value) continue;
       if (writer !== undefined) this.noteWriter(writer, version);
       this.noteDot(node, key, version, descent, writer);
@@ -225,7 +256,8 @@ export class RunRecord implements Witness {
     this.copiesRemoved++;
     this.endings.onChanged(this.idOf(node), lost, undefined, at);
     const { writes } = lost.descent;
-    // Mostly N others have the same values, and then the key's long history need not be read.
+    // Usually N other nodes have the same values. The removal is then harmless, and the key's long
+    // history need not be read.
     const equal = [...this.holdings.get(key)?.values() ?? []].filter(({ descent }) =>
       writes.every((id) => id !== undefined && descent.writes.includes(id))
     );
@@ -248,7 +280,7 @@ export class RunRecord implements Witness {
     return this.nodes[node] as NodeId;
   }
 
-  /** Forgets the node's record of the key, and returns it. */
+  /** Forgets the node's record of the key, and returns that record. */
   private take(node: number, key: string): Holding | undefined {
     const holding = this.holdings.get(key)?.get(node);
     this.holdings.get(key)?.delete(node);
@@ -302,7 +334,8 @@ export class RunRecord implements Witness {
   setAside(index: number, at: number): void {
     const node = this.idOf(index);
     const hasRecords = [...this.holdings.values()].some((nodes) => nodes.has(index));
-    // A node can be behind on its own backup, or on a new disk when that of another node returns.
+    // A disk can rightly be outdated only after a rollback: the node's own, or another node's while
+    // this node has a new disk.
     const joins = this.faults.entries.filter(({ kind }) => kind === "join");
     const wasSwapped = [...this.swaps, ...joins].some((each) => each.node === node);
     if (hasRecords && (this.restoredAt < 0 || !wasSwapped)) this.setAsideInVain.push({ node, at });
@@ -326,7 +359,10 @@ export class RunRecord implements Witness {
     }
   }
 
-  /** A node sent state. `notDurable` names the part that was not on its disk; null if all of it was. */
+  /**
+   * Records that a node sent state. `notDurable` names the part that was not on its disk; null if
+   * all of it was.
+   */
   stateSent(node: number, notDurable: string | null, at: number): void {
     this.messagesChecked++;
     if (notDurable !== null && this.sentBeforeDurable.length < SENT_BEFORE_DURABLE_MAX) {
@@ -342,12 +378,15 @@ export class RunRecord implements Witness {
     this.removedData.delete(`${node}/${dataId}`);
   }
 
-  /** When the write first became durable on the node; undefined if it never did. */
+  /**
+   * Returns the time at which the write first became durable on the node, or undefined if it never
+   * did.
+   */
   committedAt(write: number, node: number): number | undefined {
     return commitOn(node, this.commits[write])?.at;
   }
 
-  /** Whether the write ever became durable on any node. */
+  /** True if the write ever became durable on any node. */
   surfaced(write: number): boolean {
     return this.commits[write] !== undefined;
   }
@@ -372,7 +411,7 @@ export class RunRecord implements Witness {
     return siblings.map(({ dot }) => this.dots.get(key, dot));
   }
 
-  /** Of the node's record with these siblings. */
+  /** Returns the ancestry of the record with these siblings that the node is storing. */
   private descentOf(
     node: number,
     key: string,
@@ -392,7 +431,10 @@ export class RunRecord implements Witness {
     };
   }
 
-  /** A version is on a disk, in this record. */
+  /**
+   * Records that a version is on a disk, in the record `descent`. Notes a clash if its dot is known
+   * with another value.
+   */
   private noteDot(
     node: number,
     key: string,
