@@ -63,6 +63,17 @@ export function judge(view: ClusterView, asker: Asker): Judgement {
   return { findings, onStopping: (id) => stopVerdict(id, seen, it) };
 }
 
+/**
+ * Returns whether findings with this code are grave, for the manual's table. `too-few-members` is
+ * grave only if requests fail. A certificate that is out of date is grave only if it keeps the
+ * member from answering.
+ */
+export function gravityOf(code: FindingCode): "always" | "sometimes" | "never" {
+  if (code === "too-few-members") return "sometimes";
+  if (!HARMLESS.includes(code)) return "always";
+  return code in SILENCES ? "sometimes" : "never";
+}
+
 /** What is known when nobody reports. */
 export const NO_ANSWER: Finding = {
   code: "down",

@@ -1,4 +1,7 @@
-/** Problems of nodes and of the dashboard, as responses and as errors. */
+/**
+ * Turns the problems (RFC 9457) of nodes and of the dashboard into responses, and into errors that a
+ * handler can throw. `lib/node_api/problem_kinds.ts` has the status and the title of each code.
+ */
 import type { DynamoError } from "../../lib/dynamo/types/errors.ts";
 import {
   documentAnswer,
@@ -11,20 +14,23 @@ import {
 } from "../../lib/node_api/http/answers.ts";
 import { KINDS, type ProblemCode } from "../../lib/node_api/problem_kinds.ts";
 
-/** Codes that only the dashboard uses: problems of clusters, pages and forms. */
-const DASHBOARD_CODES: readonly string[] = [
+/** The codes that only the dashboard sends, for problems of its clusters, pages and forms. */
+const DASHBOARD_CODES = [
   "forbidden",
   "conflict",
   "cluster-failed",
   "not-stored",
   "node-unreachable",
-];
+] as const satisfies readonly ProblemCode[];
 
-/** The codes of a node's problems. */
-export const PROBLEM_CODES = (Object.keys(KINDS) as readonly ProblemCode[])
-  .filter((code) => !DASHBOARD_CODES.includes(code));
+export type NodeProblemCode = Exclude<ProblemCode, typeof DASHBOARD_CODES[number]>;
 
-/** The HTTP status for this code. */
+/** The codes of the problems that a node can send. */
+export const PROBLEM_CODES = Object.keys(KINDS).filter(
+  (code): code is NodeProblemCode => !DASHBOARD_CODES.some((other) => other === code),
+);
+
+/** Returns the HTTP status that a problem with this code has. */
 export function statusOf(code: ProblemCode): number {
   return KINDS[code].status;
 }
@@ -36,11 +42,11 @@ export function problemResponse(
   return responseOf(documentAnswer(document, headers));
 }
 
-export function problem(...given: Parameters<typeof problemAnswer>): Response {
-  return responseOf(problemAnswer(...given));
+export function problem(...args: Parameters<typeof problemAnswer>): Response {
+  return responseOf(problemAnswer(...args));
 }
 
-/** Thrown when a request fails. The response is its `problem`. */
+/** A handler throws this error to fail its request. The server then answers with `problem`. */
 export class ProblemError extends Error {
   override name = "ProblemError";
   readonly problem: ProblemDocument;
