@@ -1,4 +1,6 @@
-/** The records that a store has found damaged, until each is read or written again. */
+/**
+ * Tracks the records that a store has found damaged, until each is read or written successfully.
+ */
 import type { KvWriter } from "./deno_kv/kv_writer.ts";
 import { type Address, damagedFrameAddress, positionAt } from "./format/record_address.ts";
 import { UnreadableFrame } from "./format/record_frame.ts";
@@ -16,7 +18,7 @@ export class DamagedRecords {
     private readonly report: (report: StorageReport) => void,
   ) {}
 
-  /** Notes and reports damage, once for each record. Returns the error for the caller. */
+  /** Registers a damaged record, and reports it the first time. Returns the error to throw. */
   found(address: Address, error: UnreadableFrame, frame: unknown): StorageError {
     const position = positionAt(address);
     const record = { position, key: error.key, reason: error.message };

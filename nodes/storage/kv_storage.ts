@@ -1,10 +1,10 @@
 /**
- * A node's records in Deno KV.
+ * The store that keeps a node's records in Deno KV.
  *
- * {@link RecordLog} knows every key, so a load of an absent one needs no disk access. {@link RecordMemory}
- * has the records that were used last. Both change only when a commit is durable. All writes go through
- * one {@link KvWriter}; {@link KvDocuments} splits large records into chunks. The layout of the database
- * is described in `record_address.ts`.
+ * {@link RecordLog} has an index of every key, so a load of an absent key needs no disk access.
+ * {@link RecordMemory} caches the most recently used records. Both change only when a commit is
+ * durable. All writes go through one {@link KvWriter}, and {@link KvDocuments} splits large records
+ * into chunks. `record_address.ts` describes the layout of the database.
  */
 import type { Position } from "../../lib/dynamo/ring/position.ts";
 import type { DiskCondition, DiskState } from "../../lib/dynamo/types/boot.ts";
@@ -50,16 +50,16 @@ const NO_COST = { bytes: 0, mutations: 0 };
 
 interface KvStorageParts {
   readonly kv: Deno.Kv;
-  /** Null for a database that is remote or in memory. */
+  /** Manages the space on the file's disk; null for a database that is remote or in memory. */
   readonly space: DiskSpace | null;
-  /** Null for a database that is not remote. */
+  /** The connection to the KV Connect service; null for a database that is not remote. */
   readonly connection: KvConnection | null;
-  /** The data id of a new store; null for a random one. */
+  /** Returns the data id for a new store, or null to draw a random one. */
   readonly dataId: () => Promise<string | null>;
   readonly cacheBytesMax: number;
   readonly recordsMax?: number | undefined;
   readonly report: (report: StorageReport) => void;
-  /** Called when the store has closed. */
+  /** Called when the store has closed, to release the file's lock. */
   readonly release: () => void;
 }
 
@@ -219,7 +219,8 @@ export class KvStorage implements RecordStore {
     encoded: EncodedSiblings,
   ): Promise<void> {
     this.#requireOpen();
-    // The node's own documents are still written, or it could not help to refill its peers.
+    // A file that was deleted or replaced takes no more records. The node's metadata is still
+    // written, because otherwise the node could not help to refill its peers.
     if (this.isGone) throw new StorageError("read-only", this.failure as string);
     const { key } = record;
     if (this.#log.count >= (this.parts.recordsMax ?? Infinity) && this.#log.sizeOf(address) === 0) {
@@ -231,7 +232,8 @@ export class KvStorage implements RecordStore {
     }
     const change = this.#coupledChange(address, key, record, hints, characters);
     if (large.length === 0) return this.#documents.write(address, key, json, change);
-    // What is on the disk may be damaged: a repair writes all of it again.
+    // The stored chunks of a damaged record may be bad. New owners force all values to be written
+    // again.
     const isDamaged = this.#damaged.known.has(address);
     const values = large.map((version) => ({
       owner: isDamaged ? {} : version,
@@ -320,7 +322,11 @@ export class KvStorage implements RecordStore {
     if (this.#closed) throw new StorageError("closed", "The store is closed");
   }
 
-  /** `record` is null if it is deleted; `characters`: the length of its JSON. */
+  /**
+   * Returns what must happen together with the write of a record: its hints change in the same
+   * commit, and the caches are updated afterwards. `record` is null for a delete, and `characters`
+   * is the length of its JSON.
+   */
   #coupledChange(
     address: Address,
     key: string,
@@ -351,15 +357,19 @@ export class KvStorage implements RecordStore {
     };
   }
 
-  /** Whether the store is a client's delete, of all siblings or of some, or ends a hint. */
+  /**
+   * True if storing the record helps to free space, so that it may use the reserve of a full disk.
+   * That holds if all its siblings are tombstones. It also holds if the record has a tombstone or
+   * loses a hint, and does not grow.
+   */
   #leadsToSpace(at: Address, { siblings }: StoredRecord, hints: HintChange, size: number): boolean {
     if (siblings.every(({ value }) => value === null)) return true;
     const isEnd = siblings.some(({ value }) => value === null) || (hints.remove?.length ?? 0) > 0;
-    // The size is in base64, and the disk has large values in bytes.
+    // `size` counts values in base64, but the disk holds large values as raw bytes.
     return isEnd && size * 3 / 4 <= this.#bytesAt(at);
   }
 
-  /** Notes a frame that was found when the store was opened. */
+  /** Registers what a frame found at opening reveals: its chunk sets, a lost record, or damage. */
   #register(address: Address, frame: Uint8Array): void {
     try {
       const read = readFrame(address, frame);
@@ -370,7 +380,10 @@ export class KvStorage implements RecordStore {
     }
   }
 
-  /** A record's size in the database; 0 if there is none. */
+  /**
+   * Returns the bytes that a record takes in the database, with its chunks; 0 if there is no
+   * record.
+   */
   #bytesAt(address: Address): number {
     return this.#log.sizeOf(address) + this.#documents.chunkBytesOf(address);
   }

@@ -18,24 +18,39 @@ import { UnreadableFrame } from "./format/record_frame.ts";
 import { type AsideLabel, type RecordStore, StorageError, type StorageReport } from "./storage.ts";
 import { formatOfFile, MIGRATED_FORMAT, requireFormat } from "./format/store_format.ts";
 
-/** For the frames of small records: 1.4 million with values of 100 bytes. Less data takes less. */
+/**
+ * The default limit of the cache for small records, which holds 1.4 million records with values of
+ * 100 bytes. The cache takes only as much memory as the data needs.
+ */
 export const CACHE_BYTES_MAX = 512 * 1_048_576;
-/** A larger file that cannot shrink is copied only once a quarter of it is free: a copy delays the start. */
+/**
+ * A file that cannot shrink is copied at the start into one that can, if its data has at most this
+ * size. A copy delays the start, so a larger file is copied only when a quarter of it is free
+ * space.
+ */
 const COPIED_BYTES_MAX = 64 * 1_048_576;
 
-/** The data id for a new store; null if none was assigned. */
+/** Returns the data id that was assigned to a new store, or null if none was assigned. */
 type AssignedId = () => Promise<string | null>;
 const noAssignedId: AssignedId = () => Promise.resolve(null);
 
 export interface OpenStorageOptions {
-  /** The path of a file, whose directory is created if missing; or `https://…`, a KV Connect service. */
+  /**
+   * The path of a file, or the `https://…` URL of a KV Connect service. A file's directory is
+   * created if it is missing.
+   */
   readonly location: string;
-  /** The node of the store. A new store takes the data id that was assigned to this node. */
+  /** The id of the store's node. A new store takes the data id that was assigned to this node. */
   readonly node?: NodeId;
-  /** The cluster that the node was given. It helps to migrate a store that does not remember its own. */
+  /**
+   * The content of `--initial-config`. It helps to migrate an old store that has no copy of its
+   * own.
+   */
   readonly initialConfig?: InitialClusterConfig | undefined;
   readonly cacheBytesMax?: number;
-  /** A store with so many records refuses new ones as `full`. It opens with any number. */
+  /**
+   * A store with this many records refuses new keys with the code `full`. It still opens with more.
+   */
   readonly recordsMax?: number;
   readonly report?: (report: StorageReport) => void;
   /**
@@ -43,9 +58,15 @@ export interface OpenStorageOptions {
    * the files stay as they are and the opening fails with that error.
    */
   readonly onDamage?: (reason: string) => Promise<void>;
-  /** A reason to set the existing file aside as outdated, and to open an empty store with a new data id. */
+  /**
+   * If given, the existing file is set aside as outdated for this reason, and an empty store with a
+   * new data id is opened.
+   */
   readonly setAside?: string;
-  /** The file that `setAside` speaks of has no record, so it is not called outdated. */
+  /**
+   * True if the file to set aside has no records. It is then labelled "unused" instead of
+   * "outdated".
+   */
   readonly isUnused?: boolean | undefined;
   /** Opens the database; tests replace it. Default: `Deno.openKv`. */
   readonly openKv?: (location: string) => Promise<Deno.Kv>;
@@ -107,7 +128,8 @@ export async function openStorage(options: OpenStorageOptions): Promise<RecordSt
   }
   const lock = await lockFile(location);
   const identity = new IdentityFile(location, options.node);
-  // The new store has lost the data, so it must get a new data id and not the assigned one.
+  // The empty store that follows lacks the data, so it must get a new data id, not the assigned
+  // one.
   const setFileAside = async (label: AsideLabel, reason: string) => {
     await identity.remove();
     await setAside(location, label, reason, report);
@@ -148,7 +170,8 @@ export async function openStorage(options: OpenStorageOptions): Promise<RecordSt
       await replaceDamaged(`its identity or log cannot be read: ${error.message}`);
       return await openFile(noAssignedId);
     });
-    // The store has its data id now. The file can still exist if an earlier start crashed here.
+    // The store holds its data id now, so `identity.json` can go. This also removes a file that is
+    // left because an earlier start crashed at this point.
     await identity.remove();
     return store;
   } catch (error) {
@@ -157,7 +180,10 @@ export async function openStorage(options: OpenStorageOptions): Promise<RecordSt
   }
 }
 
-/** Repeats a step of the opening that fails on a full disk, with more of the reserve each time. */
+/**
+ * Runs a step of the opening. While it fails on a full disk, releases more of the reserve and
+ * retries.
+ */
 async function withRoom<T>(space: DiskSpace, step: () => T | Promise<T>): Promise<T> {
   for (;;) {
     try {
@@ -168,7 +194,10 @@ async function withRoom<T>(space: DiskSpace, step: () => T | Promise<T>): Promis
   }
 }
 
-/** Repairs the file, and lets it shrink from now on if it cannot yet. Throws as the opening does. */
+/**
+ * Repairs the rows of a suspect file, and converts a file that cannot shrink into one that can, if
+ * that is worth the time. Throws the same errors as opening the store.
+ */
 async function prepareFile(space: DiskSpace, isSuspect: boolean): Promise<void> {
   const { path } = space;
   if (isSuspect) repairEncodings(path);
@@ -177,11 +206,15 @@ async function prepareFile(space: DiskSpace, isSuspect: boolean): Promise<void> 
   const usedBytes = pages.bytes - pages.freeBytes;
   const isWorthCopying = usedBytes <= COPIED_BYTES_MAX || pages.freeBytes >= pages.bytes / 4;
   if (!isWorthCopying || !space.hasRoomFor(usedBytes)) return;
-  // A file that is damaged, or is another program's, must stay as it is.
+  // Copy only a sound store: a file that is damaged or belongs to another program must stay as it
+  // is.
   if (await isSoundStore(path)) await makeShrinkable(path);
 }
 
-/** False for an empty database. Throws as the opening does. */
+/**
+ * True if the file holds a readable store of this program, and false if the database is empty.
+ * Throws the same errors as opening the store.
+ */
 async function isSoundStore(path: string): Promise<boolean> {
   using kv = await Deno.openKv(path);
   await requireOwn(kv);

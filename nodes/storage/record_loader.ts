@@ -1,4 +1,6 @@
-/** Reads records from the disk, for loads and for scans, and notes those that are damaged. */
+/**
+ * Reads records from the disk for loads and scans, and registers the damaged records that it finds.
+ */
 import type { StoredRecord } from "../../lib/dynamo/types/records.ts";
 import type { DamagedRecords } from "./damaged_records.ts";
 import { type Document, isSameFrame, type KvDocuments } from "./deno_kv/kv_documents.ts";
@@ -14,7 +16,10 @@ interface LoadingStore extends Pick<RecordStore, "load"> {
 }
 
 export class RecordLoader {
-  /** Reads in progress. Concurrent loads of a key share one read; a write to the key removes it. */
+  /**
+   * The reads in progress, by address. Concurrent loads of a key share one read, and a write of the
+   * key removes its entry.
+   */
   readonly #reads = new Map<Address, Promise<StoredRecord | null>>();
 
   constructor(
@@ -28,7 +33,10 @@ export class RecordLoader {
     this.memory.keep(address, record, characters, this.documents.chunkBytesOf(address));
   }
 
-  /** The record was written, so a read that is in progress may bring an older one. */
+  /**
+   * Stops sharing the read of a record that was just written, because that read may return the old
+   * record.
+   */
   onWritten(address: Address): void {
     if (this.#reads.size > 0) this.#reads.delete(address);
   }
@@ -39,7 +47,7 @@ export class RecordLoader {
     const reading: Promise<StoredRecord | null> = this.#read(address, key).then(
       (document) => {
         const record = document === null ? null : this.#recordOf(document);
-        // The key was written meanwhile: the result may be old and must not replace the cached record.
+        // If the key was written during the read, the result may be old and must not be cached.
         if (this.#reads.get(address) !== reading) return record;
         this.#reads.delete(address);
         if (record === null) return null;
@@ -70,7 +78,7 @@ export class RecordLoader {
     }
   }
 
-  /** Returns the error for the caller. */
+  /** Handles the error of a failed read: registers damage, and returns the error to throw. */
   foundUnreadable(address: Address, error: unknown, value?: unknown): StorageError {
     if (this.store.isClosed()) return new StorageError("closed", "The store is closed");
     if (!(error instanceof UnreadableFrame)) return storageErrorOf(error);
@@ -85,7 +93,7 @@ export class RecordLoader {
     return record;
   }
 
-  /** Reads a record for a scan; null if it was deleted meanwhile. */
+  /** Reads a record for a scan. Returns null if the record was deleted in the meantime. */
   async readForScan(
     address: Address,
     fromDisk: boolean,
@@ -99,7 +107,7 @@ export class RecordLoader {
     } catch (error) {
       if (!(error instanceof UnreadableFrame)) throw storageErrorOf(error);
       if (frame !== null && !isSameFrame(frame, await log.read(address, fromDisk))) {
-        // The record was written meanwhile.
+        // The record was replaced during the read, so the failure may not be damage. Read it again.
         return await this.readForScan(address, fromDisk);
       }
       this.foundUnreadable(address, error, frame);

@@ -1,6 +1,7 @@
 /**
- * The records that a store can read without its disk. Small ones are parsed from the log's pages in memory,
- * and a few thousand that were read lately are kept parsed too. Large ones are only kept parsed.
+ * The records that a store can read without its disk. Small records are parsed from the log's
+ * cached pages, and a few thousand recently read ones are also kept in parsed form. Large records
+ * are cached only in parsed form.
  */
 import type { StoredRecord } from "../../lib/dynamo/types/records.ts";
 import type { Address } from "./format/record_address.ts";
@@ -9,17 +10,29 @@ import type { RecordLog } from "./log/record_log.ts";
 import { joinRecord } from "./format/record_values.ts";
 import { type SizedCache, sizedCache } from "./sized_cache.ts";
 
-/** How many parsed records are kept beside their frames. It saves a busy key's gets 14% of their time. */
+/**
+ * The number of small records that are also cached in parsed form. That cache saves 14% of the time
+ * of a hot key's gets.
+ */
 const PARSED_MAX = 4_096;
 const PARSED_CHARACTERS_MAX = 1_024;
-/** Large records are kept parsed: as strings of base64, which take a third more than this. */
+/**
+ * The limit of the cache for large records, in stored bytes. Their values are cached as base64, so
+ * the cache takes a third more memory than this.
+ */
 const LARGE_BYTES_MAX = 96 * 1_048_576;
 
-/** Parsed records by address. A record takes the place of another one whose address ends alike. */
+/**
+ * A direct-mapped cache of parsed records. The last bytes of a record's address choose its slot,
+ * and it evicts the record that was there.
+ */
 class ParsedRecords {
   readonly #addresses = new Array<Address>(PARSED_MAX).fill("");
   readonly #records = new Array<StoredRecord | undefined>(PARSED_MAX).fill(undefined);
-  /** For each slot, two more bytes of the address that was offered last. */
+  /**
+   * For each slot, a tag of the record that was last offered for it: two other bytes of its
+   * address.
+   */
   readonly #offered = new Uint16Array(PARSED_MAX);
 
   get(address: Address): StoredRecord | undefined {
@@ -28,8 +41,9 @@ class ParsedRecords {
   }
 
   /**
-   * Keeps a record that is offered for the second time. Of many keys most are read once, and would only
-   * displace busy ones and be moved by the garbage collector.
+   * Caches a record only when it is offered for its slot twice in a row. With many keys, most
+   * records are read just once. Caching those would evict hot records, and make work for the
+   * garbage collector.
    */
   offer(address: Address, record: StoredRecord): void {
     const slot = slotOf(address);
@@ -50,7 +64,9 @@ class ParsedRecords {
   }
 }
 
-/** Addresses end with a digest. */
+/**
+ * Returns the cache slot for an address. An address ends with a hash, so the slots are used evenly.
+ */
 function slotOf(address: Address): number {
   return uint16Before(address, address.length) % PARSED_MAX;
 }
@@ -64,18 +80,24 @@ export class RecordMemory {
   readonly #parsedMax: number;
   readonly #large: SizedCache<Address, StoredRecord>;
 
-  /** `bytesMax`: for small records. Large ones get half as much, at most {@link LARGE_BYTES_MAX}. */
+  /**
+   * `bytesMax` is the cache limit for small records. Large records get another half of that, at most
+   * {@link LARGE_BYTES_MAX}.
+   */
   constructor(readonly log: RecordLog, bytesMax: number) {
     this.#parsedMax = Math.min(bytesMax, PARSED_CHARACTERS_MAX);
     this.#large = sizedCache(Math.min(bytesMax / 2, LARGE_BYTES_MAX));
   }
 
-  /** The memory that records take. */
+  /** The bytes of memory that the cached pages and the cached large records take. */
   get bytes(): number {
     return this.log.cacheBytes + this.#large.calculatedSize;
   }
 
-  /** Null if the store has no such record; undefined if it has to be read from the disk. */
+  /**
+   * Returns the record from memory: null if the store has no such record, and undefined if it has
+   * to be read from the disk.
+   */
   get(address: Address): StoredRecord | null | undefined {
     const parsed = this.#parsed.get(address);
     if (parsed !== undefined) return parsed;
@@ -89,9 +111,10 @@ export class RecordMemory {
   }
 
   /**
-   * Keeps the record, which was just written or read. `characters`: the length of its JSON; `chunkBytes`:
-   * the size of its chunks. A small one is kept parsed only if its key was read lately: most new records
-   * are never read, and the garbage collector would have to move each of them.
+   * Caches a record that was just written or read. `characters` is the length of its JSON, and
+   * `chunkBytes` the size of its chunks. A small record is kept parsed only if its key was read
+   * recently: most new records are never read, and the garbage collector would have to move each of
+   * them.
    */
   keep(address: Address, record: StoredRecord, characters: number, chunkBytes: number): void {
     const wasRead = this.#parsed.get(address) !== undefined;

@@ -1,6 +1,6 @@
 /**
- * Copies what can still be read of a damaged store into a new file that opens. That file may lack records
- * without knowing it, so it is good for an export, and never for a node.
+ * Copies the readable part of a damaged store into a new file that opens. The new file may lack
+ * records without any sign of it, so it is fit for an export, but never for running a node.
  */
 import { DatabaseSync, type SQLOutputValue } from "node:sqlite";
 import { GroupReader } from "./deno_kv/group_reader.ts";
@@ -9,12 +9,20 @@ import { MARK_KEY, readMark } from "./log/commit_mark.ts";
 import { earlierHeads, emptyPage, hasHeads, pageKey } from "./log/record_pages.ts";
 import { extentOnDisk, storedPage } from "./log/stored_pages.ts";
 
-/** After damage, so many row ids are tried before the rest of the file is given up. */
+/**
+ * After a damaged row, this many further row ids are tried before the rest of the file is given up.
+ */
 const SKIPPED_ROWS_MAX = 100_000;
-/** A defensive connection ignores `writable_schema`. The option is missing from Deno's types. */
+/**
+ * Options for a connection that honours `writable_schema`, which SQLite's defensive mode ignores.
+ * `defensive` is missing from Deno's types, so the options cannot be written inline.
+ */
 const LENIENT = { open: true, defensive: false };
 
-/** Returns the number of pages of the log whose keys are not known. Throws if nothing can be read. */
+/**
+ * Copies the readable rows of `damaged` into the new file `target`. Returns the number of log pages
+ * that are lost with their keys. Throws if nothing can be read.
+ */
 export async function salvage(damaged: string, target: string): Promise<number> {
   await createDatabase(target);
   {
@@ -36,7 +44,7 @@ export async function salvage(damaged: string, target: string): Promise<number> 
 }
 
 function* readableRows(database: DatabaseSync): Generator<Record<string, SQLOutputValue>> {
-  // Otherwise SQLite reads nothing of a file that was cut.
+  // Without this setting, SQLite refuses to read anything from a truncated file.
   database.exec("PRAGMA writable_schema = ON");
   const next = database.prepare("SELECT rowid, * FROM kv WHERE rowid > ? ORDER BY rowid LIMIT 1");
   for (let [last, skipped] = [0, 0]; skipped < SKIPPED_ROWS_MAX;) {
@@ -51,7 +59,10 @@ function* readableRows(database: DatabaseSync): Generator<Record<string, SQLOutp
   }
 }
 
-/** A log opens only if the heads of each page are known, from the page or from the next one. */
+/**
+ * Replaces each page whose heads are lost, in the page and in their copy, with an empty page,
+ * because the log would not open otherwise. Returns the number of replaced pages.
+ */
 async function fillLostPages(kv: Deno.Kv): Promise<number> {
   const reader = new GroupReader(kv);
   const { first, end, lastHeads } = await extentOnDisk(

@@ -19,78 +19,101 @@ import type { HintChange, KeyPlace, StoredRecord } from "../../lib/dynamo/types/
 import type { Durations } from "../../lib/stats/latency_counts.ts";
 import type { EncodedSiblings } from "../codec/encoded_siblings.ts";
 
-/** The part of a boot that comes from the disk, and the random values of this opening. */
+/**
+ * The fields of a `Boot` that the store supplies: what the disk holds, and this opening's random
+ * values.
+ */
 export type Opening = Omit<Boot, "self" | "membership" | "hints"> & {
-  /** The number of writes before the opening itself wrote to the disk. */
+  /** The store's count of writes as it was found, before the opening itself wrote to the disk. */
   readonly writes: number;
 };
 
-/** When the node last ran on this disk, and with which `--restored`: see `restore_watch.ts`. */
+/**
+ * When the node last ran on this disk, and with which value of `--restored`; see
+ * `restore_watch.ts`.
+ */
 export interface LastRun {
   readonly atMs: number;
   readonly timeline: number;
   readonly restored: string | null;
-  /** When the node began to warn that this name was used before. */
+  /** The time at which the node began to warn that its `--restored` name had been used before. */
   readonly reusedAtMs?: number;
 }
 
 export interface RecordStore {
-  /** Fixed at the store's creation. After a wipe, or when a damaged file is set aside, it is another. */
+  /**
+   * The id that the store got at its creation. The empty store that follows a wipe, or a file that
+   * was set aside, has a new id.
+   */
   readonly dataId: string;
   /**
-   * 1 at creation. It increases durably at every opening, and is higher than any incarnation that was
-   * saved with a disk state.
+   * A counter of the store's openings, 1 at creation. It increases durably at every opening, and is
+   * higher than any incarnation that was saved with a disk state before.
    */
   readonly incarnation: number;
   readonly opening: Opening;
-  /** The condition that was saved last; undefined if the store never belonged to a member. */
+  /**
+   * The disk's condition as it was saved last; undefined if the store never belonged to a member.
+   */
   readonly condition: DiskCondition | undefined;
   /**
-   * Increases with every durable change. An earlier copy of the disk has a lower number than any that
-   * was read after a change that the copy lacks.
+   * A counter that increases with every durable change. If a copy of the disk lacks a change, the
+   * copy's counter is lower than any value that was read after that change.
    */
   readonly writes: number;
   /**
-   * Why the store cannot take ordinary writes at present, in words for an operator; null if it can. It
-   * becomes null by itself when the cause has ended, even if nobody writes.
+   * The reason why the store cannot take ordinary writes at present, worded for an operator; null
+   * if it can. It returns to null by itself when the cause has ended, even if nobody writes.
    */
   readonly failure: string | null;
-  /** True while its file is deleted or replaced. It can be read until it closes, and stores no record. */
+  /**
+   * True while the store's file is deleted or replaced. The store can still be read until it
+   * closes, but refuses to store records.
+   */
   readonly isGone?: boolean;
-  /** The keys that have the mark of a lost record. */
+  /** The keys whose record is marked `isLost`. */
   readonly lostKeys: ReadonlySet<string>;
-  /** True while it would refuse the record of a new key: it fails, or is at its limit of records. */
+  /**
+   * True while the store would refuse a new key, because it is failing or is at its limit of
+   * records.
+   */
   readonly refusesNewKeys: boolean;
 
-  /** What the opening found; null if that is unknown. */
+  /** The node's previous run, as read when the store was opened; null if it is unknown. */
   readonly lastRun?: LastRun | null;
-  /** Leaves `writes` as it is, and never rejects: a disk that fails keeps its earlier record. */
+  /**
+   * Records the node's present run, without raising `writes`. Never rejects: a failing disk keeps
+   * the earlier entry.
+   */
   saveLastRun?(run: LastRun): Promise<void>;
 
   /** Saves what the node knows about this disk. Resolves once durable. */
   saveDiskState(state: DiskState): Promise<void>;
 
   /**
-   * The record of the key; null if there is none. A load sees every resolved store of the key, and
-   * perhaps later ones. Rejects with {@link StorageError}; `unreadable` until the record is stored
-   * again.
+   * Returns the record of the key, or null if there is none. A load sees every resolved store of
+   * the key, and perhaps later stores. Rejects with {@link StorageError}; for a damaged record the
+   * code is `unreadable` until the record is stored again.
    */
   load(key: string, position: Position): Promise<StoredRecord | null>;
 
   /**
-   * The same without access to the disk: undefined if the record has to be read from there. A caller
-   * saves a turn of the event loop with it.
+   * Like `load`, but synchronous and without disk access, which saves the caller a turn of the
+   * event loop. Returns undefined if the record has to be read from the disk.
    */
   loadFromMemory(key: string, position: Position): StoredRecord | null | undefined;
 
-  /** About the length of the record's JSON, without access to the disk; 0 if there is no record. */
+  /**
+   * Returns the approximate length of the record's JSON, without disk access; 0 if there is no
+   * record.
+   */
   sizeOf(key: string, position: Position): number;
 
   /**
-   * Replaces the record of `record.key` and changes its hints atomically. Resolves once durable. Stores
-   * of one key take effect in the order of the calls. After a rejection the record is the old or the
-   * new one (after `full` and `read-only`: the old one). `encoded`: the record's siblings, if the caller
-   * also needs them encoded.
+   * Replaces the record of `record.key` and changes its hints atomically. Resolves once durable.
+   * Stores of one key take effect in the order of the calls. After a rejection the store has the
+   * old or the new record; after `full` and `read-only` it has the old one. A caller that has
+   * already encoded the record's siblings can pass them as `encoded`.
    */
   store(
     record: StoredRecord,
@@ -102,29 +125,31 @@ export interface RecordStore {
   /** Removes the key's record and hints. Resolves once durable. Deleting an absent key is no error. */
   delete(key: string, position: Position, hints?: HintChange): Promise<void>;
 
-  /** Records in order of ring position, then key; see {@link ScanOptions}. */
+  /** Returns a page of records, in order of ring position, then key; see {@link ScanOptions}. */
   scan(options: ScanOptions): Promise<ScanPage>;
 
-  /** Keys with a hint for `target`, in order of ring position, then key. */
+  /**
+   * Returns a page of the keys that have a hint for `target`, in order of ring position, then key.
+   */
   scanHints(target: NodeId, options: HintScanOptions): Promise<readonly KeyPlace[]>;
 
-  /** Number of hints by target; targets without hints are omitted. */
+  /** Returns the number of hints for each target node. Targets without hints are omitted. */
   hintCounts(): ReadonlyMap<NodeId, number>;
 
-  /** Number of records, readable or not. */
+  /** Returns the number of records, including unreadable ones. */
   count(): number;
 
   stats(): StorageStats;
 
-  /** The records that are known to be unreadable at present. */
+  /** Returns the records that are known to be unreadable at present. */
   unreadable?(): Iterable<UnreadableRecord>;
 
   /**
-   * A small JSON document (at most {@link META_BYTES_MAX}), such as the initial configuration;
-   * undefined if never written.
+   * Returns a metadata document, such as the initial configuration, or undefined if it was never
+   * written. Each document is JSON of at most {@link META_BYTES_MAX}.
    */
   readMeta(name: string): Promise<unknown>;
-  /** Resolves once durable. */
+  /** Replaces a metadata document, and resolves once it is durable. */
   writeMeta(name: string, json: unknown): Promise<void>;
 
   /** Finishes pending writes and releases the files. Later calls reject with `closed`. */
@@ -147,11 +172,14 @@ export interface ScanOptions {
   readonly after?: KeyPlace;
   /** The maximum number of records in a page, at least 1. */
   readonly limit: number;
-  /** A page ends early when its records exceed this size; it has at least one. Default 4 MiB. */
+  /**
+   * A page ends early when its records exceed this many bytes, but holds at least one record.
+   * Default 4 MiB.
+   */
   readonly bytesMax?: number;
   /**
-   * Reads from the disk and bypasses every cache, as a scrub must. What was read and found sound in the
-   * last ten minutes may be taken from memory. Default false.
+   * If true, the scan bypasses the caches and reads from the disk, as a scrub must. Only data that
+   * was read and found sound in the last ten minutes may come from memory. Default false.
    */
   readonly fromDisk?: boolean;
 }
@@ -169,46 +197,55 @@ export interface ScanPage {
   readonly records: readonly { readonly record: StoredRecord; readonly position: Position }[];
   /** Records of the range that cannot be read. */
   readonly unreadable: readonly UnreadableRecord[];
-  /** `after` for the next page; null at the end of the range. */
+  /** The value to pass as `after` for the next page; null at the end of the range. */
   readonly next: KeyPlace | null;
 }
 
 export interface UnreadableRecord {
   readonly position: Position;
-  /** Null if the key itself is lost. */
+  /** The record's key; null if the damage has made the key unreadable too. */
   readonly key: string | null;
   readonly reason: string;
-  /** Only the disk's copy is damaged, and loads still find the record: storing it again repairs it. */
+  /**
+   * True if only the disk's copy is damaged, and loads still find the record in a cache. Storing
+   * the record again repairs it.
+   */
   readonly isCached?: true;
 }
 
 export interface StorageStats {
   readonly keys: number;
-  /** The size of all records in the database. */
+  /** The total size of all records in the database, in bytes. */
   readonly recordBytes: number;
   /** Size of the store's files; null for a remote store. */
   readonly bytesOnDisk: number | null;
-  /** Records known to be unreadable. */
+  /** The number of records that are known to be unreadable. */
   readonly unreadable: number;
   readonly hints: number;
-  /** Commits since opening. */
+  /** The number of commits since the store was opened. */
   readonly commits: number;
-  /** How long they took; absent if the store has no clock. */
+  /** A histogram of how long the commits took; absent if the store has no clock. */
   readonly commitDurations?: Durations;
-  /** Stores and deletes since opening. */
+  /** The number of records that were stored or deleted since the store was opened. */
   readonly writes: number;
-  /** Loads since opening, of present or absent keys, without and with access to the disk. */
+  /**
+   * The number of loads since the store was opened that needed no disk access, including loads of
+   * absent keys. `loadsFromDisk` counts the other loads.
+   */
   readonly loadsFromMemory: number;
   readonly loadsFromDisk: number;
   readonly cacheBytes: number;
-  /** Bytes that wait for a commit. */
+  /** The bytes of the writes that are waiting for a commit. */
   readonly queuedBytes: number;
 }
 
-/** Why a file is set aside. An `unused` one has no record. */
+/**
+ * The reason for setting a file aside, as it appears in the new name. An `unused` file has no
+ * records.
+ */
 export type AsideLabel = "damaged" | "outdated" | "unused";
 
-/** Something that an operator should know about. The store continues to work. */
+/** An event in the store that an operator should know about. The store continues to work. */
 export type StorageReport =
   | {
     readonly kind: "file-set-aside";
@@ -233,13 +270,13 @@ type StorageErrorCode =
   | "unreadable"
   /** The disk is full. Nothing was stored; later stores may succeed. */
   | "full"
-  /** The file is read-only, or is gone from its path. Nothing was stored. */
+  /** The file is read-only, or was deleted or replaced. Nothing was stored. */
   | "read-only"
   /** Any other failure of the disk: a write may or may not have happened. */
   | "io"
   /** The record exceeds a limit; nothing was stored. */
   | "too-large"
-  /** Too many bytes wait for the disk; nothing was stored. */
+  /** Too many bytes are already waiting for the disk; nothing was stored. */
   | "overloaded"
   /** Another process has the store open. */
   | "in-use"

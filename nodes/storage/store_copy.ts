@@ -15,14 +15,17 @@ const CACHE_BYTES = 64 * 1_048_576;
 
 interface StoreCopy {
   readonly store: RecordStore;
-  /** The pages of a salvaged log whose keys are not known. */
+  /**
+   * The number of log pages that a salvage found lost with their keys; 0 if no salvage was needed.
+   */
   readonly lostPages: number;
 }
 
 /**
- * `directory` is empty, and takes the copy. With `salvages`, a damaged file is opened with what can still
- * be read. Throws {@link StorageError}: `in-use`, `unreadable` for a damaged file, `io` if it cannot be
- * copied, and otherwise `cannot-open`.
+ * Copies the store into the empty `directory`, and opens the copy. If `salvages` is true, a damaged
+ * file is opened with the part that can still be read. Throws {@link StorageError}: `in-use` if its
+ * node runs, `unreadable` for a damaged file, `io` if the copying fails, and otherwise
+ * `cannot-open`.
  */
 export async function openCopy(
   path: string,
@@ -60,7 +63,8 @@ async function copyStopped(path: string, copy: string): Promise<void> {
   try {
     source = await Deno.realPath(path);
     await requireDatabase(path, files.use(await Deno.open(source)));
-    // A node locks the name that it was given. While the lock is held here, it cannot start.
+    // A node locks the path that it was given, which may be a link or its target, so try both. The
+    // node cannot start while the lock is held here.
     for (const lock of [`${path}.lock`, `${source}.lock`].filter(exists)) {
       if (await files.use(await Deno.open(lock)).tryLock(false)) continue;
       const advice = "stop its node, or export the running cluster with --url";
@@ -70,7 +74,7 @@ async function copyStopped(path: string, copy: string): Promise<void> {
     if (error instanceof StorageError) throw error;
     throw new StorageError("cannot-open", `cannot read ${path}: ${reasonOf(error)}`);
   }
-  // SQLite builds its shared memory again from the log.
+  // The `-shm` file is not copied, because SQLite rebuilds it from the write-ahead log.
   for (const suffix of SUFFIXES.filter((each) => each !== "-shm" && exists(source + each))) {
     try {
       await Deno.copyFile(source + suffix, copy + suffix);
@@ -82,7 +86,9 @@ async function copyStopped(path: string, copy: string): Promise<void> {
   }
 }
 
-/** Whether the path is of a SQLite file. A pipe is not read. */
+/**
+ * True if the path is an SQLite file. A pipe is never read, because that would consume its data.
+ */
 export async function isDatabase(path: string): Promise<boolean> {
   try {
     if (!(await Deno.stat(path)).isFile) return false;

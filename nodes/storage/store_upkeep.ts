@@ -1,9 +1,11 @@
 /**
- * What a store does by itself, once a second: it looks whether a failure has begun or ended, and frees
- * the space of deleted records. All of it takes turns with the commits of clients.
+ * A store's background work, done in a *round* once a second. A round checks whether a failure has
+ * begun or ended, and frees the space of deleted records. It takes turns with the commits of
+ * clients.
  *
- * A busy store will soon use its free space again, and its commits compact the log as they go. So it
- * frees little, a quiet store more, and one whose disk is full all that it can.
+ * A busy store will soon reuse its free space, and its commits compact the log as they go. So a
+ * busy store frees little, a quiet store frees more, and a store on a full disk frees all that it
+ * can.
  */
 import type { DiskSpace } from "./disk/disk_space.ts";
 import { FileWatch } from "./disk/file_watch.ts";
@@ -14,23 +16,32 @@ import { StorageError } from "./storage.ts";
 const KIB = 1_024;
 const MIB = 1_048_576;
 const ROUND_MS = 1_000;
-/** A store with fewer commits between two rounds is quiet. */
+/** A store is considered quiet if it made fewer than this many commits since the last round. */
 const QUIET_COMMITS = 10;
-/** Little, because a full disk must have room for them until their old pages are removed. */
+/**
+ * The bytes of records that one commit of the upkeep compacts. The amount is small, because a full
+ * disk must hold both copies until the old pages are removed.
+ */
 const COMPACTED_BYTES = 128 * KIB;
-/** No document has this address, so the upkeep waits for none. */
+/**
+ * The address under which the upkeep queues its writes. No document has it, so they wait for no
+ * document.
+ */
 const UPKEEP = "v";
 
 type Urgency = "busy" | "quiet" | "full";
 
-/** How much garbage is left in a log whose current records have this size. */
+/**
+ * For each urgency, the bytes of garbage that a log may keep, given the size of its current
+ * records.
+ */
 const GARBAGE_KEPT: Record<Urgency, (bytes: number) => number> = {
   busy: () => Infinity,
   quiet: (bytes) => bytes / 2 + MIB,
   full: (bytes) => Math.min(bytes / 16, MIB) + 64 * KIB,
 };
 
-/** How much free space is left in a file of this size. */
+/** For each urgency, the bytes of free pages that a database file may keep, given its size. */
 const FREE_KEPT: Record<Urgency, (bytes: number) => number> = {
   busy: (bytes) => bytes / 4 + 8 * MIB,
   quiet: () => MIB,
@@ -40,8 +51,9 @@ const FREE_KEPT: Record<Urgency, (bytes: number) => number> = {
 export class StoreUpkeep {
   #timer: ReturnType<typeof setTimeout> | undefined;
   #isStopped = false;
-  /** The number of commits at the end of the last round, and when a quiet store last looked at its file. */
+  /** The writer's number of commits at the end of the last round. */
   #commitsSeen = 0;
+  /** The writer's number of commits when a quiet store last found no space worth freeing. */
   #commitsAtLook = -1;
   readonly files: FileWatch | null;
 
@@ -56,7 +68,9 @@ export class StoreUpkeep {
     Deno.unrefTimer(Number(this.#timer));
   }
 
-  /** A round in progress ends with its next write, which the closed writer refuses. */
+  /**
+   * Stops the upkeep. A round in progress ends at its next write, which the closed writer refuses.
+   */
   stop(): void {
     this.#isStopped = true;
     clearTimeout(this.#timer);
@@ -70,13 +84,14 @@ export class StoreUpkeep {
     this.space?.measure();
     const urgency = this.space?.shortage ? "full" : isQuiet ? "quiet" : "busy";
     try {
-      // Only a commit shows that commits work again.
+      // After a failure, make an empty commit, because only a commit shows that the disk works
+      // again.
       if (writer.hasFailed) await this.#commit(0);
       await this.documents.removeLeftSets();
       await this.#compact(urgency);
       if (this.space !== null) await this.#giveBack(this.space, urgency);
     } catch (error) {
-      // The writer has noted the failure, and the next round tries again.
+      // The writer has recorded the failure, and the next round tries again.
       if (!(error instanceof StorageError)) throw error;
     }
     this.#commitsSeen = writer.commits;
@@ -87,35 +102,40 @@ export class StoreUpkeep {
     const kept = GARBAGE_KEPT[urgency](log.frameBytes);
     if (log.deadBytes <= kept) return;
     const { end } = log.pagesInUse;
-    // One pass at most, and none beyond a page that cannot be read.
+    // Compact the log at most once through, and stop at a page that cannot be read.
     for (let last = 0; log.deadBytes > kept / 4;) {
       const { first } = log.pagesInUse;
       if (first === last || first >= end) break;
       last = first;
       await this.#commit(COMPACTED_BYTES);
     }
-    // A page is removed by the commit after the one that moved its records.
+    // One more commit is needed to remove the pages that the last commit has compacted.
     await this.#commit(0);
   }
 
   async #giveBack(space: DiskSpace, urgency: Urgency): Promise<void> {
     const { commits } = this.documents.writer;
     if (urgency === "quiet" && commits === this.#commitsAtLook) return;
-    // Through the writer, so that a store that has closed leaves its file alone.
+    // Queue an empty write first. It fails if the store has closed, which must leave its file
+    // alone.
     await this.#write({});
     const { freeBytes, bytes } = space.returnable();
     let hasMore = freeBytes > FREE_KEPT[urgency](bytes);
     if (urgency === "quiet" && !hasMore) this.#commitsAtLook = commits;
-    // A write is told of its commit before the next one begins.
+    // `committed` runs before the next commit begins, so the file never shrinks during a commit.
     while (hasMore) await this.#write({ committed: () => hasMore = space.giveBack() });
   }
 
-  /** A commit that changes no record, and moves so many bytes of them. */
+  /** Makes a commit that changes no record, and compacts `compactedBytes` of the log. */
   #commit(compactedBytes: number): Promise<void> {
     return this.#write({ stage: (batch) => batch.compactedBytes = compactedBytes });
   }
 
-  /** A round can take long, and what follows a write opens the path, which may have another file by then. */
+  /**
+   * Queues a write of the upkeep, unless the store's file was deleted or replaced. This is checked
+   * for each write: a round can take long, and the vacuum that follows a write opens the file by
+   * its path.
+   */
   #write(parts: Partial<Write>): Promise<void> {
     this.files?.look();
     if (this.files?.gone) return Promise.reject(new StorageError("read-only", "The file is gone"));

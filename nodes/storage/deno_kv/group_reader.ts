@@ -1,9 +1,9 @@
 /**
- * Reads of a database in groups. What a read costs is mostly the way to the database's thread and back:
- * ten values at once take as long as three alone. So reads that are asked for during another one wait
- * for its end, and then go together.
+ * Batches the reads of a database. Most of a read's cost is the round trip to the database's
+ * thread: ten values in one call take as long as three single reads. So reads that arrive while
+ * another is in progress wait for it to end, and are then sent as one group.
  */
-/** Deno KV's limit for one `getMany`. */
+/** The most keys that Deno KV allows in one `getMany`. */
 export const GROUP_MAX = 10;
 
 interface Read {
@@ -18,7 +18,7 @@ export class GroupReader {
 
   constructor(readonly kv: Deno.Kv) {}
 
-  /** The value; null if absent. */
+  /** Returns the value of the key, or null if the key is absent. */
   read(key: Deno.KvKey): Promise<unknown> {
     const { promise, resolve, reject } = Promise.withResolvers<unknown>();
     this.#waiting.push({ key, resolve, reject });
@@ -28,7 +28,7 @@ export class GroupReader {
 
   async #readAll(): Promise<void> {
     this.#isReading = true;
-    // Reads that are asked for in the same turn are in the first group too.
+    // Wait for one microtask, so that the caller's other reads join the first group.
     await null;
     while (this.#waiting.length > 0) {
       const group = this.#waiting.splice(0, GROUP_MAX);
@@ -36,7 +36,7 @@ export class GroupReader {
         const entries = await this.kv.getMany<unknown[]>(group.map(({ key }) => key));
         group.forEach(({ resolve }, i) => resolve(entries[i]?.value));
       } catch {
-        // A damaged page must not fail the reads of other ones.
+        // Read the keys one by one, so that a damaged page fails only the reads that need it.
         for (const { key, resolve, reject } of group) {
           await this.kv.get(key).then(({ value }) => resolve(value), reject);
         }

@@ -1,20 +1,22 @@
 /**
- * Deadlines for a database behind a KV Connect URL.
+ * Adds deadlines to the calls of a database behind a KV Connect URL.
  *
- * Deno's client repeats a request until the service answers, without a limit and without a word. Here a
- * call fails after its deadline, and the service counts as *silent*. The client still repeats that call,
- * so further ones fail at once instead of piling up. Any answer ends the silence.
+ * Deno's client retries a request until the service answers, without a limit and without reporting
+ * it. Here a call fails at its deadline, and the service is then considered *silent*. The client
+ * keeps retrying that call, so further calls fail at once instead of piling up. Any answer ends the
+ * silence.
  */
 import { MARK_KEY } from "../log/commit_mark.ts";
 import { StorageError } from "../storage.ts";
 
+/** The default deadline of a call to the service, in milliseconds. */
 const ANSWER_MS = 5_000;
 
 export class KvConnection {
   /** The database, with a deadline on each call that a store makes. */
   readonly kv: Deno.Kv;
   readonly #inner: Deno.Kv;
-  /** Rejects a call that waits for its answer. */
+  /** The `reject` function of each call that is still waiting for its answer. */
   readonly #waiting = new Set<(error: StorageError) => void>();
   readonly #watch: ReturnType<typeof setInterval>;
   #failure: string | null = null;
@@ -23,7 +25,10 @@ export class KvConnection {
   #probedAt = 0;
   #openProbes = 0;
 
-  /** Waits for a database that is being opened, which asks the service too. `answerMs`: the deadline. */
+  /**
+   * Waits for the database to open, and wraps it. Opening contacts the service too, so it has the
+   * same deadline as every call: `answerMs`.
+   */
   static async of(
     opening: Promise<Deno.Kv>,
     url: string,
@@ -60,14 +65,17 @@ export class KvConnection {
     Deno.unrefTimer(Number(this.#watch));
   }
 
-  /** Why the service cannot be used at present; null if it answers. */
+  /** The reason why the service cannot be used at present; null if the service answers. */
   get failure(): string | null {
     return this.#failure;
   }
 
-  /** Asks a service that has not been heard for a while, so that a change shows without any client. */
+  /**
+   * Reads a key if the service has not answered for `pauseMs`, so that an idle node also notices
+   * when the service fails or recovers.
+   */
   #probe(pauseMs: number): void {
-    // The client repeats an unanswered probe, so the next one is needed less and less.
+    // Deno's client keeps retrying each unanswered probe, so every open probe doubles the wait.
     const waitMs = pauseMs * 2 ** this.#openProbes;
     if (performance.now() - Math.max(this.#answeredAt, this.#probedAt) < waitMs) return;
     this.#probedAt = performance.now();
@@ -91,7 +99,7 @@ export class KvConnection {
     const timer = setTimeout(() => {
       const error = silence(this.url, this.answerMs);
       reject(error);
-      // One request may hang while the service answers others.
+      // A single request may hang while the service answers others. That is not yet silence.
       if (performance.now() - this.#answeredAt < this.answerMs / 2) return;
       this.#isSilent = true;
       this.#failure = error.message;

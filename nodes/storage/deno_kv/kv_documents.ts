@@ -1,14 +1,17 @@
 /**
- * Documents of any size, stored in values of at most 64 KiB.
+ * Stores documents of any size in Deno KV, whose values have at most 64 KiB. A *document* is a
+ * record or a piece of the node's metadata, and its *frame* is its encoded form
+ * (`record_frame.ts`).
  *
- * A large document is split into chunks, and so is each of its large values. Chunks are written as a
- * *chunk set* with a new id. The commit of the last chunk, or a later one, replaces the old frame by a frame
- * that refers to the sets. So a reader, or a restart after a crash, sees the old or the new document, never
- * a part of one. The new frame can keep sets of the old one: what has not changed is not written again.
+ * A large document is split into chunks, and so is each of its large values. The chunks are written
+ * as a *chunk set* with a new id. The commit of the last chunk, or a later commit, replaces the old
+ * frame with a frame that refers to the new sets. So a reader, or a restart after a crash, sees the
+ * old or the new document, never a mix. The new frame can keep sets of the old frame, so unchanged
+ * values are not written again.
  *
- * A set that is on the disk without a frame is listed as *unreferenced*, so the remains of a crash are found
- * without reading every chunk. A replaced set outlives its frame by a commit, because a reader may still
- * take that frame for the current one.
+ * A set that is on the disk without a frame is listed as *unreferenced*, so the remains of a crash
+ * can be found without reading every chunk. A replaced set is removed one commit after its frame,
+ * because a reader may still believe that this frame is current.
  */
 import { Buffer } from "node:buffer";
 import { assert } from "../../../lib/dynamo/util/assert.ts";
@@ -34,7 +37,7 @@ import {
 } from "../format/record_frame.ts";
 import { StorageError } from "../storage.ts";
 
-/** Deleting a full chunk takes long, so it counts as this many mutations of a commit. */
+/** Deleting a full chunk is slow, so a commit budgets this many mutations for each such delete. */
 const DELETE_MUTATIONS = 16;
 /** A read fails if the document is replaced more often than this while it is read. */
 const READ_ATTEMPTS_MAX = 20;
@@ -48,17 +51,25 @@ export interface Document {
 
 /** A large value, stored beside the JSON of its document. */
 interface LargeValue {
-  /** An object that always has this value. It is not written again while the document has it. */
+  /**
+   * An object whose identity identifies the value, such as the version that holds it. If the stored
+   * document already has the value of this owner, the value is not written again.
+   */
   readonly owner: object;
-  /** Called only if the value has to be written. */
+  /** Returns the value's bytes. It is called only if the value has to be written. */
   readonly bytes: () => Uint8Array;
 }
 
-/** Further changes in the commit of a document, and a callback after the commit. */
+/**
+ * Extra changes that are committed atomically with a document, and a callback for after the commit.
+ */
 export interface CoupledChange {
   readonly bytes: number;
   readonly mutations: number;
-  /** See {@link Write}. A document without a coupled change may use the disk's reserve. */
+  /**
+   * True if the write must not use the disk's reserve (see {@link Write}). A document without a
+   * coupled change may use the reserve.
+   */
   readonly isOrdinary: boolean;
   stage(batch: Batch): void;
   committed(isLate: boolean): void;
@@ -68,34 +79,43 @@ export interface CoupledChange {
 interface NewChunks {
   readonly sets: ChunkSet[];
   readonly writes: Write[];
-  /** Whether some of the chunks have been in a commit without their frame. */
+  /** True if some of the chunks went into a commit that does not contain their frame. */
   isBegun?: true;
 }
 
 export class KvDocuments {
-  /** The chunk sets of the documents that have some: few, since each set is large. */
+  /**
+   * The chunk sets of each document that has any. The map stays small, because each set is large.
+   */
   readonly #sets = new Map<Address, readonly ChunkSet[]>();
-  /** Writes of documents that have chunk sets, or had, until they are durable or dropped. */
+  /**
+   * The number of unfinished writes of each document that has or had chunk sets. A write is
+   * finished when it is durable or dropped.
+   */
   readonly #writing = new Map<Address, number>();
+  /** The manifest of each large value that was written or read, by the value's `owner`. */
   readonly #stored = new WeakMap<object, Manifest>();
-  /** Unreferenced sets that wait for their removal. */
+  /** The unreferenced chunk sets that still have to be removed from the disk. */
   readonly #left: ChunkSet[] = [];
 
   constructor(readonly table: KvTable, readonly writer: KvWriter) {}
 
-  /** The size of the document's chunks. */
+  /** Returns the size of the document's chunks in bytes; 0 if it has none. */
   chunkBytesOf(address: Address): number {
     return this.#sets.size === 0 ? 0 : bytesInSets(this.#sets.get(address) ?? []);
   }
 
-  /** The size of all documents' chunks. */
+  /** The size of all documents' chunks, in bytes. */
   get chunkBytes(): number {
     let bytes = 0;
     for (const sets of this.#sets.values()) bytes += bytesInSets(sets);
     return bytes;
   }
 
-  /** Resolves once the document is durable. `values` are numbered in the order of the list. */
+  /**
+   * Writes a document, and resolves once it is durable. `json` refers to each large value by its
+   * index in `values`.
+   */
   write(
     address: Address,
     key: string,
@@ -118,13 +138,19 @@ export class KvDocuments {
     await this.#submit(address, null, [], { sets: [], writes: [] }, coupled);
   }
 
-  /** Returns null if the document is absent. Throws {@link UnreadableFrame}, or any error of Deno KV. */
+  /**
+   * Returns the document at the address, or null if it is absent. Throws {@link UnreadableFrame},
+   * or any error of Deno KV.
+   */
   async read(address: Address): Promise<Document | null> {
     const value = await this.table.get(address);
     return value === null ? null : await this.complete(address, value);
   }
 
-  /** The document of a frame that was just read; null if it has been deleted since. */
+  /**
+   * Decodes a frame that was just read, and reads its chunks. Returns the document, or null if the
+   * document has been deleted in the meantime.
+   */
   async complete(address: Address, value: unknown): Promise<Document | null> {
     let given = value;
     for (let attempt = 0; attempt < READ_ATTEMPTS_MAX; attempt++) {
@@ -135,7 +161,8 @@ export class KvDocuments {
       }
       const document = await this.#withChunks(frame);
       if (document !== null) return document;
-      // Chunks are missing when the document has been replaced meanwhile; then there is a new frame.
+      // A chunk is missing. If the document was replaced during the read, it has a new frame. If
+      // the frame is unchanged, the document is damaged.
       const again = await this.table.get(address);
       if (again === null) return null;
       if (isSameFrame(given, again)) {
@@ -149,18 +176,21 @@ export class KvDocuments {
     );
   }
 
-  /** Notes that the object has the value that was read with this manifest. */
+  /** Records where the value of `owner` is stored, so that a later write can reuse its chunks. */
   remember(owner: object, manifest: Manifest): void {
     this.#stored.set(owner, manifest);
   }
 
-  /** Registers a frame that was found when the store was opened. */
+  /** Records the chunk sets of a frame that was found when the store was opened. */
   register(address: Address, { json, values }: Frame): void {
     const manifests = json instanceof Uint8Array ? values : [...values, json];
     if (manifests.length > 0) this.#sets.set(address, manifests.map(setOf));
   }
 
-  /** Removes the chunk sets of writes and removals that a crash interrupted. Returns their chunks. */
+  /**
+   * Removes the chunk sets that a crash left behind during a write or a removal. Returns the number
+   * of chunks removed.
+   */
   async removeUnreferencedSets(): Promise<number> {
     let chunks = 0;
     for await (const { address, value } of this.table.rows("w")) {
@@ -171,12 +201,16 @@ export class KvDocuments {
     return chunks;
   }
 
-  /** Removes the sets that were replaced, and those whose removal failed. */
+  /** Removes the chunk sets that were replaced, and retries the removals that failed. */
   async removeLeftSets(): Promise<void> {
     await Promise.all(this.#left.splice(0).map((set) => this.#remove(set)));
   }
 
-  /** The manifest of a value that the document has already, and certainly will have until then. */
+  /**
+   * Returns the manifest of a value that the stored document already has, or undefined if the value
+   * must be written. Nothing is reused while another write of the document is unfinished, because
+   * that write may drop the value's chunks.
+   */
   #reusable(address: Address, { owner }: LargeValue): Manifest | undefined {
     if (this.#writing.has(address)) return undefined;
     const manifest = this.#stored.get(owner);
@@ -216,7 +250,8 @@ export class KvDocuments {
     return this.writer.submit(address, ...created.writes, {
       bytes: last.bytes,
       isOrdinary: last.isOrdinary,
-      // Earlier writes change the durable sets. A later one in this commit may list the new sets.
+      // This is a getter, because earlier writes still change the durable sets. The new sets are
+      // counted twice, because a later write in the same commit may list them as unreferenced.
       get mutations() {
         return last.mutations + durableSets().length + sets.length + created.sets.length;
       },
@@ -248,14 +283,17 @@ export class KvDocuments {
     });
   }
 
-  /** Whether the document has chunk sets, or an unfinished write of it had. */
+  /** True if the document has chunk sets, or has an unfinished write that involves chunk sets. */
   #hasSets(address: Address): boolean {
-    // Even an empty map would hash the address.
+    // Skip the lookups in the usual case: even an empty map would hash the address.
     if (this.#sets.size + this.#writing.size === 0) return false;
     return this.#sets.has(address) || this.#writing.has(address);
   }
 
-  /** Removes an unreferenced set. If that fails, the upkeep or the next opening removes it. */
+  /**
+   * Removes an unreferenced chunk set. If that fails, the store's upkeep or its next opening tries
+   * again.
+   */
   #remove(set: ChunkSet): Promise<void> {
     const deletion = (address: Address, mutations: number): Write => ({
       bytes: 0,
@@ -271,7 +309,7 @@ export class KvDocuments {
       .catch(() => void this.#left.push(set));
   }
 
-  /** The document of a frame; null if one of its chunks is missing. */
+  /** Reads the chunks of a frame, and returns its document; null if a chunk is missing. */
   async #withChunks({ key, json, values: manifests }: Frame): Promise<Document | null> {
     const values: string[] = [];
     for (const manifest of manifests) {
@@ -293,7 +331,9 @@ export class KvDocuments {
   }
 }
 
-/** The write of a frame, without regard to chunk sets. A null frame deletes the document. */
+/**
+ * Returns the write that stores a frame, but none of its chunks. A null frame deletes the document.
+ */
 function frameWrite(address: Address, frame: Uint8Array | null, coupled?: CoupledChange): Write {
   return {
     bytes: (frame?.length ?? 0) + (coupled?.bytes ?? 0),
@@ -319,7 +359,9 @@ export function isSameFrame(a: unknown, b: unknown): boolean {
   return a instanceof Uint8Array && b instanceof Uint8Array && Buffer.compare(a, b) === 0;
 }
 
-/** Adds a chunk set with this content. */
+/**
+ * Splits `content` into a new chunk set, adds its writes to `created`, and returns its manifest.
+ */
 function addChunks(content: Uint8Array, created: NewChunks): Manifest {
   const { manifest, chunks } = splitIntoChunks(content, newId());
   const set = setOf(manifest);

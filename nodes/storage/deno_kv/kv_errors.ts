@@ -1,4 +1,7 @@
-/** Deno KV throws plain errors with SQLite's messages. Here they get a code that callers can act on. */
+/**
+ * Gives Deno KV's errors a code that callers can act on. Deno KV throws plain errors that carry
+ * only SQLite's message.
+ */
 import { StorageError } from "../storage.ts";
 
 /** Classifies the error of a failed call to Deno KV. */
@@ -20,7 +23,10 @@ export function isOutOfSpace(error: unknown): boolean {
   return /disk is full|No space left|not enough space|quota/i.test(String(error));
 }
 
-/** Whether a full disk can be the cause. SQLite has other words where it cannot create a file beside the database. */
+/**
+ * True if a full disk may have caused the error. When SQLite has no room to create a file beside
+ * the database, it reports an I/O error or "unable to open" instead of a full disk.
+ */
 export function mayBeOutOfSpace(error: unknown): boolean {
   return isOutOfSpace(error) || /disk I\/O error|unable to open database/i.test(String(error));
 }

@@ -22,10 +22,13 @@ import type { HintScanOptions } from "../storage.ts";
 const NO_HINTS: ReadonlySet<Address> = new Set();
 const encoder = new TextEncoder();
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
-/** Deno KV allows 80 KiB of keys in a commit. So a long one counts as several mutations. */
+/**
+ * A hint's key counts as one mutation for every this many bytes. Deno KV allows 1,000 mutations but
+ * only 80 KiB of keys in a commit, so the limit on mutations then also limits the keys.
+ */
 const KEY_BYTES = 80;
 
-/** What the changes of a record's hints add to a commit. */
+/** Returns the most bytes and mutations that a change of a record's hints adds to a commit. */
 export function costOf(
   key: string,
   { add = [], remove = [] }: HintChange,
@@ -38,8 +41,12 @@ export function costOf(
 }
 
 export class KvHints {
+  /** The addresses of the records that have a hint, by the hint's target. */
   readonly #held = new Map<NodeId, Set<Address>>();
-  /** Objects whose last commit was settled late. The next writer may not have seen it. */
+  /**
+   * The records whose last write was reported as failed, and later turned out to be durable. The
+   * next writer of such a record may not know of that write.
+   */
   readonly #late = new Set<Address>();
 
   constructor(readonly table: KvTable) {}
@@ -61,7 +68,10 @@ export class KvHints {
     }
   }
 
-  /** How the index changes if the record, or null for a delete, is stored with the `given` change. */
+  /**
+   * Returns the change to make to the index when `record` is stored with the caller's change
+   * `given`. A null record is a delete.
+   */
   changeFor(
     object: Address,
     record: StoredRecord | null,
@@ -69,10 +79,11 @@ export class KvHints {
     batch?: Batch,
   ): HintChange {
     if (record !== null && (this.#late.size === 0 || !this.#late.has(object))) return given;
-    // A delete removes every hint, also those of stores that are still under way.
+    // Remove every existing hint, including the hints that earlier writes in this batch add.
     const remove = [...given.remove ?? [], ...this.targetsOf(object, batch)];
     if (record === null) return { remove };
-    // The given change may be relative to the record before the late commit, so the record decides.
+    // The caller may have computed its change from the record as it was before the late commit. So
+    // add the hints again that the new record itself lists.
     return { remove, add: [...given.add ?? [], ...(record.hintFor ?? []).map(({ node }) => node)] };
   }
 
@@ -91,7 +102,7 @@ export class KvHints {
     for (const target of change.add ?? []) this.#add(target, object);
   }
 
-  /** The targets for which the object has a hint, also those that the batch adds. */
+  /** Returns the nodes for which the record has a hint, including the hints that `batch` adds. */
   targetsOf(object: Address, batch?: Batch): NodeId[] {
     const targets = [...batch?.hinted.get(object) ?? []];
     for (const [target, held] of this.#held) if (held.has(object)) targets.push(target);
@@ -102,7 +113,8 @@ export class KvHints {
     if ((this.#held.get(target) ?? NO_HINTS).size === 0) return [];
     const prefix = hintPrefix(target);
     const start = prefix + (after ? objectsFrom(after.position).slice(1) : "");
-    // The target ends with a NUL, so the next greater byte is past all its hints.
+    // The prefix ends with a NUL, so the same prefix with a 1 sorts after all of the target's
+    // hints.
     const end = `${prefix.slice(0, -1)}\u0001`;
     const places: KeyPlace[] = [];
     for await (const place of inRingOrder(this.#places(start, end, limit + 1))) {

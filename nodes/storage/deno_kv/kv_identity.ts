@@ -1,8 +1,8 @@
 /**
- * The identity of a store: a data id from its creation, an incarnation that increases at every opening,
- * and a random number for each opening. A node's dots and messages carry them, so data from an earlier
- * opening is not mistaken for data of this one. The document also holds the condition of the disk (see
- * `lib/dynamo/recovery/trust.ts`).
+ * The identity of a store: a data id that is fixed at its creation, an incarnation that increases
+ * at every opening, and a random boot number for each opening. A node's dots and messages carry all
+ * three, so data from an earlier opening is not mistaken for data of the present one. The identity
+ * document also holds the condition of the disk (see `lib/dynamo/recovery/trust.ts`).
  */
 import {
   type Boot,
@@ -24,27 +24,33 @@ import {
   requireFormat,
 } from "../format/store_format.ts";
 
-/** The identity as it is stored. */
+/** The identity in the form in which it is stored. */
 interface IdentityDocument {
   readonly dataId: string;
-  /** The highest incarnation of this node that is known, from its own openings or from its peers. */
+  /** The node's highest known incarnation, from its own openings or as its peers remember it. */
   readonly incarnation: number;
   readonly bootNumber: number;
   readonly condition?: DiskCondition;
-  /** Only older releases write these two. */
+  /** Only older releases write `refilled` and `wasWhole`. */
   readonly refilled?: true;
   readonly wasWhole?: true;
-  /** No peer can remember an earlier opening: the store was migrated, and has not saved a state since. */
+  /**
+   * True if the store was migrated and has not saved a disk state since. No peer can then remember
+   * an earlier opening.
+   */
   readonly migrated?: true;
   /**
-   * The boot number of the last opening by a release that records when it ran. Other releases keep
-   * this field as it is. So if it differs from `bootNumber`, the disk has run after its recorded time.
+   * The boot number of the last opening by a release that records when the node last ran. Older
+   * releases leave this field unchanged. So if it differs from `bootNumber`, an older release has
+   * used the disk since, and the recorded time is out of date.
    */
   readonly timedBoot?: number;
   readonly format: typeof FORMAT;
 }
 
-/** The identity of this opening: the part of a boot that comes from this document. */
+/**
+ * The identity of the present opening: the fields of a `Boot` that come from the identity document.
+ */
 type OpenedAs = Omit<Boot, "self" | "membership" | "hints" | "writes">;
 
 export class KvIdentity {
@@ -55,8 +61,9 @@ export class KvIdentity {
   ) {}
 
   /**
-   * Makes the identity for this opening and stores it durably. `assignedId` gives the data id for a new
-   * store; null means a random one. Throws `UnreadableFrame` and {@link StorageError}.
+   * Creates the identity for this opening and stores it durably. `assignedId` returns the data id
+   * for a new store, or null to draw a random one. Throws `UnreadableFrame` and {@link
+   * StorageError}.
    */
   static async open(
     documents: KvDocuments,
@@ -83,12 +90,15 @@ export class KvIdentity {
     return identity;
   }
 
-  /** Undefined if the store has never belonged to a member. */
+  /** The disk's saved condition; undefined if the store has never belonged to a member. */
   get condition(): DiskCondition | undefined {
     return this.current.condition;
   }
 
-  /** Resolves once durable. The next opening gets a higher incarnation than the one that is saved. */
+  /**
+   * Saves the disk's state, and resolves once it is durable. The next opening gets a higher
+   * incarnation than the saved one.
+   */
   async save(state: DiskState): Promise<void> {
     const incarnation = Math.max(this.current.incarnation, state.incarnation);
     const { refilled: _refilled, migrated: _migrated, ...current } = this.current;
@@ -98,13 +108,17 @@ export class KvIdentity {
   }
 }
 
-/** Null for a new store. Throws `UnreadableFrame` and {@link StorageError}. */
+/**
+ * Returns the stored identity, or null for a new store. Throws `UnreadableFrame` and {@link
+ * StorageError}.
+ */
 export async function readIdentity(documents: KvDocuments): Promise<IdentityDocument | null> {
   const found = await documents.read(metaAddress(IDENTITY));
   if (found === null) return null;
   const identity = JSON.parse(found.json) as IdentityDocument;
   requireFormat(identity.format ?? null);
-  // The commit of the identity wrote a mark too. Without it, pages at the log's end could be lost unnoticed.
+  // Every commit writes the commit mark, so a store with an identity must have a mark. Without the
+  // mark, pages could be missing from the end of the log unnoticed.
   if (!documents.table.hadMark) throw new UnreadableFrame("the mark of its last commit is lost");
   return identity;
 }
@@ -113,7 +127,7 @@ async function write(documents: KvDocuments, identity: IdentityDocument): Promis
   await documents.write(metaAddress(IDENTITY), IDENTITY, JSON.stringify(identity));
 }
 
-/** Lets a new store go on as the one that it was migrated from. */
+/** Gives a newly migrated store the data id and incarnation of the store that it replaces. */
 export async function writeMigratedIdentity(
   documents: KvDocuments,
   { dataId, incarnation }: Pick<IdentityDocument, "dataId" | "incarnation">,
@@ -128,7 +142,8 @@ export async function requireOwn(kv: Deno.Kv): Promise<void> {
   const { value, versionstamp } = await kv.get(kvKey(metaAddress(IDENTITY)));
   if (versionstamp !== null) return requireFormat(formatInIdentity(value));
   for await (const { key } of kv.list({ prefix: [] }, { limit: 1 })) {
-    // Format 1 may have its identity in its journal.
+    // A store of format 1 may lack the identity's row, because its identity is still in its
+    // journal.
     const [page] = await Array.fromAsync(kv.list({ prefix: ["j"] }, { limit: 1 }));
     if (page?.key[1] instanceof Uint8Array) requireFormat(MIGRATED_FORMAT);
     throw new StorageError(

@@ -1,8 +1,8 @@
 /**
  * The row in which a store records when its node last ran.
  *
- * The row is written outside the table's commits, so the count of writes stays as it is. Otherwise
- * peers would take yesterday's copy of an idle disk for one that lacks data.
+ * The row is written outside the table's commits, so it does not raise the disk's count of writes.
+ * Otherwise peers would conclude that yesterday's copy of an idle disk lacks data.
  */
 import * as g from "../../codec/guards.ts";
 import { metaAddress } from "../format/record_address.ts";
@@ -20,14 +20,19 @@ const LAST_RUN = g.object<LastRun>({
   reusedAtMs: g.optional(g.TIME_MS),
 });
 
-/** Null if the row is absent or damaged, as a node can do without it. */
+/**
+ * Returns the node's last run, or null if the row is absent or damaged: a node can do without it.
+ */
 export async function readLastRun(documents: KvDocuments): Promise<LastRun | null> {
   const found: unknown = await documents.read(ADDRESS)
     .then((document) => document && JSON.parse(document.json)).catch(() => null);
   return g.fits(LAST_RUN, found) ? found : null;
 }
 
-/** The write leaves a full disk's reserve alone. Resolves whether or not it has succeeded. */
+/**
+ * Saves the node's last run. Never uses the reserve of a full disk, and resolves even if the write
+ * fails.
+ */
 export async function writeLastRun({ writer }: KvDocuments, run: LastRun): Promise<void> {
   const frame = inlineFrame(ADDRESS, NAME, JSON.stringify(run));
   if (frame === null) return;

@@ -1,12 +1,15 @@
 /**
- * A table of addresses and values in Deno KV. Records are in a {@link RecordLog}, everything else in rows
- * of its own: there is little of it, or it is large.
+ * A table of addresses and values in Deno KV. Records are appended to a {@link RecordLog}. Every
+ * other value has a row of its own, because such values are either few or large.
  *
- * The *version* of the table grows with each commit, so an older copy of the database has a lower one.
+ * The *version* of the table grows with each commit, so an older copy of the database has a lower
+ * version.
  *
- * A commit that fails is *indeterminate*: it may have happened, or may still be on its way to a remote database.
- * No other change is made until that is settled. A *fence* settles it: a commit that only replaces the mark.
- * Both check the same mark, so at most one of them happens.
+ * A commit that fails with an I/O error is *indeterminate*: it may have happened, or may still be
+ * on its way to a remote database. The table makes no other change until it has *settled* that
+ * commit, which means finding out whether it happened. For that it sends a *fence*: a commit that
+ * only replaces the commit mark (`commit_mark.ts`). The commit and the fence both require the same
+ * old mark, so at most one of them happens.
  */
 import { assert } from "../../../lib/dynamo/util/assert.ts";
 import { type LogExtent, MARK_KEY, readMark, writeMark } from "../log/commit_mark.ts";
@@ -16,21 +19,24 @@ import { type Address, addressOf, type Keyspace, kvKey, newId } from "../format/
 import { GARBAGE_MIN, type LogChange, type NotableFrames, RecordLog } from "../log/record_log.ts";
 import { StorageError } from "../storage.ts";
 
-/** Deno KV returns at most this many entries at a time. */
+/** The most entries that Deno KV returns in one batch of a list. */
 const BLOCK_MAX = 500;
-// Deno KV allows 1,000 mutations and 800 KiB in a commit. Compaction fills a commit up to these limits.
-// The rest is for the log's last page, the copies of heads and the mark.
+// Deno KV allows 1,000 mutations and 800 KiB in a commit. Compaction fills a commit only up to the
+// two limits below, which leaves room for the log's last page, the copies of heads and the mark.
 const MUTATIONS_MAX = 900;
 const COMMIT_BYTES_MAX = 700 * 1_024;
-/** The changes of a commit leave this much room for lists of keys, or for compaction when it is due. */
+/**
+ * The bytes of a commit that its changes must leave free: normally for key lists, and more when
+ * compaction is due.
+ */
 const LISTS_ROOM_BYTES = 40 * 1_024;
 const COMPACTION_ROOM_BYTES = 300 * 1_024;
-/** What a change costs in a commit beside its value. */
+/** The bytes that each change adds to a commit besides its value. */
 export const CHANGE_BYTES = 80;
 /** When compaction is due, a commit compacts twice its own size plus this many bytes. */
 const COMPACTED_BYTES_MIN = 16 * 1_024;
 
-/** A null value deletes. */
+/** Sets an address to a value. A null value deletes the address. */
 export type Change = readonly [address: Address, value: Uint8Array | null];
 
 interface TableEntry {
@@ -39,24 +45,34 @@ interface TableEntry {
 }
 
 interface Commit {
-  /** The id in the commit's mark. */
+  /** The random id that the commit writes into the commit mark. */
   readonly id: string;
   readonly log: LogChange;
-  /** The id of every fence against the commit. */
+  /**
+   * The id that every fence against this commit writes into the mark; absent until the first fence.
+   */
   fenceId?: string;
-  /** This is set once the caller has been told that the commit failed. */
+  /**
+   * The caller's callback. It is set only after the commit has been rejected while indeterminate.
+   */
   onSettled?: CommitOptions["onSettled"];
 }
 
 interface CommitOptions {
-  /** Commits even without a change, and compacts at least this many bytes of the log. */
+  /**
+   * If set, the commit is made even without changes, and compacts at least this many bytes of the
+   * log.
+   */
   readonly compactedBytes?: number | undefined;
-  /** Called once if the commit is rejected, as soon as it is known whether it happened all the same. */
+  /**
+   * Called once for a rejected commit, as soon as the table knows whether the commit happened
+   * despite the error.
+   */
   readonly onSettled?: ((hasHappened: boolean) => void) | undefined;
 }
 
 export class KvTable {
-  /** Whether the opening found a sound mark. */
+  /** True if the database had an undamaged commit mark when it was opened. */
   readonly hadMark: boolean;
   /** Chunks have a reader of their own, so that pages and single rows need not wait behind them. */
   readonly #chunkReader: GroupReader;
@@ -69,7 +85,7 @@ export class KvTable {
   private constructor(
     readonly records: RecordLog,
     private readonly reader: GroupReader,
-    /** The versionstamp of the mark, which every commit replaces. */
+    /** The versionstamp of the commit mark, which every commit checks and replaces. */
     private versionstamp: string | null,
     markedVersion: number | undefined,
   ) {
@@ -79,8 +95,8 @@ export class KvTable {
   }
 
   /**
-   * Reads the log of the records. Throws `UnreadableFrame` if it is damaged. `cacheBytesMax` and
-   * `garbageMin`: see {@link RecordLog}.
+   * Opens the table by reading its log of records. Throws `UnreadableFrame` if the log is damaged.
+   * See {@link RecordLog} for `cacheBytesMax` and `garbageMin`.
    */
   static async open(
     kv: Deno.Kv,
@@ -95,17 +111,20 @@ export class KvTable {
     return { table: new KvTable(records, reader, versionstamp, mark?.version), notable };
   }
 
-  /** The version of the last commit, a safe integer. An earlier copy of the database has a lower one. */
+  /**
+   * The version of the last commit, a safe integer. An older copy of the database has a lower
+   * version.
+   */
   get version(): number {
     return this.#version;
   }
 
-  /** About how much all commits since the opening have written. */
+  /** The approximate number of bytes that commits have written since the table was opened. */
   get bytesWritten(): number {
     return this.#bytesWritten;
   }
 
-  /** How many bytes of changes the next commit should have at most. */
+  /** The most bytes of changes that the next commit should contain. */
   get roomBytes(): number {
     return COMMIT_BYTES_MAX - (this.records.isBehind ? COMPACTION_ROOM_BYTES : LISTS_ROOM_BYTES);
   }
@@ -115,8 +134,9 @@ export class KvTable {
   }
 
   /**
-   * Makes the changes durable, all or none; of several for one address the last one counts. After a
-   * rejection with `io` the commit may be indeterminate. Only one commit may be in progress.
+   * Makes the changes durable, all or none. If several changes have the same address, the last one
+   * wins. After a rejection with the code `io`, the commit may be indeterminate. Only one commit
+   * may be in progress at a time.
    */
   async commit(given: Iterable<Change>, options: CommitOptions = {}): Promise<void> {
     const { compactedBytes, onSettled } = options;
@@ -142,15 +162,19 @@ export class KvTable {
   }
 
   /**
-   * Sets a row without a new mark, so the version stays. If this fails, the row is the old or the new
-   * one, and nothing needs to be settled. No commit may be in progress.
+   * Sets a row without replacing the commit mark, so the table's version does not grow. If this
+   * fails, the row has its old or its new value, and nothing needs to be settled. Must not be
+   * called during a commit.
    */
   async setUncounted(address: Address, value: Uint8Array): Promise<void> {
     const mark = { key: MARK_KEY, versionstamp: this.versionstamp };
     await outcomeOf(this.reader.kv.atomic().check(mark).set(kvKey(address), value));
   }
 
-  /** Settles the commit that is indeterminate, if there is one. Throws if the disk does not allow that yet. */
+  /**
+   * Finds out whether the indeterminate commit, if any, has happened, and fences it off if it has
+   * not. Throws if the disk still fails.
+   */
   async settle(): Promise<void> {
     const commit = this.#indeterminate;
     if (commit === null || await this.#look(commit) !== "open") return;
@@ -196,17 +220,25 @@ export class KvTable {
       this.#indeterminate = null;
       throw outcome;
     }
-    // KV Connect's client repeats a request whose answer was lost. Then the second one is refused.
+    // The commit may have happened despite the error. For example, KV Connect's client retries a
+    // request whose answer was lost, and the service refuses the retry because the mark has
+    // changed.
     if (await this.#look(commit) !== "happened") throw outcome;
   }
 
-  /** The check also stops a second process that uses the same KV Connect service, where no file lock does. */
+  /**
+   * Makes the commit check the current commit mark and replace it. The check also stops a second
+   * process that writes to the same KV Connect service, where there is no file lock.
+   */
   #mark(atomic: Deno.AtomicOperation, id: string, extent: LogExtent): void {
     atomic.check({ key: MARK_KEY, versionstamp: this.versionstamp })
       .set(MARK_KEY, writeMark({ id, version: this.#version + 1, ...extent }));
   }
 
-  /** Reads in the mark what has become of the commit. Throws if the disk does not answer. */
+  /**
+   * Reads the commit mark to learn the commit's outcome; "open" means that it can still happen.
+   * Throws if the disk does not answer, or if another process has written the mark.
+   */
   async #look(commit: Commit): Promise<"happened" | "fenced" | "open"> {
     const { value, versionstamp } = await this.reader.kv.get(MARK_KEY).catch((error) => {
       throw storageErrorOf(error);
@@ -225,7 +257,10 @@ export class KvTable {
     return id === commit.id ? "happened" : "fenced";
   }
 
-  /** The commit, or else a fence against it, has got this versionstamp. */
+  /**
+   * Records the outcome of the commit. `versionstamp` belongs to the commit if it has happened, and
+   * otherwise to the fence that prevented it.
+   */
   #settled(commit: Commit, hasHappened: boolean, versionstamp: string): void {
     assert(commit === this.#indeterminate, "a commit is settled once");
     this.#indeterminate = null;
@@ -235,14 +270,19 @@ export class KvTable {
     commit.onSettled?.(hasHappened);
   }
 
-  /** Returns the value, or null if it is absent. A read sees every commit that has resolved. */
+  /**
+   * Returns the value at the address, or null if there is none. A read sees every resolved commit.
+   */
   async get(address: Address): Promise<unknown> {
     return address[0] === "o"
       ? await this.records.read(address)
       : await this.reader.read(kvKey(address));
   }
 
-  /** Reads the rows of chunks, with null for absent ones. Long lists take turns, a group at a time. */
+  /**
+   * Reads the rows of chunks, with null for an absent row. It reads one group at a time, so that
+   * concurrent callers with long lists take turns.
+   */
   async getRows(addresses: readonly Address[]): Promise<unknown[]> {
     const values: unknown[] = [];
     for (let at = 0; at < addresses.length; at += GROUP_MAX) {
@@ -252,14 +292,14 @@ export class KvTable {
     return values;
   }
 
-  /** All rows of a keyspace, in order of address. */
+  /** Yields all rows of a keyspace, in order of address. */
   rows(space: Keyspace): AsyncGenerator<TableEntry> {
     return this.#list({ prefix: [space] }, BLOCK_MAX);
   }
 
   /**
-   * Rows of one keyspace from `start` (included) to `end` (excluded), in order of address. They are read
-   * `block` at a time.
+   * Yields the rows of one keyspace from `start` (included) to `end` (excluded), in order of
+   * address. It fetches `block` rows at a time.
    */
   rowsFrom(start: Address, end: Address, block: number): AsyncGenerator<TableEntry> {
     return this.#list({ start: kvKey(start), end: kvKey(end) }, Math.min(block, BLOCK_MAX));
@@ -283,9 +323,13 @@ async function outcomeOf(atomic: Deno.AtomicOperation): Promise<string | Storage
 }
 
 /**
- * A versionstamp is ten opaque bytes, so the mark counts the commits. But a mark may lack the count, and
- * peers then remember the number in the first eight bytes. So the version never falls below that number.
- * It is 0 where it leaves no room to count on in safe integers, as with Deno Deploy.
+ * Returns the number in the first eight of a versionstamp's ten bytes, as a lower bound for the
+ * table's version.
+ *
+ * Versionstamps are opaque, so the commit mark counts the commits itself. But a stored mark may
+ * lack that count, and peers then remember this number as the disk's version, so the version must
+ * never fall below it. Returns 0 if the number is too large to keep counting in safe integers, as
+ * with Deno Deploy.
  */
 function numberIn(versionstamp: string | null): number {
   const number = versionstamp === null ? 0 : Number.parseInt(versionstamp.slice(0, -4), 16);

@@ -1,15 +1,18 @@
 /**
- * Group commit: one commit is in flight at a time, and the writes that arrive meanwhile form the next.
+ * Group commit: one commit is in flight at a time, and the writes that arrive meanwhile form the
+ * next commit.
  *
- * A commit costs one fsync, whatever its size, so each commit is filled. A document is a *sequence* of
- * writes: its chunks, if it has any, and then its frame. The first half of a commit goes to sequences that
- * fit into it whole, so that a key with many megabytes does not delay the others. The rest goes to the
- * oldest sequences. The one that overflows the commit goes to the back of the queue, and continues later.
+ * A commit costs one fsync whatever its size, so each commit is filled. A document is a *sequence*
+ * of writes: its chunks, if it has any, and then its frame. The first half of a commit goes to
+ * sequences that fit entirely, so that a key with many megabytes does not delay other keys. The
+ * rest goes to the oldest sequences. A sequence that overflows the commit moves to the back of the
+ * queue, and continues later.
  *
- * Writes to one address take effect in the order of submission. If several of them are in one commit, the
- * last one wins and all are acknowledged.
+ * Writes to one address take effect in the order of submission. If several of them are in one
+ * commit, the last one wins and all are acknowledged.
  *
- * While the disk is full, *ordinary* writes are refused. The others may use the reserve (`disk_space.ts`).
+ * While the disk is full, *ordinary* writes, such as a client's put, are refused. Other writes,
+ * such as deletes and the node's metadata, may use the disk's reserve (`disk_space.ts`).
  */
 import type { NodeId } from "../../../lib/dynamo/types/ids.ts";
 import { assert, InvariantError } from "../../../lib/dynamo/util/assert.ts";
@@ -20,13 +23,15 @@ import { type Change, CHANGE_BYTES, type KvTable } from "./kv_table.ts";
 import type { Address } from "../format/record_address.ts";
 import { StorageError } from "../storage.ts";
 
-// Deno KV allows 1,000 mutations and 80 KiB of keys in a commit. The log needs some too.
+// Deno KV allows 1,000 mutations and 80 KiB of keys in a commit. This limit leaves some of both for
+// the log's own pages.
 const MUTATIONS_MAX = 800;
 const QUEUED_BYTES_MAX = 256 * 1_048_576;
 /**
- * A commit costs as much CPU time as twenty writes in it. So after a commit with many writes, the next one
- * waits for more, for as long as some arrive in each pause of a millisecond. With twenty it waits no
- * longer, because their callers are waiting too.
+ * After a commit with at least `BUSY_WRITES` writes, the writer waits for more writes before it
+ * commits again, because a commit costs as much CPU time as twenty writes in it. It waits in pauses
+ * of a millisecond, at most `PAUSES_MAX` of them, as long as each pause brings new writes. It stops
+ * waiting at `ENOUGH_WRITES`, because the callers of those writes are waiting too.
  */
 const BUSY_WRITES = 10;
 const ENOUGH_WRITES = 20;
@@ -36,18 +41,21 @@ const REPORT_PAUSE_MS = 60_000;
 
 /** The changes of one commit. */
 export class Batch {
-  /** The changes are in order. A map would have to hash each address. */
+  /** The changes in the order of their staging. A map would have to hash each address. */
   readonly changes: Change[] = [];
-  /** The chunk sets of the documents once this batch is durable. */
+  /** The chunk sets that each changed document will have once this batch is durable. */
   readonly sets = new Map<Address, readonly ChunkSet[]>();
-  /** The targets of the hints that this batch adds, by object. */
+  /** The targets of the hints that this batch adds, by the record's address. */
   readonly hinted = new Map<Address, readonly NodeId[]>();
   /** If set, the batch is committed even without changes, and compacts this many bytes of the log. */
   compactedBytes: number | undefined;
-  /** A row that is set before the commit. It is no change of the table, and may get lost. */
+  /**
+   * A row to set just before the commit. It does not raise the table's version, and its write may
+   * fail unnoticed.
+   */
   uncounted: readonly [Address, Uint8Array] | undefined;
 
-  /** A null value deletes the address. */
+  /** Adds a change to the batch. A null value deletes the address. */
   set(address: Address, value: Uint8Array | null): void {
     this.changes.push([address, value]);
   }
@@ -57,38 +65,44 @@ export class Batch {
 export interface ChunkSet {
   readonly id: string;
   readonly chunks: number;
-  /** The size of the chunks; 0 if it is not known. */
+  /** The total size of the chunks in bytes; 0 if it is not known. */
   readonly bytes: number;
 }
 
-/** Changes that one commit makes durable together. */
+/** A group of changes that always go into the same commit. */
 export interface Write {
   /** The most bytes that the write adds to a commit. */
   readonly bytes: number;
   /** The most mutations that the write adds to a commit. */
   readonly mutations: number;
-  /** Whether the write must leave the reserve alone. The last write of a sequence speaks for all. */
+  /**
+   * True if the write must not use the reserve of a full disk. The last write of a sequence decides
+   * this for the whole sequence.
+   */
   readonly isOrdinary?: boolean | undefined;
   /**
-   * Adds the write's changes to the batch. All earlier writes are durable, dropped, or in the same batch.
-   * `isWhole` is true if the batch has the write's whole sequence. The writer calls this again if the batch
-   * found no room on the disk.
+   * Adds the write's changes to the batch. By then all earlier writes are durable, dropped, or in
+   * the same batch. `hasWholeSequence` is true if the batch contains every write of this write's
+   * sequence. The writer calls `stage` again if it retries the batch on a full disk.
    */
   stage(batch: Batch, isWhole: boolean): void;
   /**
-   * The writer calls this when the batch is durable, in the order of the writes, before any of them
-   * resolves. `isLate` is true if the write was rejected, and has turned out to be durable all the same.
+   * Called when the batch is durable, in the order of the writes, before any of their promises
+   * resolves. `isLate` is true if the write was rejected, and later turned out to be durable.
    */
   committed?(isLate: boolean): void;
-  /** The writer calls this instead when it is certain that the write will never be durable. */
+  /** Called instead of `committed` when it is certain that the write will never be durable. */
   dropped?(): void;
 }
 
-/** Writes of which each is made only if the earlier ones became durable. */
+/**
+ * A list of writes that may span several commits. A write becomes durable only if all earlier
+ * writes of the list do.
+ */
 interface WriteSequence {
   readonly address: Address;
   readonly writes: readonly Write[];
-  /** The number of writes that were made. */
+  /** The number of the sequence's writes that are durable so far. */
   done: number;
   isEnded: boolean;
   readonly resolve: () => void;
@@ -96,23 +110,28 @@ interface WriteSequence {
 }
 
 export class KvWriter {
-  /** Of the commits that succeeded. */
+  /** A histogram of how long the successful commits took. */
   readonly durations: Durations = { counts: latencyCounts(), sumS: 0 };
-  /** A sequence stays in the queue until it has ended. */
+  /** The unfinished sequences. A sequence stays here until it has been committed or has failed. */
   #queue: WriteSequence[] = [];
   #queuedBytes = 0;
   #running: Promise<void> | null = null;
   #closed = false;
   #commits = 0;
-  /** Why the last commit failed; null if it did not. */
+  /** The error of the last commit; null if that commit succeeded. */
   #failure: StorageError | null = null;
   readonly #lastFailedAt = new Map<StorageError["code"], number>();
-  /** How often the present commit has found the disk full. */
+  /** The number of times that the current commit has failed on a full disk. */
   #attempts = 0;
-  /** Ends the wait for an uncounted row, which is not worth holding up the store's close. */
+  /**
+   * Stops waiting for the write of an uncounted row, which is not worth delaying the store's close.
+   */
   #stopWaiting = (): void => {};
 
-  /** `failed` is called when a kind of failure begins. `space` is null for a database without a file. */
+  /**
+   * `failed` is called when commits begin to fail with a new error code. `space` is null for a
+   * database that has no file.
+   */
   constructor(
     readonly table: KvTable,
     readonly failed: (error: StorageError) => void,
@@ -127,17 +146,20 @@ export class KvWriter {
     return this.#commits;
   }
 
-  /** Why ordinary writes fail at present; null if they do not. */
+  /** The reason why ordinary writes fail at present; null if they succeed. */
   get failure(): string | null {
     return this.space?.shortage ?? this.#failure?.message ?? null;
   }
 
-  /** Whether the last commit failed. */
+  /** True if the last commit failed. */
   get hasFailed(): boolean {
     return this.#failure !== null;
   }
 
-  /** Resolves once all are durable. Rejects with {@link StorageError} if the last one is not. */
+  /**
+   * Queues a sequence of writes, and resolves once all of them are durable. Rejects with {@link
+   * StorageError} if a commit fails before then.
+   */
   submit(address: Address, ...writes: readonly [...Write[], Write]): Promise<void> {
     const bytes = bytesOf(writes);
     if (this.#closed) return refuse(writes, new StorageError("closed", "The store is closed"));
@@ -150,7 +172,7 @@ export class KvWriter {
     this.#queuedBytes += bytes;
     return new Promise((resolve, reject) => {
       this.#queue.push({ address, writes, done: 0, isEnded: false, resolve, reject });
-      // The writer starts in a microtask, so that the first commit has all writes that the caller submits now.
+      // Start in a microtask, so that the first commit includes all writes submitted in this turn.
       this.#running ??= Promise.resolve().then(() => this.#run());
     });
   }
@@ -173,10 +195,13 @@ export class KvWriter {
     this.#running = null;
   }
 
-  /** Returns the number of sequences that had a write in the commit. */
+  /**
+   * Fills one batch and commits it. Returns the number of sequences that had a write in the commit,
+   * or 0 if the commit failed.
+   */
   async #commitNext(): Promise<number> {
     const { table } = this;
-    // What a write stages depends on the writes before it, so their fate must be known first.
+    // What a write stages depends on the earlier writes, so their outcome must be known first.
     const unsettled = table.isIndeterminate
       ? await table.settle().then(() => null, failureOf)
       : null;
@@ -223,7 +248,10 @@ export class KvWriter {
     });
   }
 
-  /** On a full disk, the writes that may use the reserve are made again while it lasts. */
+  /**
+   * Rejects the sequences of a failed commit. On a full disk, sequences that may use the reserve
+   * stay in the queue instead, and are retried for as long as the reserve can free space.
+   */
   #onCommitFailed(
     taken: readonly TakenWrites[],
     failure: StorageError,
@@ -248,7 +276,10 @@ export class KvWriter {
     this.#report(failure);
   }
 
-  /** Rejects the ordinary writes that wait, unless the shortage has ended. */
+  /**
+   * Rejects the queued ordinary writes, unless a new measurement shows that the disk has room
+   * again.
+   */
   #refuseOrdinary(space: DiskSpace): void {
     if (!this.#queue.some(isOrdinary)) return;
     space.measure();
@@ -267,12 +298,12 @@ export class KvWriter {
     if (now - before > REPORT_PAUSE_MS) this.failed(failure);
   }
 
-  /** Whether the next commit has room for more than what waits. */
+  /** True if the queued writes do not yet fill the next commit. */
   get #hasRoom(): boolean {
     return this.#queuedBytes < this.table.roomBytes;
   }
 
-  /** Waits while writes keep coming, until there are enough. */
+  /** Delays the next commit while new writes keep arriving, until enough of them are queued. */
   async #gather(): Promise<void> {
     for (let pauses = 0; pauses < PAUSES_MAX && this.#hasRoom; pauses++) {
       const before = this.#queue.length;
@@ -287,12 +318,16 @@ export class KvWriter {
     sequence.done += writes.length;
     sequence.isEnded = sequence.done === sequence.writes.length;
     if (sequence.isEnded) return sequence.resolve();
-    // Later sequences of its address go to the back with it, because they must not overtake it.
+    // Move the unfinished sequence to the back of the queue. Later sequences for the same address
+    // move with it, because they must not overtake it.
     const isHeld = ({ address }: WriteSequence) => address === sequence.address;
     this.#queue = [...this.#queue.filter((each) => !isHeld(each)), ...this.#queue.filter(isHeld)];
   }
 
-  /** `indeterminate` is the number of the sequence's next writes that may still turn out to be durable. */
+  /**
+   * Rejects a sequence and drops its remaining writes, except for the next `indeterminate` writes,
+   * which may still turn out to be durable.
+   */
   #onFailed(sequence: WriteSequence, failure: StorageError, indeterminate: number): void {
     this.#queuedBytes -= bytesOf(sequence.writes.slice(sequence.done));
     for (const write of sequence.writes.slice(sequence.done + indeterminate)) write.dropped?.();
@@ -300,7 +335,7 @@ export class KvWriter {
     sequence.reject(failure);
   }
 
-  /** Fills the batch from the queue. */
+  /** Fills the batch from the queue, and returns the writes that it has staged. */
   #take(batch: Batch): TakenWrites[] {
     const taken: TakenWrites[] = [];
     const half = { bytes: this.table.roomBytes / 2, mutations: MUTATIONS_MAX / 2 };
@@ -316,7 +351,8 @@ export class KvWriter {
     };
     const passed: WriteSequence[] = [];
     const held = new Set<Address>();
-    // A write that is larger than half a commit would starve behind small ones, so it goes first.
+    // If the oldest write is larger than half a commit, skip the pass over the small sequences.
+    // Otherwise they could keep it waiting forever.
     const [oldest] = this.#queue;
     for (const sequence of oldest && countThatFit(oldest, room) > 0 ? this.#queue : []) {
       const count = countThatFit(sequence, room);
@@ -324,7 +360,7 @@ export class KvWriter {
       if (isAll && (held.size === 0 || !held.has(sequence.address))) take(sequence, count);
       else {
         held.add(sequence.address);
-        // The limit bounds the work for a commit, however long the queue is.
+        // Stop after this many skipped sequences, so that a long queue does not slow each commit.
         if (passed.push(sequence) === MUTATIONS_MAX) break;
       }
     }
@@ -348,30 +384,35 @@ function refuse(writes: readonly Write[], error: StorageError): Promise<void> {
   return Promise.reject(error);
 }
 
-/** A broken invariant is no failure of the disk, and ends the node. */
+/**
+ * Converts the error to a `StorageError`. Rethrows a broken invariant, which is a bug and not a
+ * failure of the disk, and so must end the node.
+ */
 function failureOf(error: unknown): StorageError {
   if (error instanceof InvariantError) throw error;
   return storageErrorOf(error);
 }
 
-/** A pause of 0 lasts until the event loop has read what has already arrived. */
+/**
+ * Waits for `ms` milliseconds. With 0, waits until the event loop has handled its pending input.
+ */
 function pause(ms: number): Promise<void> {
   return new Promise((resolve) => ms === 0 ? setImmediate(resolve) : setTimeout(resolve, ms));
 }
 
-/** The writes of a sequence that are in one commit. */
+/** The writes of one sequence that went into a commit. */
 interface TakenWrites {
   readonly sequence: WriteSequence;
   readonly writes: readonly Write[];
 }
 
-/** What a commit can still take. */
+/** The bytes and mutations that can still be added to a commit. */
 interface Room {
   bytes: number;
   mutations: number;
 }
 
-/** How many of the sequence's next writes fit into the room. */
+/** Returns how many of the sequence's next writes fit into the remaining room of a commit. */
 function countThatFit({ writes, done }: WriteSequence, { bytes, mutations }: Room): number {
   for (let next = done; next < writes.length; next++) {
     const write = writes[next] as Write;

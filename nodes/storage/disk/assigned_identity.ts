@@ -19,11 +19,14 @@ interface AssignedIdentity {
 }
 
 export const IDENTITY_FILE = "identity.json";
-/** Short, because it is part of every dot. It must only differ from the same node's other data ids. */
+/**
+ * The characters in a data id. The id is short because every dot contains it, and it only has to
+ * differ from the other data ids of the same node.
+ */
 const DATA_ID_LENGTH = 8;
 const ALPHABET = "0123456789abcdefghijklmnopqrstuvwxyz";
 
-/** A random id for a data directory. */
+/** Returns a random id for a data directory. */
 export function drawDataId(): string {
   const random = crypto.getRandomValues(new Uint32Array(DATA_ID_LENGTH));
   return [...random].map((number) => ALPHABET[number % ALPHABET.length]).join("");
@@ -37,22 +40,25 @@ export async function writeAssignedIdentity(
   await writeDurably(join(directory, IDENTITY_FILE), `${JSON.stringify(identity)}\n`);
 }
 
-/** The identity file beside a store. */
+/** Reads and removes the `identity.json` in a store's directory. */
 export class IdentityFile {
   private readonly path: string;
 
-  /** `node`: the node of the store. A file that names another node is ignored. */
+  /** `node` is the id of the store's node. A file that names another node is ignored. */
   constructor(storePath: string, private readonly node: NodeId | undefined) {
     this.path = join(dirname(storePath), IDENTITY_FILE);
   }
 
-  /** The assigned data id; null if there is no file for this node. Throws {@link StorageError}. */
+  /**
+   * Returns the assigned data id, or null if there is no file for this node. Throws {@link
+   * StorageError} if the file cannot be read.
+   */
   async read(): Promise<string | null> {
     let text: string;
     try {
       text = await Deno.readTextFile(this.path);
     } catch (error) {
-      // A node may lack the permission to read anything but its database; it has no identity file.
+      // A node that has permission to read only its database is treated as having no identity file.
       if (error instanceof Deno.errors.NotFound || error instanceof Deno.errors.NotCapable) {
         return null;
       }
@@ -76,7 +82,8 @@ export class IdentityFile {
     const mustGo = await this.read().then((dataId) => dataId !== null, () => true);
     if (!mustGo) return;
     await Deno.remove(this.path);
-    // If the file came back after a loss of power, a later empty store would pass for this one.
+    // Make the removal durable. If the file reappeared after a power failure, a later empty store
+    // could take this store's data id, and peers would not notice the loss of data.
     await syncFile(dirname(this.path));
   }
 

@@ -1,7 +1,7 @@
 /**
- * A file beside the database that does nothing but take space, like CockroachDB's *ballast*. Even a start
- * or a delete has to write. When the disk is full, whoever filled it, the store shortens this file and
- * uses the space.
+ * The *reserve* is a file beside the database that only takes up space, like CockroachDB's ballast
+ * file. Even a start or a delete has to write. So when the disk is full, no matter which program
+ * filled it, the store shortens this file and uses the freed space.
  */
 import { randomBytes } from "node:crypto";
 import { isOutOfSpace } from "../deno_kv/kv_errors.ts";
@@ -21,13 +21,14 @@ export class DiskReserve {
   }
 
   /**
-   * False if the disk has no room for that size; the reserve then stays as it was. Any other failure
-   * is no shortage of space, and the store works without a reserve.
+   * Grows the reserve to `bytes`. Returns false if the disk has no room for that, and leaves the
+   * reserve as it was. Returns true after any other failure, because the store can work without a
+   * reserve.
    */
   growTo(bytes: number): boolean {
     const before = this.bytes;
     try {
-      // Zeros take no space on a file system that compresses.
+      // Write random bytes, because zeros take no space on a compressing file system.
       const block = randomBytes(BLOCK_BYTES);
       for (let size = before; size < bytes; size += BLOCK_BYTES) {
         Deno.writeFileSync(this.#path, block.subarray(0, bytes - size), { append: true });
@@ -39,7 +40,7 @@ export class DiskReserve {
     }
   }
 
-  /** Whether that gave any space to the file system. */
+  /** Shrinks the reserve to `bytes`. Returns true if that freed any space. */
   shrinkTo(bytes: number): boolean {
     if (this.bytes <= bytes) return false;
     try {
@@ -50,7 +51,9 @@ export class DiskReserve {
     }
   }
 
-  /** Gives up to `bytes` to the file system, and keeps at least `kept`. False if nothing was left to give. */
+  /**
+   * Shrinks the reserve by up to `bytes`, but not below `kept`. Returns false if nothing was freed.
+   */
   release(bytes: number, kept = 0): boolean {
     return this.shrinkTo(Math.max(kept, this.bytes - bytes));
   }

@@ -1,12 +1,14 @@
 /**
- * The space of a store in a file: when it is short, how to get more, and how to give it back.
+ * Manages the disk space of a store's file: detects a shortage, frees space for urgent writes, and
+ * returns unused space to the file system.
  *
- * Space is *short* while the disk lacks room for the reserve and for some commits beside it. Then ordinary
- * writes are refused, and the reserve is spent on those that lead out of the shortage.
+ * Space is *short* while the disk lacks room for the reserve (`disk_reserve.ts`) and for a few
+ * commits besides. Ordinary writes are then refused, and the reserve is spent on writes that help
+ * to end the shortage, such as deletes.
  *
- * SQLite appends each commit to its write-ahead log (WAL), and a *checkpoint* later copies it into the
- * database. Until then the database owes that space. So the reserve grows with the files, and where the
- * disk allows only a small one, the WAL is kept small too.
+ * SQLite appends each commit to its write-ahead log (WAL), and a *checkpoint* later copies the WAL
+ * into the database, which needs that much space again. So the reserve grows with the files, and if
+ * the disk allows only a small reserve, the WAL is kept small too.
  */
 import { statfsSync } from "node:fs";
 import { dirname } from "node:path";
@@ -17,35 +19,49 @@ import { GARBAGE_MIN } from "../log/record_log.ts";
 
 const KIB = 1_024;
 const MIB = 1_048_576;
-/** The reserve has this size plus that of the store's files, in whole steps of it. */
+/**
+ * The reserve's size is one step plus the size of the store's files, rounded down to whole steps.
+ */
 const RESERVE_STEP = MIB;
-/** Deno KV makes a checkpoint when the WAL has 4 MiB, which is half of this. */
+/** The largest reserve: twice the 4 MiB of WAL at which Deno KV makes a checkpoint. */
 const RESERVE_MAX = 8 * MIB;
 /** The largest share of a small disk that the reserve takes. */
 const RESERVE_SHARE = 1 / 8;
-/** Room for the largest commit. */
+/** The free space needed besides the reserve: enough for the largest commit. */
 const HEADROOM_MAX = MIB;
-/** The end of the reserve is only for starts and for the node's own documents. */
+/** The last bytes of the reserve, which only a start or a write of the node's metadata may use. */
 const VITAL_BYTES = 256 * KIB;
-/** The reserve is spent in small parts, because another program may take whatever is free. */
+/**
+ * The bytes of the reserve that are released at a time. The amount is small, because another
+ * program may take any space that becomes free.
+ */
 const RELEASED_BYTES = 64 * KIB;
-/** About what a commit adds to the WAL beside its values. */
+/** The approximate bytes that a commit adds to the WAL besides its values. */
 const COMMIT_BYTES = 32 * KIB;
-/** A disk with little room is measured again after commits of this size. */
+/**
+ * A disk with little free space is measured again whenever commits have written this many bytes.
+ */
 const MEASURE_BYTES = 256 * KIB;
-/** A checkpoint leaves a WAL of this size its space, so that no other program can take it. */
+/**
+ * A checkpoint does not truncate a WAL of up to this size, so no other program can take its space.
+ */
 const KEPT_WAL_BYTES = 512 * KIB;
 
-/** Tells the size of the file system that has a directory, and its free bytes; null if they are not known. */
+/**
+ * Returns the total and the free bytes of the file system that holds a directory; null if they are
+ * not known.
+ */
 export type DiskGauge = (directory: string) => { total: number; free: number } | null;
 
 export class DiskSpace {
   readonly #reserve: DiskReserve;
   readonly #reserveMax: number;
   #shortage: string | null = null;
-  /** How much commits may write until the disk is measured again. */
+  /** The bytes that commits may still write before the disk's free space is measured again. */
   #bytesUntilMeasure = 0;
-  /** Free pages in a file that cannot shrink. Commits use them first. */
+  /**
+   * The bytes of free pages in a database file that cannot shrink. Commits reuse these pages first.
+   */
   #reusableBytes = 0;
 
   constructor(readonly path: string, readonly gauge: DiskGauge = fileSystemOf) {
@@ -54,30 +70,32 @@ export class DiskSpace {
     this.#reserveMax = Math.min(RESERVE_MAX, Math.floor(diskBytes * RESERVE_SHARE));
   }
 
-  /** Why ordinary writes are refused, as of the last measurement; null if there is room. */
+  /**
+   * The reason why ordinary writes are refused, as of the last measurement; null if there is room.
+   */
   get shortage(): string | null {
     return this.#shortage;
   }
 
-  /** How much garbage the log may keep in any case, in bytes. */
+  /** The bytes of garbage that the log may always keep without being compacted. */
   get garbageMin(): number {
     return Math.min(GARBAGE_MIN, this.#reserveMax / 2);
   }
 
-  /** Whether the disk has room for a further file of this size. True if that is not known. */
+  /** True if the disk has room for another file of this size, or if its free space is not known. */
   hasRoomFor(bytes: number): boolean {
     return (this.gauge(dirname(this.path))?.free ?? Infinity) >= bytes + HEADROOM_MAX;
   }
 
-  /** Finds out whether space is short, and refills the reserve if it is not. */
+  /** Checks whether space is short. If it is not, grows the reserve to its wanted size. */
   measure(): void {
     const wanted = this.#wantedReserve();
     const missing = Math.max(0, wanted - this.#reserve.bytes);
     const free = this.gauge(dirname(this.path))?.free ?? Infinity;
-    // A shortage ends later than it begins, so that it does not come and go with each commit.
+    // Ending a shortage takes twice the headroom, so that the state does not flip with each commit.
     const headroom = Math.min(HEADROOM_MAX, this.#reserveMax / 2) * (this.#shortage ? 2 : 1);
     const needed = missing + headroom;
-    // A quota does not show in the free bytes. It shows when the reserve cannot grow.
+    // The free bytes do not reflect a quota. A quota is noticed only when the reserve cannot grow.
     const hasRoom = free >= needed
       ? missing === 0 || this.#reserve.growTo(wanted)
       : free + this.#reusableBytes >= needed;
@@ -85,7 +103,10 @@ export class DiskSpace {
       "which is for reads, deletes and restarts. Free some space on that disk, or delete keys";
   }
 
-  /** A commit with values of this size is durable, and no other is in progress. */
+  /**
+   * Must be called after a commit that wrote `bytes`, while no other commit is in progress.
+   * Measures the disk again when that is due.
+   */
   onCommitted(bytes: number): void {
     this.#bytesUntilMeasure -= bytes + COMMIT_BYTES;
     if (this.#bytesUntilMeasure > 0) return;
@@ -99,12 +120,13 @@ export class DiskSpace {
   }
 
   /**
-   * Makes room for a commit that failed for the `attempt`th time, counted from 0, as the disk is full.
-   * False if there is no way left. `isVital`: it may use the end of the reserve.
+   * Frees space for a commit that failed on a full disk. `attempt` counts that commit's earlier
+   * failures. A commit that `isVital` may use up the whole reserve. Returns false if no more space
+   * can be freed.
    */
   makeRoom(attempt: number, isVital: boolean): boolean {
     if (attempt === 0 && this.#checkpoint()) return true;
-    // A checkpoint that lacks space takes all that is free, so a vital commit goes first.
+    // Skip the checkpoint for a vital commit: a checkpoint would use up the space just released.
     if (isVital) return this.#reserve.release(RELEASED_BYTES);
     const kept = Math.min(VITAL_BYTES, this.#reserveMax >> 2);
     if (!this.#reserve.release(RELEASED_BYTES, kept)) return false;
@@ -112,19 +134,25 @@ export class DiskSpace {
     return true;
   }
 
-  /** Makes room for an opening that failed. False if the reserve is spent. */
+  /** Releases some of the reserve after the store failed to open. Returns false if none is left. */
   makeRoomToOpen(): boolean {
     return this.#reserve.release(RELEASED_BYTES);
   }
 
-  /** The bytes of the file's free pages, as far as they can go back to the file system, and of all pages. */
+  /**
+   * Returns the size of the database file, and the bytes of its free pages that can be returned to
+   * the file system.
+   */
   returnable(): { freeBytes: number; bytes: number } {
     const { freeBytes = 0, bytes = 0, canShrink = false } = pagesOfFile(this.path) ?? {};
     this.#reusableBytes = canShrink ? 0 : freeBytes;
     return { freeBytes: canShrink ? freeBytes : 0, bytes };
   }
 
-  /** Gives some free pages back to the file system. True if there are more. No commit may be in progress. */
+  /**
+   * Returns some free pages to the file system. The result is true if it is worth calling again.
+   * Must not be called during a commit.
+   */
   giveBack(): boolean {
     const outcome = vacuumSome(this.path, this.#reserveMax / 8);
     // The file only shrinks in a checkpoint.
@@ -149,12 +177,15 @@ export class DiskSpace {
   }
 }
 
-/** Null also without the permission `--allow-sys=statfs`: then only a failed write shows a full disk. */
+/**
+ * Measures the file system. Returns null if that fails, or without the permission
+ * `--allow-sys=statfs`. A full disk is then noticed only when a write fails.
+ */
 function fileSystemOf(directory: string): ReturnType<DiskGauge> {
   if (Deno.permissions.querySync({ name: "sys", kind: "statfs" }).state !== "granted") return null;
   try {
     const { bsize, blocks, bavail } = statfsSync(directory);
-    // Some file systems have no size, and give zeros.
+    // Some file systems have no fixed size, and report zero blocks.
     return blocks > 0 ? { total: blocks * bsize, free: bavail * bsize } : null;
   } catch {
     return null;

@@ -1,4 +1,7 @@
-/** Files that survive a loss of power. A new file needs two syncs: of its content, and of its directory. */
+/**
+ * Writes files that survive a power failure. A new file needs two syncs: one of its content, and
+ * one of its directory.
+ */
 import { dirname } from "node:path";
 import { operatingSystem } from "../../system/operating_system.ts";
 
@@ -12,7 +15,9 @@ export async function writeDurably(
   await Promise.all([syncFile(path), syncFile(dirname(path))]);
 }
 
-/** Makes the content of a file durable, or the names in a directory. */
+/**
+ * Syncs a file or a directory, which makes the file's content or the directory's entries durable.
+ */
 export async function syncFile(path: string): Promise<void> {
   const write = !operatingSystem().syncsWithoutWriteAccess;
   let file: Deno.FsFile;

@@ -1,13 +1,17 @@
 /**
- * Whether the paths of an open database still lead to it. A file that is deleted or replaced goes on
- * working for the process that has it open, and all its data ends with that process.
+ * Detects that the files of an open database were deleted or replaced. Such a file keeps working
+ * for the process that has it open, but all its data is lost when that process ends.
  */
 export class FileWatch {
-  /** The path that leads to no file or to another one, as of the last look; null if there is none. */
+  /**
+   * The path whose file was deleted or replaced, as of the last check; null if all files are there.
+   */
   gone: string | null = null;
   readonly #identities: ReadonlyMap<string, string | undefined>;
 
-  /** The database must be open and written to, so that it has its write-ahead log. */
+  /**
+   * The database must be open and must have been written to, so that its write-ahead log exists.
+   */
   constructor(path: string) {
     this.#identities = new Map(
       [path, `${targetOf(path)}-wal`].map((each) => [each, identityOf(each)]),
@@ -21,7 +25,10 @@ export class FileWatch {
   }
 }
 
-/** Undefined if the system cannot tell at present. A disk that fails shows in the commits. */
+/**
+ * Returns the file's device and inode, or "missing". Returns undefined after any other error,
+ * because a failing disk is noticed by the commits.
+ */
 function identityOf(path: string): string | undefined {
   try {
     const { dev, ino } = Deno.statSync(path);
@@ -32,7 +39,7 @@ function identityOf(path: string): string | undefined {
   }
 }
 
-/** SQLite keeps its log beside the file that a link leads to. */
+/** Resolves a symbolic link, because SQLite keeps its write-ahead log beside the link's target. */
 function targetOf(path: string): string {
   try {
     return Deno.lstatSync(path).isSymlink ? Deno.realPathSync(path) : path;

@@ -1,11 +1,14 @@
 /**
- * Checks a database file before Deno KV opens it, because Deno KV panics on a damaged one or returns wrong
- * values.
+ * Checks a database file before Deno KV opens it, because Deno KV panics or returns wrong values if
+ * the file is damaged.
  *
- * SQLite's `integrity_check` reads a file twice: first its pages, then its rows. So a screening goes over
- * both side by side, and finds the rows in SQLite's cache. SQLite judges only a file that fails the screening.
- * The screening does not see SQLite's accounts of free space, which only writes use. A write that finds them
- * damaged leaves a note beside the file, and the next start lets SQLite judge.
+ * SQLite's `integrity_check` reads a file twice: first its pages, then its rows. So a faster
+ * *screening* runs first. It checks pages and rows side by side, while the rows are still in
+ * SQLite's cache. Only a file that fails the screening gets SQLite's full check.
+ *
+ * The screening does not check SQLite's bookkeeping of free space, which only writes use. A write
+ * that finds damage there leaves a *note*, a `.suspect` file beside the database, and the next
+ * start then runs the full check.
  */
 import { DatabaseSync } from "node:sqlite";
 import { StorageError } from "../storage.ts";
@@ -13,14 +16,20 @@ import { cannotOpen, exists, fileSize } from "./kv_file.ts";
 import { BYTES_ENCODING, hasKeyIndex } from "./kv_layout.ts";
 
 const DAMAGE = /malformed|not a database|disk image/i;
-/** Rows are checked after so many pages. SQLite's cache holds 500. */
+/** The screening checks the rows after every this many pages, well within SQLite's cache of 500. */
 const PAGES_AHEAD = 128;
-/** The other pages are free, are pointer maps, or hold the lock byte (https://sqlite.org/fileformat.html). */
+/**
+ * Counts the pages that should belong to a B-tree. All other pages are free, are pointer maps, or
+ * hold the lock byte (https://sqlite.org/fileformat.html).
+ */
 const PAGES_IN_TREES = `
   SELECT page_count, page_count - freelist_count - (page_count * page_size > 1 << 30)
     - iif(auto_vacuum, (page_count - 2) / (page_size / 5 + 1) + 1, 0) AS in_trees
   FROM pragma_page_count, pragma_freelist_count, pragma_page_size, pragma_auto_vacuum`;
-/** Counts the rows, among the next ones, that are well-formed and that the index of keys leads to. */
+/**
+ * Takes the next batch of rows, and counts the rows that are well-formed and can be found through
+ * the index of keys.
+ */
 const NEXT_ROWS = `
   SELECT max(id) AS last, sum(EXISTS (
     SELECT 1 FROM kv WHERE k = key AND +rowid = id AND v_encoding = ${BYTES_ENCODING}
@@ -30,13 +39,16 @@ const NEXT_ROWS = `
   FROM (SELECT rowid AS id, k AS key FROM kv WHERE rowid > ? ORDER BY rowid LIMIT ?)`;
 
 interface FileCheck {
-  /** Why the file must be set aside; null if it is sound or missing. */
+  /** The damage for which the file must be set aside; null if the file is sound or missing. */
   readonly damage: string | null;
-  /** Whether the file has failed the screening, so that its rows may need a repair. */
+  /** True if the file did not pass the screening, so that its rows may need a repair. */
   readonly isSuspect: boolean;
 }
 
-/** Throws {@link StorageError} if the file belongs to another program or cannot be read at all. */
+/**
+ * Checks the database file for damage. Throws {@link StorageError} if the file belongs to another
+ * program or cannot be read at all.
+ */
 export function checkFile(path: string): FileCheck {
   if (!exists(path) || fileSize(path) === 0) return { damage: null, isSuspect: false };
   try {
@@ -58,12 +70,14 @@ export function checkFile(path: string): FileCheck {
   );
 }
 
-/** Leaves the note if a write has failed because of damage. */
+/**
+ * If a write failed because of damage, leaves a note that makes the next start run the full check.
+ */
 export function noteFailure(path: string, reason: string): void {
   try {
     if (DAMAGE.test(reason)) Deno.writeTextFileSync(noteOf(path), reason);
   } catch {
-    // The disk takes no note at present. The next failure tries again.
+    // The note cannot be written at present. The next failed write tries again.
   }
 }
 
@@ -78,7 +92,8 @@ function noteOf(path: string): string {
 function passesScreening(database: DatabaseSync): boolean {
   try {
     database.exec("PRAGMA cell_size_check = ON");
-    // The other tables are tiny. The check of the schema includes the list of free pages.
+    // The tables other than `kv` are tiny, so SQLite checks them in full. Its check of
+    // `sqlite_schema` includes the list of free pages.
     const others = ["sqlite_schema", ...tablesIn(database).filter((name) => name !== "kv")];
     return hasKeyIndex(database) && others.every((name) => !damageIn(database, `"${name}"`)) &&
       pagesMatchRows(database);
@@ -87,7 +102,7 @@ function passesScreening(database: DatabaseSync): boolean {
   }
 }
 
-/** Whether each page is well-formed and used once, and the rows are those that the index has. */
+/** True if each page is well-formed and used only once, and the rows match the index of keys. */
 function pagesMatchRows(database: DatabaseSync): boolean {
   const file = database.prepare(PAGES_IN_TREES).get();
   const isUsed = new Uint8Array(Number(file?.["page_count"]));
@@ -108,11 +123,14 @@ function pagesMatchRows(database: DatabaseSync): boolean {
     if (name === "sqlite_autoindex_kv_1") count.keys += Number(ncell);
     if (++count.pages % PAGES_AHEAD === 0 && !checkRows()) return false;
   }
-  // The walk over the pages ends without an error where a pointer leads nowhere.
+  // `dbstat` ends without an error at a dangling pointer, so the number of pages is checked too.
   return count.pages === file?.["in_trees"] && checkRows() && count.keys === count.rows;
 }
 
-/** What SQLite's check finds; null if nothing. `scope` is a table, or 1 for the file's first fault. */
+/**
+ * Runs SQLite's integrity check, and returns the first problem, or null if there is none. `scope`
+ * is a table's name, or "1" to check the whole file up to its first problem.
+ */
 function damageIn(database: DatabaseSync, scope: string): string | null {
   const result = database.prepare(`PRAGMA integrity_check(${scope})`).get()?.["integrity_check"];
   return result === "ok" ? null : String(result ?? "SQLite's check gave no result");

@@ -1,8 +1,9 @@
 /**
- * Locks a node's database file, and sets it aside.
+ * Locks a node's database file, and sets a damaged or outdated file aside.
  *
- * Deno KV lets two processes open the same file, so the node takes a lock first. A damaged file is renamed,
- * never deleted. The node then starts empty with a new data id, and recovers its data from its peers.
+ * Deno KV lets two processes open the same file, so the node takes a lock first. To *set a file
+ * aside* is to rename it; it is never deleted. The node then starts empty with a new data id, and
+ * recovers its data from its peers.
  */
 import { basename, dirname, join } from "node:path";
 import { operatingSystem } from "../../system/operating_system.ts";
@@ -10,7 +11,7 @@ import { type AsideLabel, StorageError, type StorageReport } from "../storage.ts
 
 /** The suffixes of the files that belong to an SQLite database. */
 export const SUFFIXES = ["", "-wal", "-shm", "-journal"];
-/** How long to wait for Deno KV, which closes its file in another thread. */
+/** The longest wait for Deno KV to close its file, which it does in another thread. */
 export const CLOSING_MS_MAX = 10_000;
 export const CLOSING_POLL_MS = 5;
 
@@ -18,7 +19,7 @@ interface LockedFile {
   release(): void;
 }
 
-/** Whether the location is a file, and neither a KV Connect service nor Deno KV's name for memory. */
+/** True if the location is a file, and neither a KV Connect URL nor `:memory:`. */
 export function isFile(location: string): boolean {
   return !isRemote(location) && location !== ":memory:";
 }
@@ -48,22 +49,28 @@ export async function lockFile(path: string): Promise<LockedFile> {
   return { release: () => file.close() };
 }
 
-/** The files that were ever set aside as outdated, and still exist. */
+/**
+ * Returns the paths of this store's database files that were set aside as outdated and still exist.
+ */
 export function outdatedFiles(path: string): string[] {
   if (!isFile(path)) return [];
   const prefix = `${basename(path)}.outdated-`;
   try {
-    // Only the name of the database itself ends with the time, in UTC.
+    // Only the database's own name ends with the timestamp's "Z". Its WAL and other files have a
+    // suffix.
     return [...Deno.readDirSync(dirname(path))]
       .filter(({ name }) => name.startsWith(prefix) && name.endsWith("Z"))
       .map(({ name }) => join(dirname(path), name)).toSorted();
   } catch {
-    // A node can serve from a directory that it may not list.
+    // The node may lack the permission to list its directory, and can serve all the same.
     return [];
   }
 }
 
-/** Renames the database's files, so that the next opening starts empty. `label` is in the new name. */
+/**
+ * Renames the database's files, so that the next opening starts empty. The new name contains
+ * `label`.
+ */
 export async function setAside(
   path: string,
   label: AsideLabel,
@@ -79,12 +86,15 @@ export function asideName(path: string, label: AsideLabel): string {
   return `${path}.${label}-${new Date().toISOString().replaceAll(":", "-")}`;
 }
 
-/** The files that a database may have, each with its new name. */
+/** Returns the old and the new name of each file that a database may have. */
 export function renamesOf(path: string, movedTo: string): [from: string, to: string][] {
   return SUFFIXES.map((suffix) => [path + suffix, movedTo + suffix]);
 }
 
-/** A database that is still closing may remove the file meanwhile. Windows renames no open file. */
+/**
+ * Renames a file if it exists. A database that is still closing may remove the file meanwhile.
+ * Windows cannot rename an open file, so there the rename is retried until the file is closed.
+ */
 async function renameIfPresent(from: string, to: string): Promise<void> {
   const deadline = performance.now() + CLOSING_MS_MAX;
   while (exists(from)) {
@@ -98,12 +108,12 @@ async function renameIfPresent(from: string, to: string): Promise<void> {
   }
 }
 
-/** The size of the database's files. */
+/** Returns the total size of the database's files in bytes. */
 export function bytesOnDisk(path: string): number {
   return SUFFIXES.reduce((sum, suffix) => sum + fileSize(path + suffix), 0);
 }
 
-/** 0 for a file that is missing, or on a disk that fails. */
+/** Returns the file's size in bytes, or 0 if the file is missing or the disk fails. */
 export function fileSize(path: string): number {
   try {
     return Deno.statSync(path).size;

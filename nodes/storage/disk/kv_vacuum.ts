@@ -1,11 +1,11 @@
 /**
- * Gives the free pages of a database back to the file system. Deno KV has no call for that, so this goes
- * through a connection of its own to SQLite.
+ * Returns the free pages of a database to the file system. Deno KV has no call for that, so this
+ * file opens its own connection to SQLite.
  *
- * A file with *incremental vacuum* shrinks in small steps while it is in use
- * (https://sqlite.org/pragma.html#pragma_auto_vacuum). That mode is set when a file is created, so a file
- * without it has to be copied once. SQLite's own `VACUUM` would do that, but Deno allows it only to a
- * process with all permissions.
+ * A file with *incremental vacuum* can shrink in small steps while it is in use
+ * (https://sqlite.org/pragma.html#pragma_auto_vacuum). That mode is set when a file is created, so
+ * a file without it has to be copied once. SQLite's own `VACUUM` would do that, but Deno allows it
+ * only to a process with all permissions.
  */
 import { dirname } from "node:path";
 import { DatabaseSync } from "node:sqlite";
@@ -13,7 +13,10 @@ import { syncFile } from "./durable_file.ts";
 import { exists, fileSize } from "./kv_file.ts";
 
 const INCREMENTAL = 2;
-/** A step blocks the process, so it ends after this time, and looks at the clock after so many pages. */
+/**
+ * A vacuum step blocks the process, so it ends after `STEP_MS`. It checks the time whenever it has
+ * freed `PAGES_AT_ONCE` pages.
+ */
 const STEP_MS = 10;
 const PAGES_AT_ONCE = 16;
 /** How long a checkpoint waits for the reads that are in progress. */
@@ -22,7 +25,7 @@ const BUSY_MS = 50;
 interface FilePages {
   readonly bytes: number;
   readonly freeBytes: number;
-  /** Whether the file has incremental vacuum. */
+  /** True if the file was created with incremental vacuum. */
   readonly canShrink: boolean;
 }
 
@@ -40,17 +43,23 @@ export function createShrinkable(path: string): DatabaseSync {
   }
 }
 
-/** Null if the file cannot be read at present. */
+/** Returns the sizes of the database and of its free pages; null if the file cannot be read now. */
 export function pagesOfFile(path: string): FilePages | null {
   return tryIn(path, pagesIn);
 }
 
-/** Copies the WAL into the database. Whether all of it was copied. `TRUNCATE` also frees the WAL's space. */
+/**
+ * Copies the WAL into the database, and returns true if all of it was copied. The mode `TRUNCATE`
+ * also frees the WAL's disk space.
+ */
 export function checkpoint(path: string, mode: "RESTART" | "TRUNCATE"): boolean {
   return tryIn(path, (database) => pragma(database, `wal_checkpoint(${mode})`) === 0) ?? false;
 }
 
-/** Removes free pages of about `bytesMax` at most. No commit may be in progress. */
+/**
+ * Removes up to about `bytesMax` of free pages from the file, and returns "more" if some remain.
+ * Must not be called during a commit.
+ */
 export function vacuumSome(path: string, bytesMax: number): "more" | "done" | "failed" {
   return tryIn(path, (database) => {
     const before = pagesIn(database);
@@ -68,19 +77,21 @@ export function vacuumSome(path: string, bytesMax: number): "more" | "done" | "f
 }
 
 /**
- * Replaces a closed database by a copy that can shrink, and has no free pages. After a crash the path
- * has the old file or the whole copy. If the copy cannot be made, the old file stays in use.
+ * Replaces a closed database with a copy that can shrink and has no free pages. After a crash the
+ * path holds either the old file or the finished copy. If the copy cannot be made, the old file
+ * stays in use.
  */
 export async function makeShrinkable(path: string): Promise<void> {
   const draft = `${path}.draft`;
   const removeDraft = () => Deno.remove(draft).catch(() => {});
   try {
     const { isFile, mode, uid, gid } = await Deno.lstat(path);
-    // A copy in place of a link would be on another disk than the one that was meant.
+    // Leave a symbolic link alone: a copy in its place would move the data to the link's disk.
     if (!isFile) return;
     await removeDraft();
     copyDatabase(path, draft);
-    // The last connection removes the WAL. One that is left belongs to the old file and would damage the copy.
+    // The last connection to close removes the WAL. A WAL that is still there belongs to the old
+    // file, and SQLite would damage the copy by applying it.
     if (exists(`${path}-wal`)) throw new Error("The database is still open");
     if (mode !== null) await Deno.chmod(draft, mode);
     if ((await Deno.stat(draft)).uid !== uid) await Deno.chown(draft, uid, gid);
@@ -119,14 +130,17 @@ function pagesIn(database: DatabaseSync): FilePages {
   };
 }
 
-/** The first value of the result. */
+/** Runs a PRAGMA statement, and returns the first value of its result as a number. */
 function pragma(database: DatabaseSync, statement: string): number {
   return Number(Object.values(database.prepare(`PRAGMA ${statement}`).get() ?? {})[0]);
 }
 
-/** Null if SQLite fails. This work can wait, and a disk that fails shows in the commits. */
+/**
+ * Runs `work` on a temporary connection to the database. Returns null if SQLite fails: vacuuming
+ * can wait, and a failing disk is noticed by the commits.
+ */
 function tryIn<T>(path: string, work: (database: DatabaseSync) => T): T | null {
-  // SQLite would create a file that is missing.
+  // Do not open a missing file, because SQLite would create it.
   if (fileSize(path) === 0) return null;
   try {
     using database = new DatabaseSync(path);

@@ -1,21 +1,25 @@
 /**
- * The bytes of a document in the database: a small header, the key, and the document's JSON or the id
- * of the chunk set that holds it. Large values of a record are not in its JSON: each has a chunk set of
- * its own, so a write of one sibling does not write the others again.
+ * A *frame* is the encoded form of a document in the database: a small header, the key, and either
+ * the document's JSON or a reference to the chunk set that holds the JSON. Large values of a record
+ * are not in its JSON. Each has a chunk set of its own, so a write of one sibling does not write
+ * the others again.
  *
- * A checksum covers the address, the key and the rest, because a damaged SQLite file can return wrong
- * bytes, or those of another row, without an error. A frame with a wrong checksum is *unreadable*. Its
- * reader must not treat it as absent or as an old version.
+ * A checksum covers the address as well as the frame, because a damaged SQLite file can return
+ * wrong bytes, or the bytes of another row, without an error. A frame with a wrong checksum is
+ * *unreadable*. Its reader must not treat it as absent or as an old version.
  *
- *     0  format (1: inline, 2: in chunks; 3 and 4: likewise, with large values)
- *     1  CRC-32 of address and of everything from byte 5 on, and of byte 0
- *     5  bytes of the key, 16 bits
+ * The layout, by offset:
+ *
+ *     0  format (1: inline, 2: in chunks; 3 and 4: the same two, with large values)
+ *     1  CRC-32 of byte 0, the address, and everything from byte 5 on
+ *     5  length of the key in bytes (16 bits)
  *     7  the key, UTF-8
  *        with large values: their number (16 bits), and the manifest of each
- *        inline: JSON, UTF-8
- *        in chunks: its manifest
+ *        inline: the JSON, UTF-8
+ *        in chunks: the manifest of the JSON
  *
- * A manifest is a chunk set (8 bytes), bytes, CRC-32 and number of chunks (32 bits each).
+ * A *manifest* is the id of a chunk set (8 bytes), followed by its size in bytes, its CRC-32 and
+ * its number of chunks (32 bits each).
  */
 import { crc32 } from "node:zlib";
 import { type Address, bytesOf, latin1Of } from "./record_address.ts";
@@ -28,17 +32,20 @@ export const INLINE_BYTES_MAX = 40 * 1_024;
 
 const INLINE = 1;
 const CHUNKED = 2;
-/** This is added to the format of a document that has large values. */
+/** The amount that is added to a frame's format number if the document has large values. */
 const WITH_VALUES = 2;
 const KEY_AT = 7;
-/** The limit is more than a node accepts (`KEY_BYTES_MAX`), and small enough for a frame of 64 KiB. */
+/**
+ * The longest key in a frame, in bytes: more than a node accepts (`KEY_BYTES_MAX`), and small
+ * enough for a frame of 64 KiB.
+ */
 const KEY_BYTES_LIMIT = 4_096;
 const COUNT_BYTES = 2;
 const MANIFEST_BYTES = 20;
 /** The most large values that a frame has room for, beside the JSON of small ones. */
 export const VALUES_MAX = 300;
 
-/** A manifest refers to a document's JSON, or to a large value, in a chunk set. */
+/** A reference to the chunk set that holds a document's JSON or one of its large values. */
 export interface Manifest {
   readonly set: string;
   readonly bytes: number;
@@ -49,11 +56,13 @@ export interface Manifest {
 export interface Frame {
   readonly key: string;
   readonly json: Uint8Array | Manifest;
-  /** The document's large values, in the order of their numbers in the JSON. */
+  /** The manifests of the document's large values. The JSON refers to a value by its index here. */
   readonly values: readonly Manifest[];
 }
 
-/** A frame differs from what was written. `key` is null if it cannot be read either. */
+/**
+ * Thrown when a frame differs from what was written. `key` is null if the key is unreadable too.
+ */
 export class UnreadableFrame extends Error {
   override name = "UnreadableFrame";
   constructor(message: string, readonly key: string | null = null) {
@@ -64,21 +73,28 @@ export class UnreadableFrame extends Error {
 const encoder = new TextEncoder();
 /** Without `ignoreBOM` a key would lose a byte order mark at its start, and become another key. */
 const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
-/** This decoder is for frames whose checksum is right. Without `fatal` Deno decodes four times as fast. */
+/**
+ * The decoder for frames whose checksum is right. Without `fatal`, Deno decodes four times as fast.
+ */
 const intactDecoder = new TextDecoder("utf-8", { ignoreBOM: true });
-/** Frames are built here and then copied: `encodeInto` is ten times as fast as `encode`. */
+/**
+ * The buffer in which frames are built before they are copied out. That allows `encodeInto`, which
+ * is ten times as fast as `encode`.
+ */
 const scratch = new Uint8Array(KEY_AT + KEY_BYTES_LIMIT + COUNT_BYTES + INLINE_BYTES_MAX);
 const scratchView = new DataView(scratch.buffer);
 const keyRoom = scratch.subarray(KEY_AT, KEY_AT + KEY_BYTES_LIMIT);
 
-/** The frame of a document; null if its JSON does not fit into one frame. */
+/**
+ * Returns a frame that contains the document's JSON, or null if the JSON does not fit into a frame.
+ */
 export function inlineFrame(
   address: Address,
   key: string,
   json: string,
   values: readonly Manifest[] = [],
 ): Uint8Array | null {
-  // A character takes one to three bytes: longer text cannot fit.
+  // Each character takes at least one byte, so a longer text cannot fit, and need not be encoded.
   if (json.length > INLINE_BYTES_MAX - MANIFEST_BYTES * values.length) return null;
   const jsonAt = writeHeader(key, values);
   const room = scratch.subarray(jsonAt, jsonAt + INLINE_BYTES_MAX - (jsonAt - KEY_AT));
@@ -115,7 +131,10 @@ export function splitIntoChunks(
   };
 }
 
-/** The bytes in the chunks. Throws {@link UnreadableFrame}. */
+/**
+ * Concatenates the chunks. Throws {@link UnreadableFrame} if the result does not match the
+ * manifest.
+ */
 export function joinChunks(
   key: string,
   manifest: Manifest,
@@ -162,24 +181,24 @@ export function readFrame(address: Address, value: unknown): Frame {
   return { key, json: readManifest(value, at), values };
 }
 
-/** Whether the frame of the record at the address is as it was written. */
+/** True if the frame's checksum is right for this address, so the frame is as it was written. */
 export function isIntact(address: Address, frame: Uint8Array): boolean {
   return frame.length >= KEY_AT &&
     new DataView(frame.buffer, frame.byteOffset).getUint32(1) ===
       checksum(address, frame[0] as number, frame.subarray(5));
 }
 
-/** Whether an intact frame has no chunks. */
+/** True if the frame holds its whole document, without chunks. The frame must be intact. */
 export function isSmallFrame(frame: Uint8Array): boolean {
   return frame[0] === INLINE;
 }
 
-/** Reads an intact frame that has no chunks. */
+/** Returns the key and the JSON of an intact frame that has no chunks. */
 export function readSmallFrame(frame: Uint8Array): { key: string; json: string } {
   const keyBytes = (frame[5] as number) << 8 | (frame[6] as number);
   const text = intactDecoder.decode(frame.subarray(KEY_AT));
   if (text.length === frame.length - KEY_AT) {
-    // All of it is ASCII, with one byte for each character.
+    // The text is all ASCII, so the key's length in bytes is also its length in characters.
     return { key: text.slice(0, keyBytes), json: text.slice(keyBytes) };
   }
   const key = intactDecoder.decode(frame.subarray(KEY_AT, KEY_AT + keyBytes));
@@ -196,7 +215,7 @@ function readManifest(value: Uint8Array, at: number): Manifest {
   };
 }
 
-/** Writes the manifest at `at` and returns where it ends. */
+/** Writes the manifest into the scratch buffer at `at`, and returns the offset after it. */
 function writeManifest(at: number, { set, bytes, checksum, chunks }: Manifest): number {
   scratch.set(bytesOf(set), at);
   scratchView.setUint32(at + 8, bytes);
@@ -205,7 +224,10 @@ function writeManifest(at: number, { set, bytes, checksum, chunks }: Manifest): 
   return at + MANIFEST_BYTES;
 }
 
-/** Writes the key and the manifests, and returns where they end. */
+/**
+ * Writes the key and the values' manifests into the scratch buffer, and returns the offset after
+ * them.
+ */
 function writeHeader(key: string, values: readonly Manifest[]): number {
   const at = writeKey(key);
   if (values.length === 0) return at;

@@ -1,4 +1,4 @@
-/** A range of the ring as ranges of addresses: one, or two if the range passes zero. */
+/** Converts a range of the ring into ranges of addresses: one, or two if it wraps around zero. */
 import { type Address, OBJECTS_END, objectsFrom } from "./record_address.ts";
 import type { ScanOptions } from "../storage.ts";
 
@@ -8,7 +8,9 @@ interface AddressRange {
   readonly end: Address;
 }
 
-/** The rest of the range that is still to read, split where it passes zero. */
+/**
+ * Returns the address ranges that a scan still has to read, split where the ring wraps around zero.
+ */
 export function rangesOf({ from, to, after }: ScanOptions): AddressRange[] {
   const zero = "0".repeat(32);
   const first = from ?? zero;

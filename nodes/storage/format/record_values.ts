@@ -1,9 +1,9 @@
 /**
- * Takes the large values out of a record and puts them back.
+ * Takes the large values out of a record before it is stored, and puts them back when it is read.
  *
- * A key with several siblings is written once for each of them. If each write contained all values, the
- * disk would take the sum over and over: 36 MB for eight writes of 1 MB. So large values are stored
- * beside the record's JSON, which has a number in their place.
+ * A key with several siblings is written once for each sibling that is added. If each write
+ * contained all values, eight writes of 1 MB would write 36 MB. So large values are stored apart
+ * from the record's JSON, which has an index in place of each.
  */
 import type { StoredRecord } from "../../../lib/dynamo/types/records.ts";
 import type { Siblings, Version } from "../../../lib/dynamo/versions/versions.ts";
@@ -11,12 +11,14 @@ import { isLargeValue } from "../../codec/decoded_values.ts";
 import type { EncodedSiblings } from "../../codec/encoded_siblings.ts";
 import { VALUES_MAX } from "./record_frame.ts";
 
-/** A record's JSON without its key and large values. */
+/** A record that is ready to be stored: its JSON, without the key, and its large values apart. */
 interface SplitRecord {
   readonly json: string;
-  /** The versions whose values are not in the JSON, by number. */
+  /**
+   * The versions whose values were taken out. The JSON refers to each by its index in this list.
+   */
   readonly large: readonly Version[];
-  /** The length of the JSON with all values. */
+  /** The length that the JSON would have with all values in it. */
   readonly characters: number;
 }
 
@@ -43,7 +45,10 @@ export function splitRecord(
 
 const LOST_MARK_END = new TextEncoder().encode(`${member("isLost", true)}}`);
 
-/** Whether the frame has the mark of a lost record. All frames are tested, so none is parsed. */
+/**
+ * True if the frame's record is marked `isLost`. Every frame is tested, so this compares the end of
+ * the JSON instead of parsing it.
+ */
 export function isLostMark(frame: Uint8Array): boolean {
   const start = frame.length - LOST_MARK_END.length;
   return LOST_MARK_END.every((byte, i) => frame[start + i] === byte);
@@ -53,7 +58,10 @@ function member(name: string, value: unknown): string {
   return value === undefined ? "" : `,"${name}":${JSON.stringify(value)}`;
 }
 
-/** The record, and the versions whose values were beside it, by number. */
+/**
+ * Parses a record and puts its large values back. `large` lists the versions that received them, in
+ * the order of `values`.
+ */
 export function joinRecord(
   key: string,
   json: string,

@@ -1,6 +1,7 @@
 /**
- * Tells the format of a store before anything is written to it. In every format the identity is an
- * inline frame in the same row, so a store of a later version is recognised whatever else has changed.
+ * Detects the format of a store before anything is written to it. In every format the identity is
+ * an inline frame in the same row, so a store of a later release is recognised whatever else has
+ * changed.
  */
 import { DatabaseSync } from "node:sqlite";
 import { exists, fileSize } from "../disk/kv_file.ts";
@@ -8,18 +9,21 @@ import { metaAddress } from "./record_address.ts";
 import { decodeText, readFrame } from "./record_frame.ts";
 import { StorageError } from "../storage.ts";
 
-/** The version of the format on the disk. */
+/** The number of the disk format that this release reads and writes. */
 export const FORMAT = 5;
-/** The released format that `../migration/` converts. The ones in between were never released. */
+/** The old format that `../migration/` converts. Formats 2 to 4 were never released. */
 export const MIGRATED_FORMAT = 1;
 export const IDENTITY = "identity";
 
-/** How Deno KV begins the key `[keyspace, bytes]` in SQLite. The bytes follow, and then a zero. */
+/**
+ * Returns the first bytes of the key `[keyspace, bytes]` as Deno KV encodes it in SQLite. The key's
+ * own bytes follow, and then a zero.
+ */
 export function keyPrefixOf(keyspace: string): Uint8Array {
   return Uint8Array.of(2, keyspace.charCodeAt(0), 0, 1);
 }
 
-/** The format that the row of an identity names; undefined if there is no row, or a damaged one. */
+/** Returns the format number in the identity's row; undefined if the row is absent or damaged. */
 export function formatInIdentity(row: unknown): unknown {
   try {
     const { json } = readFrame(metaAddress(IDENTITY), row);
@@ -30,20 +34,22 @@ export function formatInIdentity(row: unknown): unknown {
 }
 
 /**
- * The format of a file, which stays as it is. Undefined if the file is missing, empty, damaged or another
- * program's: the opening tells these apart.
+ * Returns the format of a store's file, without changing the file. Returns undefined if the file is
+ * missing, empty, damaged or another program's; opening the store tells these cases apart.
  */
 export function formatOfFile(path: string): unknown {
   if (fileSize(path) === 0) return undefined;
   try {
-    // A writer would move an existing WAL into the file. A reader would leave a new WAL behind.
+    // Leave the files as they are. A writable connection would move an existing WAL into the
+    // database, and a read-only one would leave a new WAL behind.
     using database = new DatabaseSync(path, { readOnly: exists(`${path}-wal`) });
     const key = Uint8Array.of(...keyPrefixOf("m"), ...new TextEncoder().encode(IDENTITY), 0);
     const named = formatInIdentity(
       database.prepare("SELECT v FROM kv WHERE k = ?").get(key)?.["v"],
     );
     if (named !== undefined) return named;
-    // Format 1 may have its identity in its journal. Only it has rows for a journal or for objects.
+    // A store of format 1 may have its identity only in its journal. It is the only format with
+    // rows in the keyspaces of the journal and of objects.
     const anyRow = database.prepare("SELECT 1 FROM kv WHERE k >= ? AND k < ?");
     const isOld = ["j", "o"].map(keyPrefixOf).some((start) => anyRow.get(start, start.with(3, 2)));
     return isOld ? MIGRATED_FORMAT : undefined;
@@ -52,7 +58,7 @@ export function formatOfFile(path: string): unknown {
   }
 }
 
-/** Throws {@link StorageError} `cannot-open` unless the format is this version's, or is not known. */
+/** Throws {@link StorageError} `cannot-open` unless `format` is the current format or undefined. */
 export function requireFormat(format: unknown): void {
   if (format === undefined || format === FORMAT) return;
   const advice = format === MIGRATED_FORMAT

@@ -1,13 +1,16 @@
 /**
- * The mark: a row that each commit checks and replaces. It shows whether a commit happened, and excludes a
- * second writer and commits that were given up on. It also says which pages the log has, and has a copy of
- * the last one's heads, because no later page does.
+ * The *commit mark* is a row that each commit checks and replaces. It shows whether a commit
+ * happened, and it shuts out a second writer and any delayed commit that was given up on. It also
+ * records which pages the log has, and holds the copy of the last page's heads (`record_pages.ts`),
+ * since no later page can.
  *
- *     0  CRC-32 of the rest
- *     4  id of the commit (8 bytes)
- *    12  number of the log's first page, and of the one after its last (8 bytes each)
- *    28  the last page up to the end of its heads
- *        the lowest version that the table has with this commit (8 bytes); may be missing
+ * The layout, by offset:
+ *
+ *     0   CRC-32 of the rest
+ *     4   id of the commit (8 bytes)
+ *     12  numbers of the log's first page and of the page after its last (8 bytes each)
+ *     28  the last page up to the end of its heads
+ *         a lower bound for the table's version after this commit (8 bytes); may be missing
  */
 import { crc32 } from "node:zlib";
 import { bytesOf, latin1Of } from "../format/record_address.ts";
@@ -17,19 +20,21 @@ export const MARK_KEY: Deno.KvKey = ["v", new Uint8Array(0)];
 const HEADS_AT = 28;
 const VERSION_BYTES = 8;
 
-/** The pages that a log has on the disk. */
+/** The range of page numbers that the log has on the disk. */
 export interface LogExtent {
   readonly first: number;
-  /** The number after the last page's. */
+  /** The number of the log's last page, plus one. */
   readonly end: number;
-  /** The last page up to the end of its heads; empty if there is no page. */
+  /** A copy of the log's last page up to the end of its heads; empty if the log has no page. */
   readonly lastHeads: Uint8Array;
 }
 
 interface CommitMark extends LogExtent {
-  /** Eight random characters of one byte. */
+  /** The commit's id: eight random bytes, as a string. */
   readonly id: string;
-  /** 0 if the mark has none. */
+  /**
+   * A lower bound for the table's version after the commit; 0 if the stored mark has no version.
+   */
   readonly version: number;
 }
 
@@ -45,7 +50,7 @@ export function writeMark({ id, version, first, end, lastHeads }: CommitMark): U
   return bytes;
 }
 
-/** Null if there is no mark, or a damaged one. */
+/** Decodes the row of the commit mark. Returns null if the row is absent or damaged. */
 export function readMark(value: unknown): CommitMark | null {
   if (!(value instanceof Uint8Array) || value.length < HEADS_AT) return null;
   const view = new DataView(value.buffer, value.byteOffset);

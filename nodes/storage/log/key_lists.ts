@@ -1,13 +1,17 @@
 /**
- * Lists of the keys in the log, so that an opening need not read the records: Bitcask's *hint files*
- * (Sheehy and Smith, 2010). Here "hint" means something else.
+ * *Key lists* name the keys in the log, so that a store can open without reading its records.
+ * Bitcask calls them hint files (Sheehy and Smith, 2010), but here "hint" means something else.
  *
- * A list has the heads (`record_pages.ts`) of a *segment*: consecutive pages with about 600 records. It is
- * written once, by a commit after that of its last page, and removed after its last page. Lists only save
- * time: where one is missing or damaged, the pages are read, and it is made again.
+ * A list holds the heads (`record_pages.ts`) of a *segment*: consecutive pages with about 600
+ * records. A list is written once, in a commit after the one that wrote its last page, and is
+ * removed after that page. Lists only save time: if one is missing or damaged, its pages are read
+ * and the list is built again.
+ *
+ * The layout, by offset:
  *
  *     0  CRC-32 of the first page's number and of the rest
- *     4  for each page: its size (16 bits), 1 if it is notable or else 0, the page up to the end of its heads
+ *     4  for each page: its size (16 bits), 1 if it is notable or else 0, and the page up to the
+ *        end of its heads
  */
 import { Buffer } from "node:buffer";
 import { crc32 } from "node:zlib";
@@ -16,24 +20,30 @@ import { headsIn, PAGE_BYTES } from "./record_pages.ts";
 const KEYSPACE = "k";
 const PAGES_AT = 4;
 const HEADS_AT = 3;
-/** A list ends with the page that brings it to this size. */
+/** A key list is closed as soon as a page brings it to this size. */
 const LIST_BYTES = 16_384;
-/** So many are written by one commit, and so many removed. A commit fills no more than these. */
+/**
+ * The most key lists that one commit writes, and the most that it removes. One commit's pages never
+ * fill more lists than this.
+ */
 const LISTS_PER_COMMIT = 4;
 
-/** What an opening has to know of a page. */
+/** A page's entry in a key list: all that the store needs to know about the page when it opens. */
 export interface ListedPage {
   readonly number: number;
-  /** Of the whole page, in bytes. */
+  /** The size of the whole page, in bytes. */
   readonly size: number;
-  /** Whether it has to be read all the same, because a frame has chunks or may be damaged. */
+  /**
+   * True if the page must be read when the store opens, because one of its frames has chunks, marks
+   * a lost record, or may be damaged.
+   */
   readonly isNotable: boolean;
   readonly heads: Uint8Array;
 }
 
 interface Segment {
   readonly first: number;
-  /** The number after the last page's. */
+  /** The number of the segment's last page, plus one. */
   readonly end: number;
 }
 
@@ -41,7 +51,7 @@ interface KeyList extends Segment {
   readonly bytes: Uint8Array;
 }
 
-/** What a commit does to the lists: how many it writes and removes, and the size of the written ones. */
+/** The number of key lists that a commit writes and removes, and the bytes of the written lists. */
 export interface ListChange {
   readonly written: number;
   readonly removed: number;
@@ -49,10 +59,11 @@ export interface ListChange {
 }
 
 export class KeyLists {
-  /** The segments whose lists are on the disk, and complete lists that are not yet. Oldest first. */
+  /** The segments whose key lists are on the disk, oldest first. */
   readonly #stored: Segment[] = [];
+  /** The key lists that are full but not yet on the disk, oldest first. */
   readonly #unwritten: KeyList[] = [];
-  /** The list that is being filled, and its segment. */
+  /** The key list that is being filled. It covers the pages from `#first` to just before `#end`. */
   readonly #draft = Buffer.alloc(LIST_BYTES + HEADS_AT + PAGE_BYTES);
   #draftBytes = PAGES_AT;
   #first = 0;
@@ -61,8 +72,8 @@ export class KeyLists {
   constructor(readonly kv: Deno.Kv) {}
 
   /**
-   * The pages of each stored list, in order. Removes damaged lists, and those that go beyond the log's
-   * `end`: new pages will get these numbers.
+   * Yields the pages of each stored key list, in order. Deletes damaged lists. Also deletes lists
+   * that reach beyond the log's `end`, because new pages will get those numbers.
    */
   async *open(end: number): AsyncGenerator<readonly ListedPage[]> {
     for await (const { key, value } of this.kv.list({ prefix: [KEYSPACE] })) {
@@ -76,7 +87,9 @@ export class KeyLists {
     }
   }
 
-  /** Adds a durable page that is in no list yet. Pages are added in the order of their numbers. */
+  /**
+   * Adds a durable page that is in no key list yet. Pages must be added in order of their numbers.
+   */
   add({ number, size, isNotable, heads }: ListedPage): void {
     if (number !== this.#end) this.#beginAt(number);
     this.#draft.writeUint16BE(Math.min(size, 0xffff), this.#draftBytes);
@@ -87,7 +100,10 @@ export class KeyLists {
     if (this.#draftBytes >= LIST_BYTES) this.#beginAt(this.#end);
   }
 
-  /** Adds lists of up to `bytesMax` to a commit, and removes those that end before the page `firstKept`. */
+  /**
+   * Adds up to `bytesMax` of unwritten key lists to a commit, and makes it delete the lists whose
+   * pages all lie before the page `firstKept`.
+   */
   stage(atomic: Deno.AtomicOperation, firstKept: number, bytesMax: number): ListChange {
     while (this.#unwritten.length > 0 && (this.#unwritten[0] as KeyList).end <= firstKept) {
       this.#unwritten.shift();
@@ -107,7 +123,7 @@ export class KeyLists {
     return change;
   }
 
-  /** The commit that was staged last is durable. */
+  /** Applies the change that `stage` returned last, once its commit is durable. */
   committed({ written, removed }: ListChange): void {
     if (written + removed === 0) return;
     this.#stored.splice(0, removed);
@@ -116,7 +132,7 @@ export class KeyLists {
     }
   }
 
-  /** Completes the list that is being filled, and begins the next one. */
+  /** Closes the key list that is being filled, and begins a new list at the page `number`. */
   #beginAt(number: number): void {
     if (this.#end > this.#first) {
       const list = this.#draft.subarray(0, this.#draftBytes);
@@ -128,7 +144,7 @@ export class KeyLists {
   }
 }
 
-/** Null if the list is damaged. */
+/** Decodes the key list that begins with the page `first`. Returns null if the list is damaged. */
 function pagesIn(first: number, list: unknown): ListedPage[] | null {
   if (!(list instanceof Uint8Array) || list.length <= PAGES_AT) return null;
   const view = new DataView(list.buffer, list.byteOffset);

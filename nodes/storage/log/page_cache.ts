@@ -1,40 +1,51 @@
 /**
- * Pages of the log in memory, one after the other in large *slabs*. When the cache is full, the oldest slab goes.
+ * A cache of the log's pages, which are packed into large buffers called *slabs*. When the cache is
+ * full, its oldest slab is evicted.
  *
- * A million records are in 80,000 pages. With a buffer for each, the garbage collector has to visit them all,
- * and the allocator searches the holes between them, whatever the node is doing.
+ * A million records take 80,000 pages. With a buffer for each page, the garbage collector would
+ * have to visit them all, and the allocator would search the holes between them, which slows
+ * everything that the node does.
  */
 const SLAB_BYTES = 256 * 1_024;
-/** While the cache holds little, slabs are smaller: not much is unused, or lost at once. */
+/**
+ * A new slab is no larger than the cache's content divided by this number, unless one page needs
+ * more. So a small cache leaves little unused, and evicts little at once.
+ */
 const SLABS_MIN = 8;
-/** Each page follows its length. */
+/** The size of the length prefix that precedes each page in a slab. */
 const LENGTH_BYTES = 4;
 
-/** Its bytes are never written over, so readers may keep them. */
+/** A buffer that holds several pages. Its bytes are never overwritten, so readers may keep them. */
 interface Slab {
   readonly view: DataView;
-  /** The pages that were put here, and how many of them have not been deleted. */
+  /** The numbers of all pages that were added to this slab. `kept` counts those not yet deleted. */
   readonly pages: number[];
   kept: number;
   end: number;
 }
 
 export class PageCache {
-  /** By number, the oldest first. */
+  /** The slabs by their number, oldest first. */
   readonly #slabs = new Map<number, Slab>();
   #lastSlab = 0;
-  /** By page: the number of its slab times {@link SLAB_BYTES}, plus its offset there. */
+  /**
+   * The location of each page: its slab's number times {@link SLAB_BYTES}, plus its offset in the
+   * slab.
+   */
   readonly #locations = new Map<number, number>();
   #bytes = 0;
 
   constructor(readonly bytesMax: number) {}
 
-  /** The memory that the slabs take. */
+  /** The bytes of memory that the slabs take. */
   get bytes(): number {
     return this.#bytes;
   }
 
-  /** Nobody may change the bytes. */
+  /**
+   * Returns a view of the cached page, which the caller must not modify; undefined if it is not
+   * cached.
+   */
   get(page: number): Uint8Array | undefined {
     const location = this.#locations.get(page);
     if (location === undefined) return undefined;
@@ -43,7 +54,7 @@ export class PageCache {
     return new Uint8Array(view.buffer, at + LENGTH_BYTES, view.getUint32(at));
   }
 
-  /** Keeps a copy, unless the page is here already or larger than the cache. */
+  /** Caches a copy of the page, unless it is cached already or is larger than the cache. */
   add(page: number, bytes: Uint8Array): void {
     const size = LENGTH_BYTES + bytes.length;
     if (size > this.bytesMax || this.#locations.has(page)) return;
@@ -56,7 +67,7 @@ export class PageCache {
     slab.end += size;
   }
 
-  /** A slab is freed with its last page. */
+  /** Removes the page from the cache, and frees its slab if no other page is left in it. */
   delete(page: number): void {
     const location = this.#locations.get(page);
     if (location === undefined) return;

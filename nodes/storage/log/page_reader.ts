@@ -16,7 +16,10 @@ import {
 } from "./record_pages.ts";
 import { storedPage } from "./stored_pages.ts";
 
-/** A page that was read from the disk and found sound is not read again by a scrub for this long. */
+/**
+ * After a page was read from the disk and found sound, a scrub uses the cached copy for up to this
+ * long.
+ */
 const CHECKED_MS = 600_000;
 
 interface PagedLog {
@@ -26,14 +29,17 @@ interface PagedLog {
 
 export class PageReader {
   /**
-   * The pages that were last written, or read from the disk. Reads of the database queue behind its writes, so
-   * under load an uncached read takes ten times as long. Records stay as they are on the disk: parsed, they
-   * take four times the memory.
+   * The pages that were most recently written or read from the disk. The database queues reads
+   * behind writes, so under load an uncached read takes ten times as long. Records are cached in
+   * their stored form, because parsed records take four times the memory.
    */
   readonly cache: PageCache;
-  /** Reads in progress, by page. */
+  /** The reads that are in progress, by page number. */
   readonly #reading = new Map<number, Promise<Uint8Array>>();
-  /** Pages whose heads, or the copy of earlier ones, were damaged. Commits write them again. */
+  /**
+   * Repaired pages that wait for a commit to write them back, by page number. In each, the page's
+   * own heads or its copy of the previous page's heads were damaged.
+   */
   readonly #repairs = new Map<number, Uint8Array>();
   #checked = new Set<number>();
   #checkedSince = 0;
@@ -69,7 +75,7 @@ export class PageReader {
     const value = await storedPage(this.reader, number);
     const page = hasHeads(number, value) ? value : await this.repairHeads(number, value);
     if (number < this.log.pagesInUse.first) return page;
-    // A damaged page does not replace a sound one in memory.
+    // Cache only a sound page, so that a damaged page never replaces a good copy in memory.
     if (isSound(page)) {
       this.#checked.add(number);
       this.cache.add(number, page);
@@ -77,7 +83,10 @@ export class PageReader {
     return page;
   }
 
-  /** Repairs a page with the copy of its heads, and queues the page for a commit. */
+  /**
+   * Repairs a page's heads from their copy in the next page or the commit mark. Returns the
+   * repaired page, and queues it to be written back.
+   */
   async repairHeads(number: number, value: unknown): Promise<Uint8Array> {
     const { end, lastHeads } = this.log.extent;
     const copy = number === end - 1
@@ -89,8 +98,8 @@ export class PageReader {
   }
 
   /**
-   * If only the copy of the earlier page's heads is damaged, the page is written again with another. Throws
-   * if the earlier page cannot be read.
+   * Queues a rebuilt page for writing if its only damage is in its copy of the previous page's
+   * heads. Throws if the previous page cannot be read.
    */
   async #repairCopy(number: number, page: Uint8Array): Promise<void> {
     const changes = changesIn(page);
@@ -100,7 +109,10 @@ export class PageReader {
     if (repaired !== undefined) this.#repairs.set(number, repaired.bytes);
   }
 
-  /** Writes one repaired page, if one waits and fits. The number is 0 otherwise. */
+  /**
+   * Adds one repaired page to the commit, if one is waiting and fits into `bytesMax`. Returns the
+   * page's number and size, or zeros if no page was added.
+   */
   stageRepair(atomic: Deno.AtomicOperation, bytesMax: number): { number: number; bytes: number } {
     const [[number, page] = [0, NO_HEADS]] = this.#repairs;
     if (number === 0 || page.length > bytesMax) return { number: 0, bytes: 0 };
@@ -108,12 +120,14 @@ export class PageReader {
     return { number, bytes: page.length };
   }
 
-  /** The repair of this page is durable. */
+  /** Removes a page from the queue of repairs, once its repair is durable. */
   onRepaired(number: number): void {
     this.#repairs.delete(number);
   }
 
-  /** The page has no current record any more. */
+  /**
+   * Drops the cached copy and any pending repair of a page that holds no current record any more.
+   */
   forget(number: number): void {
     this.cache.delete(number);
     this.#checked.delete(number);

@@ -1,12 +1,13 @@
 /**
- * An index in memory of all records of a node, in the order of their addresses: that of the ring. For
- * each it has the size of the frame and its place in the log. So an absent key needs no disk access, and
- * the keys of a range are found without reading others.
+ * An in-memory index of all records of a node, sorted by address, which is the order of the ring.
+ * For each record it holds the size of its frame and its place in the log. So an absent key needs
+ * no disk access, and the keys of a range are found without reading other keys.
  *
- * A JavaScript Map would take about two hundred bytes for a record, this takes 48. *Entries* of 36 bytes
- * stay where they were added. The order is in *blocks* of references to them, which are split when they are
- * full. A reference has the first word of its address too, so a search hardly ever reads another entry than
- * the wanted one. That counts, because little of a large index is in the CPU's cache.
+ * A JavaScript Map would take about 200 bytes for a record; this index takes 48. *Entries* of 36
+ * bytes stay where they were added. Their order is kept in *blocks* of references to entries, and a
+ * block is split when it is full. A reference also holds the first word of its address, so a search
+ * rarely reads any entry but the wanted one. That matters, because little of a large index fits in
+ * the CPU's cache.
  */
 import {
   type Address,
@@ -17,20 +18,22 @@ import {
 
 const ID_WORDS = OBJECT_ID_BYTES / 4;
 const SIZE = ID_WORDS;
-/** A place has up to 53 bits. */
+/** A record's place in the log has up to 53 bits, so it takes two words of an entry. */
 const PLACE_HIGH = ID_WORDS + 1;
 const PLACE_LOW = ID_WORDS + 2;
 const ENTRY_WORDS = ID_WORDS + 3;
 const SLAB_BITS = 12;
 const SLAB_ENTRIES = 1 << SLAB_BITS;
-/** The first word of the address, and the number of the entry. */
+/**
+ * A reference has two words: the first word of the record's address, and the number of its entry.
+ */
 const REFERENCE_WORDS = 2;
 const BLOCK_REFERENCES = 256;
 const ABSENT = -1;
 const TWO_32 = 2 ** 32;
 const OBJECTS = "o".charCodeAt(0);
 
-/** Entries by number. The numbers of removed ones are used again. */
+/** Stores the index's entries by number. The number of a removed entry is reused. */
 class Entries {
   readonly #slabs: Uint32Array[] = [];
   readonly #free: number[] = [];
@@ -61,7 +64,10 @@ class Entries {
     slab[entry % SLAB_ENTRIES * ENTRY_WORDS + word] = value;
   }
 
-  /** Whether the entry comes before the id (below 0), has it (0), or comes after it. */
+  /**
+   * Compares the entry's address with `id`: negative if the entry comes first, 0 if they are equal,
+   * and positive otherwise.
+   */
   compare(entry: number, id: Uint32Array): number {
     for (let word = 0; word < ID_WORDS; word++) {
       const difference = this.get(entry, word) - (id[word] as number);
@@ -82,12 +88,18 @@ class Entries {
 
 export class RecordIndex {
   readonly #entries = new Entries();
-  /** In order. Only a single one can be empty. */
+  /**
+   * The blocks of references, sorted by address. A block can be empty only if it is the only block.
+   */
   readonly #blocks = [newBlock()];
-  /** Of each block: its first word, and the number of its references. */
+  /** For each block, the first word of its first address. */
   readonly #starts = [0];
+  /** For each block, the number of references in it. */
   readonly #lengths = [0];
-  /** Where the last search ended: at the reference, or where it belongs. */
+  /**
+   * `#block` and `#reference` give the slot at which the last search ended: where the wanted
+   * address is, or where it would be inserted.
+   */
   #block = 0;
   #reference = 0;
   #bytes = 0;
@@ -96,18 +108,18 @@ export class RecordIndex {
     return this.#entries.count;
   }
 
-  /** The sum of the frames' sizes. */
+  /** The total size of all records' frames, in bytes. */
   get bytes(): number {
     return this.#bytes;
   }
 
-  /** The size of the record's frame; 0 if there is no such record. */
+  /** Returns the size of the record's frame in bytes; 0 if there is no such record. */
   sizeOf(address: Address): number {
     const entry = this.#find(address);
     return entry === ABSENT ? 0 : this.#entries.get(entry, SIZE);
   }
 
-  /** The record's place in the log; 0 if there is no such record. */
+  /** Returns the record's place in the log; 0 if there is no such record. */
   placeOf(address: Address): number {
     const entry = this.#find(address);
     if (entry === ABSENT) return 0;
@@ -141,8 +153,8 @@ export class RecordIndex {
   }
 
   /**
-   * The first addresses from `start` (included) to `end` (excluded): `count` or a few more, so that of
-   * those with the same ring position all or none are there.
+   * Returns the first `count` addresses from `start` (included) to `end` (excluded). It may return
+   * a few more, because it never separates addresses with the same ring position.
    */
   from(start: Address, end: Address, count: number): Address[] {
     this.#find(start);
@@ -160,7 +172,10 @@ export class RecordIndex {
     return found;
   }
 
-  /** The number of the entry, or {@link ABSENT}. Notes where its reference is, or belongs. */
+  /**
+   * Returns the number of the address's entry, or {@link ABSENT}. Sets `#block` and `#reference` to
+   * the slot where the address is, or would be inserted.
+   */
   #find(address: Address): number {
     setWanted(address);
     const first = wanted[0] as number;
@@ -169,7 +184,7 @@ export class RecordIndex {
     const length = this.#lengths[index] as number;
     const start = this.#starts[index] as number;
     const end = index + 1 < this.#starts.length ? this.#starts[index + 1] as number : TWO_32;
-    // Positions are digests, so the reference is close to where an even spread would put it.
+    // Positions are hashes and so evenly spread. Start the search at the interpolated slot.
     let next = Math.max(0, Math.floor((first - start) / (end - start + 1) * length));
     while (next > 0 && (block[(next - 1) * REFERENCE_WORDS] as number) >= first) next--;
     let order = -1;
@@ -182,7 +197,10 @@ export class RecordIndex {
     return order === 0 ? this.#entryAt(index, next) : ABSENT;
   }
 
-  /** The last block that does not begin after the wanted address, or else the first block. */
+  /**
+   * Returns the index of the last block that begins at or before the wanted address, or 0 if none
+   * does.
+   */
   #findBlock(first: number): number {
     let low = 0;
     let high = this.#starts.length;
@@ -200,7 +218,7 @@ export class RecordIndex {
     return (this.#blocks[block] as Uint32Array)[reference * REFERENCE_WORDS + 1] as number;
   }
 
-  /** Adds the address that the last search did not find. Returns the number of its entry. */
+  /** Inserts the address that the last search did not find. Returns the number of its new entry. */
   #insert(): number {
     const entry = this.#entries.add(wanted);
     const index = this.#block;
@@ -225,7 +243,7 @@ export class RecordIndex {
     this.#lengths.splice(index, 1, half, half);
   }
 
-  /** Joins a block with the next one if both together are half empty. */
+  /** Merges a block with the next block if together they fill at most half a block. */
   #joinNext(index: number): void {
     const length = this.#lengths[index] ?? Infinity;
     const added = this.#lengths[index + 1] ?? Infinity;
@@ -247,12 +265,18 @@ function newBlock(): Uint32Array {
   return new Uint32Array(BLOCK_REFERENCES * REFERENCE_WORDS);
 }
 
-/** The address that is searched. Reused, because each access needs one. */
+/**
+ * The address that is being searched for, as words. Every access needs it, so the array is reused.
+ */
 const wanted = new Uint32Array(ID_WORDS);
 
-/** An address that ends early is followed by zeros. */
+/**
+ * Writes the address into `wanted`. A shorter address, such as a bound of a scan, is padded with
+ * zeros.
+ */
 function setWanted(address: Address): void {
-  // After one read beyond the end of a string, V8 would compile all of these reads to slower code.
+  // Pad the string first: after a single read past a string's end, V8 compiles these reads to
+  // slower code.
   const full = address.length > OBJECT_ID_BYTES
     ? address
     : address.padEnd(1 + OBJECT_ID_BYTES, "\0");

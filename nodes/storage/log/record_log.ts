@@ -1,12 +1,12 @@
 /**
- * A node's records as a log in Deno KV, like Riak's Bitcask (Sheehy and Smith, 2010): each commit appends
- * its records in pages, and {@link RecordIndex} says where the latest one of each key is. So a record
- * is written once and in sequence, however many keys there are.
+ * Keeps a node's records as a log in Deno KV, like Riak's Bitcask (Sheehy and Smith, 2010). Each
+ * commit appends its records in pages, and {@link RecordIndex} knows where the *current* (latest)
+ * record of each key is. So a record is written once and sequentially, however many keys there are.
  *
- * Records that were replaced leave garbage. If more than half of the log is garbage, commits also *compact*
- * it: they append the current records of the oldest pages. The next commit removes these pages, because until
- * then a read may still look there. Pages are removed in the order of their numbers, so an old record never
- * outlives its deletion.
+ * Records that were replaced are garbage. If more than half of the log is garbage, commits also
+ * *compact* it: they append copies of the current records in the oldest pages. Only the next commit
+ * removes those pages, because until then a read may still use them. Pages are removed in the order
+ * of their numbers, so an old record never outlives the entry that deletes it.
  */
 import { assert } from "../../../lib/dynamo/util/assert.ts";
 import type { LogExtent } from "./commit_mark.ts";
@@ -39,31 +39,37 @@ import {
 } from "./record_pages.ts";
 import { EMPTY_LOG, extentOnDisk, storedPages } from "./stored_pages.ts";
 
-/** What a page costs beside its bytes, in memory and in the database. Many small ones are garbage too. */
+/**
+ * The overhead of a page in memory and in the database, in bytes. It is counted as garbage, so that
+ * a log of many small pages is compacted too.
+ */
 const PAGE_COST = 512;
 export const GARBAGE_MIN = 8 * 1_048_576;
 /** A commit compacts at most this many pages. */
 const COMPACTED_PAGES_MAX = 256;
 
-/** What the log may still add to a commit. */
+/** The bytes and mutations that the log may still add to a commit. */
 interface CommitRoom {
   readonly bytes: number;
   readonly mutations: number;
 }
 
-/** What a commit does to the log. */
+/** The changes that one commit makes to the log. */
 export interface LogChange {
   readonly pages: readonly Page[];
-  /** The log on the disk after the commit. */
+  /** The range of pages that the log has on the disk after the commit. */
   readonly extent: LogExtent;
-  /** Pages before this one have no current record any more. */
+  /** The first page that may hold a current record after the commit. */
   readonly firstCurrent: number;
-  /** A damaged page that is written again; 0 if none is. */
+  /** The number of the repaired page that the commit writes back; 0 if there is none. */
   readonly repaired: number;
   readonly lists: ListChange;
 }
 
-/** Frames that a store has to look at when it is opened: they have chunks, or may be damaged. */
+/**
+ * The frames that a store must inspect when it opens, by address: frames that have chunks, mark a
+ * lost record, or may be damaged.
+ */
 export type NotableFrames = ReadonlyMap<Address, Uint8Array>;
 
 export class RecordLog {
@@ -71,14 +77,20 @@ export class RecordLog {
   readonly #pages: PageReader;
   readonly #lists: KeyLists;
   #extent = EMPTY_LOG;
-  /** Pages before this one have no current record. */
+  /** The first page that may hold a current record. All earlier pages are garbage. */
   #firstCurrent = 1;
-  /** Each later page has a cost, and a size of its heads and frames. The next two fields are their sums. */
+  /**
+   * For each page from `#firstCurrent` on: its size with overhead, and the size of its heads and
+   * frames alone. `#bytes` and `#changeBytes` are the sums of these two.
+   */
   readonly #costs = new Map<number, readonly [bytes: number, changeBytes: number]>();
   #bytes = 0;
   #changeBytes = 0;
 
-  /** Pages take up to `cacheBytesMax` of memory. Compaction leaves `garbageMin` bytes of garbage alone. */
+  /**
+   * `cacheBytesMax` limits the memory for cached pages. Compaction tolerates `garbageMin` bytes of
+   * garbage, however small the log is.
+   */
   constructor(readonly reader: GroupReader, cacheBytesMax: number, readonly garbageMin: number) {
     this.#pages = new PageReader(reader, this, cacheBytesMax);
     this.#lists = new KeyLists(reader.kv);
@@ -88,12 +100,15 @@ export class RecordLog {
     return this.#index.count;
   }
 
-  /** The size of all frames. */
+  /** The total size of the current records' frames, in bytes. */
   get frameBytes(): number {
     return this.#index.bytes;
   }
 
-  /** What compaction can free: the heads and frames of records that were replaced or deleted. */
+  /**
+   * The bytes that compaction can free: the heads and frames of records that were replaced or
+   * deleted.
+   */
   get deadBytes(): number {
     return this.#changeBytes - this.#currentBytes;
   }
@@ -102,7 +117,7 @@ export class RecordLog {
     return this.#extent;
   }
 
-  /** The pages that may have current records: the first one, and the one after the last. */
+  /** The pages that may hold current records, from `first` (included) to `end` (excluded). */
   get pagesInUse(): { first: number; end: number } {
     return { first: this.#firstCurrent, end: this.#extent.end };
   }
@@ -112,9 +127,9 @@ export class RecordLog {
   }
 
   /**
-   * Fills the index from the lists of keys, and from the pages that are in none. `extent` has the pages
-   * that should be there, or is null if that is not known. Throws {@link UnreadableFrame} if a page is damaged so
-   * that its keys are not known.
+   * Builds the index from the key lists, and from the pages that no list covers. `extent` names the
+   * pages that should exist, or is null if that is not known. Throws {@link UnreadableFrame} if a
+   * page is so damaged that its keys cannot be determined.
    */
   async open(extent: LogExtent | null): Promise<NotableFrames> {
     this.#extent = await extentOnDisk(this.reader.kv, extent);
@@ -165,12 +180,15 @@ export class RecordLog {
     }
   }
 
-  /** The size of the record's frame; 0 if there is no such record. */
+  /** Returns the size of the record's frame in bytes; 0 if there is no such record. */
   sizeOf(address: Address): number {
     return this.#index.sizeOf(address);
   }
 
-  /** The record's frame if its page is in memory; null if there is no such record. */
+  /**
+   * Returns the record's frame from the cache: undefined if its page is not cached, and null if
+   * there is no such record.
+   */
   frameInMemory(address: Address): Uint8Array | null | undefined {
     const place = this.#index.placeOf(address);
     if (place === 0) return null;
@@ -178,14 +196,14 @@ export class RecordLog {
     return page && (frameIn(page, headOf(place)) as Uint8Array);
   }
 
-  /** See {@link RecordIndex.from}. */
+  /** Returns about `count` addresses from `start` up to `end`; see {@link RecordIndex.from}. */
   from(start: Address, end: Address, count: number): Address[] {
     return this.#index.from(start, end, count);
   }
 
   /**
-   * The record's frame; null if there is no such record. With `fromDisk` the frame is from the disk, as it
-   * is there or was in the last ten minutes.
+   * Returns the record's frame, or null if there is no such record. With `fromDisk`, the cache is
+   * used only for a page that was read from the disk in the last ten minutes.
    */
   async read(address: Address, fromDisk = false): Promise<Uint8Array | null> {
     for (;;) {
@@ -211,8 +229,8 @@ export class RecordLog {
   }
 
   /**
-   * Adds the changes to a commit, and as much upkeep as the room allows. Compaction copies up to
-   * `compactedBytes`. Only one commit may be in progress.
+   * Adds the changes to a commit, along with as much compaction and other upkeep as `room` allows.
+   * Compaction copies up to `compactedBytes`. Only one commit may be in progress at a time.
    */
   async stage(
     atomic: Deno.AtomicOperation,
@@ -229,14 +247,20 @@ export class RecordLog {
     return { pages, extent, firstCurrent, repaired: repair.number, lists };
   }
 
-  /** Removes pages that earlier commits have compacted. Returns the first page that stays. */
+  /**
+   * Makes the commit delete pages that earlier commits have compacted. Returns the first page that
+   * stays.
+   */
   #stageRemovals(atomic: Deno.AtomicOperation, pagesMax: number): number {
     const first = Math.min(this.#firstCurrent, this.#extent.first + pagesMax);
     for (let number = this.#extent.first; number < first; number++) atomic.delete(pageKey(number));
     return first;
   }
 
-  /** Collects the records of the oldest pages that are current even after the changes. */
+  /**
+   * Collects about `bytesMax` of current records from the oldest pages, to be appended again. Skips
+   * records that `changes` replace.
+   */
   async #compact(changes: readonly RecordChange[], bytesMax: number) {
     const copies: RecordChange[] = [];
     let firstCurrent = this.#firstCurrent;
@@ -254,7 +278,10 @@ export class RecordLog {
     return { copies, firstCurrent };
   }
 
-  /** Appends the changes to the log, which then begins with the page `first`. */
+  /**
+   * Appends the changes as new pages. Returns these pages and the log's new extent, which begins at
+   * the page `first`.
+   */
   #stagePages(atomic: Deno.AtomicOperation, changes: readonly RecordChange[], first: number) {
     const { end, lastHeads } = this.#extent;
     const pages = pagesOf(changes, end, lastHeads);
@@ -288,8 +315,8 @@ export class RecordLog {
   }
 
   /**
-   * Returns a page's records that are still current, or null while the disk fails. A failing read must
-   * not stop all writes, so the garbage stays until there is too much.
+   * Returns the current records in a page, or null if the disk fails to read it. A failing read
+   * must not stop all writes, so compaction waits at that page until there is too much garbage.
    */
   async #currentIn(number: number): Promise<(readonly [Address, Uint8Array])[] | null> {
     try {
@@ -298,20 +325,24 @@ export class RecordLog {
       const records: (readonly [Address, Uint8Array])[] = [];
       for (const [head, [address, frame]] of changesIn(page).entries()) {
         if (frame === null || this.#index.placeOf(address) !== placeIn(number, head)) continue;
-        // The new page's checksum will be right, so it must not vouch for a damaged frame.
+        // The new page gets a valid checksum, which would hide the damage of a frame. So a damaged
+        // frame is replaced with the placeholder `LOST`.
         records.push([address, sound || isIntact(address, frame) ? frame : LOST]);
       }
       return records;
     } catch (error) {
       if (!(error instanceof UnreadableFrame) && !await this.#mustGiveUp(number)) return null;
-      // Only the index still knows which records were there.
+      // The page is lost, so ask the index which records it held, and keep them as unreadable.
       return this.from("o", OBJECTS_END, Infinity)
         .filter((address) => pageOf(this.#index.placeOf(address)) === number)
         .map((address) => [address, LOST]);
     }
   }
 
-  /** Whether a page that could not be read holds up too much garbage, and fails again while others do not. */
+  /**
+   * True if compaction should treat an unreadable page as lost: too much garbage has piled up
+   * behind it, and the page fails again although a later page can be read.
+   */
   async #mustGiveUp(number: number): Promise<boolean> {
     if (!this.isFarBehind) return false;
     const isReadable = (page: number) =>
@@ -332,7 +363,7 @@ export class RecordLog {
     this.#lists.add({ number, size: bytes.length, isNotable, heads: headsIn(bytes) });
   }
 
-  /** A size of 0 deletes the record. */
+  /** Updates the record's entry in the index. A size of 0 removes the entry. */
   #enter(address: Address, size: number, place: number): void {
     if (size === 0) this.#index.delete(address);
     else this.#index.set(address, size, place);
@@ -346,7 +377,10 @@ export class RecordLog {
   }
 }
 
-/** Notes which of a page's frames a start has to read, and forgets those that it replaces. */
+/**
+ * Adds to `notable` the frames of a page that the store must inspect when it opens, and removes the
+ * older frames that this page replaces.
+ */
 function findNotable(
   changes: readonly RecordChange[],
   sound: boolean,
@@ -358,7 +392,10 @@ function findNotable(
   }
 }
 
-/** Whether the frame may be damaged, as its page is not `sound`, has chunks, or marks a lost record. */
+/**
+ * True if the store must inspect the frame when it opens: its page is not `sound`, it has chunks,
+ * or it marks a lost record.
+ */
 function isNotableFrame(frame: Uint8Array, sound: boolean): boolean {
   return !sound || !isSmallFrame(frame) || isLostMark(frame);
 }

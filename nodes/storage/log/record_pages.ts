@@ -1,25 +1,28 @@
 /**
- * The pages of a node's log of records. A page has the changes of one commit, or of a part of it, and
- * is written once. Pages have consecutive numbers.
+ * The pages of a node's log of records. A page holds the changes of one commit, or a part of them,
+ * and is written once. Pages have consecutive numbers.
  *
- * A page begins with its *heads*, which say what was changed. If they were lost, the answer for any key
- * could be wrong. So the next page ends with a copy of them, and damage to one page costs at most the
- * records in it. The mark (`commit_mark.ts`) has the copy of the last page's heads.
+ * A page begins with its *heads*: one entry for each record that it changes. If the heads were
+ * lost, the store could not tell which keys are affected, and its answer for any key could be
+ * wrong. So the next page ends with a copy of them, and damage to one page costs at most the
+ * records in that page. The commit mark (`commit_mark.ts`) holds the copy of the last page's heads.
  *
- *     0  CRC-32 of the page's number and of everything up to the end of the heads, without these 8 bytes
- *     4  CRC-32 of everything after the heads
- *     8  number of heads (16 bits)
- *    10  where the copy of the earlier page's heads begins (16 bits)
- *    12  heads: address without keyspace (24 bytes), where the frame begins (16 bits), its size (16 bits;
- *        0: the record was deleted)
- *        frames (see `record_frame.ts`)
- *        the earlier page up to the end of its heads
+ * The layout, by offset:
+ *
+ *     0   CRC-32 of the page's number and of the bytes from 8 to the end of the heads
+ *     4   CRC-32 of everything after the heads
+ *     8   number of heads (16 bits)
+ *     10  offset of the copy of the previous page's heads (16 bits)
+ *     12  heads, each with the address without its keyspace (24 bytes), the frame's offset
+ *         (16 bits), and the frame's size (16 bits; 0 if the record was deleted)
+ *         frames (see `record_frame.ts`)
+ *         the previous page up to the end of its heads
  */
 import { crc32 } from "node:zlib";
 import { type Address, OBJECT_ID_BYTES, objectAddressAt } from "../format/record_address.ts";
 import { INLINE_BYTES_MAX, UnreadableFrame } from "../format/record_frame.ts";
 
-/** A null frame deletes the record. */
+/** Sets the frame of the record at an address. A null frame deletes the record. */
 export type RecordChange = readonly [address: Address, frame: Uint8Array | null];
 
 export interface Page {
@@ -28,18 +31,26 @@ export interface Page {
   readonly changes: readonly RecordChange[];
 }
 
-/** A page has at most this size, or one record. A read of a record from the disk reads its page. */
+/**
+ * The size limit of a page, unless it holds a single larger record. Pages are small, because
+ * reading a record from the disk reads its whole page.
+ */
 export const PAGE_BYTES = 16_384;
 const SCRATCH_BYTES = INLINE_BYTES_MAX + 2 * PAGE_BYTES;
 const HEADS_AT = 12;
 export const HEAD_BYTES = OBJECT_ID_BYTES + 4;
 export const NO_HEADS = new Uint8Array(0);
-/** More heads than fit in a page. */
+/**
+ * An upper bound for the number of heads in a page, used to pack a page and a head into one number.
+ */
 const HEADS_LIMIT = 1_024;
 const scratch = new Uint8Array(SCRATCH_BYTES);
 const view = new DataView(scratch.buffer);
 
-/** The key of page `number` (a whole number below 2^43). Keys sort in the order of their numbers. */
+/**
+ * Returns the database key of page `number`, an integer below 2^43. Keys sort in the order of their
+ * numbers.
+ */
 export function pageKey(number: number): Deno.KvKey {
   const bytes = new Uint8Array(8);
   new DataView(bytes.buffer, bytes.byteOffset).setBigUint64(0, BigInt(number));
@@ -54,7 +65,10 @@ export function pageNumber(key: Deno.KvKey): number {
   return Number(new DataView(bytes.buffer, bytes.byteOffset).getBigUint64(0));
 }
 
-/** One number for the place of a record: its page and head. No record or version has 0. */
+/**
+ * Returns a record's *place*: its page number and the index of its head, packed into one number.
+ * Pages begin at 1, so no place is 0.
+ */
 export function placeIn(page: number, head: number): number {
   return page * HEADS_LIMIT + head;
 }
@@ -68,8 +82,8 @@ export function headOf(place: number): number {
 }
 
 /**
- * The pages with the changes, in order. The first page gets the number `number`, and `earlier` are the
- * heads of the page before it.
+ * Packs the changes into pages, in order. The first page gets the number `number`, and `earlier`
+ * holds the heads of the page before it.
  */
 export function pagesOf(
   changes: readonly RecordChange[],
@@ -93,14 +107,17 @@ export function pagesOf(
   return pages;
 }
 
-/** A page without changes, to stand in for one that is lost. */
+/** Returns a valid page without changes, to replace a page that is lost. */
 export function emptyPage(number: number): Uint8Array {
   const page = { number, bytes: write([], 0, 0, NO_HEADS), changes: [] };
   seal(page);
   return page.bytes;
 }
 
-/** Where a page ends that begins with the change `first`. It has at least one. */
+/**
+ * Returns the index after the last change that fits into a page beginning with the change `first`.
+ * A page takes at least one change.
+ */
 function endOfPage(changes: readonly RecordChange[], first: number): number {
   let bytes = HEADS_AT;
   let end = first;
@@ -140,7 +157,7 @@ function seal({ number, bytes }: Page): void {
   view.setUint32(4, crc32(bytes.subarray(headsEnd(bytes))));
 }
 
-/** The page up to the end of its heads. */
+/** Returns the beginning of the page, up to the end of its heads. */
 export function headsIn(page: Uint8Array): Uint8Array {
   return page.subarray(0, headsEnd(page));
 }
@@ -153,23 +170,28 @@ function headsChecksum(number: number, page: Uint8Array): number {
   return crc32(page.subarray(8, headsEnd(page)), crc32(String(number)));
 }
 
-/** Whether the value is this page, or a copy of its heads. What follows the heads may be damaged. */
+/**
+ * True if `value` begins with the intact heads of page `number`. The value may be the page or a
+ * copy of its heads, and anything after the heads may be damaged.
+ */
 export function hasHeads(number: number, value: unknown): value is Uint8Array {
   return value instanceof Uint8Array && value.length >= HEADS_AT &&
     value.length >= headsEnd(value) && uint32At(value, 0) === headsChecksum(number, value);
 }
 
-/** Whether also the frames of a page with intact heads are as they were written. */
+/** True if everything after the page's heads matches its checksum. The heads must be intact. */
 export function isSound(page: Uint8Array): boolean {
   return uint32At(page, 4) === crc32(page.subarray(headsEnd(page)));
 }
 
-/** The size of a page's heads and frames. The heads are enough to tell. */
+/**
+ * Returns the total size of a page's heads and frames in bytes. It reads only the page's header.
+ */
 export function changeBytesIn(page: Uint8Array): number {
   return uint16At(page, 10) - HEADS_AT;
 }
 
-/** The copy of the earlier page's heads. */
+/** Returns the page's copy of the previous page's heads, unchecked; null if `page` is too short. */
 export function earlierHeads(page: unknown): Uint8Array | null {
   return page instanceof Uint8Array && page.length >= HEADS_AT
     ? page.subarray(uint16At(page, 10))
@@ -177,8 +199,8 @@ export function earlierHeads(page: unknown): Uint8Array | null {
 }
 
 /**
- * A page whose heads were lost, with a copy of them. Its frames may be damaged, and have checksums of
- * their own. Throws {@link UnreadableFrame} if the copy is damaged too.
+ * Returns the page with its damaged heads replaced by `copy`. Its frames may still be damaged,
+ * which their own checksums will show. Throws {@link UnreadableFrame} if the copy is damaged too.
  */
 export function withHeads(number: number, value: unknown, copy: Uint8Array | null): Uint8Array {
   if (!hasHeads(number, copy)) {
@@ -192,7 +214,7 @@ export function withHeads(number: number, value: unknown, copy: Uint8Array | nul
   return page;
 }
 
-/** The changes in a page whose heads are intact. */
+/** Returns the changes in a page whose heads are intact. */
 export function changesIn(page: Uint8Array): RecordChange[] {
   const changes: RecordChange[] = [];
   for (let head = 0; head < headCount(page); head++) {
@@ -205,20 +227,23 @@ export function headCount(page: Uint8Array): number {
   return uint16At(page, 8);
 }
 
-/** The address of the record that a head is about. */
+/** Returns the address of the record that the page's head number `head` describes. */
 export function addressIn(page: Uint8Array, head: number): Address {
   return objectAddressAt(page, HEADS_AT + HEAD_BYTES * head);
 }
 
-/** The size of a head's frame; 0 if the record was deleted. */
+/** Returns the size of the frame of head number `head`; 0 if the record was deleted. */
 export function sizeIn(page: Uint8Array, head: number): number {
   return uint16At(page, HEADS_AT + HEAD_BYTES * head + OBJECT_ID_BYTES + 2);
 }
 
-/** In place of a frame that is damaged or lost. It cannot be read, and is not a deletion. */
+/**
+ * The placeholder for a frame that is damaged or lost. Reading it fails, so its record is
+ * unreadable and not deleted.
+ */
 export const LOST = new Uint8Array(1);
 
-/** The frame of a head's record; null if the record was deleted. */
+/** Returns the frame of head number `head`; null if the record was deleted. */
 export function frameIn(page: Uint8Array, head: number): Uint8Array | null {
   const start = uint16At(page, HEADS_AT + HEAD_BYTES * head + OBJECT_ID_BYTES);
   const size = sizeIn(page, head);

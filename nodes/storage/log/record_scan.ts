@@ -1,4 +1,4 @@
-/** Reads the records of a range of the ring, page by page. */
+/** Reads the records in a range of the ring, one page of results at a time. */
 import type { Position } from "../../../lib/dynamo/ring/position.ts";
 import type { KeyPlace, StoredRecord } from "../../../lib/dynamo/types/records.ts";
 import { type Address, haveSamePosition, positionAt } from "../format/record_address.ts";
@@ -9,13 +9,13 @@ import type { ScanOptions, ScanPage, UnreadableRecord } from "../storage.ts";
 
 const BYTES_MAX = 4 * 1_048_576;
 
-/** Null if it was deleted meanwhile. */
+/** The result of reading one record in a scan; null if the record was deleted during the scan. */
 type FoundRecord = StoredRecord | UnreadableRecord | null;
 
-/** Where a scan finds its records. */
+/** The access to a store's records that a scan needs. */
 export interface ScannedRecords {
   readonly log: RecordLog;
-  /** The record's size in the database. */
+  /** Returns the bytes that the record takes in the database. */
   bytesAt(address: Address): number;
   recordAt(address: Address, fromDisk: boolean): FoundRecord | Promise<FoundRecord>;
 }
@@ -56,8 +56,9 @@ export async function scanRecords(source: ScannedRecords, options: ScanOptions):
 }
 
 /**
- * The addresses with which a scan goes on: about `count`, and not many more bytes than `bytes`. Of those
- * with the same position all or none are there, because they still have to be sorted by key.
+ * Returns the next addresses for a scan to read: about `count`, or fewer once their records reach
+ * `bytes`. Addresses with the same position are never separated, because they still have to be
+ * sorted by key.
  */
 function nextAddresses(
   { log, bytesAt }: ScannedRecords,
@@ -76,7 +77,7 @@ function nextAddresses(
   return enough === -1 ? addresses : addresses.slice(0, enough);
 }
 
-/** The records at the addresses, in order of position, then key. */
+/** Reads the records at the addresses, and returns them in order of position, then key. */
 async function read(
   source: ScannedRecords,
   addresses: readonly Address[],
@@ -93,6 +94,6 @@ async function read(
       record,
     });
   }
-  // The log orders records with the same position by a digest.
+  // Sort again, because the index orders records with the same position by a digest, not by key.
   return found.sort((a, b) => isAfter(a.place, b.place) ? 1 : -1);
 }

@@ -1,14 +1,18 @@
 /**
- * Lets a node serve requests between the pages of a scan. A page from memory is there at once, and the core
- * then asks for the next one.
+ * Paces scans, so that a node serves requests between their pages. A page from memory is ready at
+ * once, and the core then asks for the next page, so an unpaced scan would starve the sockets.
  *
- * `setImmediate` is not enough: in a chain of them, Deno 2.9.6 reads its sockets only about every 60th time.
- * A timer lets it read them, but takes over a millisecond. So scans wait for one only after some work.
+ * `setImmediate` is not enough: in a chain of such calls, Deno 2.9.6 reads its sockets only about
+ * every 60th time. A timer lets it read them, but takes over a millisecond. So scans wait for a
+ * timer only after they have done some work.
  */
 
-/** How long scans may work between two timers, in ms: while single records are read too, and otherwise. */
+/**
+ * How long scans may work before they wait for a timer, in milliseconds. The store is `busy` while
+ * it also serves loads of single records.
+ */
 const WORK_MS = { busy: 0.25, idle: 16 };
-/** The store counts as busy for so long after a load, in ms. */
+/** The store is considered busy for this many milliseconds after a load of a single record. */
 const BUSY_MS = 100;
 
 export class ScanPace {
@@ -16,7 +20,10 @@ export class ScanPace {
   #loads = 0;
   #busyUntilMs = 0;
 
-  /** `loads`: how many single records the store has been asked for since it was opened. */
+  /**
+   * Yields to the event loop, and then runs `scan`. `loads` is the number of single records that
+   * the store has been asked for since it was opened.
+   */
   async run<Page>(loads: number, scan: () => Promise<Page>): Promise<Page> {
     if (loads !== this.#loads) this.#busyUntilMs = performance.now() + BUSY_MS;
     this.#loads = loads;

@@ -6,7 +6,10 @@ import { hasHeads, headsIn, NO_HEADS, pageKey, pageNumber } from "./record_pages
 export const EMPTY_LOG: LogExtent = { first: 1, end: 1, lastHeads: NO_HEADS };
 const PAGES_PER_READ = 50;
 
-/** One page, unchecked; null if it is missing, or damaged so that Deno KV cannot decode it. */
+/**
+ * Reads one page without checking it. Returns null if the page is missing, or if Deno KV cannot
+ * decode it.
+ */
 export function storedPage(reader: GroupReader, number: number): Promise<unknown> {
   return reader.read(pageKey(number)).catch((error) => {
     if (/could not deserialize/.test(String(error))) return null;
@@ -14,7 +17,10 @@ export function storedPage(reader: GroupReader, number: number): Promise<unknown
   });
 }
 
-/** The pages from `first` to before `end`, unchecked. The value of a missing one is null. */
+/**
+ * Yields the pages from `first` (included) to `end` (excluded), without checking them. A missing
+ * page has the value null.
+ */
 export async function* storedPages(
   kv: Deno.Kv,
   first: number,
@@ -30,7 +36,10 @@ export async function* storedPages(
   while (next < end) yield { number: next++, value: null };
 }
 
-/** The pages that an opening must know: those that the mark names, if there is one, and all later ones. */
+/**
+ * Returns the range of pages that the store must read when it opens: the pages that the commit mark
+ * names, if there is a mark, and any later pages on the disk.
+ */
 export async function extentOnDisk(kv: Deno.Kv, marked: LogExtent | null): Promise<LogExtent> {
   const [first] = await Array.fromAsync(kv.list({ prefix: ["p"] }, { limit: 1 }));
   const [last] = await Array.fromAsync(kv.list({ prefix: ["p"] }, { limit: 1, reverse: true }));

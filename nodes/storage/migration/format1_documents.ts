@@ -1,4 +1,4 @@
-/** Converts what a store of format 1 remembers of its node and its cluster. */
+/** Converts the metadata that a store of format 1 holds about its node and its cluster. */
 import type {
   MemberEntry,
   MembershipDocument,
@@ -19,7 +19,7 @@ interface OldMembership {
       & Pick<MemberEntry, "member" | "version" | "removedData">
       & { readonly standing: MemberStatus }
     )[];
-    /** The tokens that differ from the initial ring. One that was given up has no owner. */
+    /** The tokens that differ from the initial ring. A token that was given up has a null owner. */
     readonly tokens: readonly (Omit<Token, "owner"> & { readonly owner: NodeId | null })[];
     readonly stretches: readonly RangeRegister[];
   };
@@ -27,14 +27,17 @@ interface OldMembership {
 }
 
 interface Converted {
-  /** By their names in the present format: see `disk_memory.ts`. */
+  /** The converted documents, by their names in the current format (see `disk_memory.ts`). */
   readonly documents: Readonly<Record<string, unknown>>;
   readonly condition: DiskCondition | undefined;
 }
 
-/** What the records tell about their node's past. */
+/** Collects what a store's records reveal about the nodes and disks that the cluster has had. */
 export class RecordEvidence {
-  /** The nodes that have written a record, or that a hint waits for, each with the data ids in its dots. */
+  /**
+   * Each node that has written a record or is the target of a hint, with the data ids found in its
+   * dots.
+   */
   readonly nodes = new Map<NodeId, Set<string>>();
 
   note({ siblings, hintFor = [] }: StoredRecord): void {
@@ -52,7 +55,10 @@ export class RecordEvidence {
   }
 }
 
-/** `file`: the content of `--initial-config`. Throws `UnreadableFrame`. */
+/**
+ * Converts the old store's metadata documents, and derives the condition of its disk. `file` is the
+ * content of `--initial-config`. Throws `UnreadableFrame`.
+ */
 export function convertDocuments(
   old: Format1Reader,
   dataId: string,
@@ -60,9 +66,9 @@ export function convertDocuments(
   file: InitialClusterConfig | undefined,
 ): Converted {
   const fixed = old.meta<{ id: NodeId; config: FixedConfig }>("founded");
-  // The node's first start ended before it had a cluster.
+  // Without this document, the node's first start ended before it belonged to a cluster.
   if (fixed === undefined) return { documents: {}, condition: undefined };
-  // Only a node that was started with `--join` has it.
+  // Only a node that was started with `--join` has stored the initial configuration.
   const founding = old.meta<InitialClusterConfig>("founding");
   const stored = old.meta<OldMembership>("membership");
   const membership = stored && convertMembership(stored, fixed.config);
@@ -70,19 +76,21 @@ export function convertDocuments(
   const { members = [], registers = [] } = membership?.state ?? {};
   const listed = members.map(({ member }) => member.id);
   const migrated = {
-    // Only a node without a secret has a seal of its own, and no other node can have called it.
+    // Only a node without a cluster secret stores its own seal key, and no other node can call such
+    // a node.
     wasAlone: seal !== undefined && membership === undefined,
     hasOtherFounders: [...nodes.keys(), ...registers.flatMap(({ owners }) => owners)]
       .some((id) => id !== fixed.id && !listed.includes(id)),
   };
-  // A file of another cluster is refused later, and must not decide anything here.
+  // Ignore the `--initial-config` of another cluster here. The start refuses that file later.
   const known = founding ?? (file?.config.cluster === fixed.config.cluster ? file : undefined);
   const wasMember = listed.includes(fixed.id) ||
     (known?.members.some(({ id }) => id === fixed.id) ?? true);
   const isFounder = known === undefined
     ? !migrated.hasOtherFounders && (nodes.size > 0 || membership !== undefined)
     : known.members.every(({ id }) => id === fixed.id);
-  // A node wrote "proven" when its peers had confirmed or refilled its disk. Two kinds never asked them.
+  // A node of format 1 wrote "proven" once its peers had confirmed or refilled its disk. But a sole
+  // founder never asked its peers, nor did a node whose gossip or anti-entropy was off.
   const neverAsked = isFounder || known?.config.gossipIntervalMs === 0 ||
     known?.config.antiEntropyIntervalMs === 0;
   const hadOtherDisk = [...nodes.get(fixed.id) ?? []].some((each) => each !== dataId);

@@ -1,13 +1,13 @@
 /**
- * Reads a store of format 1. It asks SQLite and not Deno KV, which writes when it opens a file, and
- * panics at some kinds of damage.
+ * Reads a store of format 1. It uses SQLite directly, because Deno KV writes when it opens a file,
+ * and panics at some kinds of damage.
  *
- * Format 1 has a row for each document, at its address (`record_address.ts`). The latest changes are only
- * in the *journal*, keyspace `j`, whose pages have consecutive numbers:
+ * Format 1 has a row for each document, at its address (`record_address.ts`). The latest changes
+ * are only in the *journal*, keyspace `j`, whose pages have consecutive numbers and this layout:
  *
  *     0  CRC-32 of the page's number and of everything from byte 4 on
- *     4  changes: bytes of the address (16 bits), address, bytes of the value (32 bits; all ones for a
- *        delete), value
+ *     4  changes, each with the address's length (16 bits), the address, the value's length
+ *        (32 bits; all ones for a delete), and the value
  *
  * Its frames are those of `record_frame.ts` without large values.
  */
@@ -33,10 +33,13 @@ export type OldRecord = readonly [address: Address, record: StoredRecord | Unrea
 export class Format1Reader implements Disposable {
   readonly #database: DatabaseSync;
   readonly #select: StatementSync;
-  /** The last change of each address in the journal; null for a delete. */
+  /** The latest value that the journal has for each address; null for a delete. */
   readonly #journal = new Map<Address, Uint8Array | null>();
 
-  /** Throws {@link UnreadableFrame} if the journal is damaged, and the errors of SQLite. */
+  /**
+   * Opens the file and reads its journal. Throws {@link UnreadableFrame} if the journal is damaged,
+   * and the errors of SQLite.
+   */
   constructor(path: string) {
     this.#database = new DatabaseSync(path);
     try {
@@ -52,7 +55,10 @@ export class Format1Reader implements Disposable {
     this.#database.close();
   }
 
-  /** Undefined if the document was never written. Throws {@link UnreadableFrame}. */
+  /**
+   * Returns a metadata document, or undefined if it was never written. Throws {@link
+   * UnreadableFrame} if it is damaged.
+   */
   meta<T>(name: string): T | undefined {
     const address = metaAddress(name);
     const value = this.#journal.has(address) ? this.#journal.get(address) : this.#row(address);
@@ -65,7 +71,7 @@ export class Format1Reader implements Disposable {
     }
   }
 
-  /** Each record, or its damage, in no particular order. */
+  /** Yields every record, in no particular order. A damaged record is yielded as its error. */
   *records(): Generator<OldRecord> {
     for (const [address, value] of this.#rows("o")) {
       if (!this.#journal.has(address)) yield [address, this.#record(address, value)];
@@ -116,7 +122,9 @@ export class Format1Reader implements Disposable {
     }
   }
 
-  /** Deno KV writes a zero in a key as 0, 255. */
+  /**
+   * Returns the value of the row at the address. Deno KV escapes each zero byte in a key as 0, 255.
+   */
   #row(address: Address): unknown {
     const escaped = bytesOf(address.slice(1).replaceAll("\0", "\0\xff"));
     return this.#select.get(Uint8Array.of(...keyPrefixOf(address), ...escaped, 0))?.["v"];

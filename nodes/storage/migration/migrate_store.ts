@@ -1,9 +1,10 @@
 /**
- * Migrates a store file from format 1.
+ * Migrates a store's file from format 1.
  *
- * The records are copied into a draft beside the file, and read back from there. Then the old file gets a
- * second name, and the draft takes its place in one rename. So whenever the process is killed, the store's
- * path has either the whole old store or the whole new one, and a draft that is left is made again.
+ * The records are copied into a draft beside the file, and read back to verify them. Then the old
+ * file gets a second name, and the draft takes its place in one rename. So whenever the process is
+ * killed, the store's path holds either the whole old store or the whole new one. If a draft is
+ * left behind, the next attempt starts it afresh.
  */
 import { dirname } from "node:path";
 import { isDeepStrictEqual } from "node:util";
@@ -26,7 +27,10 @@ import { IDENTITY, MIGRATED_FORMAT, requireFormat } from "../format/store_format
 import { convertDocuments, RecordEvidence } from "./format1_documents.ts";
 import { Format1Reader, type OldRecord } from "./format1_reader.ts";
 
-/** Records, and characters of their values, that are written or read back at once. */
+/**
+ * A batch that is written or verified at once ends at this many records, or when its values reach
+ * `BATCH_CHARACTERS`.
+ */
 const BATCH_RECORDS = 1_000;
 const BATCH_CHARACTERS = 4 * 1_048_576;
 const CACHE_BYTES = 16 * 1_048_576;
@@ -45,8 +49,9 @@ interface OldIdentity {
 }
 
 /**
- * The caller must hold the file's lock. Throws {@link UnreadableFrame} if the journal or a document of the
- * node is damaged, and otherwise {@link StorageError}. Then the file still has all that it had.
+ * Migrates the file in place. The caller must hold the file's lock. Throws {@link UnreadableFrame}
+ * if the journal or the node's metadata is damaged, and {@link StorageError} for any other failure.
+ * The file then still has all its data.
  */
 export async function migrateStore(migration: Migration): Promise<void> {
   const { path: given, report } = migration;
@@ -69,7 +74,7 @@ export async function migrateStore(migration: Migration): Promise<void> {
     try {
       removeDatabase(draft);
     } catch {
-      // The first error tells the cause, and the next attempt removes the draft.
+      // Report the first error, which names the cause. The next attempt removes the draft.
     }
     if (error instanceof UnreadableFrame) throw error;
     const mebibytes = Math.ceil(bytesOnDisk(path) / 1_048_576) + 8;
@@ -84,7 +89,7 @@ export async function migrateStore(migration: Migration): Promise<void> {
   }
 }
 
-/** Returns the number of records. */
+/** Copies the old store into the draft and verifies the copy. Returns the number of records. */
 async function writeDraft(source: string, draft: Migration): Promise<number> {
   using old = new Format1Reader(source);
   const identity = old.meta<OldIdentity>(IDENTITY);
@@ -92,7 +97,7 @@ async function writeDraft(source: string, draft: Migration): Promise<number> {
   if (identity.format !== MIGRATED_FORMAT) requireFormat(identity.format);
   await createDatabase(draft.path);
   const { mode } = Deno.statSync(source);
-  // Whoever could not read the old file must not be able to read the new one.
+  // Copy the file's permissions, so that the migration gives nobody new access to the data.
   if (mode !== null) await Deno.chmod(draft.path, mode & 0o777).catch(() => {});
   const { evidence, damaged } = await withStore(draft, (store) => copyRecords(old, store, draft));
   const { documents, condition } = convertDocuments(
@@ -104,7 +109,8 @@ async function writeDraft(source: string, draft: Migration): Promise<number> {
   {
     using kv = await draft.openKv(draft.path);
     const { table } = await KvTable.open(kv, CACHE_BYTES);
-    // A damaged record stays unreadable, so that it is repaired from other nodes and never called absent.
+    // A damaged record stays unreadable, so that it is repaired from other nodes and never reported
+    // as absent.
     for (let at = 0; at < damaged.length; at += BATCH_RECORDS) {
       await table.commit(damaged.slice(at, at + BATCH_RECORDS).map((address) => [address, LOST]));
     }
@@ -146,7 +152,7 @@ async function copyRecords(
   return { evidence, damaged };
 }
 
-/** Returns the number of records. Throws unless the store has exactly those of the old one. */
+/** Throws unless the new store has exactly the records of the old store. Returns their number. */
 async function compareRecords(old: Format1Reader, store: RecordStore): Promise<number> {
   let [records, hints] = [0, 0];
   await forEachRecord(old, async ([address, record]) => {
@@ -196,7 +202,7 @@ async function withStore<T>(
     release: () => {},
   }).catch((error) => {
     kv.close();
-    // Damage of the draft must not pass for damage of the old file.
+    // Throw a plain error, so that damage in the draft is not mistaken for damage in the old file.
     throw new Error(error.message);
   });
   try {
@@ -206,7 +212,10 @@ async function withStore<T>(
   }
 }
 
-/** The last connection to close moves the WAL into the file, and removes it. Only then can the file move. */
+/**
+ * Waits until the database's WAL is gone. The last connection to close merges the WAL into the file
+ * and removes it, and only then is it safe to rename the file.
+ */
 async function untilClosed(path: string): Promise<void> {
   const deadline = performance.now() + CLOSING_MS_MAX;
   while (exists(`${path}-wal`)) {
@@ -217,13 +226,16 @@ async function untilClosed(path: string): Promise<void> {
   }
 }
 
-/** Gives the old file a second name, and returns it. A file of an earlier migration is not replaced. */
+/**
+ * Keeps the old file under a second name, and returns that name. Never replaces the file that an
+ * earlier migration kept.
+ */
 async function keep(path: string): Promise<string> {
   const { ino } = Deno.statSync(path);
   for (let number = 1;; number++) {
     const kept = `${path}.format-${MIGRATED_FORMAT}${number === 1 ? "" : `.${number}`}`;
     if (!exists(kept)) {
-      // Not every file system has hard links.
+      // Fall back to a copy, because not every file system has hard links.
       await Deno.link(path, kept).catch(async () => {
         await Deno.copyFile(path, `${kept}.draft`);
         await syncFile(`${kept}.draft`);

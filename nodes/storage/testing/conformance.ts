@@ -20,7 +20,9 @@ import {
   withStore,
 } from "./storage_under_test.ts";
 
-/** Registers the cases. Each has its own disk. */
+/**
+ * Registers the conformance tests for one kind of store. Each test gets a new disk from `factory`.
+ */
 export function storageConformance(name: string, factory: () => Promise<StorageUnderTest>): void {
   const on = (what: string, body: (disk: StorageUnderTest) => Promise<void>) => {
     Deno.test(`${name}: ${what}`, async () => {
@@ -77,7 +79,7 @@ function recordCases(on: Register): void {
     await withStore(disk, async (store) => {
       const writes: Promise<void>[] = [];
       for (let i = 0; i < 50; i++) {
-        // Every fifth is large, so that the small one behind it could overtake.
+        // Every fifth value is large, so that the small write after it has a chance to overtake it.
         writes.push(put(store, recordFor("k", `${i}:${"x".repeat(i % 5 === 0 ? 200_000 : 10)}`)));
         if (i === 30) writes.push(store.delete("k", positionOf("k")));
       }

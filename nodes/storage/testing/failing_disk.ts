@@ -3,7 +3,7 @@
 /** A proxy between a store and Deno KV that can fail commits and delay reads. */
 export class FailingDisk {
   onCommit: (commit: () => Promise<unknown>) => Promise<unknown> = (commit) => commit();
-  /** Delays the result of a read. */
+  /** Awaited after each `getMany`, so that a test can delay the result of a read. */
   afterGet: (entries: readonly Deno.KvEntryMaybe<unknown>[]) => Promise<void> = () =>
     Promise.resolve();
   #kv: Deno.Kv | null = null;

@@ -20,7 +20,7 @@ type Operation =
   | { readonly kind: "delete" | "load"; readonly key: string }
   | { readonly kind: "scan" | "close" | "crash" };
 
-/** Few keys, so that operations on one key overlap; sizes below and above a chunk. */
+/** There are only a few keys, so that operations on the same key overlap. */
 const key = fc.constantFrom("a", "b", "c", "d", "e", "f");
 const operation: fc.Arbitrary<Operation> = fc.oneof(
   { weight: 5, arbitrary: fc.record({ kind: fc.constant("store"), key, size: sizeOfValue() }) },
@@ -29,6 +29,7 @@ const operation: fc.Arbitrary<Operation> = fc.oneof(
   { weight: 1, arbitrary: fc.record({ kind: fc.constantFrom("scan", "close", "crash") }) },
 );
 
+/** Returns sizes of values below and above the size of a chunk. */
 function sizeOfValue(): fc.Arbitrary<number> {
   return fc.constantFrom(1, 100, 50_000, 61_300, 61_440, 200_000);
 }

@@ -1,6 +1,6 @@
 /**
- * Conformance tests for the identity of a record store: this opening, the one before, the saved
- * condition of the disk, and how an older copy of the disk is recognised.
+ * Conformance tests for the identity of a record store: the present and the previous opening, the
+ * saved condition of the disk, and how an older copy of the disk is recognised.
  */
 import assert from "node:assert/strict";
 import { positionOf } from "../../../lib/dynamo/ring/position.ts";
@@ -54,7 +54,7 @@ export function identityCases(on: Register): void {
     assert.equal(crashed.opening.condition, "recovering");
     assert.equal(crashed.opening.previous?.incarnation, opening.incarnation + 6);
     assert.ok(crashed.incarnation > opening.incarnation + 6, "higher than the saved incarnation");
-    // Saving a lower incarnation does not decrease it.
+    // Saving a lower incarnation must not decrease the stored one.
     await crashed.saveDiskState({ incarnation: 1, condition: "whole" });
     await disk.crash(crashed);
     await withStore(disk, (store) => {

@@ -3,21 +3,21 @@ import type { SeededRandom } from "../../../lib/random/seeded.ts";
 import { MARK_KEY } from "../log/commit_mark.ts";
 
 const FAULTS = [
-  /** Nothing is written. */
+  /** With "full" and "failed", the commit throws and writes nothing. */
   "full",
   "failed",
   /** The commit happens, and its answer is lost. */
   "lost-answer",
-  /** The same, and the mark cannot be read at first. */
+  /** The commit happens, its answer is lost, and the next read of the commit mark fails too. */
   "indeterminate",
-  /** The request is held up, and arrives just before a later one. */
+  /** The commit throws, but its request is only delayed, and arrives just before a later commit. */
   "late",
-  /** The commit happens or not, and nothing else does until the next opening. */
+  /** The commit may or may not happen, and every later call fails until the next opening. */
   "crash",
 ] as const;
 
 export class UnreliableDatabase {
-  /** The share of commits with a fault. */
+  /** The probability that a commit gets a fault. */
   rate = 0;
   hasCrashed = false;
   readonly faults = new Set<string>();
@@ -28,7 +28,7 @@ export class UnreliableDatabase {
 
   constructor(readonly random: SeededRandom) {}
 
-  /** The database without faults. */
+  /** The underlying database, for access without injected faults. */
   get kv(): Deno.Kv {
     return this.#kv as Deno.Kv;
   }
@@ -63,7 +63,7 @@ export class UnreliableDatabase {
     if (this.hasCrashed) throw new Error("connection reset");
     if (this.random.float() < 0.5) await this.#held.shift()?.();
     if (this.random.float() >= this.rate) return await commit();
-    // Drawn like cards, so that a short run has every kind too.
+    // Faults are drawn without replacement, so that even a short run gets every kind.
     if (this.#deck.length === 0) this.#deck = [...FAULTS];
     const [fault = "failed"] = this.#deck.splice(this.random.uint32() % this.#deck.length, 1);
     this.faults.add(fault);

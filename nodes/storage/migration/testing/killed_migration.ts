@@ -1,6 +1,7 @@
 /**
- * For tests: opens the store at the first argument, and kills its own process at a step. Steps are the
- * moments after each opening, each commit and each change of a file. The second argument numbers the step.
+ * A test program that opens a store, which migrates it, and kills its own process partway. The
+ * first argument is the store's path, and the second is the number of the step after which to die.
+ * Each opening of a database, each commit, and each sync, link or rename of a file is a step.
  */
 import { openStorage } from "../../open_storage.ts";
 
