@@ -1,5 +1,5 @@
-// A cart service under faults: `fuzz` finds what its wrong merge loses, and passes its right one.
-// Run it with `node cart.mjs`, or with `node cart.mjs 1000` for 1,000 seeds.
+// A cart service under faults. `fuzz` finds the item that a wrong merge loses, and passes the right
+// merge. Run it with `node cart.mjs`, or with `node cart.mjs 1000` for 1,000 seeds.
 import assert from "node:assert/strict";
 import { fuzz } from "dynamo-simulator/simulation";
 
@@ -23,7 +23,7 @@ function cartService(client, merge) {
   };
 }
 
-// The test: whatever breaks, an item that was added is in the cart.
+// The test: whatever fails, every item whose addition was acknowledged ends up in the cart.
 const shopWith = (merge) => async (cluster) => {
   const phone = cartService(cluster.client({ nodes: ["n1"] }), merge);
   const laptop = cartService(cluster.client({ nodes: ["n4"] }), merge);

@@ -1,4 +1,4 @@
-// An own routing rule against the built-in one, on the same seeds. Run it with `node routing.mjs`.
+// Compares a custom routing rule with the built-in one on the same seeds. Run: `node routing.mjs`.
 import { simulate } from "dynamo-simulator/simulation";
 
 // Each rule returns a function that chooses the client for a key.

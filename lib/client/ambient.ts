@@ -1,28 +1,36 @@
 /**
- * How code finds the simulated run that it is called in. `dynamo-simulator/globals` registers a router;
- * without that import there is none. The package's bundles share it under a registered symbol.
+ * Lets a client find the simulated run that it is being called in. `dynamo-simulator/globals`
+ * registers a `Router` for this, and without that import there is none. The router is stored under
+ * a registered symbol, so that all bundles of the package share it.
  */
 import type { ClientHost } from "./host.ts";
 
-/** What a client needs of a run. */
+/** The part of a simulated run's sandbox that a client uses. */
 export interface AmbientRun {
-  /** Of the application's process that the code runs in, if any. */
+  /** The name of the simulated process that the code runs in. Absent for the user's function. */
   readonly processName?: string;
-  /** A process puts itself between a client and the `host` that the client has already. */
+  /**
+   * Returns a simulated host for a client. A process wraps the client's existing `host`, if any.
+   */
   newClientHost(host?: ClientHost): ClientHost;
 }
 
 export interface Router<Run = AmbientRun> {
-  /** The run of the calling code. Each call also notices whether that code has raced with real work. */
+  /**
+   * Returns the calling code's sandbox, if it is in a run. Also checks for a race with real work.
+   */
   current(): Run | undefined;
-  /** Calls `act`, which belongs to the run with all that it starts. */
+  /** Runs the callback inside the sandbox. All asynchronous work that it starts stays there too. */
   enter<T>(run: Run, act: () => T): T;
-  /** Called before each turn of a run, as a test runner may have replaced timers since. */
+  /** Wraps the timers again before each turn of a run, as a test runner may have replaced them. */
   refresh(): void;
 }
 
 export const ROUTER = Symbol.for("dynamo-simulator.router");
-/** The option that has the package's own transport. A run takes its place, but not that of a user's `fetch`. */
+/**
+ * The key of the internal option that holds the package's own transport. A simulated run replaces
+ * this transport, but never a `fetch` that the user has passed.
+ */
 export const BUILT_IN = Symbol("built in");
 
 export function routerOf<Run = AmbientRun>(): Router<Run> | undefined {

@@ -1,6 +1,6 @@
 /**
- * The bytes of base64, also in browsers without `Uint8Array.fromBase64`. A loop, because
- * `Uint8Array.from` with a function takes 20 times as long: a second for 8 MiB.
+ * Decodes base64, even in browsers that lack `Uint8Array.fromBase64`. It uses a plain loop because
+ * `Uint8Array.from` with a mapping function is 20 times slower, and takes a second for 8 MiB.
  */
 export function bytesOfBase64(base64: string): Uint8Array<ArrayBuffer> {
   const binary = atob(base64);

@@ -1,9 +1,15 @@
-/** Turns a request for a key into a line of `POST /kv`, and a line of the answer into that request's reply. */
+/**
+ * Encodes a request for a key as one line of a batch (`POST /kv`), and decodes each line of the
+ * batch's answer into the reply to one request.
+ */
 import { charactersOf, joinedBytes } from "../text/bytes.ts";
 import type { NodeRequest } from "./http.ts";
 import type { Reply } from "./results.ts";
 
-/** A larger call gains nothing in a batch, and a full batch of these stays below a proxy's usual 1 MiB. */
+/**
+ * The size of the largest call that goes into a batch. Larger calls gain nothing from batching, and
+ * a full batch of this size stays below the 1 MiB that proxies usually allow.
+ */
 export const CALL_BYTES_MAX = 16_384;
 const NEWLINE = 10;
 const NO_BYTES = new Uint8Array();
@@ -33,13 +39,16 @@ export function lineOf(
   };
   const mark = url.indexOf("?");
   for (const [name, text] of mark === -1 ? [] : new URLSearchParams(url.slice(mark))) {
-    // Anything else stays text, which the node refuses as it would in a URL.
+    // Numbers and booleans become JSON. Other text stays, for the node to refuse as in a URL.
     fields[name] = /^(0|[1-9]\d*|true|false)$/.test(text) ? JSON.parse(text) : text;
   }
   return `${JSON.stringify(fields)}\n`;
 }
 
-/** Returns a function that takes the answer in arbitrary pieces. It skips lines that answer no call. */
+/**
+ * Returns a function that takes a batch's answer in chunks of any size, and calls `onReply` for
+ * each complete line. Lines without an id and a status are skipped.
+ */
 export function replyReader(
   onReply: (id: number, reply: Reply) => void,
 ): (piece: Uint8Array) => void {

@@ -1,7 +1,8 @@
 /**
- * A client of the store: get, put, delete, update and keys over the nodes' REST API.
+ * The client of the store: `get`, `put`, `delete`, `update` and `keys` over the nodes' REST API.
  *
- * Only `keys` throws because of the store or the network. Every other operation returns its outcome.
+ * When the store or the network fails, only `keys` throws. Every other operation returns a result
+ * with an `outcome`.
  */
 import { type AmbientRun, BUILT_IN, routerOf } from "./ambient.ts";
 import { Deadline, TIMING, type Timing } from "./deadline.ts";
@@ -57,53 +58,60 @@ export type {
 } from "./options.ts";
 export type { NewValue, Sibling, StoredValue, Value } from "./values.ts";
 
-/** The result of a get with this resolver, or with `null` for none. */
+/** The result type of a get that has the resolver `Resolve`, where `null` means no resolver. */
 type GetResultWith<Resolve> = Resolve extends null ? GetResult<StoredValue> : ResolvedGetResult;
 
 const TIMEOUT_MS = 5_000;
 const RING_MAX_AGE_MS = 10_000;
-/** The key of options that only this package sets. */
+/** The key under which this package passes options that users cannot set. */
 const INTERNAL = Symbol("internal");
 type AllOptions = ClientOptions & {
   [INTERNAL]?: { host?: ClientHost; retries?: boolean };
   [BUILT_IN]?: Transport;
 };
 
-/** A client with the time and the network of `host`. */
+/** Creates a client that uses the clock and network of `host`, such as a simulated run's. */
 export function clientOn(host: ClientHost, options: ClientOptions): DynamoClient {
   return new DynamoClient({ ...options, [INTERNAL]: { host } } as AllOptions);
 }
 
-/** A client that asks no node twice in one call, for measurements: a retry would hide an error. */
+/**
+ * Creates a client that asks no node twice in one call. In measurements, a retry would hide errors.
+ */
 export function clientWithoutRetries(options: ClientOptions): DynamoClient {
   return new DynamoClient({ ...options, [INTERNAL]: { retries: false } } as AllOptions);
 }
 
-/** What a client knows of one cluster. */
+/** A client's state for one cluster: its timing, its view of the nodes and remembered contexts. */
 interface Session {
   readonly timing: Timing;
   readonly dispatcher: Dispatcher;
   readonly contexts: Map<string, ContextToken>;
 }
 
-/** For a parameter or a field that takes only a client with a resolver. */
+/** The type for a parameter or field that accepts only a client that has a resolver. */
 export interface ResolvingClient extends DynamoClient<"resolve"> {
   readonly "~hasResolver"?: true;
 }
 
-/** `Given` is inferred: it is `"resolve"` if the options certainly have a resolver. */
+/** A client of the store. `Given` is inferred: it is `"resolve"` if the options have a resolver. */
 export class DynamoClient<Given extends "resolve" = never> {
-  /** Absent at run time. It keeps a client without a resolver from passing as a `ResolvingClient`. */
+  /**
+   * Exists only in the types, to keep a client without a resolver from being a `ResolvingClient`.
+   */
   // deno-lint-ignore no-explicit-any -- released programs assign any client to an inferred variable
   declare readonly "~hasResolver"?: [Given] extends [never] ? boolean : any;
   private readonly own: Session;
-  /** A client in a module outlives simulated runs, and each of them is another cluster. */
+  /** A session for each simulated sandbox. A module's client outlives runs, each a new cluster. */
   private readonly sessions = new WeakMap<AmbientRun, Session>();
   private readonly token: string | null;
 
-  /** A client with a resolver, whose gets merge siblings. */
+  /** Creates a client with a resolver. Its gets merge siblings into one value. */
   constructor(options: ClientOptions & Record<Given, object>);
-  /** Throws {@link RangeError} if no node is given, or if `token` or `ca` cannot be used. */
+  /**
+   * Creates a client. Throws {@link RangeError} if `nodes` is empty, or `token` or `ca` is
+   * unusable.
+   */
   constructor(options: ClientOptions);
   constructor(private readonly options: ClientOptions) {
     if (options.nodes.length === 0) {
@@ -118,7 +126,7 @@ export class DynamoClient<Given extends "resolve" = never> {
     this.token = options.token === undefined ? null : readToken(options.token);
     this.own = sessionOf(options, (options as AllOptions)[INTERNAL]?.host);
     Object.defineProperty(this, TIMING, { get: () => this.session.timing, enumerable: true });
-    // In a run, the client's first call gives this warning.
+    // Inside a simulated run, the client's first call warns of unknown options instead.
     if (!routerOf()?.current()) warnOfUnknown(this.own.timing.host, options, OF_CLIENT);
   }
 
@@ -139,7 +147,9 @@ export class DynamoClient<Given extends "resolve" = never> {
     return session;
   }
 
-  /** Reads a key. If it finds no value in a lost range, it fails with the code `range-lost`. */
+  /**
+   * Reads a key. Fails with the code `range-lost` if it finds no value and the key's range is lost.
+   */
   get<Own extends Resolver<StoredValue>>(
     key: string,
     options: GetOptions & WithResolver<Own>,
@@ -157,7 +167,7 @@ export class DynamoClient<Given extends "resolve" = never> {
     return await this.read(key, options, this.begin(options));
   }
 
-  /** Writes a key. Rejects with a `TypeError` if the value is of no kind that can be stored whole. */
+  /** Writes a key. Rejects with a `TypeError` if the value cannot be stored without loss. */
   async put(key: string, value: NewValue, options: PutOptions = {}): Promise<PutResult> {
     const deadline = this.begin(options);
     const body = await encoded(value, "a value");
@@ -166,19 +176,22 @@ export class DynamoClient<Given extends "resolve" = never> {
   }
 
   /**
-   * Deletes a key. Without a context, the node deletes the versions that it reads with R. With sloppy
-   * quorums, a partition can hide a value from that read, and the value is back once it heals. In a
-   * range that is lost or in doubt, such a delete fails with the code `range-lost`.
+   * Deletes a key. Without a context, the node first reads the key with quorum R, and deletes the
+   * versions that it finds. With sloppy quorums, a partition can hide a value from that read, and
+   * the value reappears once the partition heals. In a range that is lost or in doubt, a delete
+   * without a context fails with the code `range-lost`.
    */
   async delete(key: string, options: DeleteOptions = {}): Promise<DeleteResult> {
     return await this.write("DELETE", key, null, options, this.begin(options));
   }
 
   /**
-   * Reads a key, changes the value and replaces what was read. `change` gets the value, after resolving
-   * siblings, or null if there is none. If `change` returns null, nothing is written. Fails for siblings
-   * without a resolver. Nothing is locked: concurrent updates are both kept as siblings.
-   * In a lost range, `change` gets null if no value is found, and the result has `rangeLost`.
+   * Reads a key, calls `change`, and writes its result in place of the versions that were read.
+   *
+   * `change` gets the value after siblings are resolved, or null if the key has no value. If
+   * `change` returns null, nothing is written. The update fails if there are siblings and no
+   * resolver. Nothing is locked: two concurrent updates are both kept, as siblings. If no value is
+   * found in a lost range, `change` gets null and the result has `rangeLost`.
    */
   async update(
     key: string,
@@ -204,8 +217,8 @@ export class DynamoClient<Given extends "resolve" = never> {
   }
 
   /**
-   * The keys, each once, in the ring's order. Every record of the cluster is read, whatever the prefix.
-   * Throws a `KeysError` where it cannot go on, so a loop that ends has had all keys.
+   * Lists each key once, in ring order. This reads every record in the cluster, even with a prefix.
+   * Throws a `KeysError` if it cannot continue, so a loop that ends normally has seen all keys.
    */
   keys(options: KeysOptions = {}): AsyncIterableIterator<string> {
     return listKeys(options, (path) => {
@@ -243,7 +256,7 @@ export class DynamoClient<Given extends "resolve" = never> {
     }
     const { siblings, context } = read;
     this.remember(key, context);
-    // For writers of sets and counters. It is not enumerable, so it changes no comparison.
+    // Set and counter writers need the cluster's mode. It is hidden from equality checks.
     const mode = { value: reply.headers.get("x-dynamo-mode") };
     const result = <const T>(fields: T): T => Object.defineProperty(fields, "mode", mode);
     const [only] = siblings;
@@ -281,7 +294,7 @@ export class DynamoClient<Given extends "resolve" = never> {
     const { tried } = asked;
     if ("refusal" in asked) {
       const { error, definite } = asked.refusal;
-      // A cluster that was created anew would refuse this context for ever.
+      // Forget a remembered context that was refused: a recreated cluster would always refuse it.
       const isRefused = error.status === 400 && error.message.includes("context");
       if (isRefused && contexts.get(key) === context) contexts.delete(key);
       return { outcome: definite ? "failed" : "indeterminate", error: { ...error, tried } };
@@ -312,11 +325,13 @@ export class DynamoClient<Given extends "resolve" = never> {
     return await this.session.dispatcher.ask(request, deadline);
   }
 
-  /** Null: the store knows nothing of the key, so an earlier context is forgotten. */
+  /**
+   * Remembers a key's latest context. Null means that the store has none, and drops the old one.
+   */
   private remember(key: string, context: ContextToken | null): void {
     const { contexts } = this.session;
     const most = this.options.rememberContexts ?? 0;
-    // Inserted again, so that the map is ordered by last use.
+    // Delete and insert again, so that the map stays ordered by last use.
     contexts.delete(key);
     if (most === 0 || context === null) return;
     contexts.set(key, context);
@@ -346,7 +361,7 @@ function sessionOf(
 }
 
 async function neverSent(wrong: string, deadline: Deadline): Promise<Asked> {
-  // A loop that tries until it succeeds must not block the rest of the program.
+  // Yield to the event loop, so that a caller's retry loop cannot block the rest of the program.
   await deadline.pause(0);
   return { tried: [], refusal: refused("invalid", wrong, true) };
 }

@@ -1,6 +1,7 @@
 /**
- * A counter that goes up and down (the PN-counter of Shapiro et al., 2011). Each writer raises only
- * its own two totals, so the larger of two copies of a total is the later one.
+ * A counter that goes up and down (the PN-counter of Shapiro et al., 2011). Each writer has a total
+ * of increments and a total of decrements, and raises only its own. So of two copies of a total,
+ * the larger is the newer.
  */
 import {
   type Counts,
@@ -33,8 +34,9 @@ export const COUNTER: Mergeable<CounterState> = {
 };
 
 /**
- * `state` must include all that `writer` did earlier, or a merge would drop this amount. Throws
- * {@link RangeError} unless the amount and the writer's new total are safe integers.
+ * Returns the state with `amount` added by `writer`. `state` must include all of the writer's
+ * earlier changes, or a merge would drop this amount. Throws {@link RangeError} unless the amount
+ * and the writer's new total are safe integers.
  */
 export function withAmount(state: CounterState, writer: string, amount: number): CounterState {
   if (!Number.isSafeInteger(amount)) {
@@ -49,7 +51,9 @@ export function withAmount(state: CounterState, writer: string, amount: number):
   return { ...state, [side]: new Map(state[side]).set(writer, total) };
 }
 
-/** Exact whenever the result is a safe integer, even if the sums on the way are not. */
+/**
+ * Returns the counter's value. It is exact if it is a safe integer, even if partial sums are not.
+ */
 export function totalOf({ up, down }: CounterState): number {
   const sum = (counts: Counts) => [...counts.values()].reduce((all, n) => all + BigInt(n), 0n);
   return Number(sum(up) - sum(down));

@@ -1,23 +1,24 @@
-/** The time and the signal of one call, which all its waits share. */
+/** The time limit and the abort signal of one client call, which all waits of that call share. */
 import type { ClientHost } from "./host.ts";
 import { type Refusal, refused } from "./results.ts";
 
-/** What a call takes its time from. */
+/** The clock that a call uses, and its default time limit. */
 export interface Timing {
   readonly host: ClientHost;
-  /** The limit of a call that has none of its own. */
+  /** The time limit for a call whose options have no `timeoutMs`. */
   readonly timeoutMs: number;
 }
 
 /**
- * A writer and its client may come from different bundles, so these two keys are registered symbols.
- * A client has its {@link Timing} under the first. Under the second, the options of a get or put have
- * the time that is left of the writer's call.
+ * Two keys by which a set or counter writer shares time limits with its client. The client exposes
+ * its {@link Timing} under `TIMING`. The writer passes the time left of its call under `LEFT_MS` in
+ * the options of a get or put. They are registered symbols, because a writer and its client may
+ * come from different bundles.
  */
 export const TIMING = Symbol.for("dynamo-simulator.timing");
 export const LEFT_MS = Symbol.for("dynamo-simulator.leftMs");
 
-/** How much longer than the node's time limit the client waits. */
+/** How much longer than a call's `timeoutMs` the client waits, so the node's answer can arrive. */
 const GRACE_MS = 500;
 
 export class Deadline {
@@ -42,7 +43,10 @@ export class Deadline {
     return this.endMs - this.host.nowMs();
   }
 
-  /** Waits for `work` until the signal or the time ends the wait. `what` is for the message. */
+  /**
+   * Waits for `work`. Returns a refusal if the signal aborts or the time runs out first. `what`
+   * names the work in the refusal's message.
+   */
   wait<T>(
     what: string,
     work: T | PromiseLike<T>,
@@ -67,7 +71,7 @@ export class Deadline {
     });
   }
 
-  /** Sleeps, unless the signal ends the sleep. */
+  /** Sleeps for `ms`, or until the call's signal aborts. */
   async pause(ms: number): Promise<void> {
     await this.wait("another try", new Promise(() => {}), ms, true);
   }

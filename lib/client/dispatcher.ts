@@ -1,7 +1,8 @@
 /**
- * Brings a request to a node that serves it. If one does not, the next is asked. A write is repeated
- * only if the first attempt certainly did not arrive, because a write that arrives twice would leave two
- * versions; or if the caller says that this does no harm.
+ * Sends a request to one node after another, until a node serves it.
+ *
+ * A write that arrives twice would leave two versions. So a write is repeated only if the earlier
+ * attempt certainly had no effect, or if the caller has declared it idempotent.
  */
 import type { CoordinatorChoice } from "../dynamo/types/config.ts";
 import { STOP_MS_MAX, STOPPING_HEADER } from "../node_api/stopping.ts";
@@ -18,15 +19,17 @@ interface DispatcherOptions extends Timing {
   readonly nodes: readonly string[];
   readonly random: FloatSource;
   readonly coordinator: CoordinatorChoice;
-  /** Null: the client does not use the ring. */
+  /** The age at which the ring is fetched again. Null if the client does not route by the ring. */
   readonly ringMaxAgeMs: number | null;
-  /** False: each node is asked once, and there are no pauses. */
+  /**
+   * True if a busy node is asked again after a pause. If false, each node is asked at most once.
+   */
   readonly retries: boolean;
   readonly multiplex: boolean;
 }
 
 interface KeyRequest extends Pick<NodeRequest, "method" | "headers" | "body" | "secret"> {
-  /** Null for a listing, which any node serves equally well. */
+  /** The key to route by. Null for a listing, which any node serves equally well. */
   readonly key: string | null;
   readonly path: string;
   readonly mayRepeat: boolean;
@@ -36,20 +39,28 @@ export type Asked =
   & { readonly tried: readonly string[] }
   & ({ readonly reply: Reply; readonly node: string } | { readonly refusal: Refusal });
 
-/** Further tries after a node has said that it is busy. More would add to an overload. */
+/** The most retries of one call after nodes have answered "busy". More would worsen an overload. */
 const RETRIES_MAX = 2;
 const BUSY = ["overloaded", "not-ready"];
-/** The first pause is Retry-After plus up to this much, so that clients do not return together. */
+/** The most random delay added to a first Retry-After, so that clients do not all retry at once. */
 const JITTER_MS = 250;
-/** With less time than this, another try would only turn a clear error into a timeout. */
+/**
+ * The least time that must be left for a retry. With less, a clear error would become a timeout.
+ */
 const TRY_MS_MIN = 100;
-/** A probe runs beside the calls, so it can delay the end of a program by this much. */
+/** The time limit of a background health probe. A probe can delay a program's exit by this long. */
 const PROBE_TIMEOUT_MS = 1_000;
-/** Errors that show that the client's ring is out of date. */
+/** The error codes that show that the client's copy of the ring is out of date. */
 const MOVED = ["wrong-owner", "removed"];
-/** Refusals of the request itself, which an earlier copy of it has met too. */
+/**
+ * The statuses that reject the request itself. If a browser silently sent the request twice, the
+ * first copy was rejected too.
+ */
 const ALWAYS_REFUSED = [400, 401, 403, 413, 415];
-/** A node lacks `--list-keys`, or is of an earlier release. During a rolling restart, others do list. */
+/**
+ * The statuses of a node that cannot list keys, because it lacks `--list-keys` or is of an earlier
+ * release. The next node is then asked, since it may differ during a rolling restart.
+ */
 const NOT_LISTING = [403, 404];
 const NOT_ASKED = refused("timed-out", "the time was over before a node was asked", true);
 
@@ -66,7 +77,10 @@ export class Dispatcher {
     this.selection = new NodeSelection(options.nodes, options.random, isGathering);
   }
 
-  /** A reply has a status that the request's caller can read: a success, or a get's 404. */
+  /**
+   * Asks nodes in turn until one serves the request. Returns its reply (a success, or a get's 404
+   * for an absent key), or else the most useful refusal.
+   */
   async ask(request: KeyRequest, deadline: Deadline): Promise<Asked> {
     const { method, key, path, headers, body, secret, mayRepeat } = request;
     const { host, coordinator, retries, random } = this.options;
@@ -75,21 +89,21 @@ export class Dispatcher {
     const ring = key === null ? null : this.ring;
     const queue = this.selection.order(key ?? "", ring, coordinator, host.nowMs());
     const tried: string[] = [];
-    /** When each node that was busy may be asked again. */
+    /** For each node that answered "busy", the time at which it may be asked again. */
     const dueMs = new Map<string, number>();
     let busyAnswers = 0;
     let hasBusyNode = false;
     let mayHaveArrived = false;
     let refusal = NOT_ASKED;
     for (let node; (node = queue.shift()) !== undefined;) {
-      // A node that is busy is a better hope than one that may be frozen. One that stops is not.
+      // Prefer retrying a node that is merely busy to asking a silent one, which may be frozen.
       if (hasBusyNode && this.selection.isSilent(node)) continue;
       const pauseMs = (dueMs.get(node) ?? -Infinity) - host.nowMs();
       if (pauseMs > deadline.leftMs - TRY_MS_MIN) continue;
       if (pauseMs > 0) await deadline.pause(pauseMs);
       const { leftMs } = deadline;
       if (leftMs <= 0) break;
-      // What may be repeated leaves time for another node.
+      // A repeatable request gets only half the remaining time, to leave some for another node.
       const timeoutMs = mayRepeat && queue.length > 0 ? leftMs / 2 : leftMs;
       tried.push(node);
       const sent = { method, url: node + path, headers, body, secret, timeoutMs, signal };
@@ -97,7 +111,7 @@ export class Dispatcher {
       if (!("reply" in answer)) {
         mayHaveArrived ||= !answer.definite;
         const isAborted = answer.error.code === "aborted";
-        // One node's error is more useful than another node's silence.
+        // For a repeatable request, keep an earlier node's HTTP error: it says more than silence.
         if (!mayRepeat || isAborted || refusal.error.status === null) refusal = answer;
         if (isAborted || !(mayRepeat || answer.definite)) break;
         continue;
@@ -105,7 +119,7 @@ export class Dispatcher {
       const { reply } = answer;
       if (isServed(method, reply)) return { reply, node, tried };
       if (key === null && NOT_LISTING.includes(reply.status)) {
-        // The error of a node that does list says more.
+        // Keep an earlier HTTP error, since that of a node which can list keys says more.
         if (refusal.error.status === null) refusal = refusalOf(reply);
         continue;
       }
@@ -127,7 +141,7 @@ export class Dispatcher {
     return { tried, refusal: { ...refusal, definite: !mayHaveArrived } };
   }
 
-  /** Sends one request, and tells the selection how it went. */
+  /** Sends one request to one node, and records the result in the node selection. */
   private async send(
     node: string,
     request: NodeRequest,
@@ -176,12 +190,12 @@ export class Dispatcher {
     if (host.nowMs() - this.ringAskedMs >= ringMaxAgeMs) {
       this.ringFetch ??= this.fetchRing().finally(() => this.ringFetch = null);
     }
-    // An old ring still works, and so does none: any node can serve any key.
+    // Wait only for the first ring, and not for long: any node can serve any key.
     if (this.ring !== null || this.ringFetch === null) return;
     await deadline.wait("the ring", this.ringFetch, deadline.leftMs / 2);
   }
 
-  /** If no node answers, the client keeps the ring that it has. */
+  /** Fetches the ring from the first node that answers. If none does, the old ring stays in use. */
   private async fetchRing(): Promise<void> {
     const timeoutMs = this.options.timeoutMs / 4;
     this.ringAskedMs = this.options.host.nowMs();
@@ -198,7 +212,7 @@ export class Dispatcher {
         this.selection.setMembers(this.ring.nodes);
         return;
       } catch {
-        // The answer is not a ring: tries the next node.
+        // The answer is not a valid ring, so try the next node.
       }
     }
   }
@@ -207,7 +221,7 @@ export class Dispatcher {
 function isServed(method: string, reply: Reply): boolean {
   if (reply.status === 200) return true;
   if (method !== "GET") return false;
-  // A proxy without a route answers 404 too, and knows nothing of the key.
+  // A 404 counts only if it is a node's: a proxy without a route answers 404 too.
   return reply.status === 300 || reply.status === 404 &&
       (reply.headers.get("x-dynamo-context") !== null || refusalOf(reply).error.code === "absent");
 }
@@ -216,7 +230,7 @@ function isStopping({ headers }: Reply): boolean {
   return headers.get(STOPPING_HEADER) === "true";
 }
 
-/** Nodes give seconds, never a date. */
+/** Returns the Retry-After header in ms, or 0. Nodes always send seconds there, never a date. */
 function retryAfterMs({ headers }: Reply): number {
   const seconds = Number(headers.get("retry-after"));
   return seconds > 0 ? seconds * 1_000 : 0;

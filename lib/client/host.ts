@@ -1,6 +1,7 @@
 /**
- * What a client needs from its surroundings: time, the network and ids. The simulator gives it virtual
- * ones, so between two calls of its host a client may wait only for promises.
+ * What a client needs from its runtime: a clock, the network and unique ids. The simulator supplies
+ * virtual ones. So the client must get these only from its host, and otherwise wait only for
+ * promises.
  */
 import {
   exchange,
@@ -17,21 +18,27 @@ export type { Reply } from "./results.ts";
 
 export interface ClientHost {
   nowMs(): number;
-  /** Calls `act` later, and returns what cancels that. `isLimit`: it only bounds another wait. */
+  /**
+   * Starts a timer, and returns a function that cancels it. `isDeadline` is true if the timer only
+   * limits another wait, which lets a simulated run see that the program is otherwise idle.
+   */
   after(ms: number, act: () => void, isLimit?: boolean): () => void;
-  /** Never rejects; obeys `request.timeoutMs` and `request.signal`. */
+  /** Sends one request, within `request.timeoutMs` and `request.signal`. Failures are returned. */
   send(request: NodeRequest): Promise<{ readonly reply: Reply } | Refusal>;
-  /** An id that no other writer of a set or counter has. */
+  /** Returns an id that no other writer of a set or counter has. */
   newWriterId(): string;
-  /** Adds to the warnings of a simulated run, which keeps only the first of a kind. */
+  /** Reports a warning to the simulated run, which keeps the first of each kind. Absent if real. */
   warn?(kind: string, text: string): void;
-  /** `send` may deliver a request twice, and then returns only the second answer. */
+  /** True if `send` may silently deliver a request twice and return only the second answer. */
   readonly mayResend?: boolean;
 }
 
 const ID_BYTES = 12;
 
-/** The real clock and network. The global `fetch` is looked up late, as tests replace it. */
+/**
+ * Returns a host with the real clock and network. The global `fetch` is looked up at each request,
+ * because tests may replace it.
+ */
 export function realHost(given?: Fetch, builtIn?: Transport): ClientHost {
   const transport = builtIn ?? fetchTransport((url, init) => (given ?? fetch)(url, init));
   return {

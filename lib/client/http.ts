@@ -1,4 +1,4 @@
-/** One HTTP request to a node with a time limit. A failure is returned, not thrown. */
+/** Sends one HTTP request to a node, with a time limit. Failures are returned, not thrown. */
 import { isBatchType } from "../node_api/batch_limits.ts";
 import { type Refusal, refused, type Reply } from "./results.ts";
 
@@ -7,21 +7,23 @@ export interface NodeRequest {
   readonly url: string;
   readonly headers?: Readonly<Record<string, string>> | undefined;
   readonly body?: Uint8Array | undefined;
-  /** The cluster's secret, which `/membership`, `/faults` and others need, or the token of `/kv`. */
+  /**
+   * The bearer token: the cluster's secret for routes such as `/membership`, or the `/kv` token.
+   */
   readonly secret?: string | null | undefined;
-  /** Whether `fetch` may send the request twice. Default: only a GET. */
+  /** True if `fetch` may send the request twice. Default: true only for a GET. */
   readonly isIdempotent?: boolean;
-  /** The time until the answer has been read completely. */
+  /** The time limit for the whole request, including reading the answer's body. */
   readonly timeoutMs: number;
-  /** No call waits for it. */
+  /** True for a request that no client call awaits, such as a health probe or a ring refresh. */
   readonly isBackground?: boolean;
-  /** Cancels the request. */
+  /** Aborting this signal cancels the request. */
   readonly signal?: AbortSignal | undefined;
-  /** Gets the body of an answer that {@link hasLines}, in pieces as they come. The reply then has no bytes. */
+  /** Receives the body of a batch's answer chunk by chunk. The reply's `bytes` are then empty. */
   readonly onLines?: (piece: Uint8Array) => void;
 }
 
-/** Whether this is a node's answer to a batch that it serves. */
+/** True if the reply is a node's successful answer to a batch, whose body has a line per call. */
 export function hasLines({ status, headers }: Omit<Reply, "bytes">): boolean {
   return status === 200 && isBatchType(headers.get("content-type"));
 }
@@ -30,12 +32,12 @@ export type Answer = { readonly response: Response } | Refusal;
 
 export type Fetch = (url: string, init: RequestInit) => Promise<Response>;
 
-/** A {@link Fetch} rejects with this if it has made no connection, so that nothing was sent. */
+/** The error of a {@link Fetch} that never got a connection, and so certainly sent nothing. */
 export class NotConnected extends Error {
   override name = "NotConnected";
 }
 
-/** Returns the node's answer, whatever its status, or why there is none. Never rejects. */
+/** Returns the node's response, whatever its status, or the reason why none came. Never rejects. */
 export async function attemptHttp(fetch: Fetch, request: NodeRequest): Promise<Answer> {
   const answer = await exchange(fetchTransport(fetch), request);
   if (!("reply" in answer)) return answer;
@@ -46,7 +48,7 @@ export async function attemptHttp(fetch: Fetch, request: NodeRequest): Promise<A
 
 type WholeReply = Reply & { readonly headers: Headers; readonly bytes: Uint8Array<ArrayBuffer> };
 
-/** Sends a request, and reads its answer whole. Returns what cancels that. */
+/** Sends a request, and reads its whole answer. Returns a function that cancels the request. */
 export type Transport<R extends Reply = Reply> = (
   request: NodeRequest,
   onReply: (reply: R) => void,
@@ -70,14 +72,14 @@ export function fetchTransport(fetch: Fetch): Transport<WholeReply> {
   };
 }
 
-/** The body of an application's own `fetch`, such as node-fetch, may be no web stream. */
+/** Passes a body on chunk by chunk, or all at once if it is no web stream, as with node-fetch. */
 async function readPieces(response: Response, onPiece: (piece: Uint8Array) => void): Promise<void> {
   const reader = response.body?.getReader?.();
   if (reader === undefined) return onPiece(new Uint8Array(await response.arrayBuffer()));
   for (let next; !(next = await reader.read()).done;) onPiece(next.value);
 }
 
-/** Like {@link attemptHttp}, with the answer as plain data. */
+/** Like {@link attemptHttp}, but returns the answer as plain data instead of a `Response`. */
 export function exchange<R extends Reply>(
   transport: Transport<R>,
   request: NodeRequest,
@@ -93,7 +95,7 @@ export function exchange<R extends Reply>(
       resolve(answer);
     };
     let cancel = (): void => {};
-    // It does not wait for the transport, since an application's own `fetch` may ignore the signal.
+    // Resolve without waiting for the transport, as a user's own `fetch` may ignore the signal.
     const giveUp = (why: Refusal): void => {
       end(why);
       cancel();
@@ -121,17 +123,24 @@ function unreachable(url: string, error: unknown): Refusal {
   return refused("unreachable", `${origin(url)}: ${reason}`, definite);
 }
 
-/** Returns what cancels the timer. A longer time than a timer can hold would make it fire at once. */
+/**
+ * Starts a timer, and returns a function that cancels it. The delay is capped, because one beyond
+ * 2^31 - 1 ms would fire at once.
+ */
 export function startTimer(ms: number, act: () => void): () => void {
   const timer = setTimeout(act, Math.min(ms, 2 ** 31 - 1));
   return () => clearTimeout(timer);
 }
 
-/** Requests differ mostly in their key, so what comes before it is parsed once. */
+/**
+ * A cache of parsed URLs up to their last slash. Requests mostly differ only in the key after it.
+ */
 const folders = new Map<string, URL | null>();
 const FOLDERS_MAX = 1_000;
 
-/** The URL up to its last slash; null if that is none. */
+/**
+ * Returns the URL up to its last slash, parsed and cached. Null if that part is not a valid URL.
+ */
 export function folderOf(url: string): URL | null {
   const text = url.slice(0, url.lastIndexOf("/") + 1);
   let folder = folders.get(text);
@@ -142,19 +151,19 @@ export function folderOf(url: string): URL | null {
   return folder;
 }
 
-/** Node.js has `URL.parse` only from 20.18. */
+/** Parses a URL, or returns null. Node.js has `URL.parse` only from version 20.18 on. */
 function parsed(url: string): URL | null {
   return URL.canParse(url) ? new URL(url) : null;
 }
 
-/** Why `fetch` cannot send a request to this URL; null if it can. */
+/** Returns why `fetch` cannot send a request to this URL, or null if it can. */
 function wrongUrl(url: string): string | null {
   const protocol = (folderOf(url) ?? parsed(url))?.protocol;
   if (protocol === "http:" || protocol === "https:") return null;
   return `a node's URL must begin with http:// or https:// and name a host: it is '${url}'`;
 }
 
-/** Which of the headers `fetch` cannot send, and why; null if it can send all. */
+/** Returns a message about the first header that `fetch` cannot send, or null if all are valid. */
 export function wrongHeader(headers: Readonly<Record<string, string>> = {}): string | null {
   for (const name in headers) {
     const value = headers[name] as string;
@@ -168,14 +177,16 @@ export function wrongHeader(headers: Readonly<Record<string, string>> = {}): str
   return null;
 }
 
-/** The token as it is sent. Throws {@link RangeError}, whose message does not show the token. */
+/**
+ * Trims and checks a token. Throws a {@link RangeError} whose message does not reveal the token.
+ */
 export function readToken(given: string): string {
   const token = typeof given === "string" ? given.trim() : "";
   if (/^[!-~]+$/.test(token)) return token;
   throw new RangeError("token must be a string of printable ASCII without spaces, and not empty");
 }
 
-/** All headers to send, in a new object. */
+/** Returns a new object with the request's headers, and `authorization` if it has a secret. */
 export function headersOf({ headers, secret }: NodeRequest): Record<string, string> {
   return typeof secret === "string"
     ? { ...headers, authorization: `Bearer ${secret}` }
@@ -193,16 +204,17 @@ function initOf(request: NodeRequest, signal: AbortSignal): RequestInit {
 const IS_DENO = "Deno" in globalThis;
 const { process } = globalThis as { process?: { versions?: { node?: string } } };
 
-/** A browser sends any request again if a reused connection breaks, and does not say so. */
+/** True in a browser, which silently sends any request again if a reused connection breaks. */
 export const MAY_RESEND = !IS_DENO &&
   (process?.versions?.node === undefined || "document" in globalThis);
 
 /**
- * The body of a write, in a form that `fetch` sends only once. If a reused connection breaks during a
- * request, Deno's fetch sends the whole request again on a new connection, and reports only the second
- * attempt (measured, 2.9.6). The write could then be made twice, or be reported as refused although it
- * was made. A stream cannot be sent again. Browsers do not accept streams over HTTP/1.1: see
- * {@link MAY_RESEND}.
+ * Returns the body of a write in a form that `fetch` sends only once.
+ *
+ * If a reused connection breaks during a request, the `fetch` of Deno 2.9.6 sends the whole request
+ * again on a new connection, and reports only the second attempt. The write could then be made
+ * twice, or be reported as refused although it was made. A stream cannot be sent again, so Deno
+ * gets a stream. Browsers do not accept streams over HTTP/1.1: see {@link MAY_RESEND}.
  */
 function bodySentOnce(bytes?: Uint8Array): RequestInit & { duplex?: "half" } {
   if (!IS_DENO) return bytes === undefined ? {} : { body: bytes as BodyInit };
@@ -215,16 +227,16 @@ function bodySentOnce(bytes?: Uint8Array): RequestInit & { duplex?: "half" } {
   return { body, duplex: "half" };
 }
 
-/** The message of Deno's error is only "fetch failed". Its cause has the reason. */
+/** Returns why a `fetch` failed. The error only says "fetch failed"; its cause has the reason. */
 function reasonOf(error: unknown): string {
-  // Under Jest, the errors of Node.js are no instances of `Error`.
+  // Do not test with `instanceof Error`, which is false for Node.js's errors under Jest.
   const { message, cause } = Object(error) as { message?: string; cause?: { message?: string } };
   return cause?.message ?? message ?? String(error);
 }
 
 /**
- * Whether no connection was made, so that a write certainly did not arrive. Deno says so in its message.
- * Browsers do not, so there it is never certain.
+ * True if the message shows that no connection was made, so a write certainly did not arrive.
+ * Browsers never reveal this, so there it is always false.
  */
 function isUndelivered(reason: string): boolean {
   return /\(Connect\)|ECONNREFUSED|connection refused/i.test(reason);

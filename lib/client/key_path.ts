@@ -1,4 +1,4 @@
-/** Where a request for a key goes on a node. */
+/** Builds the URL path and query of a request for a key. */
 
 export type KeyMethod = "GET" | "PUT" | "DELETE";
 
@@ -10,10 +10,15 @@ const QUERY_NAMES: Readonly<Record<KeyMethod, readonly QueryName[]>> = {
   DELETE: ["r", "pr", "w", "pw", "sloppy", "timeoutMs"],
 };
 
-/** A node's HTTP server refuses a longer URL without saying that nothing was written. */
+/**
+ * The longest encoded key that is sent. A node's HTTP server refuses a longer URL with an error
+ * that does not say that nothing was written.
+ */
 const SEGMENT_LENGTH_MAX = 65_000;
 
-/** The path and query of a key, or why the key is not possible. */
+/**
+ * Returns the path and query for a request, or in `wrong` the reason why the key cannot be sent.
+ */
 export function pathOf(
   method: KeyMethod,
   key: string,
@@ -21,7 +26,7 @@ export function pathOf(
 ): { readonly path: string; readonly wrong?: undefined } | { readonly wrong: string } {
   if (typeof key !== "string") throw new TypeError(`a key must be a string: it is ${typeof key}`);
   if (key === "") return { wrong: "a key must have at least one character: it is empty" };
-  // URLs resolve these segments, encoded or not, so the request would go to another path.
+  // URL parsers resolve `.` and `..`, even if encoded, so the request would go to another path.
   if (key === "." || key === "..") {
     return { wrong: `a key cannot be '${key}': URLs give it another meaning` };
   }

@@ -1,4 +1,4 @@
-/** `client.keys()`: follows the pages of `GET /kv`. */
+/** Implements `client.keys()`, which follows the pages of `GET /kv`. */
 import type { Asked } from "./dispatcher.ts";
 import {
   badAnswer,
@@ -10,32 +10,39 @@ import {
 } from "./results.ts";
 
 export interface KeysOptions {
-  /** Only keys that begin with this text. */
+  /** Lists only the keys that begin with this text. */
   readonly prefix?: string;
-  /** The most keys in one request. Default: 1,000. */
+  /** The most keys that one request returns. Default: 1,000. */
   readonly pageSize?: number;
-  /** Where to begin: `after` or `skip` of a {@link KeysError} with the same prefix. */
+  /**
+   * Resumes a listing: pass the `after` or `skip` of its {@link KeysError}, and the same prefix.
+   */
   readonly after?: string;
   readonly r?: number;
   readonly pr?: number;
   readonly sloppy?: boolean;
-  /** For each page, ms. */
+  /** The time limit for each page, in milliseconds. */
   readonly timeoutMs?: number;
   readonly signal?: AbortSignal;
   /**
-   * Is told of each part of the ring that may have further keys. Without it, a listing that has met such a
-   * part throws `in-doubt` after its last key.
+   * Is called for each part of the ring that may hold keys which the listing cannot see. Without
+   * this callback, a listing that meets such a part throws `in-doubt` after its last key.
    */
   readonly onDoubt?: (range: RingSpan) => void;
 }
 
-/** What a listing throws. */
+/** The error that `client.keys()` throws when it cannot list all keys. */
 export interface KeysError extends Error, Omit<RequestError, "message"> {
-  /** Goes on with the page that has failed, so that no key comes twice. Absent if no page has failed. */
+  /**
+   * Pass this as `after` to resume at the failed page, with no key twice. Absent if no page failed.
+   */
   readonly after?: string;
 }
 
-/** The cursors of an error carry a doubt that is yet to be thrown, so that a resumed listing throws it. */
+/**
+ * Separates a cursor from a range in doubt that is appended to it. An error's cursors carry that
+ * range, so that the resumed listing still reports it.
+ */
 const DOUBT_MARK = "~";
 
 interface Page {
@@ -73,7 +80,10 @@ export async function* listKeys(
   throw errorOf(refused("in-doubt", message, true), { range: doubted });
 }
 
-/** A slip that went unnoticed would list all keys, and the caller may be about to delete them. */
+/**
+ * Checks the options strictly, and returns them as a query. A misspelt `prefix` would otherwise
+ * list all keys, and the caller may be about to delete them.
+ */
 function queryOf(options: KeysOptions): URLSearchParams {
   if (typeof options !== "object") {
     throw new TypeError(

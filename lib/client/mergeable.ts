@@ -5,21 +5,23 @@
 import type { Sibling } from "./values.ts";
 
 export interface Mergeable<State> {
-  /** Stored with the state, so that another kind of value is never taken for one. */
+  /** The type's name. It is stored with the state, so that no other value is mistaken for one. */
   readonly type: string;
   readonly empty: State;
   merge(a: State, b: State): State;
-  /** The ids of the writers that the state knows. */
+  /** Returns the ids of all writers that appear in the state. */
   writersOf(state: State): string[];
-  /** What the state says about these writers' changes. The parts of all writers merge to the whole. */
+  /**
+   * Returns the part of the state that these writers made. All writers' parts merge to the whole.
+   */
   partOf(state: State, writers: ReadonlySet<string>): State;
-  /** Equal states give equal fields. */
+  /** Returns the JSON fields that store a state. Equal states must have equal fields. */
   fieldsOf(state: State): Record<string, unknown>;
-  /** Null if the fields are malformed. */
+  /** Reads a state from its stored JSON fields. Returns null if they are malformed. */
   stateOf(fields: Record<string, unknown>): State | null;
 }
 
-/** The message shows nothing of the value, so it is safe to log. */
+/** A stored value is not a valid state. The message reveals no data, so it is safe to log. */
 export class StateError extends TypeError {
   override name = "StateError";
 }
@@ -28,7 +30,10 @@ export function encode<State>(kind: Mergeable<State>, state: State): string {
   return JSON.stringify({ type: kind.type, ...kind.fieldsOf(state) });
 }
 
-/** The state as values of at most `bytesMax` each, which merge to the state. The largest is last. */
+/**
+ * Encodes a state as one or more values of at most `bytesMax` each, which merge to that state. The
+ * largest value comes last.
+ */
 export function encodeInParts<State>(
   kind: Mergeable<State>,
   state: State,
@@ -36,7 +41,7 @@ export function encodeInParts<State>(
 ): string[] {
   const whole = encode(kind, state);
   const writers = kind.writersOf(state);
-  // One writer's part fits, as that writer has stored all of it in one value.
+  // A single writer's part always fits, because that writer once stored it in one value.
   if (bytesOf(whole) <= bytesMax || writers.length < 2) return [whole];
   return [writers.splice(0, writers.length >> 1), writers]
     .flatMap((half) => encodeInParts(kind, kind.partOf(state, new Set(half)), bytesMax))
@@ -47,7 +52,7 @@ export function bytesOf(text: string): number {
   return new TextEncoder().encode(text).length;
 }
 
-/** Throws {@link StateError} if the text is no state of this kind. */
+/** Parses a stored state. Throws {@link StateError} if the text is not a state of this kind. */
 export function decode<State>(kind: Mergeable<State>, text: string): State {
   const refusal = (why: string) => new StateError(`a stored value is no ${kind.type}: ${why}`);
   let fields: Record<string, unknown> | null;
@@ -62,13 +67,13 @@ export function decode<State>(kind: Mergeable<State>, text: string): State {
   return state;
 }
 
-/** Throws {@link StateError} if a sibling is no state of this kind. */
+/** Merges the states in all siblings. Throws {@link StateError} if one is not of this kind. */
 export function mergeSiblings<State>(kind: Mergeable<State>, siblings: readonly Sibling[]): State {
   return siblings.map(({ value }) => decode(kind, new TextDecoder().decode(value)))
     .reduce(kind.merge, kind.empty);
 }
 
-/** A number for each writer, which only grows. */
+/** A number for each writer id. A writer's number never decreases. */
 export type Counts = ReadonlyMap<string, number>;
 
 export function mergeCounts(a: Counts, b: Counts): Counts {
@@ -81,12 +86,12 @@ export function countsOfWriters(counts: Counts, writers: ReadonlySet<string>): C
   return new Map([...counts].filter(([writer]) => writers.has(writer)));
 }
 
-/** Maps are stored as sorted pairs and not as objects, where `__proto__` is no ordinary name. */
+/** Returns a map as sorted pairs for storing. An object would mistreat the name `__proto__`. */
 export function pairsOf<T>(map: ReadonlyMap<string, T>): [string, T][] {
   return [...map].sort(([a], [b]) => a < b ? -1 : 1);
 }
 
-/** Null unless `pairs` has distinct names, with values that `read` accepts. */
+/** Reads stored pairs into a map. Returns null if a name repeats, or `read` rejects a value. */
 export function mapOf<T>(
   pairs: unknown,
   read: (value: unknown) => T | null,

@@ -1,6 +1,7 @@
 /**
- * `dynamo-simulator/client`: the client of the store. Everything that is exported here is a promise to
- * users. Node.js and Deno get the same with connections of its own, from `nodes/client/mod.ts`.
+ * The entry point of `dynamo-simulator/client`. Every export here is public API and must keep
+ * working. Node.js and Deno get the same names from `nodes/client/mod.ts`, whose client uses
+ * `node:http` instead of `fetch`.
  */
 export { DynamoClient } from "./client.ts";
 export type {

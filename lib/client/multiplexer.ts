@@ -1,7 +1,8 @@
 /**
- * Sends the calls that wait for one node together, with `POST /kv`. Each call gets what its own request
- * would have got: a reply, or the reason why there is none. So the dispatcher, which decides about
- * failover and outcomes, treats both alike.
+ * Sends concurrent calls to one node together, as a batch (`POST /kv`).
+ *
+ * Each call gets what a request of its own would have got: a reply, or the reason why none came. So
+ * the dispatcher, which decides on failover and outcomes, need not know about batches.
  */
 import { BATCH_PATH, BATCH_TYPE, RUNNING_LINES_MAX } from "../node_api/batch_limits.ts";
 import { fitsBatch, lineOf, replyReader } from "./batch_lines.ts";
@@ -18,17 +19,20 @@ import {
 
 type Answer = { readonly reply: Reply } | Refusal;
 
-/** With so many requests under way, calls gather until one of them ends, for at most {@link GATHER_MS}. */
+/**
+ * Up to this many concurrent requests are sent without delay. Further calls are collected until one
+ * of those requests ends, but for at most {@link GATHER_MS}.
+ */
 const PROMPT_REQUESTS = 2;
 const GATHER_MS = 1;
-/** Further calls wait here. In the node they would only make each other time out. */
+/** The most calls in flight to one node. More wait here; in the node they would only time out. */
 const CALLS_UNDER_WAY_MAX = 512;
-/** Calls that a program makes at once arrive here up to so many microtasks apart. */
+/** How many microtasks to wait before sending. Calls made together arrive up to this far apart. */
 const MICROTASKS = 8;
-/** A node of an earlier release may have been upgraded after this time. */
+/** How long calls go singly after a node has refused batches. It may then have been upgraded. */
 const SINGLE_MS = 60_000;
 
-/** Whether this answer to a batch refuses the route, and not the calls. */
+/** True if the answer to a batch shows that `POST /kv` itself is not supported there. */
 export function lacksBatches(reply: Omit<Reply, "bytes">): boolean {
   const { status } = reply;
   const isFailure = status >= 500 && status !== 501;
@@ -44,15 +48,15 @@ export class Multiplexer {
 
   constructor(private readonly host: ClientHost, private readonly node: string) {}
 
-  /** Whether a further call would join others. */
+  /** True if a partly filled batch is waiting, which a further call would join. */
   get isGathering(): boolean {
     return this.gathered.size % RUNNING_LINES_MAX > 0;
   }
 
-  /** Like `ClientHost.send`, for a request to `/kv/{key}`. */
+  /** Sends a request to `/kv/{key}` like `ClientHost.send`, but in a batch if possible. */
   send(key: string, request: NodeRequest): Promise<Answer> {
     const { host, node, gathered } = this;
-    // A limit that is no number would become that of the whole batch.
+    // A timeout of NaN is sent alone too, because it would become the whole batch's timeout.
     const isOver = request.signal?.aborted || !(request.timeoutMs > 0);
     if (isOver || !this.takesBatches || !fitsBatch(request)) return host.send(request);
     return new Promise((resolve) => {
@@ -78,14 +82,14 @@ export class Multiplexer {
   private flush(): void {
     this.stopGathering?.();
     this.stopGathering = null;
-    // A further line would wait in the node for an earlier one, while its time runs out.
+    // A batch has no more lines than a node runs at once. Others would queue and lose time.
     const callsMax = this.takesBatches ? RUNNING_LINES_MAX : 1;
     const nowMs = this.host.nowMs();
     while (this.gathered.size > 0 && this.underWay.size + callsMax <= CALLS_UNDER_WAY_MAX) {
       const calls: Call[] = [];
       for (const call of this.gathered) {
         this.gathered.delete(call);
-        // Its timer ends it as failed. If it were sent so late, it would most likely be indeterminate.
+        // Leave a nearly expired call to its timer. It then fails instead of being indeterminate.
         if (call.endMs - nowMs < call.request.timeoutMs / 10) continue;
         if (calls.push(call) === callsMax) break;
       }
@@ -99,7 +103,8 @@ export class Multiplexer {
     try {
       await (calls.length === 1 ? this.sendAlone(calls[0] as Call) : this.sendBatch(calls));
     } catch (error) {
-      // A simulated host rejects an address outside its cluster. A lone call has that error already.
+      // A simulated host rejects addresses outside its cluster. Pass that error to each call of the
+      // batch. A call that was sent alone already has it.
       if (calls.length > 1) { for (const call of calls) call.end(Promise.reject(error)); }
     }
     this.requestsUnderWay--;
@@ -121,11 +126,11 @@ export class Multiplexer {
     const open = new Map(calls.entries());
     const abandoned = new AbortController();
     let hasGivenUp = false;
-    // When no call waits any more, but the node still owes answers, the connection is given up.
+    // Removes a call from the batch. If a call gave up and none still waits, abort the request.
     const leave = (id: number, isAnswered: boolean): void => {
       open.delete(id);
       this.underWay.delete(calls[id] as Call);
-      // From here on, another batch fits.
+      // There is now just enough room for another full batch.
       if (this.underWay.size === CALLS_UNDER_WAY_MAX - RUNNING_LINES_MAX) void this.flushSoon();
       hasGivenUp ||= !isAnswered;
       if (hasGivenUp && open.size === 0) abandoned.abort();
@@ -155,15 +160,17 @@ export class Multiplexer {
     }));
   }
 
-  /** What becomes of a call if the reply to its batch has no line for it. */
+  /**
+   * Returns the result of a call that got no line in its batch's reply, or "again" to resend it.
+   */
   private withoutLine(call: Call, reply: Reply): Answer | "again" {
-    // A proxy may pass a broken answer on as if it were whole.
+    // The answer was cut short. A proxy may pass a broken answer on as if it were complete.
     if (hasLines(reply)) {
       return refused("unreachable", `${this.node}: the answer ended early`, false);
     }
     if (!lacksBatches(reply)) return { reply };
-    // Only a node's own refusal shows that nothing was written, so each further try
-    // through a proxy would leave writes indeterminate.
+    // Only a node's own refusal proves that nothing was written. If a proxy refused, never try a
+    // batch again, because each try would make its writes indeterminate.
     const { definite } = refusalOf(reply);
     this.singleUntilMs = definite ? this.host.nowMs() + SINGLE_MS : Infinity;
     if (definite || call.request.method === "GET") return "again";
@@ -171,7 +178,7 @@ export class Multiplexer {
   }
 }
 
-/** A call ends by its own time limit and its own signal, whether it waits or is under way in a batch. */
+/** One call. It keeps its own time limit and signal, both while queued and inside a batch. */
 class Call {
   readonly endMs: number;
   isSent = false;

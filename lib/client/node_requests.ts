@@ -1,6 +1,6 @@
 /**
- * Requests to the JSON routes of a node, typed by `lib/node_api`. Reads and writes of keys use
- * `client.ts`. Programs outside a node use `ClusterClient`, which is built on this file.
+ * Requests to the JSON routes of a node, typed by `lib/node_api`. Keys are read and written with
+ * `client.ts` instead. Programs outside a node use `ClusterClient`, which builds on this file.
  */
 import { isPlanOutdated } from "../dynamo/membership/act_refusals.ts";
 import type { NodeId } from "../dynamo/types/ids.ts";
@@ -9,7 +9,7 @@ import type { NodeApi } from "../node_api/routes.ts";
 import { attemptHttp, type Fetch, type NodeRequest } from "./http.ts";
 import { readRefusal, type Refusal } from "./results.ts";
 
-/** What a request to a route may have. `key` takes the place of `{key}` in the route's path. */
+/** The parameters of a request to a route. `key` replaces `{key}` in the route's path. */
 export interface Question<R extends keyof NodeApi> {
   readonly key?: R extends `${string}{key}` ? string : never;
   readonly query?: NodeApi[R] extends { query: infer Query } ? Query : never;
@@ -20,29 +20,34 @@ export interface Question<R extends keyof NodeApi> {
 
 export type ActName = MembershipAct["kind"];
 
-/** The properties of a membership change. Which are needed depends on its kind. */
+/** The parameters of a membership change. The kind of change decides which are required. */
 export interface PlanFields {
   readonly node?: NodeId | undefined;
   readonly url?: string | undefined;
   readonly weight?: number | undefined;
   readonly zone?: string | undefined;
-  /** Removes a dead node even if it is the last owner of some ranges, which are then lost. */
+  /**
+   * True to remove a dead node even if it is the last owner of some ranges, which are then lost.
+   */
   readonly force?: boolean | undefined;
 }
 
-/** The least time for a membership change: a plan examines every range, and a commit waits for a disk. */
+/**
+ * The shortest timeout for a membership change. A plan examines every range, and a commit waits for
+ * a disk.
+ */
 export const CHANGE_TIMEOUT_MS = 15_000;
-/** Other changes can be committed between a plan and its commit, so there may be several plans. */
+/** The most plans for one change. A new plan is needed if another change is committed first. */
 const PLANS_MAX = 10;
 
-/** The node answered with an error (RFC 9457), or not at all. The message is for a person. */
+/** A node answered with an error (RFC 9457), or did not answer. The message is meant for users. */
 export class NodeError extends Error {
   override name = "NodeError";
-  /** Null if there was no answer. */
+  /** The HTTP status, or null if the node did not answer. */
   readonly status: number | null;
-  /** As in `RequestError`. */
+  /** The error's code, such as `not-ready` or `unreachable`, as in `RequestError`. */
   readonly code: string;
-  /** The request certainly had no effect. */
+  /** True if the request certainly had no effect. */
   readonly definite: boolean;
 
   constructor({ error, definite }: Refusal) {
@@ -53,7 +58,9 @@ export class NodeError extends Error {
   }
 }
 
-/** Asks the node at `base`. Throws {@link NodeError} unless it answers with a success and JSON. */
+/**
+ * Calls a route of the node at `base`, and returns its JSON. Throws {@link NodeError} on failure.
+ */
 export async function askRoute<R extends keyof NodeApi>(
   base: string,
   route: R,
@@ -68,7 +75,8 @@ export async function askRoute<R extends keyof NodeApi>(
     ...rest,
     method,
     url,
-    // A second commit would be refused although the first was made. All else may be repeated.
+    // A repeated membership commit would be refused although the first succeeded. Every other route
+    // is safe to repeat.
     isIdempotent: !route.startsWith("POST /membership/"),
     ...body && {
       headers: { "content-type": "application/json" },
@@ -88,9 +96,10 @@ export async function askRoute<R extends keyof NodeApi>(
 }
 
 /**
- * Tries `/kv` with this `secret`, or with none: `token` if the node demands another, and null if it does
- * not say. A node of any release checks the token first: before it finds that it is not ready, or
- * that the key is missing.
+ * Tests whether a node's `/kv` accepts this `secret`, or no secret. Returns `open` if it does,
+ * `token` if the node demands another token, and null if the answer does not tell. The request
+ * names no key, which is enough: nodes of every release check the token before readiness and the
+ * key.
  */
 export async function tryKvAccess(
   base: string,
@@ -103,7 +112,7 @@ export async function tryKvAccess(
   return status === 401 ? "token" : status === 400 || code === "not-ready" ? "open" : null;
 }
 
-/** Calls `planAndCommit`, and again as long as the membership changes between plan and commit. */
+/** Calls `planAndCommit`, and retries if the membership changed between the plan and its commit. */
 export async function whilePlansAreOutdated<T>(planAndCommit: () => Promise<T>): Promise<T> {
   for (let plans = 1;; plans++) {
     try {

@@ -1,10 +1,10 @@
 /**
- * A set of texts in which a removal undoes only the additions that it has seen, so a concurrent
+ * A set of strings in which a removal undoes only the additions that it has seen, so a concurrent
  * addition wins (Bieniusa et al., An Optimized Conflict-free Replicated Set, 2012).
  *
- * Each addition gets a dot: its writer and that writer's next number. A state that lacks a dot has
- * removed it if its clock covers the dot, and otherwise has not seen it yet. So a removed element
- * leaves no tombstone.
+ * Each addition gets a dot: its writer, and that writer's next number. If a state lacks a dot that
+ * its clock covers, it has removed that addition. If the clock does not cover the dot, the state
+ * has not seen the addition yet. So a removed element needs no tombstone.
  */
 import {
   type Counts,
@@ -17,9 +17,9 @@ import {
 } from "./mergeable.ts";
 
 export interface SetState {
-  /** How many additions of each writer this state has seen. */
+  /** For each writer, the number of its additions that this state has seen. */
   readonly clock: Counts;
-  /** The dots of each element: at least one, and at most one for each writer. */
+  /** The dots of each element's additions: at least one, and at most one per writer. */
   readonly elements: ReadonlyMap<string, Counts>;
 }
 
@@ -58,7 +58,10 @@ export const OBSERVED_REMOVE_SET: Mergeable<SetState> = {
   },
 };
 
-/** `state` must include all that `writer` did earlier, or two additions would share a dot. */
+/**
+ * Returns the state with elements added by `writer`. `state` must include all of the writer's
+ * earlier changes, or two additions would share a dot.
+ */
 export function withElements(state: SetState, writer: string, added: readonly string[]): SetState {
   const [clock, elements] = [new Map(state.clock), new Map(state.elements)];
   for (const element of added) {
@@ -75,12 +78,14 @@ export function withoutElements(state: SetState, removed: readonly string[]): Se
   return { clock: state.clock, elements };
 }
 
-/** Sorted. */
+/** Returns the set's elements in sorted order. */
 export function elementsOf({ elements }: SetState): string[] {
   return [...elements.keys()].sort();
 }
 
-/** The element's dots in `own` that `other` has too, or has not seen. */
+/**
+ * Returns the element's dots in `own` that survive a merge: `other` has them, or never saw them.
+ */
 function survivingDots(element: string, own: SetState, other: SetState): [string, number][] {
   const others = other.elements.get(element);
   return [...own.elements.get(element) ?? []]

@@ -1,4 +1,4 @@
-/** The options of a client and of its calls. `unknown_options.ts` lists their names. */
+/** The options of a client and its calls. A new option must also go into `unknown_options.ts`. */
 import type { CoordinatorChoice } from "../dynamo/types/config.ts";
 import type { FloatSource } from "../random/seeded.ts";
 import type { ContextToken } from "./results.ts";
@@ -6,40 +6,50 @@ import type { NewValue, Sibling, StoredValue } from "./values.ts";
 
 export interface ClientOptions {
   /**
-   * URLs of nodes, at least one. A partition-aware client learns the others from the ring, and
-   * falls back on these when the members do not answer at the addresses that they advertise.
+   * The URLs of one or more nodes. A partition-aware client learns the other nodes from the ring,
+   * and falls back on these URLs if the members do not answer at the addresses that they advertise.
    */
   readonly nodes: readonly string[];
+  /** `any`, the default, asks the nodes in turn. `partition-aware` asks an owner of the key. */
   readonly routing?: "any" | "partition-aware";
-  /** Partition-aware: which replica of a key is asked first. */
+  /**
+   * With partition-aware routing, chooses which owner of a key is asked first. Default: `first`.
+   */
   readonly coordinator?: CoordinatorChoice;
   /** Merges siblings into one value. Without it, a get returns all siblings. */
   readonly resolve?: Resolver<StoredValue>;
-  /** For the whole operation with all its attempts, ms. */
+  /** The time limit in milliseconds for a whole call, with all its attempts. Default: 5,000. */
   readonly timeoutMs?: number;
   /**
-   * For how many keys to remember the last context. A write without a context then uses the remembered
-   * one, like a session that reads before it writes. 0: none.
+   * The number of recently used keys whose last context the client remembers. A write that passes
+   * no context then uses the remembered one, and so replaces what this client last saw. Default: 0.
    */
   readonly rememberContexts?: number;
-  /** Sends calls that wait at the same time together, with `POST /kv`. A proxy must pass that route on. */
+  /** If true, concurrent calls share one `POST /kv` request. Any proxy must forward that route. */
   readonly multiplex?: boolean;
-  /** The token of the nodes' `--kv-token-file`. White space around it is ignored. */
+  /** The token that the nodes read from `--kv-token-file`. Surrounding white space is ignored. */
   readonly token?: string | undefined;
   /**
-   * The certificates to trust in place of the runtime's, as PEM text: a CA's, or a node's self-signed
-   * one. Only `dynamo-simulator/client` takes it, in Node.js and Deno, and not together with `fetch`.
+   * The certificates to trust instead of the runtime's, as PEM text: a CA's certificate, or a
+   * node's self-signed one. Works only in Node.js and Deno with `dynamo-simulator/client`, and
+   * cannot be combined with `fetch`.
    */
   readonly ca?: string | undefined;
-  /** Deno's own sends even loopback requests to `HTTP_PROXY`, unless `NO_PROXY` names the nodes. */
+  /**
+   * A `fetch` function to send requests with. Note that Deno's own `fetch` sends even loopback
+   * requests to `HTTP_PROXY`, unless `NO_PROXY` names the nodes.
+   */
   readonly fetch?: (url: string, init: RequestInit) => Promise<Response>;
-  /** The source of random choices. */
+  /** The source of the client's random choices, such as the first node. Default: `Math.random`. */
   readonly random?: FloatSource;
-  /** The age at which the ring is fetched again, ms (section 6.4: every 10 s). */
+  /**
+   * The age in milliseconds at which the ring is fetched again. Default: 10,000, as in section 6.4
+   * of the Dynamo paper.
+   */
   readonly ringMaxAgeMs?: number;
 }
 
-/** A client calls it as a `Resolver<StoredValue>`: the siblings have `text()` and `json()`. */
+/** Merges siblings into one value. A client passes it siblings that have `text()` and `json()`. */
 export type Resolver<Read extends Sibling = Sibling> = (
   siblings: readonly Read[],
 ) => NewValue | Promise<NewValue>;
@@ -49,26 +59,34 @@ export interface WithResolver<Resolve = Resolver<StoredValue>> {
 }
 
 export interface CommonOptions {
+  /**
+   * True if stand-ins count towards the quorum, false if only owners do. Default: the cluster's.
+   */
   readonly sloppy?: boolean;
-  /** The node's time limit, ms. The whole call takes at most half a second longer. */
+  /** The node's time limit in milliseconds. The whole call takes at most half a second longer. */
   readonly timeoutMs?: number;
   readonly signal?: AbortSignal;
 }
 export interface GetOptions<Resolve = Resolver<StoredValue> | null> extends CommonOptions {
+  /** The number of replicas whose answers the read waits for. Default: the cluster's R. */
   readonly r?: number;
+  /** How many of the R answers must come from owners of the key, not from stand-ins. */
   readonly pr?: number;
-  /** In place of the client's resolver; null: none. */
+  /** A resolver to use instead of the client's. Null returns siblings unmerged. */
   readonly resolve?: Resolve;
 }
 export interface DeleteOptions extends CommonOptions {
+  /** The number of acknowledgements that the write waits for. Default: the cluster's W. */
   readonly w?: number;
+  /** How many of the W acknowledgements must come from owners of the key, not from stand-ins. */
   readonly pw?: number;
-  /** The context of the versions to replace; null: none, even if one is remembered. */
+  /** The context of the versions to replace. Null sends no context, even if one is remembered. */
   readonly context?: ContextToken | null;
   /**
-   * Making the write twice does no harm, as for a set that only grows. When it is unknown whether it
-   * arrived, because its coordinator was killed or cut off, the client sends it to another node. Both
-   * may take effect: the key then has two siblings until the next write.
+   * Set this if making the write twice does no harm, as for a set that only grows. If it is unknown
+   * whether the write arrived, for example because its coordinator was killed, the client then
+   * sends it to another node. Both attempts may take effect, and leave two siblings until the next
+   * write.
    */
   readonly isIdempotent?: boolean;
 }

@@ -1,15 +1,20 @@
-/** For callers that prefer an exception to a result whose `outcome` they could forget. */
+/**
+ * `orThrow`, for callers who prefer an exception to an `outcome` that they could forget to check.
+ */
 import type { RangeLost, RequestError } from "./results.ts";
 
-/** What `orThrow` throws. It has no `status`, which web frameworks would send as their own. */
+/**
+ * The error that `orThrow` throws. It has no `status` field, because web frameworks would send that
+ * as their own response's status.
+ */
 export interface OutcomeError extends Error, RangeLost {
   readonly outcome: "failed" | "indeterminate";
-  /** The same as `error.code`. */
+  /** The error's code, such as `quorum-not-met`. It is a copy of `error.code`. */
   readonly code: string;
   readonly error: RequestError;
 }
 
-/** Returns a result that is `ok`, and throws any other as an {@link OutcomeError}. */
+/** Returns the result if its outcome is `ok`. Otherwise throws an {@link OutcomeError}. */
 export function orThrow<Result extends { readonly outcome: string; readonly error?: RequestError }>(
   result: Result,
 ): Result & { readonly outcome: "ok" } {

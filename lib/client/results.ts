@@ -8,19 +8,19 @@
 import { bytesOfBase64 } from "./base64.ts";
 import { OCTETS, readable, type Sibling, type StoredValue } from "./values.ts";
 
-/** An answer that has been read whole. */
+/** An HTTP answer whose body has been read completely. */
 export interface Reply {
   readonly status: number;
   readonly headers: { get(name: string): string | null };
   readonly bytes: Uint8Array;
-  /** In place of the bytes, if the answer was a line of a batch. */
+  /** The parsed line, if this reply was one line of a batch's answer. `bytes` is then empty. */
   readonly line?: Record<string, unknown>;
 }
 
-/** Opaque: the versions of a key that a client has seen. Send it with the next write of that key. */
+/** An opaque token for the versions of a key that were seen. Send it with the key's next write. */
 export type ContextToken = string;
 
-/** A client returns `GetResult<StoredValue>`, whose values have `text()` and `json()`. */
+/** The result of a get. A client returns `GetResult<StoredValue>`, with `text()` and `json()`. */
 export type GetResult<Read extends Sibling = Sibling> =
   | Read & {
     readonly outcome: "ok";
@@ -28,7 +28,7 @@ export type GetResult<Read extends Sibling = Sibling> =
     readonly value: Uint8Array;
     readonly contentType: string;
     readonly context: ContextToken;
-    /** One sibling, or several that the resolver merged into `value`. */
+    /** The versions that were read: just one, or several that the resolver merged into `value`. */
     readonly siblings: readonly Read[];
     /** The URL of the node that answered. */
     readonly node: string;
@@ -36,11 +36,11 @@ export type GetResult<Read extends Sibling = Sibling> =
   | {
     readonly outcome: "ok";
     readonly found: false;
-    /** A deleted key has a context; null if the key has never had a value. */
+    /** The context of the delete, if the key was deleted. Null if the store has no record of it. */
     readonly context: ContextToken | null;
     readonly node: string;
   }
-  /** Several siblings and no resolver: write one value with this context to reconcile them. */
+  /** The key has siblings and there is no resolver. To merge them, put one value with `context`. */
   | {
     readonly outcome: "ok";
     readonly found: "siblings";
@@ -62,50 +62,59 @@ export type PutResult =
   | {
     readonly outcome: "ok";
     readonly context: ContextToken;
-    /** The node that coordinated the write. */
+    /** The id of the node that coordinated the write. */
     readonly coordinator: string;
-    /** The nodes that had stored the write before the answer, including fallbacks. */
+    /** The ids of the nodes, including stand-ins, that had stored the write before the answer. */
     readonly acks: readonly string[];
+    /** The stand-ins that hold the write (`holder`), each with the owner that missed it (`for`). */
     readonly hints: readonly { readonly holder: string; readonly for: string }[];
     readonly node: string;
   }
   | { readonly outcome: "failed" | "indeterminate"; readonly error: RequestError };
 
 export type DeleteResult = PutResult & {
-  /** Only if it is `ok` and sent no context: whether the node read a value. Older nodes leave it out. */
+  /**
+   * True if the node found a value to delete. It is present only if the delete succeeded and sent
+   * no context, and older nodes never send it.
+   */
   readonly found?: boolean;
 };
 
-/** Part of the result of a change that reads first. */
+/** A field in the result of a change that first reads the key, such as `update`. */
 export interface RangeLost {
-  /** The read found no value in a lost range. A disk that returns may bring one back, as a sibling. */
+  /**
+   * Set if the read found no value and the key's range is lost. A disk that returns may bring an
+   * old value back, as a sibling.
+   */
   readonly rangeLost?: true;
 }
 
-/** Why an operation failed. It is safe to log, as it contains no value and no secret. */
+/** Why an operation failed. The error is safe to log, because it holds no value and no secret. */
 export interface RequestError {
-  /** For a person. */
+  /** A description for people to read. Programs should test `code` instead. */
   readonly message: string;
-  /** The HTTP status; null if there was no answer. */
+  /** The HTTP status, or null if no node answered. */
   readonly status: number | null;
   /**
-   * The last part of the problem's type, such as `quorum-not-met`. The client itself adds `unreachable`,
-   * `timed-out`, `aborted`, `invalid` and `bad-answer`.
+   * The error's code: the last part of the node's problem type, such as `quorum-not-met`. The
+   * client itself can also produce `unreachable`, `timed-out`, `aborted`, `invalid` and
+   * `bad-answer`.
    */
   readonly code: string;
   readonly needed?: number;
   readonly got?: number;
   readonly unreachable?: readonly string[];
-  /** For `too-many-siblings`: the context for a write that reconciles them. */
+  /** With the code `too-many-siblings`: the context for a write that replaces all the siblings. */
   readonly context?: ContextToken;
-  /** For a listing: what it cannot read, and the `after` behind that, which is null at the end. */
+  /** For a failed listing: the part of the ring that could not be read. */
   readonly range?: RingSpan;
+  /** For a failed listing: the `after` that skips `range`, or null if no keys lie behind it. */
   readonly skip?: string | null;
-  /** The nodes that were asked, in order. */
+  /** The URLs of the nodes that were asked, in the order of the attempts. */
   readonly tried: readonly string[];
 }
 
-/** A part of the ring between two positions. `end` is not included, and is null at the ring's end. */
+/** A part of the ring from `start` up to, but excluding, `end`. A null `end` is the ring's end. */
 export interface RingSpan {
   readonly start: string;
   readonly end: string | null;
@@ -121,7 +130,7 @@ export interface Refusal {
 }
 
 const CONTEXT_HEADER = "x-dynamo-context";
-/** Made at its first use: a test environment may add `TextDecoder` after its imports. */
+/** A shared decoder, created on first use: a test environment may define `TextDecoder` late. */
 let decoder: TextDecoder | undefined;
 
 export function refused(code: string, message: string, definite: boolean): Refusal {
@@ -133,7 +142,7 @@ export function badAnswer(error: unknown): Refusal {
   return refused("bad-answer", `the node's answer cannot be read: ${reason}`, false);
 }
 
-/** The result of a call that the client ends itself, before it has written anything. */
+/** Returns the result `failed`, for a call that has certainly written nothing. */
 export function failure(
   { error }: Refusal,
   tried: readonly string[],
@@ -141,7 +150,10 @@ export function failure(
   return { outcome: "failed", error: { ...error, tried } };
 }
 
-/** What a change starts from. A lost range counts as no value, so that the store stays writeable. */
+/**
+ * Returns the read that a read-modify-write starts from. A lost range counts as an absent value, so
+ * that its keys can still be written.
+ */
 export function baseOfChange<Read extends Sibling>(
   read: GetResult<Read>,
 ): GetResult<Read> & RangeLost {
@@ -150,12 +162,12 @@ export function baseOfChange<Read extends Sibling>(
   return { outcome: "ok", found: false, context: null, node, rangeLost: true };
 }
 
-/** The result of a change, marked if its base was. */
+/** Returns the result of a change, with `rangeLost` copied from the read that it started from. */
 export function markedLike<Result>(base: RangeLost, result: Result): Result & RangeLost {
   return { ...result, ...(base.rangeLost === true ? { rangeLost: true } : {}) };
 }
 
-/** Reads a 200, 300 or 404 of `GET /kv/{key}`. Throws on a malformed body. */
+/** Parses a 200, 300 or 404 answer to `GET /kv/{key}`. Throws if the body is malformed. */
 export function readGetAnswer(
   reply: Reply,
 ): { siblings: StoredValue[]; context: ContextToken | null } {
@@ -171,7 +183,7 @@ export function readGetAnswer(
   return { siblings, context: textOr(body["context"], context) };
 }
 
-/** Reads the 200 of a PUT or DELETE. Throws on a malformed body. */
+/** Parses the 200 answer to a PUT or DELETE. Throws if the body is malformed. */
 export function readPutAnswer(
   reply: Reply,
 ): Omit<Extract<DeleteResult, { outcome: "ok" }>, "outcome" | "node"> {
@@ -187,28 +199,28 @@ export function readPutAnswer(
   };
 }
 
-/** {@link refusalOf} for a response whose body has not been read. */
+/** Reads the body of an error response, and parses it with {@link refusalOf}. */
 export async function readRefusal(response: Response): Promise<Refusal> {
   const bytes = new Uint8Array(await response.arrayBuffer().catch(() => new ArrayBuffer(0)));
   return refusalOf({ status: response.status, headers: response.headers, bytes });
 }
 
-/** Reads an error: problem details (RFC 9457), if there are any. */
+/** Parses an error answer, using its problem details (RFC 9457) if it has any. */
 export function refusalOf(reply: Reply): Refusal {
   const { status } = reply;
   let body: Record<string, unknown> = {};
   try {
     if (reply.headers.get("content-type")?.includes("json")) body = jsonOf(reply);
   } catch {
-    // The body is malformed: the status is enough.
+    // The body is malformed, so the refusal is built from the status alone.
   }
   const message = textOr(body["detail"], null) ?? textOr(body["title"], null) ?? `HTTP ${status}`;
   const type = textOr(body["type"], null) ?? "";
   const context = textOr(body["context"], null);
   const unreachable = body["unreachable"];
   return {
-    // Only a node knows what it has done: a proxy may answer with any status after it has passed the
-    // request on. The types of a node's problems are URNs, and its 4xx had no effect.
+    // Only a node's own error can be definite: a proxy may answer with any status after it has
+    // forwarded the request. A node's problem types are URNs, and its 4xx errors had no effect.
     definite: type.startsWith("urn:") &&
       (typeof body["definite"] === "boolean" ? body["definite"] : status >= 400 && status < 500),
     error: {
@@ -226,17 +238,17 @@ export function refusalOf(reply: Reply): Refusal {
   };
 }
 
-/** Whether the same request may succeed later: a node, or a proxy before it, is not ready or is busy. */
+/** True if the status is temporary: the node, or a proxy in front of it, is busy or not ready. */
 export function isPassingStatus(status: number): boolean {
   return [408, 429, 502, 503, 504].includes(status);
 }
 
-/** Whether a proxy says that it got no answer from the node. A node's own errors are problem documents. */
+/** True if a proxy reports that the node did not answer. A node's own 5xx is a problem document. */
 export function isProxyFailure({ status, headers }: Reply): boolean {
   return status >= 502 && status <= 504 && !headers.get("content-type")?.includes("problem+json");
 }
 
-/** Throws unless the body is a JSON object. */
+/** Returns the reply's body, parsed. Throws unless the body is a JSON object. */
 export function jsonOf({ bytes, line }: Reply): Record<string, unknown> {
   if (line !== undefined) return line;
   const body: unknown = JSON.parse((decoder ??= new TextDecoder()).decode(bytes));

@@ -1,13 +1,13 @@
 /**
- * The ring as a client sees it: the answer to `GET /ring` in the same `Ring` class that the nodes use, so
- * that client and nodes place keys in the same way.
+ * The ring as a client sees it. The answer to `GET /ring` is loaded into the same `Ring` class that
+ * the nodes use, so the client and the nodes place keys in the same way.
  */
 import { Ring } from "../dynamo/ring/ring.ts";
 import type { RingState } from "../dynamo/ring/ring_state.ts";
 
 export class RingView {
   private constructor(
-    /** The nodes' `ringVersion`. It changes when the owners of keys change. */
+    /** The `ringVersion` that the node reported. It changes whenever the owners of keys change. */
     readonly version: string,
     private readonly ring: Ring,
     private readonly urls: ReadonlyMap<string, string>,
@@ -30,18 +30,18 @@ export class RingView {
       }
       urls.set(member.id, member.url.replace(/\/+$/, ""));
     }
-    // Absent as long as the owners are those that the tokens name.
+    // A node omits `segments` while every range has the owners that the tokens assign to it.
     const held = segments === undefined ? {} : { segments };
     const state = { partitioning, partitions, tokens, members, zoneRule, ...held } as RingState;
     return new RingView(String(ringVersion), new Ring(state, n), urls);
   }
 
-  /** The URLs of all nodes. */
+  /** The URLs of all members of the ring. */
   get nodes(): readonly string[] {
     return [...this.urls.values()];
   }
 
-  /** The URLs of a key's primaries in ring order, and of all other nodes in ring order. */
+  /** Returns the URLs of a key's owners, and those of all other nodes, each in preference order. */
   preferenceOf(key: string): { primaries: readonly string[]; others: readonly string[] } {
     const range = this.ring.rangeOfKey(key);
     const primaries = this.ring.primaries(range);
@@ -49,7 +49,9 @@ export class RingView {
     return { primaries: this.urlsOf(primaries), others: this.urlsOf(others) };
   }
 
-  /** A removed owner stays in the ring until others have its data, but has no URL. */
+  /**
+   * Maps ids to URLs. A removed owner stays in the ring until its data has moved, and is skipped.
+   */
   private urlsOf(ids: readonly string[]): string[] {
     return ids.flatMap((id) => this.urls.get(id) ?? []);
   }

@@ -1,47 +1,50 @@
 /**
- * Which node to ask first, and which next if it does not answer.
+ * Decides which node a client asks first, and which next if that one does not answer.
  *
  * The paper has two strategies (SOSP 2007, sections 4.5 and 6.4). A client can ask any node, which
- * forwards the request if it is not a replica of the key. Or the client knows the ring and asks a replica
- * directly, which saves a hop. With both, a node that did not answer is asked last until it answers
- * again. Probes find that out, because a write to a frozen node would be indeterminate.
+ * forwards the request if it is not a replica of the key. Or the client knows the ring and asks a
+ * replica directly, which saves a hop. With both strategies, a node that did not answer is asked
+ * last until it answers again. Health probes test that, because a write that is sent to a frozen
+ * node would be indeterminate.
  *
- * The addresses that the client was given come after those of the ring, and are never forgotten: the
- * members may advertise addresses that this client cannot reach, or may all have moved.
+ * The addresses that the client was given come after those of the ring, and are never forgotten:
+ * the members may advertise addresses that this client cannot reach, or may all have moved.
  */
 import type { CoordinatorChoice } from "../dynamo/types/config.ts";
 import type { FloatSource } from "../random/seeded.ts";
 import type { RingView } from "./ring_view.ts";
 
-/** The time from a failure to the next probe. Doubles with each further failure. */
+/**
+ * The delay from a node's first failure to a health probe. It doubles with each further failure.
+ */
 const PROBE_AFTER_MS_MIN = 250;
 const PROBE_AFTER_MS_MAX = 10_000;
 /** The weight of the newest latency in a node's moving average. */
 const NEWEST_WEIGHT = 0.2;
-/** How often `fastest` tries a random replica, so that a node that was slow once gets another chance. */
+/** The probability that `fastest` picks a random owner, so a once slow node gets another chance. */
 const EXPLORE_PROBABILITY = 1 / 32;
 
 interface Peer {
   inFlight: number;
-  /** The moving average of its latency, ms. It is 0 at first, so that every node is tried. */
+  /** The moving average of the node's latency. It starts at 0, so that every node gets tried. */
   averageMs: number;
   failures: number;
-  /** The last failure was no refused connection, so the node may swallow requests. */
+  /** True if the node's last failure was a timeout or the like, and not a clear refusal. */
   isSilent: boolean;
-  /** After a failure: when to probe the node. Otherwise: until when it is not ready. */
+  /** When to probe the node, if it has failed. Otherwise, the time until which it is asked late. */
   dueMs: number;
 }
 
-/** Orders the nodes for each request, by what the client remembers of each one. */
+/** Orders the nodes for each request, based on each node's recent failures, latency and load. */
 export class NodeSelection {
   private readonly peers = new Map<string, Peer>();
-  /** The nodes of the last ring; at first, those that were given. */
+  /** The URLs of the members in the latest ring. Until there is one, the URLs that were given. */
   private members: readonly string[];
-  /** The given nodes that are not among the members. */
+  /** The URLs that the client was given but that the ring does not list. They are asked last. */
   private spares: readonly string[] = [];
   private turn: number;
 
-  /** `keepsTurn`: whether the node that was first for the last request is first again. */
+  /** `keepsTurn` returns true if the node that came first last time should come first again. */
   constructor(
     private readonly given: readonly string[],
     private readonly random: FloatSource,
@@ -51,7 +54,7 @@ export class NodeSelection {
     this.turn = Math.floor(random.float() * given.length);
   }
 
-  /** All nodes in the order to ask them. `ring` is null for the any-node strategy, in which nodes take turns. */
+  /** Returns all nodes in the order in which to ask them. If `ring` is null, they take turns. */
   order(
     key: string,
     ring: RingView | null,
@@ -71,7 +74,7 @@ export class NodeSelection {
     return this.peer(node).isSilent;
   }
 
-  /** The nodes to probe. None of them is returned again within `probeMs`. */
+  /** Returns the failed nodes that are due for a probe. None is returned again within `probeMs`. */
   takeDueProbes(nowMs: number, probeMs: number): string[] {
     const due: string[] = [];
     this.peers.forEach((peer, node) => {
@@ -82,7 +85,7 @@ export class NodeSelection {
     return due;
   }
 
-  /** The node has said that it is not ready or about to stop, so others are asked first. */
+  /** Asks other nodes first until `untilMs`, because this one is not ready or is about to stop. */
   postpone(node: string, untilMs: number): void {
     const peer = this.peer(node);
     peer.dueMs = Math.max(peer.dueMs, untilMs);
@@ -118,7 +121,7 @@ export class NodeSelection {
     peer.failures = Math.min(peer.failures + 1, 16);
   }
 
-  /** The caller aborted the request, which says nothing about the node. */
+  /** Records that the caller aborted a request, which says nothing about the node's health. */
   dropped(node: string): void {
     this.ended(node);
   }
@@ -132,7 +135,9 @@ export class NodeSelection {
     return peer;
   }
 
-  /** A request has ended. The node may have been removed and added again meanwhile. */
+  /**
+   * Counts a request as ended. The count may be 0 already if the node was removed and added again.
+   */
   private ended(node: string): Peer {
     const peer = this.peer(node);
     peer.inFlight = Math.max(0, peer.inFlight - 1);
@@ -171,7 +176,7 @@ export class NodeSelection {
         if (this.random.float() < EXPLORE_PROBABILITY) return any();
         return least(primaries, (node) => this.peer(node).averageMs);
       case "least-loaded":
-        // The less loaded of two random replicas is nearly as good as the best of all (Mitzenmacher 2001).
+        // The less loaded of two random owners is nearly as good as the best (Mitzenmacher 2001).
         return least([any(), any()], (node) => this.peer(node).inFlight);
     }
   }

@@ -1,12 +1,15 @@
 /**
- * Keeps a mergeable state under a key. A writer reads the key, merges the siblings with its own last
- * state, changes the result and puts it in their place.
+ * Keeps a mergeable state, such as a set or a counter, under one key. For each change, the writer
+ * reads the key, merges the siblings with its own last state, applies the change, and puts the
+ * result in place of those siblings.
  *
- * The own state matters because a read may miss the writer's last write, which the next change
- * would then number again. For the same reason an id lives no longer than the state.
+ * The writer keeps its own state because a read may miss the writer's last write. The next change
+ * would then reuse that write's number. For the same reason, a writer takes a new id whenever it
+ * drops its state.
  *
- * Both also make a change safe in a lost range: the writer goes on from its own state, and a state
- * that a disk brings back merges like any other sibling. A read there fails, as a get does.
+ * This also makes changes safe in a lost range: the writer continues from its own state, and a
+ * state that a returning disk brings back merges like any other sibling. `read` fails in a lost
+ * range, as a get does.
  */
 import { VALUE_BYTES_MAX } from "../dynamo/types/config.ts";
 import type { GetOptions, PutOptions } from "./client.ts";
@@ -38,21 +41,21 @@ export type WriterOptions = Omit<GetOptions, "resolve"> & Pick<PutOptions, "w" |
 export type ReadResult<T> = { readonly outcome: "ok"; readonly value: T } | FailedRead;
 type FailedRead = { readonly outcome: "failed"; readonly error: RequestError };
 export type ChangeResult = PutResult & RangeLost & {
-  /** For a person: the key is nearly full. */
+  /** A message for people, present if the stored state is close to the size limit of a value. */
   readonly warning?: string;
 };
 
-/** What a writer needs of a `DynamoClient`. */
+/** The methods of a `DynamoClient` that a writer uses. */
 export interface Store {
   get(key: string, options?: GetOptions): Promise<GetResult>;
   put(key: string, value: string, options?: PutOptions): Promise<PutResult>;
 }
 
 type Apply<State> = (state: State, id: string) => State;
-/** The options of a call's next request, with the time that is left. */
+/** Returns the options for a call's next get or put, including the time that the call has left. */
 type NextOptions = () => WriterOptions;
 
-/** How often a change is tried while other writers fill the key between its get and its put. */
+/** The most attempts at a change that fails because other writers have added too many siblings. */
 const ATTEMPTS_MAX = 10;
 const WARNING_BYTES = VALUE_BYTES_MAX * 3 / 4;
 
@@ -60,11 +63,14 @@ export class StateWriter<State> {
   private readonly timing: Timing;
   private id: string;
   private state: State;
-  /** The store has had some of the state, so a delete can have removed it. */
+  /** True if part of this writer's state has been in the store, so a delete can have removed it. */
   private wasStored = false;
-  /** The context of the last delete that the writer has seen. */
+  /** The context of the last delete that this writer has read, or null if it has read none. */
   private lastDelete: ContextToken | null = null;
-  /** What has become of the changes that were indeterminate since the last acknowledged put. */
+  /**
+   * The fate of the indeterminate changes since the last acknowledged put: there are none, they are
+   * kept in the writer's state, or they were dropped because the key was deleted.
+   */
   private unsureChanges: "none" | "kept" | "dropped" = "none";
   private lastCall: Promise<unknown> = Promise.resolve();
   private okCalls = 0;
@@ -87,12 +93,14 @@ export class StateWriter<State> {
     });
   }
 
-  /** A change that fails if its result does not fit into one value. */
+  /**
+   * Applies a change that may enlarge the state. Fails if the result does not fit into one value.
+   */
   grow(apply: Apply<State>, options: WriterOptions): Promise<ChangeResult> {
     return this.inTurn(options, (next) => this.change(apply, false, next));
   }
 
-  /** A change that adds nothing, and so is also made to a state that is too large. */
+  /** Applies a change that adds nothing. An oversized state is then stored as several siblings. */
   shrink(apply: Apply<State>, options: WriterOptions): Promise<ChangeResult> {
     return this.inTurn(options, (next) => this.change(apply, true, next));
   }
@@ -124,13 +132,13 @@ export class StateWriter<State> {
     const fits = bytes <= VALUE_BYTES_MAX;
     if (!fits && !maySplit) {
       const message = `No room for this change: ${this.fullness(changed, bytes)}`;
-      // As the node would answer.
+      // Use the same code and status that a node would answer with.
       const error = { code: "too-large", message, status: 413, tried: [read.node] };
       return { outcome: "failed", error };
     }
     const parts = fits ? [whole] : encodeInParts(this.kind, changed, VALUE_BYTES_MAX);
     const put = await this.put(parts, read.context, next);
-    // A failed change has no effect, so it must not travel with a later one.
+    // A failed change must have no effect, so it is not kept for a later put to carry along.
     if (put.outcome !== "failed") this.state = changed;
     if (put.outcome !== "failed" && this.unsureChanges !== "dropped") {
       this.unsureChanges = put.outcome === "ok" ? "none" : "kept";
@@ -150,7 +158,10 @@ export class StateWriter<State> {
     return unsure(await this.change((state) => state, true, next, attempt + 1));
   }
 
-  /** Only the last part replaces what was read, so that the store has the whole state at all times. */
+  /**
+   * Puts the parts of a state one after another. Only the last put carries the context that
+   * replaces what was read, so the store holds the whole state at all times.
+   */
   private async put(
     [part = "", ...rest]: string[],
     context: ContextToken | null,
@@ -179,7 +190,7 @@ export class StateWriter<State> {
     return this.client.get(this.key, { ...next(), resolve: null });
   }
 
-  /** Merges what the store has into the own state. */
+  /** Merges the result of a read into the writer's own state. Fails if a sibling is not a state. */
   private absorb(read: GetResult & RangeLost): GetResult & RangeLost {
     if (read.outcome !== "ok") return read;
     if (read.found === false) {
@@ -198,9 +209,12 @@ export class StateWriter<State> {
   }
 
   /**
-   * Starts anew, with a new id: the old one would number its changes again. But a delete that the
-   * writer has seen already is a stale read, and a state that was never stored holds only changes that
-   * wait for `retry`. Dropping the state then would lose them.
+   * Handles a read that found the key deleted. The writer drops its state, and takes a new id,
+   * because the old id would reuse its numbers.
+   *
+   * In two cases the state is kept, as dropping it would lose changes. If the writer has seen this
+   * delete before, the read is merely stale. If the state was never stored, it holds only changes
+   * that wait for `retry`.
    */
   private noteDelete(context: ContextToken): void {
     if (this.wasStored && context !== this.lastDelete) {
@@ -212,7 +226,9 @@ export class StateWriter<State> {
     this.lastDelete = context;
   }
 
-  /** Calls run one after another, as two that began from one state would take the same number. */
+  /**
+   * Runs calls one at a time. Two changes that began from the same state would get the same number.
+   */
   private inTurn<T extends { readonly outcome: string }>(
     options: WriterOptions,
     call: (next: NextOptions) => Promise<T>,
@@ -222,7 +238,7 @@ export class StateWriter<State> {
       const { okCalls } = this;
       const deadline = new Deadline(this.timing, options);
       const turn = await deadline.wait("the writer's earlier calls", before);
-      // The client's limit starts again while the queue moves, so that a long queue is no failure.
+      // Restart the default timeout while earlier calls succeed, so a long queue does not fail.
       if (options.timeoutMs === undefined && this.okCalls > okCalls) return await run();
       if ("error" in turn) return failure(turn, []);
       const result = await call(() => ({ ...options, [LEFT_MS]: deadline.leftMs }));
@@ -235,7 +251,10 @@ export class StateWriter<State> {
   }
 }
 
-/** An earlier put may still appear, and "failed" would invite the caller to make the change again. */
+/**
+ * Turns "failed" into "indeterminate", for a change whose earlier put may still take effect.
+ * "failed" would invite the caller to make the change a second time.
+ */
 function unsure(put: ChangeResult): ChangeResult {
   return put.outcome === "failed" ? { ...put, outcome: "indeterminate" } : put;
 }

@@ -1,4 +1,7 @@
-/** Warns of options that have no effect, such as `ttl`. Released programs may pass them, so none is refused. */
+/**
+ * Warns of unknown options, such as `ttl`. They are not refused, as existing programs may pass
+ * them.
+ */
 import { type AmbientRun, routerOf } from "./ambient.ts";
 import type { ClientHost } from "./host.ts";
 import type { ClientOptions, GetOptions, PutOptions } from "./options.ts";
@@ -26,7 +29,7 @@ export const OF_CLIENT: KnownOptions = {
   ] satisfies (keyof ClientOptions)[],
 };
 
-/** One list for all calls, as programs pass one object, such as `{ r: 2, w: 2 }`, to gets and puts. */
+/** The options of all calls, in one list: programs pass `{ r: 2, w: 2 }` to gets and puts alike. */
 export const OF_CALL: KnownOptions = {
   taker: "A call of a client or writer",
   names: [
@@ -44,7 +47,10 @@ export const OF_CALL: KnownOptions = {
   ] satisfies (keyof (GetOptions & PutOptions))[],
 };
 
-/** A result may serve as options for its `context`, as in `put(key, value, read)`. So may its error. */
+/**
+ * The fields of results and errors. They cause no warning, because a program may pass a whole
+ * result as options for the sake of its `context`, as in `put(key, value, read)`.
+ */
 const RESULT_FIELDS: readonly string[] = [
   "outcome",
   "found",
@@ -67,11 +73,11 @@ const RESULT_FIELDS: readonly string[] = [
   "tried",
 ];
 
-/** The warnings that have been printed outside simulated runs. */
+/** The warnings already printed outside simulated runs, so that each is printed only once. */
 const printed = new Set<string>();
 const hostsOfRuns = new WeakMap<AmbientRun, ClientHost>();
 
-/** Shows no value, as a misspelt option may hold a secret. */
+/** Warns of each unknown option by name. Its value is never shown, because it may be a secret. */
 export function warnOfUnknown(host: ClientHost, options: object, known: KnownOptions): void {
   const { taker, names } = known;
   if (typeof options === "string") {
@@ -92,7 +98,10 @@ function warn(host: ClientHost, text: string): void {
   console.warn(`dynamo-simulator: ${text}`);
 }
 
-/** A client with its own `fetch` has a real host even in a run, so it warns through this one. */
+/**
+ * Returns a host of the current simulated run, if any, to report warnings to. A client with its own
+ * `fetch` needs this, because its own host is real even inside a run.
+ */
 function hostOfRun(): ClientHost | undefined {
   const run = routerOf()?.current();
   if (run === undefined) return undefined;

@@ -1,6 +1,8 @@
-/** What an application may write, and how it reads what is stored. */
+/** The forms of values that an application can write, and helpers to read stored values. */
 
-/** One of several versions, none of which supersedes another. */
+/**
+ * One stored version of a key. A key has several if their writers did not see each other's writes.
+ */
 export interface Sibling {
   readonly value: Uint8Array;
   readonly contentType: string;
@@ -8,9 +10,9 @@ export interface Sibling {
 
 /** A value that a client has read. */
 export interface StoredValue extends Sibling {
-  /** The value as UTF-8 text. */
+  /** Returns the value decoded as UTF-8 text. */
   text(): string;
-  /** The value, parsed. Throws a `SyntaxError` if it is not JSON. Nothing checks `T`. */
+  /** Parses the value as JSON. Throws a `SyntaxError` if it is not JSON. `T` is not checked. */
   // deno-lint-ignore no-explicit-any -- as `JSON.parse` and `Response.json`
   json<T = any>(): T;
 }
@@ -20,13 +22,15 @@ export interface Value {
   readonly contentType?: string;
 }
 
-/** Text is stored as UTF-8. The last member is a `Blob`. */
+/** The content of a value: text, which is stored as UTF-8, bytes, or a `Blob`. */
 type Content = string | ArrayBufferView | ArrayBufferLike | {
   readonly type: string;
   arrayBuffer(): Promise<ArrayBuffer>;
 };
 
-/** What can be written. A value that was read is of the second kind. */
+/**
+ * A value to write: plain content, `{ value, contentType }` as a read returns it, or `{ json }`.
+ */
 export type NewValue =
   | Content
   | { readonly value: Content; readonly contentType?: string }
@@ -35,10 +39,10 @@ export type NewValue =
 export const OCTETS = "application/octet-stream";
 export const JSON_TYPE = "application/json";
 const TEXT = "text/plain; charset=utf-8";
-/** `JSON.stringify` turns these into `{}`. */
+/** The kinds of objects that `JSON.stringify` silently turns into `{}`. */
 const NOT_JSON = ["Map", "Set", "Promise", "Error", "RegExp", "ArrayBuffer", "Blob"];
 
-/** Adds `text` and `json`. They are not enumerable, so the value still compares and clones as data. */
+/** Adds `text()` and `json()` to a value. They are not enumerable, so it still compares as data. */
 export function readable<T extends Sibling>(given: T): T & StoredValue {
   Object.defineProperty(given, "text", {
     value: () => new TextDecoder("utf-8", { ignoreBOM: true }).decode(given.value),
@@ -50,8 +54,9 @@ export function readable<T extends Sibling>(given: T): T & StoredValue {
 }
 
 /**
- * The bytes and type to store; `type` is for a value that names none. The bytes are a copy, as the caller
- * may reuse its buffer. Throws {@link TypeError} for anything that would not be stored whole.
+ * Returns the bytes and content type to store. `type` applies if the value names no type itself.
+ * The bytes are a copy, because the caller may reuse its buffer. Throws {@link TypeError} for a
+ * value that cannot be stored without loss.
  */
 export function encoded(given: unknown, what: string, type?: string): Sibling | Promise<Sibling> {
   const bytes = (value: Uint8Array, usual = OCTETS) => ({ value, contentType: type ?? usual });
@@ -82,7 +87,7 @@ export function encoded(given: unknown, what: string, type?: string): Sibling | 
   );
 }
 
-/** Unlike `instanceof`, this knows objects of another realm, as under Jest. */
+/** Returns a value's class name. Unlike `instanceof`, this works across realms, as under Jest. */
 function kindOf(given: unknown): string {
   if (typeof given !== "object" || given === null) return given === null ? "null" : typeof given;
   return Object.prototype.toString.call(given).slice("[object ".length, -1);

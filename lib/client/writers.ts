@@ -1,4 +1,4 @@
-/** Sets and counters in the store. `state_writer.ts` has what they share. */
+/** Sets and counters that merge concurrent changes. Their common logic is in `state_writer.ts`. */
 import { COUNTER, type CounterState, totalOf, withAmount } from "./counter.ts";
 import { encode, type Mergeable, mergeSiblings } from "./mergeable.ts";
 import {
@@ -26,7 +26,10 @@ export const resolveSet: StateResolver = resolverOf(OBSERVED_REMOVE_SET);
 /** Merges the siblings of a key that `CounterWriter`s write. Throws a `TypeError` for other values. */
 export const resolveCounter: StateResolver = resolverOf(COUNTER);
 
-/** A set of texts under one key. Keep the writer: each one that adds stays in the stored value. */
+/**
+ * A set of strings under one key. Reuse the writer: the id of every writer that adds an element
+ * stays in the stored value for ever.
+ */
 export class SetWriter {
   private readonly writer: StateWriter<SetState>;
 
@@ -34,7 +37,7 @@ export class SetWriter {
     this.writer = new StateWriter(OBSERVED_REMOVE_SET, client, key);
   }
 
-  /** The elements, sorted. */
+  /** Reads the set's elements, in sorted order. */
   read(options: WriterOptions = {}): Promise<ReadResult<string[]>> {
     return this.writer.read(elementsOf, options);
   }
@@ -44,18 +47,23 @@ export class SetWriter {
     return this.writer.grow((state, id) => withElements(state, id, textsOf(element)), options);
   }
 
-  /** Undoes the additions that this writer has seen. A concurrent addition stays. */
+  /**
+   * Removes elements by undoing the additions that this writer has seen. A concurrent one stays.
+   */
   remove(element: string | readonly string[], options: WriterOptions = {}): Promise<ChangeResult> {
     return this.writer.shrink((state) => withoutElements(state, textsOf(element)), options);
   }
 
-  /** Sends the state again, after an indeterminate change. It is indeterminate until it is ok. */
+  /** Sends the set again after an indeterminate change. The outcome is never `failed`. */
   retry(options: WriterOptions = {}): Promise<ChangeResult> {
     return this.writer.retry(options);
   }
 }
 
-/** A counter under one key. Keep the writer: each one that adds stays in the stored value. */
+/**
+ * A counter under one key. Reuse the writer: the id of every writer that adds an amount stays in
+ * the stored value for ever.
+ */
 export class CounterWriter {
   private readonly writer: StateWriter<CounterState>;
 
@@ -67,12 +75,14 @@ export class CounterWriter {
     return this.writer.read(totalOf, options);
   }
 
-  /** Adds an integer, which may be negative. If that is indeterminate, call `retry`, not `add`. */
+  /**
+   * Adds an integer, which may be negative. After `indeterminate`, call `retry`, not `add` again.
+   */
   add(amount: number, options: WriterOptions = {}): Promise<ChangeResult> {
     return this.writer.grow((state, id) => withAmount(state, id, amount), options);
   }
 
-  /** Sends the state again, after an indeterminate change. It is indeterminate until it is ok. */
+  /** Sends the counter again after an indeterminate change. The outcome is never `failed`. */
   retry(options: WriterOptions = {}): Promise<ChangeResult> {
     return this.writer.retry(options);
   }
@@ -85,7 +95,7 @@ function resolverOf<State>(kind: Mergeable<State>): StateResolver {
   });
 }
 
-/** Anything else, once stored, would make the key unreadable for all writers. */
+/** Returns the elements as an array. Throws for a non-string, which no writer could read back. */
 function textsOf(given: unknown): string[] {
   return Array.from(Array.isArray(given) ? given : [given], (element) => {
     if (typeof element === "string") return element;

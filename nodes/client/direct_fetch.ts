@@ -1,9 +1,10 @@
 /**
- * Requests to nodes over `node:http`, for Node.js and Deno.
+ * Sends requests to nodes over `node:http`, in Node.js and Deno.
  *
- * Their own `fetch` does not do. That of Node.js takes no CA. That of Deno refuses the usual self-signed
- * certificate, which is its own CA, and hands requests with their token to `HTTP_PROXY`. And neither
- * says reliably whether a request that failed was sent, which decides whether a write may be repeated.
+ * The runtimes' own `fetch` is not good enough. That of Node.js takes no CA. That of Deno refuses
+ * the usual self-signed certificate, which is its own CA, and passes requests with their token to
+ * `HTTP_PROXY`. And neither says reliably whether a failed request was sent, which decides whether
+ * a write may be repeated.
  */
 import http from "node:http";
 import https from "node:https";
@@ -26,16 +27,18 @@ import { joinedBytes } from "../../lib/text/bytes.ts";
 import { explainTlsError } from "../system/certificate_dates.ts";
 import { requireTrusted } from "../system/trust.ts";
 
-/** The default of `node:http`, and room for the longest context. */
+/** The limit on a response's headers: the default of `node:http`, plus the longest context. */
 const HEADER_BYTES_MAX = 16_384 + TOKEN_CHARACTERS_MAX;
 /**
- * When each connection last took a request, in ms since 1970. A connection that an aborted request has
- * left in the pool has no entry, and may not be usable yet.
+ * When each connection last took a request, in ms since 1970. A connection has no entry if it is
+ * new, or if its request was aborted before it was sent. Such a connection may not be usable yet.
  */
 const lastUsedMs = new WeakMap<Socket, number>();
 const addresses = new WeakMap<URL, http.RequestOptions>();
 
-/** The last segment of a path, with its query, is added to `folder` as it is. */
+/**
+ * A request to send. `last` is the path's last segment and query, appended to `folder` unparsed.
+ */
 interface Outgoing {
   readonly folder: URL;
   readonly last: string;
@@ -44,13 +47,13 @@ interface Outgoing {
   readonly body: Uint8Array | undefined;
 }
 
-/** The client library's way to the nodes. Web objects would cost more than the request itself. */
+/** Returns the client's transport. It avoids `Response` objects, which cost more than a request. */
 export function directTransport(ca: string | undefined): Transport {
   const connections = new Connections(ca);
   return (request, onReply, onError) => {
     const { url, method, body, onLines } = request;
     const headers = headersOf(request);
-    // As `fetch` does. A context that was read from a file may end with a line break.
+    // Trim header values as `fetch` does. A context read from a file may end with a line break.
     for (const name in headers) headers[name] = String(headers[name]).trim();
     const folder = folderOf(url);
     const last = folder === null ? "" : url.slice(url.lastIndexOf("/") + 1);
@@ -70,7 +73,7 @@ export function directTransport(ca: string | undefined): Transport {
   };
 }
 
-/** The same connections behind the interface of `fetch`. */
+/** Returns a `fetch` function that uses the same kind of connections as {@link directTransport}. */
 export function directFetch(ca: string | undefined, lookup?: LookupFunction): Fetch {
   const connections = new Connections(ca, lookup);
   return async (url, { method = "GET", headers: given, body: content, signal }) => {
@@ -88,14 +91,14 @@ export function directFetch(ca: string | undefined, lookup?: LookupFunction): Fe
   };
 }
 
-/** Idle connections keep no program alive. */
+/** A pool of HTTP and HTTPS connections. Idle connections do not keep the program alive. */
 class Connections {
   private readonly plain: http.Agent;
   private readonly secure: https.Agent;
 
-  /** `ca`: the certificates to trust in place of the runtime's. `lookup` takes the place of the resolver. */
+  /** `ca` replaces the runtime's trusted certificates, and `lookup` replaces its DNS resolver. */
   constructor(private readonly ca: string | undefined, lookup?: LookupFunction) {
-    // Without `proxyEnv`, Deno's agents obey NODE_USE_ENV_PROXY.
+    // An empty `proxyEnv` keeps Deno's agents from obeying NODE_USE_ENV_PROXY.
     const pooling = {
       keepAlive: true,
       timeout: CLIENT_IDLE_MS,
@@ -103,14 +106,14 @@ class Connections {
       ..."Deno" in globalThis && { proxyEnv: {} },
       ...lookup && { lookup },
     };
-    // Without a `servername`, the agent works one out for each request, although only TLS needs it.
+    // An empty `servername` saves the agent from computing one per request. Only TLS needs it.
     this.plain = new http.Agent({ ...pooling, servername: "" } as http.AgentOptions);
     this.secure = new https.Agent(ca === undefined ? pooling : { ...pooling, ca });
   }
 
   /**
-   * Sends nothing until the connection is usable. An error before that is a {@link NotConnected}.
-   * Returns what cancels the request, which is cheaper than a `signal`.
+   * Sends a request once its connection is usable. An error before that is a {@link NotConnected}.
+   * Returns a function that cancels the request, which is cheaper than a `signal`.
    */
   send(
     outgoing: Outgoing,
@@ -122,7 +125,7 @@ class Connections {
     try {
       request = this.open(outgoing, signal);
     } catch (error) {
-      // For example, Deno lacks a permission.
+      // The request could not even be created, for example because Deno lacks a permission.
       onError(new NotConnected(wordsOf(error as Error)));
       return () => {};
     }
@@ -135,16 +138,17 @@ class Connections {
       request.end(outgoing.body);
     };
     request.on("socket", (socket) => {
-      // Deno sends a request with this mark again when its connection breaks or it is aborted, and a
-      // write would be made twice (https://github.com/denoland/deno/issues/36786).
+      // If `reusedSocket` is set, Deno resends the request when its connection breaks or it is
+      // aborted, so a write could be made twice (https://github.com/denoland/deno/issues/36786).
       request.reusedSocket = false;
       const usedMs = lastUsedMs.get(socket);
       if (usedMs === undefined) {
         untilUsable(socket, this.ca).then(() => sendOn(socket), (error) => request.destroy(error));
       } else if (Date.now() - usedMs < CLIENT_IDLE_MS) sendOn(socket);
       else {
-        // The pool's timer cannot fire while a program is busy or frozen, and the node may have
-        // stopped meanwhile. Nothing was sent, so another request can take this one's place.
+        // The connection has been idle too long, and the node may have stopped meanwhile. The
+        // pool's timer cannot close it while the program is busy or frozen. Nothing has been sent
+        // yet, so a new request can safely replace this one.
         cancelSuccessor = this.send(outgoing, onMessage, onError, signal);
         request.destroy();
       }
@@ -185,7 +189,7 @@ class Connections {
       agent,
       maxHeaderSize: HEADER_BYTES_MAX,
     };
-    // Node.js copies these options and the agent's several times, so needless ones are left out.
+    // Node.js copies the options several times per request, so set these only when needed.
     if (protocol !== "http:") options.protocol = protocol;
     if (auth) options.auth = auth;
     if (signal) options.signal = signal;
@@ -193,7 +197,10 @@ class Connections {
   }
 }
 
-/** Never settles if the connection fails, which its request reports. */
+/**
+ * Resolves once the socket is connected and, with TLS, trusted. Never settles if connecting fails,
+ * which the socket's request reports instead.
+ */
 async function untilUsable(socket: Socket | TLSSocket, ca: string | undefined): Promise<void> {
   const event = (name: string) => new Promise((resolve) => socket.once(name, resolve));
   if (!("encrypted" in socket)) return void (socket.connecting && await event("connect"));
@@ -201,12 +208,15 @@ async function untilUsable(socket: Socket | TLSSocket, ca: string | undefined): 
   await requireTrusted(socket, ca);
 }
 
-/** A name with several addresses fails with an error for each, and no message of its own. */
+/** Returns an error's message. For a host with several addresses, joins the message for each. */
 function wordsOf(error: Error): string {
   return (error as Partial<AggregateError>).errors?.map(wordsOf).join("; ") ?? error.message;
 }
 
-/** Rejects if the connection ends before the body does. Events and the lines of a batch are not waited for. */
+/**
+ * Reads a whole response, and rejects if the connection ends before the body does. Event streams
+ * and the answers to batches are returned at once, with a streaming body.
+ */
 async function responseOf(message: http.IncomingMessage, method: string): Promise<Response> {
   const headers = Object.entries(message.headers)
     .map(([name, value]): [string, string] => [name, String(value)]);

@@ -1,6 +1,7 @@
 /**
- * Tells of a program that exits with 0 amid a test, which would look like a pass. A run cannot keep every
- * exit to itself: `dynamo-simulator/globals` may be missing, or code outside the run may call it.
+ * Warns if the program exits with code 0 in the middle of `simulate` or `fuzz`, which would look
+ * like a passed test. A run cannot intercept every exit: `dynamo-simulator/globals` may not be
+ * imported, or code outside the run may call `exit`.
  */
 import { writeSync } from "node:fs";
 import { runInThisContext } from "node:vm";
@@ -13,11 +14,14 @@ interface Call {
 
 const underWay = new Set<Call>();
 
-/** Jest gives a test a copy of `process`, which gets no events. */
+/** The real `process` object. Jest gives each test a copy of it, which receives no events. */
 const nodeProcess: NodeJS.Process = runInThisContext("process");
 const IS_DENO = "Deno" in globalThis;
 
-/** Code of a run may dispatch Deno's `unload` to try a shutdown. Only the stack tells that from an exit. */
+/**
+ * True if code in a run has dispatched Deno's `unload` event to test its shutdown. Only the stack
+ * distinguishes that from a real exit.
+ */
 function isRehearsal(): boolean {
   return IS_DENO && routerOf()?.current() !== undefined &&
     !/exit \(ext:/.test(`${new Error().stack}`);
@@ -36,9 +40,9 @@ function onExit(): void {
   );
   if (!calls.some(({ isStrict }) => isStrict)) return;
   nodeProcess.exitCode = 1;
-  // `deno test` ignores a code that is set so late, and a later listener of Jest would exit with 0 again.
+  // Setting the code is not enough: `deno test` ignores it this late, and Jest would reset it.
   if (IS_DENO) throw new Error("A strict test has not ended");
-  // Not `exit`, which would only be simulated if the real one was called in a run.
+  // Call `reallyExit`, because `exit` is only simulated if this listener runs inside a run.
   Reflect.get(nodeProcess, "reallyExit").call(nodeProcess, 1);
 }
 

@@ -13,7 +13,7 @@ export {
 } from "../../lib/client/mod.ts";
 
 export class DynamoClient extends PortableClient {
-  /** The package's other bundles have their own copy of this class, such as that of `simulate`. */
+  /** Makes `instanceof` accept clients from the package's other bundles, which copy this class. */
   static override [Symbol.hasInstance](value: unknown): boolean {
     return this === DynamoClient ? TIMING in Object(value) : super[Symbol.hasInstance](value);
   }
@@ -22,7 +22,7 @@ export class DynamoClient extends PortableClient {
     if (ca !== undefined && options.fetch !== undefined) {
       throw new RangeError("ca cannot be given with fetch, which makes its own connections");
     }
-    // A path in place of the text is the usual mistake. The message shows nothing, as it may be a key.
+    // The usual mistake is to pass a path. The message omits `ca`, which may be a private key.
     if (ca !== undefined && !String(ca).includes("-----BEGIN CERTIFICATE-----")) {
       throw new RangeError("ca must be the text of a PEM file: it has no BEGIN CERTIFICATE line");
     }

@@ -13,7 +13,10 @@ import { watch } from "./watchdog.ts";
 
 export { runScenario } from "../../lib/own_code/mod.ts";
 
-/** Fake timers may be on before this module loads. None replaces `scheduler.yield` or `process.uptime`. */
+/**
+ * The platform of Node.js and Deno. It uses only `scheduler.yield` and `process.uptime`, which fake
+ * timers never replace, because those may be installed before this module loads.
+ */
 const NODE: Platform = {
   nextTurn: () => scheduler.yield(),
   async pause(ms, isOver) {
@@ -36,7 +39,7 @@ function save(text: string, seed: number): string | undefined {
     writeFileSync(file, text);
     return file;
   } catch {
-    // Deno may lack the permission. The user's error matters more, and it has the text too.
+    // Deno may lack write permission. Ignore that: the user's error also holds the scenario.
     return undefined;
   }
 }

@@ -1,18 +1,19 @@
 /**
- * Names the seed of a run that hangs. A loop of promises never lets the event loop turn, so no timer and
- * no signal handler could tell. Another thread can, if it writes past the blocked one's `console`.
+ * Prints the seed of a run that hangs. An endless loop of promises blocks the event loop, so no
+ * timer or signal handler could report it. A worker thread can, if it writes to stderr directly
+ * instead of through the blocked thread's `console`.
  */
 import { Worker } from "node:worker_threads";
 
 const LIMIT_S = 10;
-/** The cells that both threads share. `turn` is 0 while the program does not have the turn. */
+/** The indexes of the cells that both threads share. `turn` is 0 while the simulator is running. */
 const CELLS = { turn: 0, isWatching: 1 };
 
 const MESSAGE = `has been in one turn for ${LIMIT_S} s, so virtual time stands still and ` +
   "timeLimitMs cannot end it. Look for a loop that awaits neither a timer nor a request, such as a " +
   "retry without a pause, or for a hash or a call on a file that takes so long. The test goes on";
 
-/** It ends when it has had nothing to watch for a while, because Jest loads this module for each file. */
+/** The worker's source. It stops when idle for a while, as Jest loads this module once per file. */
 const WORKER = `
 const { cells, seed } = require("node:worker_threads").workerData;
 let [last, seconds] = [0, 0];
@@ -41,7 +42,7 @@ export function watch(seed: number | null): void {
   Atomics.store(shared.cells, CELLS.turn, ++turns);
   if (Atomics.exchange(shared.cells, CELLS.isWatching, 1) === 1) return;
   try {
-    // Without the flags of this thread, which may load a test runner's hooks.
+    // The worker does not inherit this thread's flags, which may load a test runner's hooks.
     const options = { eval: true, workerData: shared, execArgv: [], env: {} };
     new Worker(WORKER, options).on("error", () => {}).unref();
   } catch {
