@@ -1,9 +1,14 @@
 /**
- * Measures the client library in Node.js, beside that of another checkout and beside `node:http`:
+ * Measures the client library in Node.js:
  *
- *     deno run -A --cached-only tools/bench/client.ts OTHER_CHECKOUT
+ *     deno run -A --cached-only tools/bench/client.ts [OTHER_CHECKOUT]
  *
- * Each library calls three nodes of its own checkout. `client_turns.ts` is the part that Node.js runs.
+ * The first comparison is the rate of a client with `multiplex` over that of a client without it. The
+ * second client is that of the other checkout, if one is named. Each of the two calls three nodes of its
+ * own. The second comparison is the CPU time of single calls over that of plain `node:http`.
+ *
+ * The two sides of a comparison take turns for nine rounds, with values of 100 bytes. The result is the
+ * median of the rounds' ratios, with its quartiles. `client_turns.ts` is the part that Node.js runs.
  */
 import { join } from "node:path";
 import { bundledNode, checkoutsOf, launcherModule } from "./checkouts.ts";
@@ -16,7 +21,7 @@ async function run(program: string, args: string[], cwd: string): Promise<void> 
 }
 
 if (import.meta.main) {
-  if (Deno.args.length !== 1) throw new Error("Name the directory of the other checkout");
+  if (Deno.args.length > 1) throw new Error("Name at most one other checkout");
   await using made = new AsyncDisposableStack();
   const folder = made.adopt(
     await Deno.makeTempDir(),
@@ -26,15 +31,15 @@ if (import.meta.main) {
     await run(Deno.execPath(), ["bundle", "--quiet", source, "-o", join(folder, name)], checkout);
     return `./${name}`;
   };
-  const checkouts = checkoutsOf(Deno.args);
+  const [own = "", other = own] = checkoutsOf(Deno.args);
   const sides = [];
-  for (const [i, checkout] of checkouts.entries()) {
+  for (const [i, checkout] of [own, other].entries()) {
     await bundledNode(checkout);
     const { launchCluster }: Launcher = await import(launcherModule(checkout, "launcher.ts"));
     const cluster = made.adopt(await launchCluster({ nodes: 3, port: 0 }), (each) => each.close());
     const library = await bundle(checkout, "nodes/client/mod.ts", `client-${i}.mjs`);
     sides.push({ library, nodes: cluster.nodes.map(({ url }) => url) });
   }
-  const turns = await bundle(checkouts[0] as string, "tools/bench/client_turns.ts", "turns.mjs");
+  const turns = await bundle(own, "tools/bench/client_turns.ts", "turns.mjs");
   await run("node", [turns, JSON.stringify(sides)], folder);
 }

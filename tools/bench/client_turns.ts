@@ -84,11 +84,11 @@ for (const way of [batches, other]) {
   for (let i = 0; i < KEYS; i++) await way.put(`k${i}`);
   await measure(way, "put", 64, WARM_UP);
 }
-await compare("operations a second, multiplex over the other", [batches, other], 64, "rate");
+await compare("operations a second, multiplex over single calls", [batches, other], 64, "rate");
 await compare(
   "CPU time, single calls over node:http",
   [await libraryWay(ours, false), plainWay(ours)],
   64,
   "cpu",
 );
-await compare("operations a second, multiplex over the other", [batches, other], 1, "rate");
+await compare("operations a second, multiplex over single calls", [batches, other], 1, "rate");

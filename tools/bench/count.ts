@@ -4,9 +4,18 @@
  *     deno run -A --cached-only tools/bench/count.ts [OTHER_CHECKOUT]
  *         [--only simulate,fuzz,requests,batches]
  *
- * Times differ by a tenth between runs, and these counts by less than a hundredth, also on a busy machine.
- * Each is the difference between a long and a short run, so it leaves out the start. It needs Linux and
- * valgrind, and a core for each checkout. A checkout without `POST /kv` has no count of batches.
+ * Times differ by a tenth between runs, but these counts by less than a hundredth, also on a busy
+ * machine. The tool needs Linux, valgrind, `deno task fetch`, and a core for each checkout. It takes
+ * about a quarter of an hour. A checkout without `POST /kv` has no count of batches.
+ *
+ * - A count is the difference between a long and a short run, so it leaves out the start. It also
+ *   leaves out the kernel, and the waits for memory.
+ * - Requests have values of 100 bytes, and are counted on all of three nodes, from HTTP to the store.
+ *   They come in waves. One node runs at a time, and its clock moves only between waves, so every run
+ *   has the same batches (`count/requests.ts`).
+ * - Full garbage collections, anti-entropy and the scrub are off, because they are rare and long.
+ * - V8's last compiler is off too, because its own work would be most of the count. So real nodes run
+ *   better optimised code than the counted ones.
  */
 import { parseArgs } from "node:util";
 import { formatCount } from "../../lib/text/format.ts";
