@@ -18,12 +18,15 @@ import { integer, integers, requireAtMost } from "../../config/parameters.ts";
 
 const INTERVAL_MS = 200;
 const GIVE_UP_MS = 600_000;
-/** How long messages are counted when there is nothing to repair. */
+/** The time for which messages are counted in the case that no key differs. */
 const IDLE_MS = 4_000;
-/** How often the experiment checks whether all are equal. */
+/** The interval at which the experiment checks whether all owners hold equal copies. */
 const LOOK_MS = 5;
 const AT_ONCE = 32;
-/** The node that missed a key compares with two others, and each of them with it. */
+/**
+ * The most tree comparisons that can walk to one differing key: the node that missed the key
+ * compares with the two other nodes, and each of them compares with it.
+ */
 const COMPARISONS = 4;
 
 export const ANTI_ENTROPY_COST = defineExperiment({
@@ -121,7 +124,8 @@ export const ANTI_ENTROPY_COST = defineExperiment({
       groups: [cluster.ids.slice(0, 2), [last]],
     });
     write(keys - missed, keys, 2, first);
-    // Calls to the third node time out before it can be reached again.
+    // Let the pending calls to the third node time out before the partition heals, so that only
+    // anti-entropy brings it the writes.
     cluster.runFor(6_000);
     simulation.faults.heal(simulation);
     const cost = { messages: 0, bytes: 0, branches: 0 };
@@ -179,12 +183,14 @@ export const ANTI_ENTROPY_COST = defineExperiment({
       checks.push(checkAtMost(
         `${differing} differing: bytes at ${many} keys held over those at ${few}`,
         large / small,
-        // The node that repairs first varies, and two nodes may repair the same key.
+        // The bound is loose because the node that repairs first varies, and two nodes may repair
+        // the same key.
         2.5,
         "times",
       ));
     }
-    // A tree is as large with few keys as with many, so a walk through all of it passes the above.
+    // A Merkle tree has the same size with few keys as with many, so even a walk through the whole
+    // tree would pass the checks on bytes. So the visited branches are bounded too.
     const walked = rows.filter(({ differing }) => differing !== 0)
       .map((row) => numberIn(row, "branches") / numberIn(row, "differing"));
     if (walked.length > 0) {

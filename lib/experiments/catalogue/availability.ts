@@ -1,6 +1,7 @@
 /**
- * The share of requests served as nodes fail. With a strict quorum the share has a closed form: the
- * number of failed owners is hypergeometric. A sloppy quorum uses the remaining nodes.
+ * Measures the share of requests that are served as nodes fail. With a strict quorum that share has
+ * a closed form, because the number of a key's failed owners is hypergeometric. A sloppy quorum
+ * does better by using the remaining nodes as stand-ins.
  */
 import { listed } from "../../text/format.ts";
 import { runSimulatedLoad } from "../engines/simulated_load.ts";
@@ -197,13 +198,14 @@ export const AVAILABILITY = defineExperiment({
       const share = numberIn(row, "expected");
       return share * (1 - share) / numberIn(row, "operations");
     }));
-    // A whole cluster can fail a check, but to pass one says nothing of failures.
+    // A run without failed nodes can fail a check, but passing proves nothing about failures. So a
+    // pass without any failed node is listed as not checked.
     const underFailures = (own: readonly Row[], check: ReturnType<typeof checkSample>) =>
       "reason" in check
         ? check
         : checkIf(!check.passed || own.some(({ failed }) => failed !== 0), check, "a failed node");
-    // The failed nodes are drawn only a few times and the ring is not quite even, so keys are not
-    // independent of each other.
+    // The tolerance is wide because keys are not independent of each other: the failed nodes are
+    // drawn only a few times, and the ring is not quite even.
     const name = "strict: largest difference from the closed form";
     const checks = [underFailures(strict, checkSample(name, distance, 0.15, Math.sqrt(variance)))];
     for (const quorum of values.quorums) {
@@ -225,7 +227,10 @@ export const AVAILABILITY = defineExperiment({
   },
 });
 
-/** The probability that at least `needed` of a key's N owners are up (hypergeometric). */
+/**
+ * Returns the probability that at least `needed` of a key's N owners are up, from the
+ * hypergeometric distribution.
+ */
 export function servedStrictly(
   nodes: number,
   failed: number,

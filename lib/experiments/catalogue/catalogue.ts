@@ -1,4 +1,7 @@
-/** The catalogue of all experiments. Only these can be run. */
+/**
+ * The catalogue: the list of all built-in experiments. An experiment must be listed here to be run
+ * by name.
+ */
 import { type Engine, type Experiment, type Prepared } from "../experiment.ts";
 import { ParameterError } from "../../config/parameters.ts";
 import { ANTI_ENTROPY_COST } from "./anti_entropy_cost.ts";
@@ -38,7 +41,10 @@ interface Chapter {
   readonly experiments: readonly Experiment[];
 }
 
-/** What a newcomer asks first. The catalogue leads with these, and folds the others. */
+/**
+ * The experiments that a newcomer should see first. The catalogue's page shows these, and collapses
+ * the others.
+ */
 export const LEADING: readonly Experiment[] = [
   TABLE_1,
   SESSION_ANOMALIES,
@@ -98,7 +104,10 @@ export const CHAPTERS: readonly Chapter[] = [
 
 export const CATALOGUE: readonly Experiment[] = CHAPTERS.flatMap(({ experiments }) => experiments);
 
-/** The experiment of that name. Throws `ParameterError` with the known names. */
+/**
+ * Returns the built-in experiment with this name. Throws a `ParameterError` that lists the known
+ * names.
+ */
 export function experimentNamed(name: string): Experiment {
   // `choose` has a command and a page of its own, so the catalogue does not list it.
   const found = [...CATALOGUE, CHOOSE].find((experiment) => experiment.name === name);
@@ -108,7 +117,10 @@ export function experimentNamed(name: string): Experiment {
   throw new ParameterError(message, [{ parameter: "experiment", message }]);
 }
 
-/** Parses the parameters. Throws `ParameterError` with the name and what is allowed. */
+/**
+ * Finds a built-in experiment and parses its parameters. Throws a `ParameterError` that names the
+ * invalid parameter or engine, and what is allowed.
+ */
 export function prepare(
   name: string,
   engine: Engine | undefined,

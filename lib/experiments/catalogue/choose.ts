@@ -1,4 +1,7 @@
-/** The advice put to the test, as an experiment: simulated, or on real processes. */
+/**
+ * The experiment that tests the advice of the `choose` command: it runs the advised cluster, in the
+ * simulator or on real processes, and compares the results with the prediction.
+ */
 import { formatMs, formatShare, plural } from "../../text/format.ts";
 import {
   type Check,
@@ -24,13 +27,22 @@ import { questionOfScenario } from "../questions/from_scenario.ts";
 import { runTimeMs } from "../questions/run_cost.ts";
 import { SEED_DEFAULT } from "../questions/plan_file.ts";
 
-/** The model's queues are rough. Its intervals cover a load that is off by this share, and so many steps. */
+/**
+ * The model of queueing is rough, so a prediction's interval is widened. It covers a load that is
+ * off by this share, and a latency that is off by `STEPS_ERROR` steps of a node.
+ */
 const LOAD_ERROR = 0.1;
 const STEPS_ERROR = 2;
-/** Real processes also have the delays of their machine. */
+/**
+ * The largest accepted relative gap between a predicted and a measured latency. It is wider for
+ * real processes, which also have the delays of their machine.
+ */
 const LATENCY_GAP_MAX = { simulated: 0.1, live: 0.2 };
 const SHARE_GAP_MAX = 0.05;
-/** Real processes add a few ms of their own to a request. */
+/**
+ * The shortest latency that is checked on real processes. They add a few ms of their own to each
+ * request, which would dominate a shorter one.
+ */
 export const LIVE_MS_MIN = 20;
 
 const FIGURES: Readonly<Record<string, string>> = {
@@ -82,7 +94,8 @@ export const CHOOSE = defineExperiment({
     xLabel: "cluster",
     yLabel: "99th percentile, ms",
     placeOf: ({ cluster, when, request = "request" }) => `${cluster}, ${request}s ${when}`,
-    // The result of an earlier release has only the share of all requests.
+    // The series `p99` of an older release has no column `served`. The share of all refused
+    // requests is used instead.
     served: (rows, { p99 = [] }) =>
       p99.every((row) => "served" in row) ? p99 : rows.filter(({ figure }) => figure === "refused")
         .map((row) => ({ ...row, served: 100 * (1 - Number(row.measured)) })),
@@ -109,7 +122,7 @@ export const CHOOSE = defineExperiment({
         const failure = phase === 0 ? "none" : question.survive;
         const isCovered = phase === 0 || whole.survives === failure;
         const predicted = isCovered ? predictionFor(advice, trial, failure) : {};
-        // Without puts, or without gets, some figures have no samples.
+        // If the load has no puts or no gets, some figures have no samples and are left out.
         return Object.entries(estimates).filter(([figure]) => isAsked(figure, question))
           .map(([figure, { measured, low, high }]) => ({
             cluster,
@@ -194,7 +207,10 @@ function shown(row: Row, column: string): string {
   return Number.isNaN(value) ? "–" : isTime(row) ? formatMs(value) : formatShare(value);
 }
 
-/** Relative for a time, and in shares of 1 for a share. */
+/**
+ * Returns the gap between a row's measured and predicted value: a relative error for a time, and an
+ * absolute difference for a share.
+ */
 function gapOf(row: Row): number {
   const [predicted, measured] = [numberIn(row, "predicted"), numberIn(row, "measured")];
   return isTime(row) ? relativeError(measured, predicted) : Math.abs(measured - predicted);
@@ -209,7 +225,10 @@ function gapText(row: Row): string {
     : `${gap.toFixed(1)} points`;
 }
 
-/** Targets concern the best cluster, and fail if the whole interval misses them. */
+/**
+ * Returns the experiment's checks. The user's targets are checked on the best cluster only, and a
+ * target fails only if the whole confidence interval misses it.
+ */
 function checksOf(
   rows: readonly Row[],
   question: Question,
@@ -222,7 +241,9 @@ function checksOf(
   const [low, high] = [(row: Row) => numberIn(row, "low"), (row: Row) => numberIn(row, "high")];
   const { far, W, remoteMs } = parseLegs(latencyOf(question));
   const hasTies = [W, far?.W].some((leg) => leg?.shape.kind === "constant");
-  // A gap is that between the two intervals: a heavy tail leaves model and run very uncertain.
+  // Move the measured and the predicted value to the closest ends of their intervals, so that the
+  // gap is that between the intervals. A heavy tail leaves both the model and the run very
+  // uncertain.
   const predicted = rows.filter((row) => row.predicted !== null && row.measured !== null).map(
     (row) => {
       const least = hasTies && !isTime(row) ? 0 : low(row);
@@ -239,7 +260,8 @@ function checksOf(
   const agrees = (row: Row) => gapOf(row) <= (isTime(row) ? gapMax : SHARE_GAP_MAX);
   const isTelling = (row: Row) => engine !== "live" || numberIn(row, "predicted") >= LIVE_MS_MIN;
   const tooShort = `times below ${LIVE_MS_MIN} ms are those of this machine`;
-  // Whether a read overtakes a write depends on single messages, which must outlast the machine's delays.
+  // Whether a read overtakes a write depends on the delays of single messages. On real processes,
+  // those must be longer than the machine's own delays for freshness to be checked.
   const isBrief = Math.max(W.mean() + remoteMs, far?.W.mean() ?? 0) < LIVE_MS_MIN / 2;
   const over = slowest.filter(isTelling).filter((row) => isOver(numberIn(row, "measured")));
   const [unsure] = over.some((row) => isOver(low(row))) ? [] : over;
@@ -311,9 +333,12 @@ interface Claim {
   readonly about: readonly Row[];
   readonly holds: (row: Row) => boolean;
   readonly accepted: string;
-  /** Why it is about no row, if so. */
+  /** The reason to report if `about` is empty, so that the claim cannot be checked. */
   readonly reason?: string;
-  /** Shows the gap to the prediction, and not the figure. */
+  /**
+   * True if the check reports the gap between measurement and prediction, instead of the measured
+   * figure.
+   */
   readonly isGap?: true;
 }
 
@@ -336,12 +361,15 @@ function findingOf(rows: readonly Row[]): string {
   }, gave an error for ${share}${writes}.`;
 }
 
-/** A line for each figure: the first cluster's prediction, and what each cluster has measured. */
+/**
+ * Returns the summary table. It has a row for each figure, with the prediction for the first
+ * cluster and the measurement on each cluster.
+ */
 function tableOf(rows: readonly Row[], question: Question): SummaryPart {
   const lines = Map.groupBy(rows, ({ when, figure }) => `${FIGURES[`${figure}`]} ${when}`);
   const isLive = rows[0]?.engine === "live";
   const clusters = new Set(rows.map(({ cluster }) => cluster)).size;
-  // Stored runs may lack the rate.
+  // A run that an older release stored may have no column `rate`.
   const rate = numberIn(rows[0] as Row, "rate") || LIVE.rate;
   const load = `${plural(rate, "request")} a second` +
     (rate >= question.rate || isLive ? "" : ", scaled down together with the capacity");

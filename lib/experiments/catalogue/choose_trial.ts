@@ -1,4 +1,7 @@
-/** The scenario that takes a cluster through its failure at the asked rate, and the figures of its run. */
+/**
+ * Builds the scenario with which `choose` tests a cluster: the requested load, with the requested
+ * failure halfway through. Also computes the figures of that scenario's run.
+ */
 import { clusterConfig } from "../../dynamo/types/config.ts";
 import { US_PER_MS } from "../../faults/link_rules.ts";
 import { parseScenario, type Scenario } from "../../simulation/scenario/scenario.ts";
@@ -11,28 +14,55 @@ import { stepsPerSecondOf } from "../../choose/load.ts";
 import { isLost, type Question } from "../../choose/question.ts";
 import { nameOf, zonesOf } from "../../choose/words.ts";
 
-/** Real processes share one machine, so they get a small cluster and a small load. */
+/**
+ * The limits of a trial on real processes. They share one machine, so the cluster and the load are
+ * small.
+ */
 export const LIVE = { nodes: 12, rate: 200, requests: 4_000, killMs: 500 };
-/** A larger cluster is simulated at this size, with the same load for each node. */
+/**
+ * The largest cluster that is simulated. A larger one is scaled down to this size, with the same
+ * load on each node.
+ */
 const NODES_MAX = 32;
-/** The requests that are counted in calm, and again after the failure. */
+/**
+ * The number of requests that are measured before the failure, and again after it: for the best
+ * cluster, and for the alternatives.
+ */
 const REQUESTS = { best: 6_000, other: 2_000 };
-/** At a lower rate, the run would be mostly gossip. */
+/**
+ * The lowest rate of requests a second that a trial aims for. At a lower rate, the run would be
+ * mostly gossip.
+ */
 const RATE_MIN = 20;
-/** The most requests that may pass while a phase settles. Beyond it, load and capacity are scaled down. */
+/**
+ * The most requests that may be sent while a phase settles, before its measurement begins. If the
+ * rate would need more, load and capacity are scaled down together.
+ */
 const SETTLING_REQUESTS_MAX = 4_000;
-/** The limit of open requests is scaled down with them, but leaves room for chance. */
+/**
+ * The lowest `requestsMax` of a scaled-down node. That limit on open requests is scaled with the
+ * load, but must leave room for random bursts.
+ */
 const OPEN_MIN = 256;
 const STEPS_PER_SECOND_MAX = 1_000_000;
-/** The share of the requests that are gets of a key at its put's acknowledgement. */
+/**
+ * The share of the requests that are *read-backs*: gets of a key that are sent as soon as its put
+ * is acknowledged.
+ */
 const READ_BACKS = 0.25;
 
 export interface Trial {
   readonly shape: Shape;
-  /** With the rate that is offered, and the nodes' rate; without a limit on processes. */
+  /**
+   * The user's question, with `rate` and `nodeRate` as scaled for this trial. On real processes,
+   * `nodeRate` is infinite.
+   */
   readonly question: Question;
   readonly scenario: Scenario;
-  /** When each phase begins, and between which times the requests start that count for it, ms. */
+  /**
+   * The phases before and after the failure. Each begins at `atMs`, and measures the requests that
+   * start between `fromMs` and `toMs`.
+   */
   readonly phases: readonly Record<"atMs" | "fromMs" | "toMs", number>[];
 }
 
@@ -42,7 +72,8 @@ export function trialOf(advice: Advice, whole: Shape, engine: Engine, seed: numb
   const isLive = engine === "live";
   const most = isLive ? LIVE.nodes : NODES_MAX;
   const shape = { ...whole, nodes: Math.min(whole.nodes, most - most % zones) };
-  // Nodes must hear of each other, or of the failure, and requests must be under way.
+  // Each phase first needs time to settle: nodes must hear of each other or of the failure, and
+  // requests must be in flight.
   const idle = advice.predict({ ...shape, r: shape.n, w: shape.n }, "none", { ...asked, rate: 0 });
   const settleMs = (isLive ? 2_000 : 50) + 1.5 * p99Of(idle, { puts: 0.5 });
   const wanted = asked.rate * shape.nodes / whole.nodes;
@@ -57,7 +88,8 @@ export function trialOf(advice: Advice, whole: Shape, engine: Engine, seed: numb
   const requests = isLive ? LIVE.requests : REQUESTS[whole === advice.best ? "best" : "other"];
   const offered = Math.max(question.rate, Math.min(RATE_MIN, question.nodeRate / RATE_MIN));
   const countedMs = Math.ceil(1_000 * requests / offered);
-  // The failure comes when the last counted request of the calm has had its time.
+  // The failure comes only after the last measured request of the first phase has had time to
+  // finish.
   const failureMs = Math.ceil(2 * settleMs + countedMs);
   const phases = (survive === "none" ? [0] : [0, failureMs])
     .map((atMs) => ({ atMs, fromMs: atMs + settleMs, toMs: atMs + settleMs + countedMs }));
@@ -74,11 +106,11 @@ export function trialOf(advice: Advice, whole: Shape, engine: Engine, seed: numb
     } requests a second`,
     seed,
     nodes,
-    // All background work runs, as on real nodes.
+    // The default configuration is the base, so that all background work runs as on real nodes.
     config: clusterConfig({ ...config, ...!isLive && { requestsMax } }),
     network: { latency },
     disk: { load: "0", store: "0" },
-    // A queue of half a second, which only an overload fills.
+    // Each node can queue about half a second of work, so that only an overload fills its queue.
     ...!isLive && { capacity: { stepsPerSecond, queueMax: Math.ceil(500 + stepsPerSecond / 2) } },
     workload: {
       clients: 1,
@@ -97,7 +129,10 @@ export function trialOf(advice: Advice, whole: Shape, engine: Engine, seed: numb
   return { shape, question: { ...question, rate: offered }, scenario, phases };
 }
 
-/** The figures in calm, and after the failure if there is one, by their names. */
+/**
+ * Returns the measured figures of each phase, by name: before the failure, and after it if there is
+ * one.
+ */
 export function figuresOf(
   { scenario, phases }: Trial,
   { history, checks }: ScenarioOutcome,
@@ -110,7 +145,8 @@ export function figuresOf(
   const putsOf = new Map(acknowledged.map((put) => [put.key, put]));
   return phases.map(({ atMs, fromMs, toMs }, phase) => {
     const nextUs = (phases[phase + 1]?.atMs ?? Infinity) * US_PER_MS;
-    // The failure ends requests in progress, and a client that has asked a lost node asks another.
+    // Two kinds of request are not counted: those that the failure cut off while in progress, and
+    // those sent to a lost node, after which the client asks another node.
     const startedFrom = (ms: number): Operation[] =>
       all.filter(({ startedAt, endedAt, node, outcome }) =>
         startedAt >= ms * US_PER_MS && startedAt < toMs * US_PER_MS &&
@@ -153,7 +189,10 @@ function tookMs({ startedAt, endedAt }: Operation): number {
   return (endedAt - startedAt) / US_PER_MS;
 }
 
-/** A write with an error may be stored. A request that has timed out counts as a slow one instead. */
+/**
+ * Returns true if the client got an error before its timeout. A write with an error may still be
+ * stored. A request that timed out counts as slow, and not as an error.
+ */
 function hasError(operation: Operation): boolean {
   return operation.outcome !== "ok" && tookMs(operation) < operation.options.timeoutMs;
 }

@@ -1,4 +1,7 @@
-/** Dynamo's Table 2: coordination by a node behind a load balancer, or chosen by the client. */
+/**
+ * Reproduces Table 2 of the Dynamo paper: the latency if requests go through a load balancer to any
+ * node, and if the client picks the coordinator itself.
+ */
 import { parseLegs } from "../../random/latency.ts";
 import { SimulatedCluster } from "../engines/simulated_cluster.ts";
 import { runSimulatedLoad } from "../engines/simulated_load.ts";
@@ -24,7 +27,10 @@ const LABELS = {
   readMean: "mean of gets",
   writeMean: "mean of puts",
 } as const;
-/** Mostly a third of a millisecond, sometimes some tens: a data centre under load. */
+/**
+ * The latency of one network hop in a data centre under load: usually a third of a millisecond, and
+ * sometimes tens of milliseconds.
+ */
 const HOP = "mix(0.98*exp(3)+0.02*exp(0.15))";
 
 const PUBLISHED: readonly Row[] = [
@@ -176,7 +182,8 @@ export const COORDINATION = defineExperiment({
         } times`,
       );
     });
-    // The hops of the load balancer alone make a client faster, whichever node it asks.
+    // Skipping the load balancer makes a client faster whichever node it asks. So also check that
+    // the client really asks an owner, which needs no forward.
     const forwarded = numberIn(client, "forwarded");
     return [
       ...faster,

@@ -1,4 +1,7 @@
-/** The original Dynamo Simulator's Figures 1 and 2: P(reading the last write) by time since it. */
+/**
+ * Reproduces Figures 1 and 2 of the original Dynamo Simulator: the probability of reading the last
+ * write, by the time since that write.
+ */
 import {
   choices,
   decimals,
@@ -33,7 +36,10 @@ const PUBLISHED: readonly (readonly [string, number, number, number, number])[] 
   ["4/2/1", 78.2, 98.9, 86.7, 100],
   ["4/2/3", 95.1, 100, 99.3, 100],
 ];
-/** From the stalest to the freshest, for reads at the put's answer. */
+/**
+ * The published ranking of the configurations from the stalest to the freshest, for reads that
+ * begin when the put is answered.
+ */
 const PUBLISHED_ORDER = ["4/1/1", "4/2/1", "4/1/2", "4/2/3"];
 
 export const DELTA_P = defineExperiment({
@@ -239,9 +245,10 @@ function courseChecks(latency: string, name: string, line: readonly Row[]): Chec
       "100%",
     )];
   }
-  // A single t shows no trend.
+  // A trend needs at least two times.
   if (shares.length < 2) return [];
-  // Three standard errors of the difference of two shares, in %.
+  // The tolerance is three standard errors of the difference between two shares, in percentage
+  // points.
   const slack = 300 * Math.sqrt(0.5 / Math.max(1, numberIn(line[0], "reads")));
   const rises = shares.every((p, i) => i === 0 || p >= (shares[i - 1] as number) - slack);
   const first = shares[0] ?? 0;
@@ -254,7 +261,10 @@ function courseChecks(latency: string, name: string, line: readonly Row[]): Chec
   )];
 }
 
-/** A write spreads beyond its quorum, so reads are never staler than the closed form of PBS. */
+/**
+ * Checks that reads are at least as fresh as the closed form of PBS predicts. That form assumes
+ * that a write never spreads beyond its quorum, while real writes do.
+ */
 function versionCheck(name: string, within: readonly Row[], reads: number): Check {
   const margin = Math.min(
     ...within.map((row) => numberIn(row, "within") - numberIn(row, "closedForm")),
@@ -262,7 +272,7 @@ function versionCheck(name: string, within: readonly Row[], reads: number): Chec
   return checkAtLeast(
     `${name}: reads within k versions minus the closed form, at the worst k`,
     margin,
-    // Three standard errors.
+    // The tolerance is three standard errors of a share.
     rounded(-150 / Math.sqrt(reads), 2),
     "percentage points",
   );
@@ -274,7 +284,8 @@ function orderChecks(
   atZero: (name: string) => Row | undefined,
 ): Check[] {
   if (!PUBLISHED_ORDER.every((quorum) => lines.includes(quorum))) return [];
-  // The order was published for these latencies, at the put's answer.
+  // The ranking was published only for these two latencies, and for reads that begin when the put
+  // is answered.
   if (![NORMAL, UNIFORM].includes(latency) || atZero("4/1/1")?.t !== 0) return [];
   const shares = PUBLISHED_ORDER.map((quorum) => numberIn(atZero(quorum), "latest"));
   const isOrdered = shares.every((p, i) => i === 0 || p >= (shares[i - 1] as number));

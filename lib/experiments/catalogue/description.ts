@@ -1,4 +1,7 @@
-/** The catalogue as data, for `experiment list --json`, the API and forms. */
+/**
+ * Describes an experiment of the catalogue as plain data, for `experiment list --json`, the API and
+ * the web forms.
+ */
 import type { Engine, Experiment } from "../experiment.ts";
 import type { ParameterInput } from "../../config/parameter_input.ts";
 import { formatValue } from "../../config/parameters.ts";
@@ -11,7 +14,7 @@ export interface ExperimentDescription {
   readonly engines: readonly Engine[];
   readonly parameters: readonly {
     readonly name: string;
-    /** As text: what `--set` and forms take. */
+    /** The default value, as the text that `--set` and the forms accept. */
     readonly default: string;
     readonly about: string;
     readonly allowed: string;

@@ -1,4 +1,6 @@
-/** Dynamo section 6.3: how many versions of a shopping cart its readers see. */
+/**
+ * Reproduces section 6.3 of the Dynamo paper: how many versions of a shopping cart its readers see.
+ */
 import { decimal, integer, latency, requireAtMost } from "../../config/parameters.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
 import { SimulatedCluster, type Steps } from "../engines/simulated_cluster.ts";
@@ -94,7 +96,10 @@ export const DIVERGENCE = defineExperiment({
     const seen = new Map<number, number>();
     const seenByShoppers = new Map<number, number>();
     const missed = new Map<number, number>();
-    /** For each cart, the values that no read has seen, and whether they are acknowledged. */
+    /**
+     * For each cart, maps each written value that no read has seen yet to whether its put was
+     * acknowledged.
+     */
     const unread = new Map<string, Map<string, boolean>>();
     let begun = 0;
     function* writer(key: string, isRobot: boolean, own: SeededRandom): Steps<void> {
@@ -107,7 +112,8 @@ export const DIVERGENCE = defineExperiment({
         if (++begun % 1_000 === 0) onProgress(begun / reads);
         const node = cluster.anyNode(own);
         const value = btoa(`${begun}`);
-        // No write can have replaced these, so the read must return them.
+        // These values are acknowledged and unread. No write can have replaced them, so the next
+        // read must return them.
         const due = [...fresh.keys()].filter((each) => fresh.get(each));
         const read = yield* cluster.get(node, key);
         if (read.outcome !== "ok") continue;

@@ -93,7 +93,8 @@ export const EARLY_REAPING = defineExperiment({
         timeoutMs: 1_000,
         tombstoneGraceMs: graceMs,
         reapIntervalMs: byClock ? 0 : 1_000,
-        // Hints would bring the deletes to the node. Here they expire before it returns.
+        // Hints would deliver the deletes to the node that was down, so they are made to expire
+        // before it returns.
         hintTtlMs: Math.max(1, Math.round(graceMs / 10)),
       },
     });
@@ -161,7 +162,8 @@ export const EARLY_REAPING = defineExperiment({
         cameBack(RULES[1], true) + cameBack(RULES[1], false),
         0,
       ),
-      // A store that never reaps brings no key back either.
+      // A store that never reaps would pass the first check too, so also check that the tombstones
+      // are gone.
       checkAtMost(
         "agreement of all members: tombstones left",
         Math.max(...rows.map((row) => row.rule === RULES[1] ? numberIn(row, "tombstonesLeft") : 0)),
@@ -206,7 +208,10 @@ function isTombstone(cluster: SimulatedCluster, node: string, key: string): bool
 
 const UNWATCHED = { committed: () => {}, removed: () => {}, destroyed: () => {} };
 
-/** Removes the tombstones from the node's disk without telling the node, and restarts it. */
+/**
+ * Removes the tombstones of the keys directly from a node's disk, bypassing the protocol, and
+ * restarts the node.
+ */
 function forgetTombstones(cluster: SimulatedCluster, node: string, keys: readonly string[]): void {
   const { simulation } = cluster;
   const machine = simulation.machine(simulation.indexOf(node));

@@ -1,4 +1,7 @@
-/** Four ways to size a cluster for a load that varies through the day. */
+/**
+ * Compares four ways to size a cluster for a load that varies through the day: two fixed sizes, a
+ * reactive autoscaler and a predictive one.
+ */
 import { listed } from "../../text/format.ts";
 import { mean, sum } from "../../autoscale/signal.ts";
 import { HOT_KEY, PARTITIONS, SLOW_MS } from "../engines/simulated_days.ts";
@@ -23,7 +26,10 @@ import {
   SCALED,
 } from "./elasticity_run.ts";
 
-/** Runs with more keys take longer, so there are fewer of them. */
+/**
+ * The most repeats of a run with multiplied keys. Such runs take longer, so they are repeated less
+ * often.
+ */
 const CURVE_REPEATS = 3;
 const NAMES = {
   predictive: "the predictive autoscaler",
@@ -108,7 +114,8 @@ export const ELASTICITY = defineExperiment({
       throw ParameterError.of("peak", `must need at most 32 nodes: ${peak} needs ${needed}`);
     }
   },
-  // The varying load's runs are in the order of the time of a join, which the curve follows.
+  // The runs under the varying load are ordered by how long a join takes, because the plot "joins"
+  // connects them in this order.
   points: ({ repeats, keyFactors, dayFactor }): Point[] => [
     ...runs(["static peak", "static mean"], repeats),
     ...runs(SCALED, dayFactor > 1 ? 1 : 0, { dayFactor }),
@@ -197,8 +204,9 @@ function runs(policies: readonly PolicyName[], count: number, more: Partial<Poin
 const column = (rows: readonly Row[], name: string) => rows.map((row) => numberIn(row, name));
 
 /**
- * A column of the policy's runs under the varying load, with the keys and the day of the row `like`. The
- * first row has those of the parameters.
+ * Returns the column `name` of a policy's runs under the varying load. Only runs with the same
+ * number of keys and length of day as the row `like` count. The default, the first row, has the
+ * values of the parameters.
  */
 function figures(rows: readonly Row[], policy: PolicyName, name: string, like = rows[0]): number[] {
   const isLike = ({ keys, dayMs }: Row) => keys === like?.keys && dayMs === like?.dayMs;
@@ -208,7 +216,9 @@ function figures(rows: readonly Row[], policy: PolicyName, name: string, like = 
   );
 }
 
-/** The mean time of both autoscalers' joins, in % of the day; null without a join. */
+/**
+ * Returns the mean duration of both autoscalers' joins, in % of the day, or null if no node joined.
+ */
 function joinShare(rows: readonly Row[], like: Row): number | null {
   const hours = SCALED.flatMap((policy) => figures(rows, policy, "joinHours", like)).filter(
     Number.isFinite,
@@ -216,7 +226,10 @@ function joinShare(rows: readonly Row[], like: Row): number | null {
   return hours.length === 0 ? null : rounded(100 * mean(hours) / HOURS, 2);
 }
 
-/** The parameters under which scaling need not pay: another load, other nodes, or less time. */
+/**
+ * Returns the names of the parameters that are set so that scaling need not pay off: a different
+ * load, different nodes, more data, a longer outage or a shorter day.
+ */
 function harderSettings(values: Values<typeof PARAMETERS>): string[] {
   const other = (["curve", "peak", "capacity", "target", "nodesMin", "nodesMax"] as const)
     .filter((name) => values[name] !== PARAMETERS[name].default);
@@ -225,7 +238,10 @@ function harderSettings(values: Values<typeof PARAMETERS>): string[] {
   return [...other, ...more, ...shortDay(values) === "" ? [] : ["dayMs"]];
 }
 
-/** Why the autoscalers may do badly in a day below the default; empty for a longer one. */
+/**
+ * Returns a sentence on why the autoscalers may do badly if the day is shorter than the default, or
+ * "" if it is not.
+ */
 function shortDay({ dayMs }: Values<typeof PARAMETERS>): string {
   if (dayMs >= PARAMETERS.dayMs.default) return "";
   return `In a day of only ${
@@ -275,7 +291,7 @@ function answer(rows: readonly Row[], values: Values<typeof PARAMETERS>): string
 function summary(rows: readonly Row[]): SummaryPart[] {
   const of = (policy: PolicyName, name: string) => figures(rows, policy, name);
   const policies = POLICIES.filter((policy) => of(policy, "slow").length > 0);
-  // The rows of 0.2.0 have neither keys nor joins, and no hot key.
+  // Rows stored by release 0.2.0 have no columns about keys, joins or the hot key.
   const keys = rows[0]?.keys;
   const means: SummaryPart = {
     title: "Cost against slow requests",

@@ -1,4 +1,7 @@
-/** The parameters of `elasticity`, and one run of one policy. */
+/**
+ * The parameters of the experiment `elasticity`, and the code that makes one run with one scaling
+ * policy.
+ */
 import type { Policy } from "../../autoscale/policy.ts";
 import { mean } from "../../autoscale/signal.ts";
 import { curve, decimal, integer, integers, type Values } from "../../config/parameters.ts";
@@ -16,18 +19,27 @@ export interface Point {
   readonly load: "varying" | "flat" | "hot key";
   readonly policy: PolicyName;
   readonly run: number;
-  /** The run has so many times the keys. The further ones are cold. */
+  /**
+   * The factor by which this run multiplies the number of keys. The added keys are cold: they are
+   * written once and never read.
+   */
   readonly keyFactor?: number;
-  /** Its day is so many times as long. */
+  /** The factor by which this run lengthens the day. */
   readonly dayFactor?: number;
 }
 
 export const HOURS = 24;
-/** The flat load needs this many nodes, and lies midway between two sizes. */
+/**
+ * The number of nodes that the flat load needs. That load lies midway between two cluster sizes, so
+ * that noise does not make the autoscaler switch.
+ */
 const FLAT_NODES = REPLICAS + 1;
-/** The hot key's reads, in capacities of a node. */
+/** The rate of reads of the hot key, as a multiple of one node's capacity. */
 const HOT_CAPACITIES = 1.5;
-/** A node fails while the default load rises, when the autoscalers add nodes. */
+/**
+ * The hour of the day at which a node fails. The default load is rising then, and the autoscalers
+ * are adding nodes.
+ */
 const OUTAGE_HOUR = 7;
 
 export const PARAMETERS = {
@@ -101,7 +113,10 @@ export const PARAMETERS = {
   }),
 };
 
-/** `hook` puts a mutant's bug into the store, to show that the checks find it. */
+/**
+ * Makes one run of one policy. Tests pass `hook` to inject a bug into the store, and so show that
+ * the checks find it.
+ */
 export function runPolicy(
   { load, policy: name, run, keyFactor = 1, dayFactor = 1 }: Point,
   values: Values<typeof PARAMETERS>,
@@ -192,7 +207,10 @@ export function runPolicy(
   return { rows: [row], series: { day, runs: [row] } };
 }
 
-/** For how many samples a new member lacks ranges, on average. NaN without a join. */
+/**
+ * Returns the mean duration of a join, counted in samples for which the new member still lacks
+ * ranges. Returns NaN if no node joined.
+ */
 function joinSamples(moments: readonly Moment[]): number {
   const joins = moments.flatMap(({ sample: { members } }, i) =>
     members.filter((id) => moments[i - 1]?.sample.members.includes(id) === false).map((id) => {

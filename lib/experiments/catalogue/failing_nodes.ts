@@ -1,4 +1,7 @@
-/** The original's Figure 5: gets and puts with 0 to 5 of 8 nodes down. */
+/**
+ * Reproduces Figure 5 of the original Dynamo Simulator: the latency of gets and puts with 0 to 5 of
+ * 8 nodes down.
+ */
 import { ONE_LEG } from "../engines/workload_engines.ts";
 import { checkAtLeast, defineExperiment, numberIn, rounded, type Row } from "../experiment.ts";
 import { bucketMs, integer, integers, latency, requireAtMost } from "../../config/parameters.ts";
@@ -76,7 +79,8 @@ export const FAILING_NODES = defineExperiment({
       nodes,
       network: { latency },
       config: { ...RESILIENT, n, r, w, sloppy: true },
-      // The keys are written while all nodes are up, and the load begins when the failures are known.
+      // The keys are written while all nodes are up. The measured load begins once the running
+      // nodes have detected the failures.
       workload: {
         acts: GETS_AND_PUTS,
         clients,

@@ -1,6 +1,7 @@
 /**
- * The trade-off of the failure detector's phi (Hayashibara et al., 2004): how soon a dead node is
- * noticed, against how often a running node is suspected. Some messages are lost all the time.
+ * Measures the trade-off in the failure detector's threshold phi (Hayashibara et al., 2004): how
+ * soon a dead node is noticed, against how often a running node is suspected. The network loses
+ * some messages throughout.
  */
 import { decimal, decimals, flag, integer, integers } from "../../config/parameters.ts";
 import { SimulatedCluster } from "../engines/simulated_cluster.ts";
@@ -115,7 +116,7 @@ export const FAILURE_DETECTION = defineExperiment({
       },
     });
     const { simulation } = cluster;
-    // The detector needs some heartbeats before silence means anything.
+    // The failure detector needs a history of heartbeats before it can judge a silence.
     cluster.runFor(30 * intervalMs);
     simulation.inject({ kind: "loss", atMs: cluster.nowMs, forMs: 86_400_000, probability: loss });
     let mistakes = 0;
@@ -161,7 +162,8 @@ export const FAILURE_DETECTION = defineExperiment({
       intervalMs,
       interval,
       detectMs: median(noticedMs),
-      // A mean without the freezes that some node missed would be too low.
+      // The mean is left empty if some node missed a freeze, because a mean of only the other
+      // freezes would be too low.
       detectAllMs: allMs.length === freezes ? mean(allMs) : null,
       mistakesPerHour: rounded(mistakes / pairHours),
       callMistakesPerHour: rounded(callMistakes / pairHours),
@@ -187,7 +189,9 @@ export const FAILURE_DETECTION = defineExperiment({
       if (first === undefined || last === undefined || first === last) return [unnoticed];
       const soonMs = numberIn(first, "detectMs");
       const lateMs = numberIn(last, "detectMs");
-      // Chance alone makes one time longer. With much loss, unanswered calls decide before phi does.
+      // Chance alone can make one detection time longer than the other, so a wide range of phi must
+      // show a clear difference. That does not hold with much loss, where unanswered calls decide
+      // before phi does.
       const isWide = numberIn(first, "phi") <= 1 && numberIn(last, "phi") >= 8 &&
         values.loss <= 0.2;
       const often = numberIn(first, "mistakesPerHour");

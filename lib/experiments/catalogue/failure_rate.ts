@@ -1,4 +1,7 @@
-/** The original's Figure 4: puts while nodes fail more and more often. */
+/**
+ * Reproduces Figure 4 of the original Dynamo Simulator: the latency of puts as nodes fail more and
+ * more often.
+ */
 import {
   checkAtLeast,
   checkThat,
@@ -21,7 +24,10 @@ import { withOccurrences } from "../../faults/recurrence.ts";
 import { crashes, type Load, measureLoad, PUTS } from "../engines/scenario_load.ts";
 import { statedLoad } from "./stated_load.ts";
 
-/** Percentiles that differ by less count as equal: the histogram rounds them. */
+/**
+ * Two percentiles that differ by less than this share count as equal, because the histogram rounds
+ * them.
+ */
 const ALIKE = 0.01;
 const SPAN = "a rate that delays almost no put, and one that delays over 5% of them";
 
@@ -142,7 +148,8 @@ export const FAILURE_RATE: Experiment = defineExperiment({
       ? " The rate 0 is left out: remove the fault to see it."
       : "";
     return statedLoad(FAILURE_RATE, seed, {
-      // The load starts at once, or a fault that the user adds would be over before it.
+      // The load starts at time 0 here, or a fault that the user adds would be over before the load
+      // begins.
       load: loadOf(Math.max(...values.rates), values, 0),
       vary: hasCrashes ? { "faults[0].everyMs": gapsMs } : {},
       plots: [{ y: "mean" }, { y: "p99" }, { y: "served" }],
@@ -163,9 +170,10 @@ export const FAILURE_RATE: Experiment = defineExperiment({
     const checks = lowest === 0
       ? [checkAtLeast("share of puts acknowledged without failures", most, 1)]
       : [];
-    // The 99th percentile moves only between rates that delay far fewer and far more than 1% of puts.
+    // The 99th percentile is sure to grow only if the lowest rate delays far fewer than 1% of the
+    // puts, and the highest rate far more.
     const spans = delayedShare(lowest, values) < 0.002 && delayedShare(highest, values) > 0.05;
-    // Puts that take no time meet no failure.
+    // If puts take no time at all, no failure can delay them, and there is no trend to check.
     if (!spans || (calm === 0 && busy === 0)) return checks;
     const rates = `from ${lowest} to ${highest} failures a second`;
     return [
@@ -204,7 +212,10 @@ function loadOf(rate: number, values: Values<typeof PARAMETERS>, startMs: number
   };
 }
 
-/** Roughly the share of puts whose coordinator finds more than N - W other replicas down. */
+/**
+ * Estimates the share of puts that are delayed, because their coordinator finds more than N - W of
+ * the other replicas down.
+ */
 function delayedShare(
   rate: number,
   { downMs, nodes, n, w }: Readonly<Record<"downMs" | "nodes" | "n" | "w", number>>,

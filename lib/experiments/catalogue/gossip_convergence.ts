@@ -1,7 +1,8 @@
 /**
- * How fast a rumour reaches all nodes. In the simulation, a node restarts and its new incarnation
- * is the rumour: a node knows it once a state with that incarnation reaches it. In the model, each
- * node calls one random peer in synchronous rounds, push-pull.
+ * Measures how fast a rumour reaches all nodes. In the simulation, one node restarts, and its new
+ * incarnation is the rumour: another node knows it once it receives a state with that incarnation.
+ * In the model, gossip is push-pull in synchronous rounds, in which each node calls one random
+ * peer.
  */
 import { flag, integer, integers } from "../../config/parameters.ts";
 import type { StateLine } from "../../dynamo/gossip/gossip_core.ts";
@@ -18,12 +19,21 @@ import {
   type Row,
 } from "../experiment.ts";
 
-/** Rounds of push-pull, up to a constant (Doerr and Kostrygin, ICALP 2017). */
+/**
+ * Returns the rounds that push-pull gossip needs to inform `n` nodes, up to an additive constant
+ * (Doerr and Kostrygin, ICALP 2017).
+ */
 const pushPull = (n: number) =>
   Math.log(n) / Math.log(3) + Math.log2(Math.max(Math.E, Math.log(n)));
-/** Intervals before the first rumour, so that every node knows all others. */
+/**
+ * The number of gossip intervals before the first rumour, so that every node knows all others by
+ * then.
+ */
 const WARM_UP = 10;
-/** In calm, a node sends at most so many bytes in an interval: some for each member, and some anyway. */
+/**
+ * While nothing changes, a node may send this many bytes for each member in one gossip interval,
+ * plus `CALM_BYTES`.
+ */
 const CALM_BYTES_PER_MEMBER = 6;
 const CALM_BYTES = 200;
 const ROUNDS_MAX = 200;
@@ -121,7 +131,8 @@ export const GOSSIP_CONVERGENCE = defineExperiment({
         5,
       )
     );
-    // An adaptive interval is shorter while the view changes, so intervals are not comparable.
+    // An adaptive interval shrinks while the membership view changes, so costs per interval cannot
+    // be compared.
     if (engine === "model" || values.adaptive || rows.length < 2) return checks;
     const messages = rows.map((row) => numberIn(row, "messagesPerNode"));
     const growth = Math.max(...messages) / Math.min(...messages);
@@ -217,7 +228,8 @@ function simulatedRounds(
   const before = { ...simulation.messageCounters };
   let bytes = 0;
   const startedMs = cluster.nowMs;
-  // The first ids are seeds, which all nodes call. A rumour from one of them has a head start.
+  // The rumour starts at the last id. The first ids are seed nodes, which all nodes call, so a
+  // rumour from one of them would have a head start.
   const subject = cluster.ids.toSorted().at(-1) as string;
   for (let rumour = 0; rumour < rumours; rumour++) {
     incarnation++;
@@ -225,7 +237,8 @@ function simulatedRounds(
     const wanted = incarnation;
     simulation.tracer = {
       sent: ({ content }) => {
-        // Bytes are measured for one rumour only: serialising takes longer than the gossip itself.
+        // Bytes are measured for the first rumour only, because serialising the messages takes
+        // longer than simulating the gossip.
         if (rumour === 0 && knows.size < nodes) bytes += JSON.stringify(content).length;
       },
       stepped: (node, event) => {
@@ -258,7 +271,10 @@ function simulatedRounds(
   };
 }
 
-/** Whether the event informs its receiver of that incarnation of the node. */
+/**
+ * Returns true if the event tells its receiver that the node `subject` has reached this
+ * incarnation.
+ */
 function brings(event: Event, subject: string, incarnation: number): boolean {
   const isNews = ([id, , of]: StateLine) => id === subject && of >= incarnation;
   if (event.kind === "reply" && event.reply.status === "gossip") {

@@ -199,7 +199,8 @@ export const HINT_STORM = defineExperiment({
     checks.push(
       checkThat(`time to deliver, ${caps}`, fast < slow, `${slow} → ${fast} ms`, "shorter"),
     );
-    // Nothing queues at a node that needs no time for an event.
+    // If a node needs no time for an event, nothing queues there, so the cap cannot affect the
+    // gets.
     if (values.stepMs === 0) return checks;
     checks.push(
       checkThat(`p99 of gets meanwhile, ${caps}`, busy > calm, `${calm} → ${busy} ms`, "longer"),
@@ -208,7 +209,7 @@ export const HINT_STORM = defineExperiment({
   },
 });
 
-/** Hints for the node on all disks together. */
+/** Returns the number of hints that all nodes together hold for `node`. */
 function hintsFor(cluster: SimulatedCluster, node: string): number {
   return cluster.simulation.machines.reduce((sum, machine) => {
     const held = machine.replica?.stats().hints[node] ?? 0;

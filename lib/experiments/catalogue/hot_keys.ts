@@ -1,4 +1,7 @@
-/** The original's Figure 3 with a few hot keys, whose nodes have more work than others. */
+/**
+ * Reproduces Figure 3 of the original Dynamo Simulator with a few hot keys, whose owners get more
+ * work than the other nodes.
+ */
 import {
   type Check,
   checkThat,
@@ -126,7 +129,8 @@ export const HOT_KEYS: Experiment = defineExperiment({
   asQuestion(values, seed) {
     const { patterns, quorums, stepMs } = values;
     const load = loadOf(patterns.includes("hot-set") ? "hot-set" : "uniform", {}, values);
-    // Unlike a fault for each node, a capacity also holds for nodes that the user adds.
+    // The question uses a `capacity` instead of a `slow-node` fault for each node, so that it also
+    // applies to nodes that the user adds.
     const capacity = { stepsPerSecond: rounded(1_000 / stepMs, 6), queueMax: 1_000_000 };
     return statedLoad(HOT_KEYS, seed, {
       load: stepMs > 0 ? { ...load, capacity } : load,
@@ -141,7 +145,7 @@ export const HOT_KEYS: Experiment = defineExperiment({
   },
   checks({ rows, values }) {
     if (!values.patterns.includes("uniform") || !values.patterns.includes("hot-set")) return [];
-    // A set that gets no more than its share of the requests is not hot.
+    // If the hot keys get no more than their even share of the requests, there is nothing to check.
     if (values.hotShare <= values.hotKeys / values.keys) return [];
     return values.quorums.flatMap((quorum): Check[] => {
       const higher = (claim: string, column: string, unit: string) => {
@@ -156,10 +160,10 @@ export const HOT_KEYS: Experiment = defineExperiment({
         const told = `${even} → ${hot} ${unit}`;
         return checkThat(`${quorum}: ${claim}`, hot > even, told, "higher than with uniform keys");
       };
-      // Nodes that all hold every key are equally busy.
+      // If every node holds every key, hot keys load all nodes equally.
       if (quorumsOf(quorum).n === values.nodes) return [];
       const busier = higher("hot keys load the busiest node more", "busiest", "times the mean");
-      // A queue needs events that take time, and a second client.
+      // Requests can queue only if events take time and there are at least two clients.
       if (values.stepMs === 0 || values.clients === 1) return [busier];
       return [busier, higher("hot keys raise the 99th percentile of gets", "p99", "ms")];
     });

@@ -25,7 +25,7 @@ const STRATEGIES = [
 type Strategy = typeof STRATEGIES[number];
 
 const TOKENS = [2, 4, 8, 16, 32, 64, 128, 256, 512, 1024];
-/** Read off the figure, ±0.01. */
+/** The published efficiencies for each value of `TOKENS`, read off Figure 8 to ±0.01. */
 const PUBLISHED: { readonly [strategy: string]: readonly number[] } = {
   "random-tokens": [0.52, 0.61, 0.69, 0.76, 0.82, 0.87, 0.91, 0.93, 0.95, 0.96],
   "equal-partitions": [0.86, 0.87, 0.90, 0.92, 0.94, 0.96, 0.97, 0.98, 0.98, 0.99],
@@ -165,7 +165,10 @@ function ringOf(strategy: Strategy, T: number, cluster: Cluster, random: SeededR
   return new Ring(makeInitialRing(members, plan, random), n);
 }
 
-/** Every node's T tokens at random boundaries of Q = S·T partitions, as in the figure. */
+/**
+ * Returns a ring of Q = S·T equal partitions in which each node's T tokens lie at random partition
+ * boundaries, as in the paper's Figure 8.
+ */
 function shuffled(members: readonly RingMember[], T: number, random: SeededRandom): RingState {
   const owners = members.flatMap(({ id }) => Array.from({ length: T }, () => id));
   for (let i = owners.length - 1; i > 0; i--) {
@@ -181,13 +184,16 @@ function shuffled(members: readonly RingMember[], T: number, random: SeededRando
   return { partitioning: "equal-partitions", partitions, tokens, members };
 }
 
-/** The mean load divided by the highest. */
+/**
+ * Returns the ring's load balancing efficiency: the mean load of a node divided by the highest
+ * load.
+ */
 export function efficiencyOf(ring: Ring): number {
   const loads = loadsOf(ring);
   return loads.reduce((sum, load) => sum + load, 0) / loads.length / Math.max(...loads);
 }
 
-/** For each node, the share of the ring that it replicates. */
+/** Returns for each node the share of the ring that it replicates. */
 export function loadsOf(ring: Ring): number[] {
   const loads = new Map(ring.state.members.map(({ id }) => [id, 0]));
   for (let range = 0; range < ring.rangeCount; range++) {

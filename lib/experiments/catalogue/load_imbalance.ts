@@ -1,4 +1,7 @@
-/** Dynamo section 6.2 and Figure 6: how many nodes are out of balance, over a day of varying load. */
+/**
+ * Reproduces section 6.2 and Figure 6 of the Dynamo paper: how many nodes get far more or fewer
+ * requests than the mean, over a day of varying load.
+ */
 import { PARTITIONINGS } from "../../dynamo/ring/ring_state.ts";
 import { type LoadCurve, parseCurve } from "../../random/load_curve.ts";
 import { SimulatedCluster } from "../engines/simulated_cluster.ts";
@@ -30,11 +33,17 @@ const PATTERNS = ["uniform", "zipfian", "active"] as const;
 const N = 3;
 const WINDOWS = 48;
 const WINDOW_MS = 1_800_000;
-/** The low and the high load are each so many windows. */
+/**
+ * "Low load" and "high load" each cover this many half-hour windows: those with the fewest and with
+ * the most requests.
+ */
 const EXTREMES = 6;
 const KEYS = 1_000_000;
 const RING = { partitions: 4_096, tokens: 32 } as const;
-/** Chosen so that the mean over many rings is near the paper's two figures. */
+/**
+ * Parameters that were fitted so that the mean imbalance over many rings is near the paper's two
+ * figures, 20% and 10%.
+ */
 const FITTED = { partitioning: "random-tokens", tokens: 40, activeKeys: 12_000 } as const;
 const FITTED_TEXT = Object.entries(FITTED).map((pair) => pair.join("=")).join(", ");
 const OVER_THE_DAY = {
@@ -193,7 +202,7 @@ export const LOAD_IMBALANCE = defineExperiment({
         received: rounded(mean(({ received }) => sum([...received.values()])) / requests),
       };
     };
-    // Half an hour without requests has no mean to deviate from.
+    // Windows without requests are left out, because they have no mean load to deviate from.
     const used = windows.filter(({ requests }) => requests > 0);
     const sorted = used.toSorted((a, b) => a.requests - b.requests);
     const loads = { low: sorted.slice(0, EXTREMES), high: sorted.slice(-EXTREMES), day: used };
@@ -267,7 +276,8 @@ export const LOAD_IMBALANCE = defineExperiment({
     return patterns.flatMap((keys): Check[] => {
       const of = (load: string, column: string) =>
         numberIn(rows.find((row) => row.keys === keys && row.load === load), column);
-      // The stored points of a release lack the column, and had an even ring.
+      // Points stored by an older release lack the column `ringAndChance`. They had an even ring,
+      // so `chance` is the right value for them.
       const expected = (load: string) =>
         of(load, rows.every((row) => "ringAndChance" in row) ? "ringAndChance" : "chance");
       const received = of("day", "received");
@@ -279,12 +289,13 @@ export const LOAD_IMBALANCE = defineExperiment({
         checks.push(checkAtMost(
           "uniform: the day's imbalance differs from the binomial closed form by",
           Math.abs(of("day", "imbalance") - expected("day")),
-          // Four standard errors of a share, at most.
+          // The tolerance is four times the largest possible standard error of a share.
           rounded(200 / Math.sqrt((used?.length ?? 0) * nodes), 2),
           "points",
         ));
       }
-      // Fixed favourites need not follow the load, and a small difference is lost in the noise.
+      // The direction is not checked for zipfian keys, whose fixed popular keys need not follow the
+      // load, nor if the expected difference would be lost in the noise.
       const noise = 200 / Math.sqrt(EXTREMES * nodes);
       const varies = 2 * of("low", "requests") < of("high", "requests");
       if (keys !== "zipfian" && varies && expected("low") - expected("high") > noise) {
@@ -303,7 +314,7 @@ export const LOAD_IMBALANCE = defineExperiment({
 
 interface Window {
   requests: number;
-  /** Requests from clients and from other nodes, by node. */
+  /** For each node, the number of requests that it received from clients and from other nodes. */
   readonly received: Map<string, number>;
 }
 
@@ -311,7 +322,10 @@ const sum = (values: readonly number[]) => values.reduce((a, b) => a + b, 0);
 const isOff = (count: number, mean: number, threshold: number) =>
   100 * Math.abs(count - mean) > threshold * mean + 1e-6;
 
-/** Each window has keys of its own, and their number follows the curve. */
+/**
+ * Returns a source of keys in which each half-hour window has its own set of keys. The size of that
+ * set follows the load curve.
+ */
 function activeKeys(atPeak: number, day: LoadCurve, now: () => number): KeySource {
   return {
     next(random) {
@@ -322,18 +336,24 @@ function activeKeys(atPeak: number, day: LoadCurve, now: () => number): KeySourc
   };
 }
 
-/** The nodes that are out of balance, %. */
+/**
+ * Returns the percentage of nodes that are out of balance: their count is more than `threshold`
+ * percent away from the mean.
+ */
 function imbalanceOf(counts: readonly number[], threshold: number): number {
   const mean = sum(counts) / counts.length;
   return 100 * counts.filter((count) => isOff(count, mean, threshold)).length / counts.length;
 }
 
-/** The same if a request reaches each node with the probability of its share: binomial tails. */
+/**
+ * Returns the expected percentage of nodes that are out of balance if each request reaches each
+ * node with the probability of that node's share. It sums the tails of binomial distributions.
+ */
 function byChance(requests: number, shares: readonly number[], threshold: number): number {
   const mean = requests * sum(shares) / shares.length;
   let tails = 0;
   for (const share of shares) {
-    // A node may replicate the whole ring, and 1 - p must have a logarithm.
+    // A node may replicate the whole ring. `p` is kept below 1, so that 1 - p has a logarithm.
     const p = Math.min(share, 1 - 1e-12);
     let logMass = requests * Math.log(1 - p);
     for (let count = 0; count <= requests; count++) {
@@ -341,6 +361,6 @@ function byChance(requests: number, shares: readonly number[], threshold: number
       logMass += Math.log((requests - count) / (count + 1) * p / (1 - p));
     }
   }
-  // Many requests would otherwise show as 1e-51%.
+  // Round to four decimals, or a window with many requests would show a value like 1e-51%.
   return Number((100 * tails / shares.length).toFixed(4));
 }

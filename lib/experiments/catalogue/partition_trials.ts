@@ -23,10 +23,13 @@ const HEAL_MS = 60_000;
 interface Trial {
   readonly about: string;
   readonly config: Partial<ClusterConfig>;
-  /** Only the client that holds a global lock writes. The partition does not affect the lock. */
+  /** True if a client must hold a global lock to write. The partition does not affect the lock. */
   readonly mutex: boolean;
   readonly partitioned: boolean;
-  /** Acknowledged writes lost, in %, as published. */
+  /**
+   * The percentage of acknowledged writes that Jepsen found lost, or null if it published none for
+   * this trial.
+   */
   readonly published: number | null;
 }
 
@@ -52,9 +55,9 @@ const TRIALS = {
     partitioned: true,
     published: 91.7,
   },
-  // Riak stored writes that it then reported as failed, and lost others by this. Our coordinator
-  // refuses before it stores when too few primaries are up. So only concurrent writes are lost, and
-  // none with a lock.
+  // In this setting Riak stored writes that it then reported as failed, and those overwrote
+  // acknowledged ones. Our coordinator refuses a write before storing it if too few primaries are
+  // up. So only concurrent writes can be lost, and with a lock none are.
   "lww-primary-mutex": {
     about: "last write wins, PR = PW = quorum, a lock around every add, a partition",
     config: { mode: "lww", pr: 2, pw: 2 },
@@ -217,7 +220,7 @@ function runTrial(trial: Trial, { adds, skewMs, thinkMs }: Timing, random: Seede
     const node = cluster.ids[index] as string;
     while (next < adds) {
       while (trial.mutex && holder !== null) yield* cluster.sleep(1 + own.float());
-      // Others may have made the last adds while this client waited for the lock.
+      // Other clients may have made the last adds while this client waited for the lock.
       if (next >= adds) return;
       holder = index;
       const number = next++;
@@ -243,7 +246,7 @@ function runTrial(trial: Trial, { adds, skewMs, thinkMs }: Timing, random: Seede
       groups: [minority, majority],
     });
     while (next < adds) yield* cluster.sleep(5);
-    // Operations in flight may still end.
+    // Let the operations in flight finish before the partition heals.
     yield* cluster.sleep(2_000);
     cluster.simulation.faults.heal(cluster.simulation);
     healed = true;
@@ -270,7 +273,7 @@ function runTrial(trial: Trial, { adds, skewMs, thinkMs }: Timing, random: Seede
   };
 }
 
-/** A minority of two nodes, of which one owns the key. */
+/** Returns two nodes for the minority side of the partition. Exactly one of them owns the key. */
 function twoWithOneOwner(cluster: SimulatedCluster, key: string): string[] {
   const owners = cluster.primaries(key);
   const other = cluster.ids.find((id) => !owners.includes(id)) as string;

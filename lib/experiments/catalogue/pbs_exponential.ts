@@ -1,4 +1,7 @@
-/** PBS section 5.3: staleness as writes get slower, while all other delays stay the same. */
+/**
+ * Reproduces section 5.3 of the PBS paper: staleness as writes get slower, while all other delays
+ * stay the same.
+ */
 import { parseLegs } from "../../random/latency.ts";
 import pbs from "../data/pbs.json" with { type: "json" };
 import {
@@ -121,13 +124,14 @@ export const PBS_EXPONENTIAL = defineExperiment({
       const row = rows.find((row) => row.wRate === wRate);
       if (row === undefined) return [];
       return [
-        // The paper prints whole percents, truncated: the difference can be up to a hundredth.
+        // The paper truncates its figures to whole percents, so the difference can be up to 0.01.
         checkAtMost(
           `W at ${wRate}/ms: error of P(consistent at 0), ${pAtZero} published`,
           Math.abs(numberIn(row, "pAtZero") - pAtZero),
           0.012,
         ),
-        // The paper prints 1 ms without a decimal: half of it can be rounding.
+        // The paper rounds its times to whole milliseconds, so half of a time like 1 ms can be
+        // rounding.
         checkAtMost(
           `W at ${wRate}/ms: relative error of the time to 99.9%, ${t999} ms published`,
           relativeError(numberIn(row, "t999"), t999),

@@ -1,4 +1,4 @@
-/** PBS section 5.7: how more replicas affect staleness at R = W = 1. */
+/** Reproduces section 5.7 of the PBS paper: how more replicas affect staleness at R = W = 1. */
 import { integer, integers, latencies } from "../../config/parameters.ts";
 import { parseLegs } from "../../random/latency.ts";
 import { WARS_N_MAX } from "../../wars/wars.ts";
@@ -91,7 +91,8 @@ export const PBS_REPLICATION = defineExperiment({
       const name = `${profile}: share of reads that are fresh at once, as N grows`;
       const slack = shareSlack(values.trials);
       const trend = trendChecks(name, shares, "never rises", slack);
-      // With the other profiles nearly every read is fresh, whatever N is.
+      // A real fall is required only for LNKD-DISK and WAN. With the other profiles nearly every
+      // read is fresh, whatever N is.
       const [few, many] = [Math.min(...values.replicas), Math.max(...values.replicas)];
       if (!["LNKD-DISK", "WAN"].includes(profile) || few > 3 || many < 2 * few) return trend;
       const fall = (shares[0] as number) - (shares.at(-1) as number);

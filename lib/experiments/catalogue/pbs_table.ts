@@ -1,4 +1,7 @@
-/** PBS Table 4: latency and staleness of each quorum, with the latencies of production systems. */
+/**
+ * Reproduces Table 4 of the PBS paper: the latency and staleness of each quorum, with the latencies
+ * of production systems.
+ */
 import { parseLegs, PROFILES } from "../../random/latency.ts";
 import pbs from "../data/pbs.json" with { type: "json" };
 import {
@@ -25,7 +28,7 @@ const REFERENCE_ROWS: readonly Row[] = published.rows.map((row) => ({
   W: row[w] as number,
   readP999: row[readP999] as number,
   writeP999: row[writeP999] as number,
-  // The published estimator: see first_crossing.ts.
+  // The paper's t-visibility comes from its own estimator, which first_crossing.ts describes.
   tVisibilityFirstCrossing: row[5] as number,
 }));
 

@@ -1,4 +1,4 @@
-/** The original Dynamo Simulator's Figure 3: distributions of response times. */
+/** Reproduces Figure 3 of the original Dynamo Simulator: the distributions of response times. */
 import { ONE_LEG, runPlan } from "../engines/workload_engines.ts";
 import {
   type Check,
@@ -25,8 +25,8 @@ import { BUCKETS_MAX } from "../../stats/histogram.ts";
 import { PUTS_THEN_GETS, WORKLOAD_PARAMETERS, workloadOf } from "../workload/workload_plan.ts";
 
 /**
- * Means that differ by less count as equal: the second and third of equal delays take the same
- * time.
+ * Two mean latencies that differ by less than this share count as equal. With constant delays,
+ * waiting for three replicas takes no longer than waiting for two.
  */
 const ALIKE = 0.01;
 
@@ -134,10 +134,12 @@ export const RESPONSE_TIMES = defineExperiment({
       0,
     );
     const served = checkAtMost("operations that did not succeed, without any fault", lost, 0);
-    // Other workloads may have too few puts to compare three configurations.
+    // Only the default workload is checked further, because others may have too few puts to compare
+    // three configurations.
     if (values.workload !== PUTS_THEN_GETS) return [served];
     const replicas = new Set(values.quorums.map((quorum) => quorumsOf(quorum).n));
-    // Two of three replicas can take longer than three of eight, so only equal N are compared.
+    // Only configurations with the same N are compared, because two of three replicas can take
+    // longer than three of eight.
     const ordered = [...replicas].flatMap((n) => [
       ...orderChecks(rows, n, "get"),
       ...orderChecks(rows, n, "put"),
@@ -146,7 +148,10 @@ export const RESPONSE_TIMES = defineExperiment({
   },
 });
 
-/** Means that are all alike are in order too, as when R is ignored. */
+/**
+ * Checks a row's mean latency against the WARS model. The checks on order are not enough, because
+ * they also pass if all means are equal, as they would be if R were ignored.
+ */
 function modelCheck(row: Row): Check | NotChecked {
   const model = numberIn(row, "model");
   return checkSample(

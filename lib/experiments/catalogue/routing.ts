@@ -1,4 +1,7 @@
-/** Who should coordinate a request, who should choose that node, and whom a get should ask. */
+/**
+ * Compares ways to route a request: which owner coordinates it, whether the client or a node
+ * chooses that owner, and how many replicas a get asks.
+ */
 import { choices, decimal, integer, latency, requireAtMost } from "../../config/parameters.ts";
 import { COORDINATOR_CHOICES, READ_FANOUTS } from "../../dynamo/types/config.ts";
 import {
@@ -20,7 +23,10 @@ const NAMES = {
   "hot-key": "a hot key",
   "slow-node": "a slow node",
 } as const;
-/** Tails up to this much longer than the shortest are named beside it. */
+/**
+ * The report also names every way to route whose p99 is at most this many percent above the best
+ * one.
+ */
 const NEAR_PERCENT = 15;
 
 const plot = (name: string, title: string, y: string, yLabel: string) =>
@@ -182,13 +188,15 @@ export const ROUTING = defineExperiment({
       checks.push(checkAtMost("with R + W > N, no get is stale", most("stale", {}), 0, "%"));
     }
     if (r < n) {
-      // A replica that is not asked saves several events; chance alone saves a fraction of one.
+      // The saving must exceed half an event per request. Not asking a replica saves several
+      // events, while chance alone saves a fraction of one.
       const claim = "the fan-out quorum saves work, events for a request";
       checks.push(
         lower(claim, "eventsPerRequest", {}, { readFanout: "all" }, { readFanout: "quorum" }, 0.5),
       );
     }
-    // If every node is a replica, nothing is forwarded.
+    // The checks on forwarding need more nodes than N. If every node is an owner, nothing is
+    // forwarded.
     if (n < nodes) {
       checks.push(
         lower(
@@ -217,7 +225,8 @@ export const ROUTING = defineExperiment({
         { coordinator: "random" },
       ));
     }
-    // A slow node shows only by its queue, and a node that is mostly idle has none.
+    // A slow node can be recognised only by its queue, so the check needs a node that is busy at
+    // least half of the time.
     if (slowdown >= 2 && most("utilisation", { situation: "slow-node" }) >= 50) {
       checks.push(lower(
         "fastest avoids a slow node more than random, % of puts coordinated there",
@@ -244,11 +253,14 @@ function mean(figures: readonly number[]): number {
   return figures.reduce((sum, figure) => sum + figure, 0) / figures.length;
 }
 
-/** The ways to route, by the worst tail that each has in any situation. */
+/**
+ * Groups the rows by way to route, and sorts the ways by their worst p99 of gets in any situation,
+ * best first.
+ */
 function waysOf(rows: readonly Row[]) {
   return [...Map.groupBy(rows, nameOf)].map(([name, own]) => {
     const worst = (column: string) => {
-      // A short run may have had no put.
+      // A figure may be missing, for example because a short run had no put.
       const known = figuresOf(own, column, {}).filter(Number.isFinite);
       return known.length === 0 ? null : Math.max(...known);
     };
@@ -257,7 +269,8 @@ function waysOf(rows: readonly Row[]) {
 }
 
 function answer(rows: readonly Row[]): string {
-  // In a stopped run, a way that has not met the hardest situation would look best.
+  // Only ways with the most rows are ranked. In a stopped run, a way that has not been through the
+  // hardest situation would look best.
   const all = waysOf(rows);
   const ways = all.filter(({ own }) => all.every((other) => other.own.length <= own.length));
   const [best] = ways as [typeof ways[number]];

@@ -1,6 +1,7 @@
 /**
  * One run of the experiment `routing`. Its clients choose nodes with the client library's own
- * `NodeSelection`, and pass the hint of each read on to the write that follows, as a context token does.
+ * `NodeSelection`. Like a real context token, they tell each write which owner answered the
+ * preceding read fastest.
  */
 import { RingView } from "../../client/ring_view.ts";
 import { NodeSelection } from "../../client/routing.ts";
@@ -41,7 +42,7 @@ interface Setting extends Quorums {
 const KEYS = 1_000;
 const SLOW_NODE = "n1";
 const VALUE = btoa("value");
-/** Longer than any run. */
+/** The duration of a fault that lasts for the whole run. */
 const FOREVER_MS = 1e10;
 
 export class RoutingTrial {
@@ -67,13 +68,13 @@ export class RoutingTrial {
   ) {
     const { chooser, coordinator, readFanout } = variant;
     const { nodes, latency, n, r, w } = setting;
-    // A long queue shows as latency, and not as timeouts.
+    // Timeouts are long, so that a long queue shows as latency and not as failed requests.
     const patient = { timeoutMs: 60_000, patienceMs: 60_000, siblingsMax: 10_000 };
     const { W, A, R, S, remoteMs } = parseLegs(latency);
     const legs = `W=${W.spec};A=${A.spec};R=${R.spec};S=${S.spec};remote=${remoteMs}`;
     this.cluster = new SimulatedCluster({
       nodes,
-      // Forwards travel on the leg `other`, which takes no time unless it is named.
+      // Forwarded requests use the latency of the leg `other`, which is 0 unless the spec sets it.
       latency: `${legs};other=${W.spec}`,
       clientLatency: W.spec,
       seed: context.seed,
@@ -87,7 +88,7 @@ export class RoutingTrial {
     simulation.tracer = {
       stepped: (node) => void this.steps.set(node, (this.steps.get(node) ?? 0) + 1),
     };
-    // A simulated node's address is its id.
+    // The URL of a simulated node is simply its id.
     const members = ids.map((id) => ({ id, url: id, weight: 1 }));
     this.ring = chooser === "node" ? null : RingView.from({ ...simulation.ring.state, n, members });
   }
@@ -122,7 +123,10 @@ export class RoutingTrial {
     return this.setting.stepMs * (isSlow ? this.setting.slowdown : 1);
   }
 
-  /** The loop is open, so every variant gets the same load however slowly it answers. */
+  /**
+   * Starts operations at the times of a Poisson process. In this open loop, every variant gets the
+   * same load however slowly it answers.
+   */
   private *arrive(random: SeededRandom): Steps<void> {
     const { cluster, setting: { clients, rate, operations, hotShare, updateShare } } = this;
     const keys = this.variant.situation === "hot-key"
@@ -142,7 +146,10 @@ export class RoutingTrial {
     }
   }
 
-  /** A get. An update goes on to write over what it read, and reads its write back. */
+  /**
+   * Performs a get. If `isUpdate`, it then writes over what it has read, and reads its own write
+   * back.
+   */
   private *operate(client: NodeSelection, key: string, isUpdate: boolean): Steps<void> {
     const { cluster, counts } = this;
     const get = () => this.send(client, key, this.gets, (node) => cluster.get(node, key));
@@ -167,7 +174,10 @@ export class RoutingTrial {
     if (!covers(readBack.context ?? EMPTY_CONTEXT, put.context)) counts.stale++;
   }
 
-  /** Sends a request to the node that the client chooses, and tells the client how it went. */
+  /**
+   * Sends a request to the node that the client's `NodeSelection` chooses, and reports the latency
+   * back to that selection.
+   */
   private *send<Done extends { readonly outcome: string; readonly tookMs: number }>(
     client: NodeSelection,
     key: string,
@@ -186,7 +196,10 @@ export class RoutingTrial {
   }
 }
 
-/** True if the read returned the write or a successor. Other clients may write the key meanwhile. */
+/**
+ * Returns true if a read has seen the write, or a later version that replaces it. Other clients may
+ * have written the key in between.
+ */
 function covers(read: CausalContext, written: CausalContext): boolean {
   return [...written.clock, ...written.dots ?? []]
     .every(([actor, counter]) => hasSeen(read, [actor, counter]));

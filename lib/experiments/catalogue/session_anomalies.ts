@@ -1,8 +1,10 @@
 /**
- * Two session guarantees that the store does not give: read your writes, and monotonic reads.
+ * Measures how often two session guarantees are broken that the store does not promise: read your
+ * writes, and monotonic reads.
  *
- * Each key has one writer, which numbers its versions, so "older" is well defined also among
- * siblings. The writer reads after each put, and other sessions only read. No session keeps to a node.
+ * Each key has one writer, which numbers its versions, so "older" is well defined even among
+ * siblings. The writer reads after each put, and the other sessions only read. Every request goes
+ * to a random node.
  */
 import { listed } from "../../text/format.ts";
 import { SeededRandom } from "../../random/seeded.ts";
@@ -33,9 +35,12 @@ type Failures = typeof FAILURES[number];
 
 const KEYS = 8;
 const READERS_PER_KEY = 2;
-/** Two nodes fail for this long, after as long a calm. */
+/** The length of each failure of two nodes, and of the calm time between two failures. */
 const FAILURE_MS = 250;
-/** A replica that is silent beyond the patience counts as failed, so calm runs wait for all. */
+/**
+ * Settings for runs without failures, in which a coordinator waits for even the slowest replica.
+ * With the usual patience, a slow replica would count as failed.
+ */
 const PATIENT = { patienceMs: 60_000, timeoutMs: 60_000, gossipIntervalMs: 0 };
 
 const HEADS = {
@@ -249,7 +254,7 @@ export const SESSION_ANOMALIES = defineExperiment({
 
 const percent = (share: number): number => rounded(100 * share, 3);
 
-/** The highest version that a get returned; 0 for an absent key. */
+/** Returns the highest version number that a get returned, or 0 if the key was absent. */
 const newestOf = ({ values }: ReadDone): number =>
   Math.max(0, ...values.map((value) => Number(atob(value))));
 
@@ -271,7 +276,10 @@ function runSessions(
   };
   const acknowledged = new Map<string, number>();
   let begun = 0;
-  /** Pauses, and returns the node for the next request; undefined when the run is over. */
+  /**
+   * Waits for the session's think time, and returns the node for its next request. Returns
+   * undefined when the run is over.
+   */
   function* nextNode(own: SeededRandom): Steps<string | undefined> {
     yield* cluster.sleep(-Math.log(1 - own.float()) * thinkMs);
     return begun++ < operations ? liveNode(cluster, own) : undefined;

@@ -90,7 +90,8 @@ export const SHOPPING_CART = defineExperiment({
     xLabel: "merge",
     yLabel: "items",
   }],
-  // One point, because each point has a seed of its own, and all rows need the same changes.
+  // All rows are computed in one point, because they need the same random changes, and each point
+  // has its own seed.
   points: () => [null],
   async run(_, { carts, items, changes }, context) {
     const scripts = Array.from(
@@ -144,7 +145,8 @@ export const SHOPPING_CART = defineExperiment({
       of.reduce((all, row) => all + numberIn(row, column), 0);
     const whole = rows.filter(({ network }) => network === "whole");
     const set = "observed-remove set";
-    // A merge must show its flaw only if the shoppers' changes provoke it.
+    // A way to merge is required to show its known flaw only if the shoppers' changes can provoke
+    // that flaw.
     const flaw = (name: string, count: number, cause: string, needs: string) =>
       checkIf(count > 0 || rows[0]?.[cause] !== 0, checkAtLeast(name, count, 1), needs);
     return [
@@ -180,8 +182,9 @@ interface Script {
 }
 
 /**
- * No item is added twice, and a shopper removes only items from the start and its own. So the right
- * cart is beyond dispute: what was added and not removed.
+ * Draws the changes that the two shoppers make to one cart. No item is added twice, and a shopper
+ * removes only the initial items and its own. So the correct cart is beyond dispute: it has what
+ * was added and not removed.
  */
 function scriptOf(items: number, changes: number, random: SeededRandom): Script {
   const first = Array.from({ length: items }, (_, i) => `item ${i}`);
@@ -213,7 +216,8 @@ async function runCarts(
     const key = `cart-${network}-${index}`;
     const clients = await cluster.clientsOf(key);
     const shoppers = clients.map((client) => MERGES[merge].shopper(client, key));
-    // A new reader has no state of its own, so it shows what the store has.
+    // The final read uses a new shopper without any local state, so that it shows what the store
+    // really has.
     const reader = MERGES[merge].shopper(clients[0] as Store, key);
     return { script, shoppers, reader, acknowledged: new Set<Change>() };
   }));
@@ -230,7 +234,7 @@ async function runCarts(
   await play("changes", { sloppy: network === "partitioned" });
   if (network === "partitioned") await cluster.heal();
   const judged = await Promise.all(carts.map(async ({ script, reader, acknowledged }) => {
-    // An owner coordinated each write, so the owners together have them all.
+    // Every write was coordinated by an owner, so a read from all owners sees every write.
     const read = await reader.read(ALL_OWNERS);
     if (read.outcome !== "ok") throw new Error(`Cannot read a cart: ${read.error.message}`);
     const all = [...script.start, ...script.changes];
@@ -273,7 +277,10 @@ function judge(
   };
 }
 
-/** The paper's cart: a plain list, whose siblings are merged by their union. */
+/**
+ * Returns a shopper that keeps the cart as in the Dynamo paper: a plain list, whose siblings are
+ * merged by their union.
+ */
 function listShopper(client: Store, key: string): Shopper {
   async function read(options: WriterOptions = {}) {
     const got = await client.get(key, options);

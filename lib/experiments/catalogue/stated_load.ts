@@ -1,4 +1,7 @@
-/** States the load of a ready experiment as a question. */
+/**
+ * Restates the load of a catalogue experiment as a question file, which a user can open and change
+ * in the workbench.
+ */
 import { ParameterError } from "../../config/parameters.ts";
 import { endOf } from "../../faults/faults.ts";
 import { parseScenario } from "../../simulation/scenario/scenario.ts";
@@ -10,20 +13,29 @@ import { leanFields, STATED_RUNS } from "../questions/from_scenario.ts";
 import { SEED_DEFAULT } from "../questions/plan_file.ts";
 import { loadOf } from "../questions/run_cost.ts";
 
-/** A shorter run would mostly measure its start. */
+/**
+ * The fewest operations of each client in one run. A shorter run would mostly measure its own
+ * start.
+ */
 const CLIENT_OPERATIONS_MIN = 100;
-/** Outages pile up for as long as one lasts, so a run should be so many times as long. */
+/**
+ * A run should last at least this many times as long as one outage. Overlapping outages need that
+ * long to build up to a steady state.
+ */
 const OUTAGE_LENGTHS_MIN = 20;
 
 interface Statement {
   readonly load: Load;
   readonly vary: Readonly<Record<string, readonly unknown[]>>;
   readonly plots: readonly object[];
-  /** What else differs from the experiment. */
+  /** A sentence for the user on how else the question differs from the experiment. */
   readonly note?: string;
 }
 
-/** The runs share the experiment's operations, so the question takes about as long. */
+/**
+ * Returns the question file for an experiment's load. The experiment's operations are divided among
+ * the question's runs, so both take about equally long.
+ */
 export function statedLoad(
   { name, question }: Experiment,
   seed: string,
@@ -34,7 +46,8 @@ export function statedLoad(
   const least = Math.min(total, leastOperations(load));
   const operations = Math.max(least, Math.ceil(total / runs));
   const size = `${runs} runs of ${formatCount(operations)} requests`;
-  // Without gets, read repair changes no request, and lets the cluster heal after the load.
+  // If the load has only puts, read repair is switched on. It then changes no request, and lets the
+  // cluster heal after the load.
   const config = { readRepair: load.workload.acts === PUTS, ...load.config };
   const file = {
     question,

@@ -1,4 +1,6 @@
-/** The original Dynamo Simulator's table: the latency of gets and puts by R and W. */
+/**
+ * Reproduces the table of the original Dynamo Simulator: the latency of gets and puts by R and W.
+ */
 import {
   decimal,
   integer,
@@ -188,7 +190,8 @@ export const TABLE_1 = defineExperiment({
         failed: (tally?.failed ?? 0) + (tally?.indeterminate ?? 0),
         model: rounded(expectedMs),
         standardError: rounded((expected?.sdMs ?? 0) / Math.sqrt(measured?.count ?? 0), 3),
-        // There is no relative error to an expected 0, as when a get waits for no other node.
+        // No relative error exists if the model expects 0 ms, as it does when a get waits for no
+        // other node.
         error: expectedMs === 0 || meanMs === null
           ? null
           : rounded(relativeError(meanMs / scale, expectedMs), 3),
@@ -225,10 +228,13 @@ export const TABLE_1 = defineExperiment({
   },
 });
 
-/** Stored points may lack the column. */
+/** Returns a row's standard error, or 0 for a point from an older release that lacks the column. */
 const standardErrorOf = (row: Row) => Number(row.standardError ?? 0);
 
-/** Compares two values of R/W, the quicker first, for one N: another N has other forwards. */
+/**
+ * Checks that an operation is faster with the first R/W pair of `order` than with the second. Both
+ * must have the same N, because another N changes the share of forwarded requests.
+ */
 function orderCheck(rows: readonly Row[], operation: string, order: readonly string[]) {
   const own = rows.filter((row) => row.operation === operation);
   const [quick, slow] = [...Map.groupBy(own, ({ N }) => N).values()]
@@ -244,7 +250,7 @@ function orderCheck(rows: readonly Row[], operation: string, order: readonly str
   )];
 }
 
-/** Compares with the model for the same delays. */
+/** Checks a row's mean latency against the WARS model with the same delays. */
 function modelCheck(row: Row) {
   return checkSample(
     `${row.N}/${row.R}/${row.W} ${row.operation}: relative error of the mean against WARS, ${row.model} ms`,

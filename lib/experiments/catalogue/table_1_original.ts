@@ -1,4 +1,7 @@
-/** The original's two tables of `table-1`, and how a result compares with them. */
+/**
+ * The two tables that the original Dynamo Simulator published, and their comparison with a result
+ * of the experiment `table-1`.
+ */
 import { ONE_LEG } from "../engines/workload_engines.ts";
 import {
   type Check,
@@ -12,12 +15,16 @@ import {
 } from "../experiment.ts";
 
 /**
- * The original's processing time, ms. It is fitted: the two means that wait for one replica, 29.22
- * and 30.13, less the 5 ms that their delays take (half of the requests need a forward of 10 ms).
+ * The time that the original simulator needed to process a request. It is fitted, not measured: it
+ * is the average of its two means that wait for one replica, 29.22 and 30.13 ms, minus the 5 ms of
+ * their injected delays (half of the requests need a forward of 10 ms).
  */
 export const FITTED_PROCESSING_MS = 24.7;
 
-/** The relative error up to which the processing time accounts for a gap. */
+/**
+ * The processing time counts as explaining a gap if the relative error that remains after adding it
+ * is at most this.
+ */
 const CLOSE = 0.15;
 
 const PUBLISHED = [
@@ -55,14 +62,14 @@ interface Settings {
   readonly processingMs: number;
 }
 
-/** One figure of the original's tables, and ours. */
+/** One figure of the original simulator's tables, paired with our measurement of it. */
 interface Pair {
   readonly operation: string;
   readonly configuration: string;
   readonly figure: keyof typeof FIGURES;
   readonly waitsForOne: boolean;
   readonly original: number;
-  /** NaN if the run has not measured it. */
+  /** Our value of the figure, or NaN if the run has not measured it. */
   readonly ours: number;
 }
 
@@ -81,7 +88,9 @@ function pairsOf(rows: readonly Row[]): Pair[] {
   });
 }
 
-/** How much higher each figure is when an operation waits for three replicas instead of one. */
+/**
+ * Returns how much higher each figure is when an operation waits for three replicas instead of one.
+ */
 function stepsOf(pairs: readonly Pair[]): Pair[] {
   return pairs.filter(({ waitsForOne }) => !waitsForOne).map((slow) => {
     const quick = pairs.find(({ waitsForOne, operation, figure }) =>
@@ -98,7 +107,10 @@ const errorsOf = (pairs: readonly Pair[]) =>
 const isComplete = (pairs: readonly Pair[]) => pairs.every(({ ours }) => !Number.isNaN(ours));
 const hasOriginalCluster = ({ nodes, latency }: Settings) => nodes === 8 && latency === ONE_LEG;
 
-/** A constant moves the means and percentiles, and leaves the deviations as they are. */
+/**
+ * Adds a constant processing time to our means and percentiles. The standard deviations are
+ * dropped, because a constant does not change them.
+ */
 function withProcessing(pairs: readonly Pair[], processingMs: number): Pair[] {
   return pairs.filter(({ figure }) => figure !== "sd")
     .map((pair) => ({ ...pair, ours: pair.ours + processingMs }));
@@ -106,7 +118,10 @@ function withProcessing(pairs: readonly Pair[], processingMs: number): Pair[] {
 
 const isFitted = ({ figure, waitsForOne }: Pair) => figure === "mean" && waitsForOne;
 
-/** The original's finding beside ours, if the run repeats its setup. */
+/**
+ * Returns a sentence that compares the original's finding with ours, or an empty list if the run
+ * does not repeat the original's setup.
+ */
 export function stepSentence(rows: readonly Row[], settings: Settings): string[] {
   const pairs = pairsOf(rows);
   if (!isComplete(pairs) || !hasOriginalCluster(settings)) return [];
@@ -121,7 +136,10 @@ export function stepSentence(rows: readonly Row[], settings: Settings): string[]
 const both = (of: readonly Pair[], side: "ours" | "original") =>
   of.map((pair) => signed(pair[side], 1)).join(" and ");
 
-/** The original's tables with our figures, and what both say about R and W. */
+/**
+ * Returns the original's tables with our figures beside them, and a comparison of what both show
+ * about R and W.
+ */
 export function summaryOf(rows: readonly Row[], settings: Settings): SummaryPart[] {
   const pairs = pairsOf(rows);
   if (pairs.every(({ ours }) => Number.isNaN(ours))) return [];
@@ -205,7 +223,10 @@ function processingPart(pairs: readonly Pair[], processingMs: number): SummaryPa
   };
 }
 
-/** They need the original's setup, and at least as many requests. */
+/**
+ * Returns the checks against the original's figures. There are none unless the run has the
+ * original's setup and at least its 1,000 requests.
+ */
 export function originalChecks(rows: readonly Row[], settings: Settings): Check[] {
   const pairs = pairsOf(rows);
   if (!isComplete(pairs) || !hasOriginalCluster(settings) || settings.operations < 1_000) return [];
@@ -228,7 +249,7 @@ export function originalChecks(rows: readonly Row[], settings: Settings): Check[
   ];
 }
 
-/** "26 to 31%" */
+/** Formats the range of the pairs' relative errors, such as "26 to 31%". */
 function errorRange(pairs: readonly Pair[]): string {
   const percents = errorsOf(pairs).map((error) => Math.round(100 * error));
   return `${[...new Set([Math.min(...percents), Math.max(...percents)])].join(" to ")}%`;

@@ -1,7 +1,7 @@
 /**
- * One configuration on all three engines, as PBS (section 5.2) compared its model with Cassandra.
- * Does the model predict what the protocol does? The model's coordinator is a replica, as in this
- * store.
+ * Tests whether the WARS model predicts what the protocol does, in the simulator or on real
+ * processes. The PBS paper (section 5.2) compared its model with Cassandra in the same way. The
+ * model's coordinator is a replica here, as it is in this store.
  */
 import {
   decimal,
@@ -34,11 +34,17 @@ import { warsTrials } from "./wars_trials.ts";
 import { failureWarnings } from "./sentences.ts";
 
 const PERCENTS: readonly number[] = [50, 90, 99, 99.9];
-/** Samples required beyond a percentile: with thirty, its rank is uncertain by 18%. */
+/**
+ * A percentile is compared only if at least this many samples lie beyond it. With thirty, its rank
+ * is uncertain by 18%.
+ */
 const BEYOND_MIN = 30;
 const MS_PER_SECOND = 1_000;
 const CONCURRENCY_MAX = 1_000;
-/** Reads are placed at these shares of the model's own curve, up to the last stale reads. */
+/**
+ * Reads are made at the times after a write at which the model predicts these shares of fresh
+ * reads.
+ */
 const SHARES: readonly number[] = [0.5, 0.7, 0.8, 0.9, 0.95, 0.99, 0.999];
 
 const PARAMETERS = {
@@ -196,7 +202,10 @@ export const THREE_WAYS = defineExperiment({
   },
 });
 
-/** A long spec is cut short, unless its plot would then be merged with another's. */
+/**
+ * Returns a short label for a latency spec. A long spec is truncated, unless it would then equal
+ * another spec's label and their plots would merge.
+ */
 function labelOf(latency: string, all: readonly string[]): string {
   const start = latency.slice(0, 10);
   const isUnique = all.every((other) => other === latency || !other.startsWith(start));
@@ -226,7 +235,10 @@ interface Found {
   readonly curve: readonly {
     readonly t: number;
     readonly p: number;
-    /** The actual ages of the reads, at which the model is evaluated. */
+    /**
+     * The times after the write at which the reads really began. The model is evaluated at these
+     * times.
+     */
     readonly age: readonly number[];
   }[];
   readonly readMs: LatencyRecorder;
@@ -257,7 +269,7 @@ function simulated(
     seed,
     onProgress,
   });
-  // In virtual time, timers are exact.
+  // Timers are exact in virtual time, so every read began exactly at its planned time.
   const curve = seen(found).map((at) => ({ t: at.t, p: shareWithin(at, 1), age: [at.t] }));
   return { ...factsOf(found), curve, scale: 1 };
 }
@@ -289,7 +301,7 @@ async function live(
   return { ...factsOf(found), curve, scale };
 }
 
-/** The times at which at least one read succeeded. */
+/** Returns the results of the planned times at which at least one read succeeded. */
 function seen({ times }: TimedReads) {
   return times.filter(({ reads }) => reads > 0);
 }
@@ -298,17 +310,21 @@ function factsOf({ readMs, writeMs, failed }: TimedReads) {
   return { readMs, writeMs, failed };
 }
 
-/** The relative errors of the percentiles, except those that are 0 in the model. */
+/**
+ * Returns the relative errors of the measured latency percentiles against the model's. Percentiles
+ * that are 0 in the model are left out.
+ */
 function latencyErrors(
   recorder: LatencyRecorder,
   model: (p: number) => number,
   scale: number,
 ): number[] {
-  // With only a few samples beyond it, a percentile is mostly noise.
+  // A percentile with only a few samples beyond it is mostly noise, and is skipped.
   const told = PERCENTS.filter((percent) => recorder.count * (1 - percent / 100) >= BEYOND_MIN);
   return told.flatMap((percent) => {
     const expected = model(percent / 100);
-    // Below a tenth of a microsecond, the sketch means 0: the coordinator's own copy has no legs.
+    // The model's quantile sketch reports a latency of 0 as less than 0.0001 ms. That happens when
+    // only the coordinator's own copy is needed.
     const measured = recorder.percentileMs(percent);
     return expected < 1e-4 || measured === null ? [] : [measured / scale / expected - 1];
   });
@@ -322,7 +338,7 @@ function roundedOrNull(value: number | null): number | null {
   return value === null ? null : rounded(value);
 }
 
-/** Null without values. */
+/** Returns the root mean square of the values, or null if there are none. */
 function rootMeanSquare(values: readonly number[]): number | null {
   return values.length === 0
     ? null

@@ -2,8 +2,8 @@
 import { type Check, checkThat } from "../experiment.ts";
 
 /**
- * Passes if no figure goes against the direction by more than `slack`, compared with any before it.
- * A single figure shows no trend, so it gets no check.
+ * Returns a check that passes if no figure moves against `direction` by more than `slack`, compared
+ * with any earlier figure. A single figure shows no trend, so it gets no check.
  */
 export function trendChecks(
   name: string,

@@ -32,7 +32,7 @@ import type { MeasuredRun } from "../figures/measured_run.ts";
 const NODES = 6;
 const KEYS = 40;
 const LATENCY = "LNKD-DISK;other=exp(2)";
-/** The starts of the bins for the ages of reads, ms. */
+/** The starts of the bins into which reads are grouped by their time since the latest write. */
 const AGES_MS = [0, 1, 2, 5, 10, 20, 50, 100, 200, 500];
 
 export const TUNING = defineExperiment({
@@ -127,7 +127,7 @@ export const TUNING = defineExperiment({
       runs: seeds,
       nodes: NODES,
       network: { latency },
-      // Fallbacks are always on, whichever repair follows.
+      // Sloppy quorums are always on, whichever kind of repair this point studies.
       config: {
         ...RESILIENT,
         ...quorumsOf(quorum),
@@ -181,7 +181,8 @@ export const TUNING = defineExperiment({
     const partial = rows.filter((row) => !strict.includes(row));
     const mean = (of: readonly Row[]) =>
       of.reduce((sum, row) => sum + numberIn(row, "stale"), 0) / Math.max(1, of.length);
-    // Only stand-ins make these stale. A larger W alone would pass the comparison below.
+    // With R + W > N, only stand-ins can make a read stale, so under mild failures such reads must
+    // be rare. The comparison further down is not enough, because a larger W alone would pass it.
     const isMild = latency === LATENCY && Math.min(...patienceMs) >= 20 && failuresPerSecond <= 1 &&
       downMs <= 500 && quorums.every((each) => quorumsOf(each).n >= 3);
     const fresh = isMild && strict.length > 0
@@ -200,7 +201,10 @@ export const TUNING = defineExperiment({
   },
 });
 
-/** For each get that began after an acknowledged put: how long after the last, and how many it missed. */
+/**
+ * Returns an entry for each get that began after an acknowledged put of its key: the time since the
+ * last such put, and how many of those puts the get missed.
+ */
 function judgedReads({ operations, causality, stale }: MeasuredRun): Judged[] {
   return operations.flatMap(({ id, kind, outcome, key, startedAt, returned }) => {
     if (kind !== "get" || outcome !== "ok") return [];
@@ -220,7 +224,10 @@ function judgedReads({ operations, causality, stale }: MeasuredRun): Judged[] {
   });
 }
 
-/** No other row is at least as good in all three and better in one. */
+/**
+ * Returns true if the row is on the Pareto front: no other row is at least as good in p99,
+ * staleness and availability, and better in one of them.
+ */
 export function isOnFront(row: Row, rows: readonly Row[]): boolean {
   const figures = (
     of: Row,

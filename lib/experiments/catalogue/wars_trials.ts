@@ -1,4 +1,7 @@
-/** Runs WARS within a point of an experiment, block by block, and reports progress. */
+/**
+ * Runs Monte Carlo trials of the WARS model for one point of an experiment, block by block, and
+ * reports the progress.
+ */
 import {
   BLOCK_TRIALS,
   requireModel,
@@ -10,7 +13,10 @@ import type { PointContext } from "../experiment.ts";
 
 export const TRIALS_BOUNDS = { least: 1_000, most: 4_000_000_000 } as const;
 
-/** Six standard errors of a share at most, which two estimates of one share hardly ever differ by. */
+/**
+ * Returns a tolerance for comparing two estimates of one share: six times the largest possible
+ * standard error. Chance hardly ever makes them differ by more.
+ */
 export function shareSlack(trials: number): number {
   return 3 / Math.sqrt(trials);
 }

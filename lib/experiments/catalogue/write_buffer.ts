@@ -1,4 +1,7 @@
-/** Dynamo section 6.1: less durability for a shorter tail of writes. */
+/**
+ * Reproduces section 6.1 of the Dynamo paper: acknowledging writes from memory gives up some
+ * durability for a shorter tail of latency.
+ */
 import { DURABILITIES } from "../../dynamo/types/config.ts";
 import { parseLegs } from "../../random/latency.ts";
 import {
@@ -93,7 +96,7 @@ export const WRITE_BUFFER: Experiment = defineExperiment({
     return [checkAtLeast(
       "99.9th percentile, committed divided by buffered (5 at Amazon's peak)",
       p999("commit") / p999("buffered"),
-      // With W=N a buffered put still waits for one disk.
+      // With W=N, a buffered put still waits for one disk, so no gain is required there.
       w < n ? 2 : 1,
       "times",
     )];

@@ -1,4 +1,7 @@
-/** What the loss of one zone of three costs, by quorums and placement. */
+/**
+ * Measures which writes are lost, and which requests are still served, when one of three zones is
+ * destroyed. It varies the quorums and the placement of replicas.
+ */
 import {
   choices,
   integer,
@@ -163,7 +166,10 @@ export const ZONE_LOSS = defineExperiment({
   summary: (rows, { writes }) => rows.length === 0 ? [] : [losses(rows, writes)],
 });
 
-/** Whether a forward and a quorum, four messages, leave half the timeout for dead nodes' silence. */
+/**
+ * Returns true if the latency is low enough that no request should time out. A forward and a quorum
+ * take four messages, which must leave half the timeout for waiting on dead nodes.
+ */
 function isTimely(latency: string): boolean {
   const [legs, random] = [parseLegs(latency), SeededRandom.from("timely")];
   const delays = MESSAGE_LEGS.flatMap((leg) =>
@@ -174,7 +180,10 @@ function isTimely(latency: string): boolean {
 
 type Case = ReturnType<typeof caseOf>;
 
-/** The variant of a row, with the most owners of a key that one zone can have. */
+/**
+ * Returns the settings of a row, plus `inZoneMax`: the most owners of one key that a single zone
+ * can have.
+ */
 function caseOf(row: Row, nodesPerZone: number) {
   const { situation, placement, quorumKind } = row;
   const { n, r, w } = quorumsOf(`${row.quorums}`);
@@ -182,7 +191,10 @@ function caseOf(row: Row, nodesPerZone: number) {
   return { situation, quorumKind, n, r, w, inZoneMax: Math.min(placed, nodesPerZone) };
 }
 
-/** Null without an acknowledged write: to lose none of none is no merit. */
+/**
+ * Returns the percentage of acknowledged writes that were lost. Returns null if no write was
+ * acknowledged, so that such a run does not look lossless.
+ */
 function lostPercent(row: Row): number | null {
   if (row.acknowledged === 0) return null;
   return rounded(100 * numberIn(row, "lost") / numberIn(row, "acknowledged"), 3);
@@ -190,7 +202,10 @@ function lostPercent(row: Row): number | null {
 
 const nameOf = (row: Row) => `${row.quorums} ${row.quorumKind}, ${row.placement}`;
 
-/** Each setting, with its rows and its worst figures in any situation. */
+/**
+ * Groups the rows by setting (quorums and placement), and returns each setting's worst figures over
+ * all situations.
+ */
 function settingsOf(rows: readonly Row[], writes: number) {
   return [...Map.groupBy(rows, nameOf)].map(([name, own]) => {
     const least = (column: string) => Number(rankedBy(own, column)[0]?.[column] ?? 0);
@@ -218,7 +233,8 @@ function answer(
       ? ""
       : `, at worst ${worst.percent}% (“${nameOf(worst)}” in the situation ${worst.situation})`
   }.`;
-  // A write that was in one zone when it was acknowledged survived only by luck.
+  // The best setting must have had every write in two zones when it was acknowledged. A write that
+  // was in only one zone survived by luck.
   const [best] = lossless.filter(({ own, before, puts }) =>
     own.length === situations.length && before > 0 && puts > 0 &&
     own.every(({ inOneZone }) => inOneZone === 0)

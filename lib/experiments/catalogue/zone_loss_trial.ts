@@ -1,11 +1,17 @@
-/** One cluster in three zones takes writes, loses a zone with its disks, and is asked again. */
+/**
+ * One run of the experiment `zone-loss`: a cluster in three zones takes writes, loses one zone with
+ * its disks, and then gets more requests.
+ */
 import { quorumsOf } from "../../config/parameters.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
 import { SimulatedCluster, type Steps } from "../engines/simulated_cluster.ts";
 import { rounded, type Row } from "../experiment.ts";
 
 export const ZONES = 3;
-/** What precedes the loss: nothing, a node of another zone is down, or the zone is cut off. */
+/**
+ * The state of the cluster before the zone is lost. `sudden`: all is well. `node-down`: a node of
+ * another zone is down. `cut-off`: the zone is partitioned from the others.
+ */
 export const SITUATIONS = ["sudden", "node-down", "cut-off"] as const;
 export const PLACEMENTS = ["by zone", "zones unknown"] as const;
 export const QUORUM_KINDS = ["strict", "sloppy"] as const;
@@ -24,7 +30,7 @@ interface Settings {
 }
 
 const LOST_ZONE = 0;
-/** The writes before the loss take this long, and so do the requests after it. */
+/** The length of each of the two phases: the writes before the loss, and the requests after it. */
 const PHASE_MS = 10_000;
 const WARM_UP_MS = 3_000;
 const FOREVER_MS = 86_400_000;
@@ -33,7 +39,9 @@ const VALUE = btoa("value");
 export class ZoneLossTrial {
   private readonly cluster: SimulatedCluster;
   private readonly zoneOf: ReadonlyMap<string, number>;
-  /** By key, the zones in which its write has become durable. Each key is written once. */
+  /**
+   * For each key, the zones in which its write has become durable. Each key is written only once.
+   */
   private readonly storedIn = new Map<string, Set<number | undefined>>();
   private readonly acknowledged: string[] = [];
   private readonly counts = { inOneZone: 0, gets: 0, getsServed: 0, getsEmpty: 0, putsServed: 0 };
@@ -96,7 +104,7 @@ export class ZoneLossTrial {
     };
   }
 
-  /** Starts `writes` clients, evenly spread over a phase. */
+  /** Starts `writes` clients, at even intervals over the length of one phase. */
   private offer(client: (i: number) => Steps<void>): void {
     for (let i = 0; i < this.settings.writes; i++) {
       this.cluster.runFor(PHASE_MS / this.settings.writes);

@@ -89,8 +89,9 @@ export function definitionWarnings(input: unknown): string[] {
   const ignored = scenarios.map((each) => new Set(ignoredSettings(each).map(({ field }) => field)));
   const outer = outerFields(input, varied);
   const warnings = scenarios.flatMap(unusedSettings)
-    // A setting is reported only if every point ignores it. The exception is a latency spec in
-    // which forwards take no time, which misleads even if only some points have it.
+    // A setting that has no effect at all is reported only if every point ignores it. One that
+    // misses only a part, such as a latency that leaves out forwards, misleads even at a single
+    // point.
     .filter(({ field, on }) => on !== undefined || ignored.every((fields) => fields.has(field)))
     .map((unused) => pathInFile(unused.field, outer) + describeUnused({ ...unused, field: "" }));
   if (scenarios.flatMap(operationsOf).some(({ act }) => act === "list")) {
