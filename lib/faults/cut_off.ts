@@ -1,10 +1,13 @@
-/** A partition that names one side only, so that it fits a cluster of any size. */
+/**
+ * Reads a partition that names only the side that is cut off, so that it fits a cluster of any
+ * size.
+ */
 import { Fields } from "../config/fields.ts";
 import type { RingMember } from "../dynamo/ring/ring_state.ts";
 
 /**
- * The fault with `groups` in place of `cutOff`, which is a number of nodes, from the first, or a zone.
- * Any other fault is returned as it is.
+ * Returns the fault's fields with `cutOff` expanded to `groups`. `cutOff` is either a zone, or a
+ * number of nodes counted from the first. Any other fault is returned unchanged.
  */
 export function withGroups(
   fault: Fields,

@@ -1,4 +1,7 @@
-/** The names that `soak` and the dashboard have for faults, besides the scenario's kinds. */
+/**
+ * The other names that `soak` and the dashboard accept for faults, each with the kinds that it
+ * means.
+ */
 import { FAULT_KINDS, type FaultKind } from "./faults.ts";
 
 const FAULT_ALIASES = {
@@ -14,7 +17,7 @@ type FaultAlias = keyof typeof FAULT_ALIASES;
 export type FaultName = FaultKind | FaultAlias;
 export const FAULT_NAMES = [...FAULT_KINDS, ...Object.keys(FAULT_ALIASES)] as readonly FaultName[];
 
-/** The kinds that a kind or an alias stands for. */
+/** Returns the kinds of faults that a name means. The name is a kind or an alias. */
 export function kindsNamed(name: FaultName): readonly FaultKind[] {
   return name in FAULT_ALIASES ? FAULT_ALIASES[name as FaultAlias] : [name as FaultKind];
 }

@@ -10,31 +10,39 @@ import type { MessageLeg } from "../random/latency.ts";
 
 /** What happens to a message that meets a partition. */
 export type CutMode =
-  /** It is lost, like at a firewall. */
+  /** The message is lost without notice, as at a firewall. */
   | "drop"
-  /** The sender learns at once that it cannot be delivered, like from a router. */
+  /** The sender learns at once that the message cannot be delivered, as from a router. */
   | "refuse"
-  /** It waits and arrives when the partition heals, like with TCP during a short partition. */
+  /**
+   * The message waits, and arrives when the partition heals, as with TCP during a short partition.
+   */
   | "hold";
 export const CUT_MODES: readonly CutMode[] = ["drop", "refuse", "hold"];
 
-/** The clients as one end of a link. */
+/** The name that stands in place of a node id when the clients are one end of a link. */
 export const CLIENTS = "clients";
-/** The node of a recurring fault that draws one each time. */
+/** As the `node` of a recurring fault, means that each occurrence hits a random node. */
 export const ANY_NODE = "*";
 
-/** Directed links from any node of `from` to any of `to`. Default: all nodes, but not the clients. */
+/**
+ * Selects the directed links from any node of `from` to any node of `to`. Each list defaults to all
+ * nodes, without the clients.
+ */
 export interface Links {
   readonly from?: readonly string[];
   readonly to?: readonly string[];
-  /** Default: all messages. */
+  /** The kinds of messages that the fault affects. Defaults to all messages. */
   readonly legs?: readonly MessageLeg[];
 }
 
 interface TimedFault {
-  /** Virtual time since the start, ms. */
+  /** The time at which the fault begins, in virtual ms since the start of the run. */
   readonly atMs: number;
-  /** From `atMs` on, the fault recurs at random, with this mean time between its beginnings. */
+  /**
+   * If set, the fault recurs at random times from `atMs` on. This is the mean time between two
+   * beginnings, in ms.
+   */
   readonly everyMs?: number;
 }
 
@@ -44,7 +52,9 @@ interface LastingFault extends TimedFault {
 
 export type LinkFault =
   | LastingFault & Links & { readonly kind: "loss"; readonly probability: number }
-  /** A copy follows within `withinMs` of the original's arrival. */
+  /**
+   * Some messages arrive twice. The duplicate follows within `withinMs` of the original's arrival.
+   */
   | LastingFault & Links & {
     readonly kind: "duplicate";
     readonly probability: number;
@@ -58,8 +68,9 @@ export type LinkFault =
   }
   | LastingFault & Links & { readonly kind: "delay"; readonly latency: string }
   /**
-   * Each link gets a random priority. Messages of a higher one overtake those of a lower one, which
-   * wait for multiples of `stepMs`. At `changes` random times a link falls to the lowest priority.
+   * Gives each link a random priority. Messages on links of lower priority wait for multiples of
+   * `stepMs`, so those of higher priority overtake them. At `changes` random times, a link falls to
+   * the lowest priority.
    */
   | LastingFault & Links & {
     readonly kind: "priorities";
@@ -67,7 +78,9 @@ export type LinkFault =
     readonly changes: number;
   }
   | LastingFault & Links & { readonly kind: "bandwidth"; readonly bytesPerSecond: number }
-  /** No message arrives; at the end all of them do. */
+  /**
+   * The links deliver nothing while the fault lasts, and deliver all held messages when it ends.
+   */
   | LastingFault & Links & { readonly kind: "clog" }
   | LastingFault & {
     readonly kind: "partition";
@@ -89,7 +102,10 @@ export type LinkFault =
   };
 
 export type MachineFault =
-  /** The process ends. Each write in progress may or may not be stored. */
+  /**
+   * The process ends, and starts again after `downMs`. Each write in progress may or may not be
+   * stored.
+   */
   | TimedFault & { readonly kind: "crash"; readonly node: string; readonly downMs: number }
   /** Power loss. Writes in progress may be lost, or with probability `torn` leave an unreadable record. */
   | TimedFault & {
@@ -98,18 +114,22 @@ export type MachineFault =
     readonly downMs: number;
     readonly torn: number;
   }
-  /** Stopped and started at once. */
+  /** The process is stopped, and started again at once. */
   | TimedFault & { readonly kind: "restart"; readonly node: string }
-  /** Like SIGSTOP, a long garbage collection, or a suspended virtual machine. */
+  /**
+   * The process freezes, as with SIGSTOP, a long garbage collection, or a suspended virtual
+   * machine.
+   */
   | LastingFault & { readonly kind: "pause"; readonly node: string }
-  /** The node needs `stepMs` for every event. */
+  /** The node needs `stepMs` longer to handle each event. */
   | LastingFault & { readonly kind: "slow-node"; readonly node: string; readonly stepMs: number }
   /** The node is killed and comes back with an empty disk. */
   | TimedFault & { readonly kind: "wipe"; readonly node: string; readonly downMs: number }
   /**
-   * The node is killed and comes back with its disk as it was `agoMs` earlier: a backup or a snapshot.
-   * With a `name`, all nodes start with `--restored` and that name from then on. Without one, this node
-   * starts without the flag.
+   * The node is killed, and comes back with its disk as it was `agoMs` earlier. Without a `name`,
+   * this one node is rolled back. With a `name`, the disk is a snapshot in a restore of all nodes:
+   * from then on every node starts with `--restored` and that name. A later fault without a name
+   * starts its node without the flag.
    */
   | TimedFault & {
     readonly kind: "restore";
@@ -118,12 +138,18 @@ export type MachineFault =
     readonly name?: string;
     readonly downMs: number;
   }
-  /** The node is restarted on an empty directory, and at the end on its own disk again. */
+  /**
+   * The node is restarted on an empty directory. When the fault ends, it is restarted on its own
+   * disk again.
+   */
   | LastingFault & { readonly kind: "unmount"; readonly node: string }
-  /** The node stores changes of the keys that it has, but no further key. */
+  /** The node's disk accepts changes to the keys that it has, but refuses new keys. */
   | LastingFault & { readonly kind: "key-limit"; readonly node: string }
   | LastingFault & { readonly kind: "disk-slow"; readonly node: string; readonly factor: number }
-  /** Operations fail. A failed store may have been stored anyway. */
+  /**
+   * The disk's operations fail with this probability. A store that is reported as failed may have
+   * been stored anyway.
+   */
   | LastingFault & {
     readonly kind: "disk-failing";
     readonly node: string;
@@ -132,8 +158,8 @@ export type MachineFault =
   }
   | LastingFault & { readonly kind: "disk-full"; readonly node: string }
   /**
-   * This many records, chosen at random, become unreadable. `cached`: the node still has them in a
-   * cache, until it starts again.
+   * Makes `records` randomly chosen records unreadable. With `cached`, the node can still read them
+   * from a cache until it restarts.
    */
   | TimedFault & {
     readonly kind: "disk-corrupt";
@@ -144,16 +170,22 @@ export type MachineFault =
   | LastingFault & { readonly kind: "clock-skew"; readonly node: string; readonly byMs: number }
   | TimedFault & { readonly kind: "clock-jump"; readonly node: string; readonly byMs: number };
 
-/** Membership changes by an operator, requested again until they are decided. */
+/**
+ * A membership change that a simulated operator orders. The order is repeated until it is committed
+ * or becomes impossible.
+ */
 export type MembershipFault =
   /** A spare node is started and joins. */
   | TimedFault & { readonly kind: "join"; readonly node: string }
-  /** `ends`: once the node has left, its machine is switched off for good, with its disk. */
+  /**
+   * The node hands its data over and leaves. With `ends`, its machine and disk are then switched
+   * off for good.
+   */
   | TimedFault & { readonly kind: "leave"; readonly node: string; readonly ends?: true }
   /**
-   * The node dies for good with its disk, and is removed. `alive`: it is cut off only, and goes on
-   * running; without a fault that hides it from some member it is not removed. `force`: even if it is
-   * the last owner of ranges, which are then lost.
+   * The node dies for good with its disk, and is removed. With `alive`, it keeps running instead,
+   * and is removed only if another fault hides it from some member. With `force`, it is removed
+   * even if it is the last owner of some ranges, which are then lost.
    */
   | TimedFault & {
     readonly kind: "remove";
@@ -164,15 +196,19 @@ export type MembershipFault =
   /** The node dies for good with its disk, and a spare takes its place. */
   | TimedFault & { readonly kind: "replace"; readonly node: string; readonly by: string }
   /**
-   * A removed node joins again with its old disk, or if that is refused with an empty one. `rebuilt`:
-   * with an empty one at once, on which it has stored a member's view, as a node with `--peers` does.
+   * A removed node joins again with its old disk, or with an empty one if the old one is refused.
+   * With `rebuilt`, it uses an empty disk at once, on which it has stored a member's view of the
+   * cluster, as a node started with `--peers` does.
    */
   | TimedFault & { readonly kind: "return"; readonly node: string; readonly rebuilt?: true };
 
 /** An operator accepts the loss of the ranges that are lost or in doubt at this time. */
 type AcceptLoss = TimedFault & { readonly kind: "accept-loss" };
 
-/** An operator has the node compare its trees with all its co-owners, as `admin repair` does. */
+/**
+ * An operator makes the node compare its Merkle trees with the other owners, as `admin repair`
+ * does.
+ */
 type Repair = TimedFault & { readonly kind: "repair"; readonly node: string };
 
 export const DISK_ACCESSES = [
@@ -185,28 +221,34 @@ export const DISK_ACCESSES = [
   "save-disk-state",
 ] as const;
 
-/** A call that `node` makes, or an access to its disk. Without `peer` or `key`, any will do. */
+/**
+ * Selects what a `hold` fault keeps back: a call that `node` makes, or an access to its disk. If
+ * `peer` or `key` is absent, any peer or key matches.
+ */
 export interface Held {
   readonly node: string;
   readonly what: PeerMethod | typeof DISK_ACCESSES[number];
-  /** The call or access is carried out in time, and its answer is late. */
+  /** If true, the call or disk access is carried out in time, and only its answer is held. */
   readonly answer?: true;
   readonly peer?: string;
   readonly key?: string;
 }
 
-/** The first such message or access that arrives from `atMs` on waits until the fault ends. */
+/**
+ * Holds the first matching message or disk access that arrives from `atMs` on, until the fault
+ * ends.
+ */
 export type HoldFault = LastingFault & Held & { readonly kind: "hold" };
 
 export type Fault = LinkFault | MachineFault | MembershipFault | AcceptLoss | HoldFault | Repair;
 export type FaultKind = Fault["kind"];
 export type RestoreFault = Extract<Fault, { kind: "restore" }>;
 
-/** Describes a kind of fault to a person. */
+/** The description of a kind of fault, for help texts and menus. */
 interface FaultAbout {
   readonly group: "network" | "process" | "disk" | "clock" | "membership";
   readonly about: string;
-  /** Whether it may destroy a node's copies. */
+  /** True if this kind of fault may destroy a node's copies. */
   readonly destroys: boolean;
 }
 
@@ -273,24 +315,27 @@ export const FAULTS_MAX = 10_000;
 export const BYTES_PER_SECOND_MAX = 1e12;
 /** The longest duration in a scenario: a virtual day. */
 export const DURATION_MS_MAX = 86_400_000;
-/** The most that a node's clock can be set forward or back. Clocks start later than that. */
+/**
+ * The most that a fault can set a node's clock forward or back, in ms. Clocks start at a later time
+ * than this, so they stay positive.
+ */
 export const CLOCK_OFFSET_MS_MAX = 900_000;
-/** The most changes of one fault's priorities. */
+/** The largest value of `changes` in a `priorities` fault. */
 export const PRIORITY_CHANGES_MAX = 100;
 
-/** When the fault ends or its node is started again, virtual ms. */
+/** Returns the time at which the fault ends or its node is started again, in virtual ms. */
 export function endOf(fault: Fault): number {
   if ("forMs" in fault) return fault.atMs + fault.forMs;
   return "downMs" in fault ? fault.atMs + fault.downMs : fault.atMs;
 }
 
-/** By how much these faults set clocks, in all. */
+/** Returns the total amount by which these faults shift clocks, forward or back, in ms. */
 export function clocksMs(faults: readonly Fault[]): number {
   const shifts = faults.map((fault) => "byMs" in fault && "node" in fault ? fault.byMs : 0);
   return shifts.reduce((sum, byMs) => sum + Math.abs(byMs), 0);
 }
 
-/** Whether these faults keep the node from answering at that time. */
+/** True if these faults keep the node down, frozen or removed at the time `atMs`. */
 export function isStopped(faults: readonly Fault[], node: string, atMs: number): boolean {
   const past = faults.filter((each) => "node" in each && each.node === node && each.atMs <= atMs);
   const returnedAtMs = past.findLast(({ kind }) => kind === "return")?.atMs ?? -1;

@@ -11,7 +11,10 @@ import { sizeOf } from "./message_size.ts";
 
 export const US_PER_MS = 1_000;
 
-/** A scenario's time as the simulator has it. A product of fractions may be off by a hair. */
+/**
+ * Converts a scenario's ms to the simulator's µs. The result is rounded, because floating-point
+ * multiplication can be slightly off.
+ */
 export function usOf(ms: number): number {
   return Math.round(ms * US_PER_MS);
 }
@@ -21,9 +24,12 @@ export interface InTransit {
   readonly from: string;
   readonly to: string;
   readonly leg: MessageLeg;
-  /** The content; only its size is used. */
+  /** The content of the message. Rules use only its size. */
   readonly content: unknown;
-  /** In the simulator: when it would arrive without any rule, µs. */
+  /**
+   * The time at which the message would arrive if no rule applied, in virtual µs. Set only in the
+   * simulator.
+   */
   readonly dueAt?: number;
 }
 
@@ -44,10 +50,16 @@ export interface LinkRule {
   clone(): LinkRule;
 }
 
-/** The longest queue of a link with limited bandwidth, in µs of its time. Further messages are dropped. */
+/**
+ * The longest that a message may queue for a link with limited bandwidth, in µs. A message that
+ * would wait longer is dropped.
+ */
 const QUEUE_US_MAX = 60_000_000;
 
-/** The rule of a fault that begins at `now` (virtual µs). Only this rule may use `random`. */
+/**
+ * Returns the rule for a link fault that begins at `now` (virtual µs). The rule must be the only
+ * user of `random`.
+ */
 export function ruleOf(fault: LinkFault, now: number, random: SeededRandom): LinkRule {
   switch (fault.kind) {
     case "loss":
@@ -99,7 +111,10 @@ function upTo(ms: number, draw: number): number {
   return Math.floor(draw * ms * US_PER_MS);
 }
 
-/** Whether the fault applies to the message. Clients are included only if they are named. */
+/**
+ * True if the fault applies to the message. Messages to or from clients match only if the fault
+ * names the clients.
+ */
 function applies({ from, to, legs }: Links, message: InTransit): boolean {
   return includes(from, message.from) && includes(to, message.to) &&
     (legs === undefined || legs.includes(message.leg));
@@ -109,7 +124,10 @@ function includes(ends: readonly string[] | undefined, end: string): boolean {
   return ends === undefined ? end !== CLIENTS : ends.includes(end);
 }
 
-/** Affects each message with a probability. Always draws twice, so a probability shifts no later draw. */
+/**
+ * A rule that affects each message with a given probability. It always draws two random numbers, so
+ * that changing the probability does not shift later draws.
+ */
 class ChanceRule implements LinkRule {
   constructor(
     private readonly links: Links,
@@ -148,7 +166,10 @@ class DelayRule implements LinkRule {
   }
 }
 
-/** The number of priorities that a link can have at first. Each one waits four times as long. */
+/**
+ * The number of priorities from which a link's first one is drawn. Each lower priority waits
+ * `SPREAD` times as long as the one above.
+ */
 const PRIORITIES = 4;
 const SPREAD = 4;
 
@@ -182,7 +203,8 @@ class PriorityRule implements LinkRule {
     if (priority === undefined) {
       priorities.set(link, priority = random.uint32() % PRIORITIES);
     }
-    // The link that sends next is the one that changes: it has something to fall behind with.
+    // When a change is due, the link that sends next is demoted, because it certainly has a message
+    // to delay.
     if ((changesAt.at(-1) ?? Infinity) <= now) {
       changesAt.pop();
       priorities.set(link, priority = PRIORITIES);
@@ -198,7 +220,10 @@ class PriorityRule implements LinkRule {
   }
 }
 
-/** The messages of a link wait for each other. A queue that is too long drops further ones. */
+/**
+ * A rule that makes the messages of each link queue for its bandwidth. If the queue is too long,
+ * further messages are dropped.
+ */
 export class BandwidthRule implements LinkRule {
   private readonly freeAt = new Map<string, number>();
 
@@ -234,7 +259,7 @@ class CutRule implements LinkRule {
     return this.cuts(message, now) ? this.verdict : PASS;
   }
 
-  /** It has no state. */
+  /** Returns this same rule, because it has no state to copy. */
   clone(): CutRule {
     return this;
   }

@@ -1,17 +1,20 @@
 /**
- * The size of a message: the length of its JSON, which is counted without writing it. A value of a
- * megabyte then costs no more than a short one.
+ * Computes the size of a message, which is the length of its JSON, without building that JSON. A
+ * value of a megabyte then takes no longer to measure than a short one.
  */
 import type { Clock } from "../dynamo/versions/clock.ts";
 import type { Siblings, Version } from "../dynamo/versions/versions.ts";
 
-/** These fields hold base64 or words of the protocol, in which JSON escapes nothing. */
+/**
+ * True if fields of this name hold only base64 or words of the protocol, in which JSON escapes
+ * nothing.
+ */
 function isPlainField(name: string): boolean {
   return name === "method" || name === "status" || name === "value" || name === "counts" ||
     name === "ahead";
 }
 
-/** Printable ASCII without the quote and the backslash. */
+/** Matches text that JSON does not escape: printable ASCII without the quote and the backslash. */
 const PLAIN_TEXT = /^[ !#-[\]-~]*$/;
 const QUOTES = 2;
 const VERSION_FRAME = '{"value":,"contentType":,"dot":,"clock":,"stampUs":}'.length;
@@ -32,13 +35,19 @@ export function sizeOf(data: unknown): number {
   return size + punctuationOf(fields);
 }
 
-/** A process hides what it attaches to a request behind a `toJSON`. */
+/**
+ * Returns the value as JSON would send it. A real node hides what it attaches to a request behind a
+ * `toJSON`.
+ */
 function sentFormOf(value: unknown): unknown {
   const hasOwnForm = typeof value === "object" && value !== null && "toJSON" in value;
   return hasOwnForm ? (value.toJSON as () => unknown)() : value;
 }
 
-/** Versions and clocks are most of the traffic. Their form is known, so only its parts are measured. */
+/**
+ * Returns the JSON length of a field's value. Versions and clocks are most of the traffic, so they
+ * have faster code that relies on their known shape.
+ */
 function sizeOfField(name: string, value: unknown): number {
   if (typeof value === "string" && isPlainField(name)) return value.length + QUOTES;
   if (!Array.isArray(value)) return sizeOf(value);
@@ -52,7 +61,10 @@ function sizeOfVersion({ value, contentType, dot, clock, dots, stampUs }: Versio
     sizeOfNumber(stampUs) + (dots === undefined ? 0 : ',"dots":'.length + sizeOf(dots));
 }
 
-/** A dot or an entry of a clock: an actor, whose name needs no escapes, and one or two numbers. */
+/**
+ * Returns the JSON length of a dot or a clock entry: an actor, whose name needs no escapes, and one
+ * or two numbers.
+ */
 function sizeOfEntry(entry: Clock[number]): number {
   const time = entry.length > 2 ? sizeOf(entry[2]) : 0;
   return punctuationOf(entry.length) + entry[0].length + QUOTES + sizeOfNumber(entry[1]) + time;
@@ -64,7 +76,10 @@ function sizeOfList<T>(items: readonly T[], sizeOfItem: (item: T) => number): nu
   return size;
 }
 
-/** Two brackets, and the commas between the items. */
+/**
+ * Returns the length of a list's or object's punctuation: two brackets, and the commas between its
+ * items.
+ */
 function punctuationOf(items: number): number {
   return 2 + Math.max(0, items - 1);
 }

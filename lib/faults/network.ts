@@ -16,7 +16,7 @@ import {
 } from "./link_rules.ts";
 import type { ZoneLatency } from "../random/zone_latency.ts";
 
-/** Most messages held back at once. Further ones are dropped. */
+/** The most messages that rules can hold back at once. Further messages are dropped instead. */
 const HELD_MAX = 100_000;
 
 interface Held<T> {
@@ -30,7 +30,7 @@ export interface NetworkCounters {
   dropped: number;
   refused: number;
   held: number;
-  /** Delayed by a rule. */
+  /** The number of messages that a fault has delayed. */
   delayed: number;
   duplicated: number;
 }
@@ -51,10 +51,13 @@ export class Network<T> {
     delayed: 0,
     duplicated: 0,
   };
-  /** The rules that have done something to a message. */
+  /** The ids of the rules that have affected at least one message. */
   readonly felt = new Set<number>();
   private readonly rules = new Map<number, LinkRule>();
-  /** The bandwidth of the links themselves, which is no fault and is never lifted. */
+  /**
+   * The rule for the links' normal bandwidth; null if that is unlimited. It is not a fault, and is
+   * never lifted.
+   */
   private bandwidth: LinkRule | null = null;
   private held: Held<T>[] = [];
 
@@ -78,14 +81,16 @@ export class Network<T> {
     return this.held.length;
   }
 
-  /** The delay of a message between two nodes, µs. */
+  /** Draws the delay of a message between two nodes, in µs. */
   delayUs(leg: MessageLeg, from: Zone, to: Zone, random: SeededRandom): number {
     const regional = this.regions?.latency.between(from, to);
     const isNear = from !== undefined && from === to;
     return usOf(regional?.sample(random) ?? legDelayMs(this.legs, leg, random, isNear));
   }
 
-  /** The delay of a client's request to a node in this zone, or of the node's answer, µs. */
+  /**
+   * Draws the delay of a client's request to a node in this zone, or of the node's answer, in µs.
+   */
   clientDelayUs(message: "request" | "answer", zone: Zone, random: SeededRandom): number {
     const { latency, clientZone } = this.regions ?? {};
     const regional = message === "request"
@@ -94,7 +99,7 @@ export class Network<T> {
     return usOf((regional ?? this.clients).sample(random));
   }
 
-  /** Without rules every message passes, so callers need not describe it. */
+  /** True if any rule is active. If none is, every message passes, and callers can skip `judge`. */
   get hasRules(): boolean {
     return this.rules.size > 0 || this.bandwidth !== null;
   }
@@ -137,7 +142,7 @@ export class Network<T> {
     return laterUs === 0 ? PASS : { kind: "deliver", laterUs };
   }
 
-  /** Limits each link between two nodes, in each direction, from now on. */
+  /** Limits the bandwidth of each link between two nodes, in each direction, from now on. */
   limitBandwidth(bytesPerSecond: number): void {
     this.bandwidth = new BandwidthRule({}, bytesPerSecond);
   }

@@ -26,7 +26,10 @@ interface Faulty {
   readonly faults: readonly Fault[];
 }
 
-/** Like `readFault`, but the fault may have `everyMs`. */
+/**
+ * Reads a fault of a scenario. Unlike `readFault`, it accepts `everyMs`, which makes the fault
+ * recur.
+ */
 export function readScenarioFault(fields: Fields, nodes: readonly string[]): Fault {
   if (!fields.has("everyMs")) return readFault(fields, nodes);
   const kind = fields.oneOf("kind", FAULT_KINDS);
@@ -59,7 +62,10 @@ export class Recurrence {
     private readonly random: SeededRandom,
   ) {}
 
-  /** Counted from 0, in the order of time. */
+  /**
+   * Returns the fault's occurrence with this index. Occurrences are numbered from 0 in the order of
+   * time.
+   */
   occurrence(index: number): Fault {
     while (this.drawn.length <= index) this.draw();
     return this.drawn[index] as Fault;
@@ -79,7 +85,10 @@ export class Recurrence {
     while ((this.drawn.at(-1)?.atMs ?? 0) <= ms) this.draw();
   }
 
-  /** Occurrences end in their order, so these are the last ones. */
+  /**
+   * Returns the drawn occurrences that end after `ms`. Occurrences end in order, so those are the
+   * last in the list.
+   */
   private endingAfter(ms: number): Fault[] {
     return this.drawn.slice(this.drawn.findLastIndex((each) => endOf(each) <= ms) + 1);
   }
@@ -91,7 +100,8 @@ export class Recurrence {
     const atMs = usOf(fault.atMs + this.sinceMs) / US_PER_MS;
     const last = this.drawn.at(-1);
     if (isLinkFault(fault) && last !== undefined && endOf(last) > atMs) {
-      // It prolongs the last one. Two at once would double a delay in the simulator, but not on processes.
+      // A link fault that overlaps the previous occurrence only prolongs it. Two at once would
+      // double a delay in the simulator, but not on real processes.
       this.drawn.push({
         ...fault,
         atMs: endOf(last),
@@ -103,7 +113,10 @@ export class Recurrence {
     this.drawn.push({ ...fault, atMs, ...isDrawn && { node: this.drawNode(atMs) } });
   }
 
-  /** To crash a node that is down would do nothing, and the rate would be lower than was asked for. */
+  /**
+   * Draws the node for an occurrence, preferring nodes that no earlier occurrence still affects.
+   * Crashing a node that is already down would do nothing, so the rate of faults would be too low.
+   */
   private drawNode(atMs: number): string {
     const struck = new Set(this.endingAfter(atMs).map((each) => "node" in each && each.node));
     const spared = this.nodes.filter((node) => !struck.has(node));
@@ -125,7 +138,7 @@ export function singleFaults({ faults }: Faulty): Fault[] {
   return faults.filter((fault) => !recurs(fault));
 }
 
-/** The scenario with the occurrences until that time in place of its recurring faults. */
+/** Returns the scenario with each recurring fault replaced by its occurrences up to `untilMs`. */
 export function withOccurrences<S extends Faulty>(scenario: S, untilMs: number): S {
   if (!scenario.faults.some(recurs)) return scenario;
   const occurrences = recurrencesOf(scenario).flatMap((each) => each.begunBy(untilMs));

@@ -10,9 +10,12 @@ import type { FloatSource } from "./seeded.ts";
 export type Shape =
   | { readonly kind: "constant"; readonly ms: number }
   | { readonly kind: "uniform"; readonly low: number; readonly high: number }
-  /** Clipped: negative values become 0. */
+  /** A normal distribution in which negative values become 0. */
   | { readonly kind: "normal"; readonly mean: number; readonly sd: number }
-  /** `rate` is per millisecond, as PBS prints it: the mean is 1 / rate. */
+  /**
+   * An exponential distribution. `rate` is per millisecond, as in the PBS paper, so the mean is 1 /
+   * rate.
+   */
   | { readonly kind: "exp"; readonly rate: number }
   | { readonly kind: "pareto"; readonly xm: number; readonly alpha: number }
   | { readonly kind: "mix"; readonly terms: readonly MixTerm[] }
@@ -24,13 +27,16 @@ export interface MixTerm {
   readonly shape: Shape;
 }
 
-/** One latency, ms. */
+/** A distribution from which latencies can be drawn, in ms. */
 export interface Distribution {
-  /** The text that {@link parseDistribution} reads back. */
+  /** The distribution as text, in the form that {@link parseDistribution} accepts. */
   readonly spec: string;
   readonly shape: Shape;
   sample(random: FloatSource): number;
-  /** Infinite for a Pareto tail without a mean (alpha at most 1). */
+  /**
+   * Returns the mean latency in ms. It is infinite for a Pareto distribution whose alpha is at most
+   * 1.
+   */
   mean(): number;
 }
 
@@ -39,8 +45,9 @@ export function distributionOf(shape: Shape): Distribution {
 }
 
 /**
- * The distribution of measured latencies, ms. Its `spec` names them but cannot be parsed.
- * Throws {@link RangeError} when there are none, or when one is negative or not finite.
+ * Returns a distribution that draws from measured latencies, in ms. Its `spec` names them, but
+ * cannot be parsed. Throws {@link RangeError} if there are no samples, or if one is negative or not
+ * finite.
  */
 export function empiricalDistribution(name: string, samples: ArrayLike<number>): Distribution {
   if (samples.length === 0) {
@@ -58,7 +65,7 @@ export function empiricalDistribution(name: string, samples: ArrayLike<number>):
   return distributionOf({ kind: "empirical", name, samples: kept });
 }
 
-/** A shape as text, in the grammar of `latency.ts`. */
+/** Returns the shape as text, in the grammar of `latency.ts`. */
 function format(shape: Shape): string {
   switch (shape.kind) {
     case "constant":
@@ -78,7 +85,7 @@ function format(shape: Shape): string {
   }
 }
 
-/** The mean, ms, in closed form. */
+/** Returns the shape's mean in ms, computed from its formula. */
 function meanOf(shape: Shape): number {
   switch (shape.kind) {
     case "constant":
@@ -92,7 +99,7 @@ function meanOf(shape: Shape): number {
     case "pareto":
       return shape.alpha > 1 ? shape.alpha * shape.xm / (shape.alpha - 1) : Infinity;
     case "mix":
-      // A weight of 0 times an infinite mean would be NaN.
+      // Terms with a weight of 0 are skipped, because 0 times an infinite mean would be NaN.
       return shape.terms.reduce(
         (sum, { weight, shape }) => weight === 0 ? sum : sum + weight * meanOf(shape),
         0,
@@ -103,7 +110,8 @@ function meanOf(shape: Shape): number {
 }
 
 /**
- * Draws by inverting the distribution function where that is possible; 1 - float() is in (0, 1].
+ * Returns a function that draws from the shape, by inverting its distribution function where that
+ * is possible. The formulas use 1 - float(), which is never 0.
  */
 function sampler(shape: Shape): (random: FloatSource) => number {
   switch (shape.kind) {
@@ -153,13 +161,16 @@ function mixSampler(terms: readonly MixTerm[]): (random: FloatSource) => number 
   };
 }
 
-/** Box-Muller. The second value is discarded, so that the generator is the only state. */
+/**
+ * Draws from the standard normal distribution by the Box-Muller method. The method's second value
+ * is discarded, so that the generator is the only state.
+ */
 function standardNormal(random: FloatSource): number {
   const radius = Math.sqrt(-2 * Math.log(1 - random.float()));
   return radius * Math.cos(2 * Math.PI * random.float());
 }
 
-/** E[max(0, X)] of a normal X. */
+/** Returns the mean of max(0, X), where X is normally distributed. */
 function clippedNormalMean(mean: number, sd: number): number {
   if (sd === 0) return Math.max(0, mean);
   const z = mean / sd;
@@ -167,7 +178,10 @@ function clippedNormalMean(mean: number, sd: number): number {
   return mean * normalCdf(z) + sd * density;
 }
 
-/** Abramowitz and Stegun 26.2.17, error below 7.5e-8. */
+/**
+ * Returns the standard normal distribution function at `z`, with an error below 7.5e-8 (Abramowitz
+ * and Stegun, 26.2.17).
+ */
 function normalCdf(z: number): number {
   const t = 1 / (1 + 0.2316419 * Math.abs(z));
   const poly = t *

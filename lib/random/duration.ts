@@ -1,4 +1,4 @@
-/** Durations as people write them: `10 ms`, `250us`, `1.5 seconds`. */
+/** Parses durations as people write them: `10 ms`, `250us`, `1.5 seconds`. */
 
 export const TIME_UNITS = ["ns", "µs", "ms", "s", "min", "h"] as const;
 export type TimeUnit = typeof TIME_UNITS[number];
@@ -13,14 +13,17 @@ const UNITS: Readonly<Record<TimeUnit, { names: RegExp; exponent: number; factor
   "h": { names: /^(h|hours?)$/i, exponent: 3, factor: 3_600 },
 };
 
-/** The unit with this name or abbreviation, in any case; null if there is none. */
+/**
+ * Returns the time unit with this name or abbreviation, in upper or lower case; null if there is
+ * none.
+ */
 export function timeUnitNamed(name: string): TimeUnit | null {
   return TIME_UNITS.find((unit) => UNITS[unit].names.test(name)) ?? null;
 }
 
 /**
- * Converts to ms. The decimal point is moved in the text, because a multiplication rounds:
- * 0.00239 s must be the same number as 2.39 ms.
+ * Converts a value in this unit to ms. It moves the decimal point in the number's text, because a
+ * multiplication would round: 0.00239 s must be the same number as 2.39 ms.
  */
 export function inMs(value: number, unit: TimeUnit): number {
   const { exponent, factor } = UNITS[unit];
@@ -29,14 +32,20 @@ export function inMs(value: number, unit: TimeUnit): number {
   return Number(`${digits}e${Number(power) + exponent}`) * factor;
 }
 
-/** The ms of a number with an optional unit, by default `bare`. NaN for any other text. */
+/**
+ * Parses a number with an optional time unit, and returns it in ms. A number without a unit is in
+ * the unit `bare`. Returns NaN for any other text.
+ */
 export function durationMs(text: string, bare: TimeUnit = "ms"): number {
   const [, number = "", name = ""] = /^(.*[\d.])\s*(\p{L}*)$/u.exec(text.trim()) ?? [];
   const unit = name === "" ? bare : timeUnitNamed(name);
   return number === "" || unit === null ? NaN : inMs(Number(number), unit);
 }
 
-/** A duration with a unit as a plain number of ms. Other text stays, so that an error can show it. */
+/**
+ * Rewrites a duration with a unit as a plain number of ms. Any other text is returned unchanged, so
+ * that an error can show it.
+ */
 export function withoutUnit(text: string): string {
   const ms = durationMs(text);
   return Number.isFinite(ms) && /\p{L}\s*$/u.test(text) ? `${ms}` : text;

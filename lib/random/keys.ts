@@ -5,18 +5,21 @@
 import type { FloatSource } from "./seeded.ts";
 import { requireWhole } from "../whole_numbers.ts";
 
-/** Where a load takes its keys from. */
+/** Supplies the keys for the requests of a workload. */
 export interface KeySource {
-  /** The key to read or overwrite. */
+  /** Returns the next key to read or overwrite. */
   next(random: FloatSource): string;
-  /** Names a new key, which may be chosen from then on. Only sources that can grow have it. */
+  /**
+   * Returns the name of a new key, which `next` may choose from then on. Only sources that can grow
+   * have this method.
+   */
   insert?(): string;
   /** Called when the store has acknowledged the insert of that key. */
   acknowledge?(key: string): void;
 }
 
 export interface KeyChooser extends KeySource {
-  /** How many keys there are to choose from. */
+  /** The number of keys that `next` can choose from. */
   readonly count: number;
   insert(): string;
 }
@@ -32,30 +35,34 @@ export type KeyPattern = typeof KEY_PATTERNS[number];
 export const KEY_PREFIX = "key-";
 
 export interface KeyOptions {
-  /** The name of a key is `prefix` and a number. */
+  /** The text with which every key begins. A number follows it. */
   readonly prefix?: string;
-  /** Zipf's exponent, for ranks that follow the law exactly. Without it, they are drawn as YCSB does. */
+  /**
+   * The exponent of Zipf's law. If it is set, ranks follow the law exactly. Otherwise they follow
+   * YCSB's approximation.
+   */
   readonly skew?: number;
-  /** `hot-set`: the number of hot keys. */
+  /** The number of hot keys in the pattern `hot-set`. */
   readonly hotKeys?: number;
-  /** `hot-set`: the share of requests for hot keys, 0 … 1. */
+  /** The share of the requests that go to hot keys in the pattern `hot-set`, from 0 to 1. */
   readonly hotShare?: number;
-  /** Whether a new key is chosen only once its insert has succeeded. */
+  /** True if a new key can be chosen only once its insert has succeeded. */
   readonly awaitsInserts?: boolean;
 }
 
-/** The exponent of YCSB. */
+/** The exponent of Zipf's law that YCSB uses. */
 export const ZIPFIAN_THETA = 0.99;
 const HOT_SHARE = 0.9;
 const usualHotKeys = (count: number): number => Math.max(1, Math.round(count / 100));
 const COUNT_MAX = 1e9;
-/** YCSB draws from so many ranks, however many keys there are. */
+/** The number of ranks that YCSB's zipfian generator draws from, whatever the number of keys. */
 const YCSB_RANKS = 1e10;
-/** The sum of k^-0.99 over these ranks. */
+/** The sum of k^-0.99 for k from 1 to `YCSB_RANKS`, which would take too long to compute. */
 const YCSB_ZETA = 26.46902820178302;
 
 /**
- * The chooser of that pattern over `count` keys. Throws {@link RangeError} with what is allowed.
+ * Returns a chooser that picks among `count` keys by this pattern. Throws a {@link RangeError} that
+ * says what is allowed if an argument is invalid.
  */
 export function keyChooser(
   pattern: KeyPattern,
@@ -80,7 +87,7 @@ export function keyChooser(
   }
 }
 
-/** The options that the pattern uses, with their usual values. */
+/** Returns the options that the pattern uses, with their default values. */
 export function defaultsOf(pattern: KeyPattern, count: number): KeyOptions {
   if (pattern === "hot-set") return { hotKeys: usualHotKeys(count), hotShare: HOT_SHARE };
   return pattern === "uniform" ? {} : { skew: ZIPFIAN_THETA };
@@ -88,17 +95,21 @@ export function defaultsOf(pattern: KeyPattern, count: number): KeyOptions {
 
 interface SequenceOptions {
   readonly prefix?: string;
-  /** The first number, 0 unless given. */
+  /** The number of the first key. Defaults to 0. */
   readonly first?: number;
   /**
-   * From one number to the next, 1 unless given: several workers share the numbers without a gap.
+   * The step from one key number to the next. Defaults to 1. With a larger step, several workers
+   * can share the numbers without a gap.
    */
   readonly stride?: number;
-  /** The first number that is not used: then the sequence begins again. Left out: there is none. */
+  /**
+   * The key number at which the sequence starts over, without using it. If absent, the sequence
+   * never starts over.
+   */
   readonly end?: number;
 }
 
-/** The keys in order: `key-0`, `key-1` and so on. */
+/** Returns a source of keys in numerical order: `key-0`, `key-1` and so on. */
 export function inOrder(options: SequenceOptions = {}): KeySource {
   const { prefix = KEY_PREFIX, first = 0, stride = 1, end = Infinity } = options;
   let number = first - stride;
@@ -111,40 +122,43 @@ export function inOrder(options: SequenceOptions = {}): KeySource {
   };
 }
 
-/** The given keys, all equally likely. */
+/** Returns a source that picks among the given keys, all equally likely. */
 export function among(keys: readonly string[]): KeySource {
   return { next: (random) => keys[Math.floor(random.float() * keys.length)] as string };
 }
 
-/** All keys are equally likely. */
+/** Returns a chooser for which all keys are equally likely. */
 export function uniform(count: number, options: KeyOptions = {}): KeyChooser {
   return new Chooser(count, options, (random, count) => Math.floor(random.float() * count));
 }
 
 /**
- * A few keys often, many rarely: rank k has a probability proportional to k^-theta. The ranks are
- * permuted, so that popular keys are not neighbours by number.
+ * Returns a chooser that picks a few keys often and many rarely: rank k has a probability
+ * proportional to k^-theta. The ranks are permuted, so that popular keys are not neighbours by
+ * number.
  */
 export function zipfian(count: number, options: KeyOptions = {}): KeyChooser {
   requireCount(count);
   const ranks = new ZipfRanks(options.skew);
   return new Chooser(count, options, (random, now) => {
     const rank = ranks.draw(random, now);
-    // Keys inserted later keep their rank, so that the popular keys stay the same.
+    // Only the initial keys are permuted, so that inserts do not change which keys are popular.
     return rank < count ? permuted(rank, count) : rank;
   });
 }
 
 /**
- * What YCSB calls zipfian: one of ten billion ranks is drawn and hashed onto the keys. The long tail
- * spreads evenly, so the hottest of 1,000 keys gets 3.9% of the requests, against 13% with `zipfian`.
- * Keys inserted later are not chosen.
+ * Returns a chooser for what YCSB calls zipfian: one of ten billion ranks is drawn and hashed onto
+ * the keys. The long tail spreads evenly, so the hottest of 1,000 keys gets 3.9% of the requests,
+ * against 13% with `zipfian`. Keys inserted later are not chosen.
  */
 function scrambledZipfian(count: number, options: KeyOptions): KeyChooser {
   return new Chooser(count, options, hashedRanks(count, options.skew));
 }
 
-/** Draws one of YCSB's ten billion ranks, and hashes it onto 0 … count - 1. */
+/**
+ * Returns a function that draws one of YCSB's ten billion ranks, and hashes it onto 0 … count - 1.
+ */
 export function hashedRanks(
   count: number,
   skew: number | undefined,
@@ -155,14 +169,17 @@ export function hashedRanks(
 }
 
 /**
- * The newest keys are the most popular (YCSB D): zipfian ranks, counted back from the last insert.
+ * Returns a chooser that favours the newest keys, as in YCSB's workload D. It draws zipfian ranks,
+ * and counts them back from the last insert.
  */
 export function latest(count: number, options: KeyOptions = {}): KeyChooser {
   const ranks = new ZipfRanks(options.skew);
   return new Chooser(count, options, (random, now) => now - 1 - ranks.draw(random, now));
 }
 
-/** A few keys get most requests; the others share the rest. */
+/**
+ * Returns a chooser for which a few hot keys get most requests, and the other keys share the rest.
+ */
 export function hotSet(count: number, options: KeyOptions = {}): KeyChooser {
   requireCount(count);
   const { hotKeys = usualHotKeys(count), hotShare = HOT_SHARE } = options;
@@ -181,7 +198,9 @@ class Chooser implements KeyChooser {
   private readonly prefix: string;
   private held: number;
   private named: number;
-  /** With `awaitsInserts`: the new keys, in the order of their acknowledgements. */
+  /**
+   * The inserted keys, in the order of their acknowledgements. Null unless `awaitsInserts` is set.
+   */
   private readonly acknowledged: string[] | null;
 
   constructor(
@@ -231,10 +250,13 @@ export class ZipfRanks {
   private zeta = 0;
   private eta = 0;
 
-  /** With `fittedCount`, the formula keeps the shape for that many ranks while their number grows. */
+  /**
+   * If `fittedCount` is given, the formula stays fitted to that number of ranks while the real
+   * number grows.
+   */
   constructor(private readonly skew: number | undefined, private readonly fittedCount?: number) {}
 
-  /** A rank in 0 … count - 1; 0 is the most popular. */
+  /** Draws a rank in 0 … count - 1, where 0 is the most popular. */
   draw(random: FloatSource, count: number): number {
     if (this.skew !== undefined) return exactRank(random, count, this.skew);
     if (count !== this.count) this.grow(count);
@@ -255,7 +277,7 @@ export class ZipfRanks {
     this.setSum(count, this.zeta);
   }
 
-  /** Takes the normalising sum of so many ranks as known. */
+  /** Sets the normalising sum `zeta` for `count` ranks, so that it need not be computed. */
   setSum(count: number, zeta: number): void {
     this.count = count;
     this.zeta = zeta;
@@ -266,9 +288,12 @@ export class ZipfRanks {
 }
 
 /**
- * Gray's formula is an approximation, and has no value at an exponent of 1. This is rejection-inversion
- * (Hörmann and Derflinger, 1996): draw x from the continuous density x^-skew, and round it to k. The
- * density is convex, so the area around k is at least k^-skew. A draw in the excess is rejected.
+ * Draws a rank that follows Zipf's law exactly. Gray's formula is only an approximation, and is
+ * undefined at an exponent of 1.
+ *
+ * The method is rejection-inversion (Hörmann and Derflinger, 1996): draw x from the continuous
+ * density x^-skew, and round it to k. The density is convex, so the area around k is at least
+ * k^-skew. A draw in the excess is rejected.
  */
 function exactRank(random: FloatSource, count: number, skew: number): number {
   const power = 1 - skew;
@@ -284,9 +309,9 @@ function exactRank(random: FloatSource, count: number, skew: number): number {
 }
 
 /**
- * The position of rank `index` in a fixed permutation of 0 … count - 1: a four-round Feistel
- * network over the next power of four, repeated until the result is in range. YCSB takes a hash
- * modulo the count instead, so there two ranks can share a key.
+ * Returns the position of rank `index` in a fixed permutation of 0 … count - 1. The permutation is
+ * a four-round Feistel network over the next power of four, repeated until the result is in range.
+ * YCSB takes a hash modulo the count instead, so there two ranks can share a key.
  */
 function permuted(index: number, count: number): number {
   const halfBits = Math.max(1, Math.ceil(Math.log2(Math.max(2, count)) / 2));
@@ -304,7 +329,10 @@ function permuted(index: number, count: number): number {
   return at;
 }
 
-/** The 64-bit FNV-1a hash of a number's eight bytes, lowest first, without its sign as in YCSB. */
+/**
+ * Returns the 64-bit FNV-1a hash of a number's eight bytes, lowest first. As in YCSB, the hash's
+ * sign is dropped.
+ */
 function fnv64(value: number): bigint {
   let hash = 0xcbf29ce484222325n;
   for (let i = 0, rest = BigInt(value); i < 8; i++, rest >>= 8n) {

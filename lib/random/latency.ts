@@ -33,29 +33,32 @@ export { SPEC_CHARACTERS_MAX, SpecError } from "./spec_reader.ts";
 export type Leg = "W" | "A" | "R" | "S";
 export const LEGS: readonly Leg[] = ["W", "A", "R", "S"];
 
-/** The legs of a read or a write, and all messages that belong to none. */
+/**
+ * The class of a message for latency: one of the four legs of reads and writes, or `other` for all
+ * the rest.
+ */
 export type MessageLeg = Leg | "other";
 export const MESSAGE_LEGS: readonly MessageLeg[] = [...LEGS, "other"];
 
-/** The delays of a cluster's messages. */
+/** The latency distributions of a cluster's messages, one for each leg. */
 export interface Legs {
-  /** The text that {@link parseLegs} reads back, in a canonical form. */
+  /** These latencies as text, in the canonical form that {@link parseLegs} accepts. */
   readonly spec: string;
   readonly W: Distribution;
   readonly A: Distribution;
   readonly R: Distribution;
   readonly S: Distribution;
-  /** Messages that belong to no read or write. */
+  /** The latency of messages that belong to no read or write, such as gossip. */
   readonly other: Distribution;
-  /** Added to W, A, R and S between distant ends, ms. */
+  /** The delay in ms that is added to W, A, R and S when sender and receiver are far apart. */
   readonly remoteMs: number;
-  /** The spec began with `all=`, so `remoteMs` is added to other messages too. */
+  /** True if the spec began with `all=`. `remoteMs` is then added to `other` messages too. */
   readonly isForAll?: true;
-  /** The delays between distant ends, in place of these. */
+  /** If set, the latencies that apply instead when sender and receiver are far apart. */
   readonly far?: Legs;
 }
 
-/** The longest time in a spec, ms: one day. */
+/** The longest time that a latency spec may contain, in ms: one day. */
 export const LATENCY_MS_MAX = 86_400_000;
 const MIX_TERMS_MAX = 64;
 const MIX_DEPTH_MAX = 8;
@@ -78,23 +81,29 @@ export function parseLegs(spec: string): Legs {
   return readLegs(reader, reader.match(ALL) !== null, true);
 }
 
-/** The spec as one for every message. Throws {@link SpecError}. */
+/**
+ * Returns the spec with `all=` in front, so that it applies to every message. Throws {@link
+ * SpecError} if it is invalid.
+ */
 export function forAllMessages(spec: string): string {
   return parseLegs(spec).isForAll ? spec : `all=${spec.trim()}`;
 }
 
-/** Whether the spec delays reads or writes, and says nothing of forwards, which then take no time. */
+/**
+ * True if the spec delays reads or writes but says nothing about forwarded requests, which then
+ * take no time.
+ */
 export function forgetsForwards(spec: string): boolean {
   const legs = parseLegs(spec);
   const isFree = LEGS.every((leg) => legs[leg].mean() === 0) && legs.remoteMs === 0 && !legs.far;
   return !isFree && !legs.isForAll && !/\bother\b/.test(spec);
 }
 
-/** Why {@link forgetsForwards} holds, and the way out. */
+/** The warning for a spec for which {@link forgetsForwards} is true, with the remedy. */
 export const FORWARDS_FORGOTTEN =
   "it delays only the messages to and from owners and stand-ins. Put all= before it to delay every message";
 
-/** Legs from given distributions, such as measured ones. */
+/** Builds the latencies of all legs from given distributions, such as measured ones. */
 export function legsFrom(
   legs: { readonly [leg in Leg]: Distribution } & { readonly other?: Distribution },
   remoteMs = 0,
@@ -105,11 +114,11 @@ export function legsFrom(
 }
 
 /**
- * The delay of one message, ms. `near` means that both ends are in one place, where `remote` does
- * not apply. In a running or simulated cluster, two nodes are near when they have the same zone. A
- * cluster without zones has one node in each datacenter, as in the WAN profile: the coordinator's
- * own copy is the local replica and has no legs. The WARS model has no nodes. It draws the near
- * replica for each write, and again for each read (`lib/wars/wars.ts`).
+ * Draws the delay of one message, in ms. `near` means that both ends are in one place, where
+ * `remote` does not apply. In a running or simulated cluster, two nodes are near when they have the
+ * same zone. A cluster without zones has one node in each datacenter, as in the WAN profile: the
+ * coordinator's own copy is the local replica and has no legs. The WARS model has no nodes. It
+ * draws the near replica for each write, and again for each read (`lib/wars/wars.ts`).
  */
 export function legDelayMs(
   legs: Legs,
@@ -173,7 +182,10 @@ function readLegs(reader: SpecReader, isForAll: boolean, mayHaveFar: boolean): L
   return { ...legs, spec, ...isForAll && { isForAll }, ...far && { far } };
 }
 
-/** Reads a spec for all four legs, and returns its remote part, ms. */
+/**
+ * Reads a spec that applies to all four legs into `shapes`. Returns its extra delay for distant
+ * nodes, in ms.
+ */
 function readAllLegs(reader: SpecReader, shapes: Map<LegKey, Shape>): number {
   const place = reader.place;
   const name = reader.match(NAME);
@@ -325,7 +337,10 @@ function readMix(
   return { kind: "mix", terms };
 }
 
-/** A profile in place of one distribution: the profile's leg, or its only distribution. */
+/**
+ * Reads a profile's name where one distribution is expected. Returns the profile's distribution for
+ * this leg, or the one that all its legs share.
+ */
 function readProfile(
   reader: SpecReader,
   name: string,
@@ -362,10 +377,10 @@ function readMs(reader: SpecReader, name: string): number {
   if (ms < 0 || ms > LATENCY_MS_MAX) {
     reader.fail(place, `${name} must be from 0 to ${LATENCY_MS_MAX} ms: it is ${ms}`);
   }
-  return ms + 0; // -0 reads as 0
+  return ms + 0; // Adding 0 turns -0 into 0.
 }
 
-/** Bounded at both ends, so that no sample overflows. */
+/** Reads a positive parameter. It is bounded at both ends, so that no sample overflows. */
 function readPositive(
   reader: SpecReader,
   name: string,

@@ -12,11 +12,11 @@
 
 export const CURVE_FORMAT =
   "flat, day(ratio, days), step(ratio, at), spike(ratio, at, width), or points time:load such as 0:10,30:80,60:10";
-/** The ending of a file's name, which no curve has. */
+/** Matches a file extension, which shows that a text is a file's name and not a curve. */
 export const CURVE_FILE = /\.[a-z]{2,}$/i;
 export const CURVE_POINTS_MAX = 5_000;
 
-/** Two points with the same time make a jump. */
+/** A point of a load curve. Two points with the same time make the load jump. */
 type CurvePoint = readonly [time: number, load: number];
 
 export class LoadCurve {
@@ -24,10 +24,12 @@ export class LoadCurve {
   readonly meanShare: number;
   private readonly positions: readonly number[];
   private readonly shares: readonly number[];
-  /** The area under the curve up to each point. */
+  /** For each point, the area under the curve from the start to that point. */
   private readonly areas: number[] = [0];
 
-  /** Throws {@link RangeError} for points that make no curve. */
+  /**
+   * Builds a curve from its points. Throws {@link RangeError} if they do not make a valid curve.
+   */
   constructor(points: readonly CurvePoint[]) {
     requirePoints(points);
     const times = points.map(([time]) => time);
@@ -43,14 +45,17 @@ export class LoadCurve {
     if (!(this.meanShare > 0)) throw new RangeError("a curve needs a load above 0 for some time");
   }
 
-  /** The share of the peak rate. Positions outside the run count as its start or end. */
+  /**
+   * Returns the load at this position as a share of the peak rate. A position outside the run is
+   * treated as its start or end.
+   */
   shareAt(position: number): number {
     const at = Math.min(1, Math.max(0, position));
     const { from, share, slope } = this.segment(segmentOf(this.positions, at));
     return Math.max(0, share + slope * (at - from));
   }
 
-  /** The area under the curve from 0 to `position`. The curve repeats after 1. */
+  /** Returns the area under the curve from 0 to `position`. The curve repeats after position 1. */
   areaTo(position: number): number {
     const at = position % 1;
     const { from, area, share, slope } = this.segment(segmentOf(this.positions, at));
@@ -58,7 +63,10 @@ export class LoadCurve {
     return Math.floor(position) * this.meanShare + area + within;
   }
 
-  /** The inverse of {@link areaTo}. It turns arrivals at an even rate into those of the curve. */
+  /**
+   * Returns the position at which the area under the curve reaches `total`: the inverse of {@link
+   * areaTo}. It turns evenly spaced arrivals into arrivals that follow the curve.
+   */
   positionOf(total: number): number {
     const rest = total % this.meanShare;
     const { from, area, share, slope } = this.segment(segmentOf(this.areas, rest));
@@ -77,7 +85,7 @@ export class LoadCurve {
   }
 }
 
-/** The last segment that starts at or before `value`. */
+/** Returns the index of the last segment that starts at or before `value`. */
 function segmentOf(starts: readonly number[], value: number): number {
   let [low, high] = [0, starts.length - 2];
   while (low < high) {
@@ -139,7 +147,10 @@ const SHAPES = new Map<string, Shape>([
   }],
 ]);
 
-/** Reads one of {@link CURVE_FORMAT}. Throws {@link RangeError} with the cause. */
+/**
+ * Parses a load curve in one of the forms of {@link CURVE_FORMAT}. Throws a {@link RangeError} that
+ * says what is wrong.
+ */
 export function parseCurve(text: string): LoadCurve {
   if (CURVE_FILE.test(text)) {
     throw new RangeError(`a file cannot be read here: give the points of '${text}' as time:load,…`);
@@ -151,7 +162,10 @@ export function parseCurve(text: string): LoadCurve {
   return new LoadCurve(shape.points(...argumentsOf(name, shape.takes, list)));
 }
 
-/** Arguments are given in order, or by name as in `spike(width=0.2)`. */
+/**
+ * Parses a shape's arguments, which are given in order, or by name as in `spike(width=0.2)`.
+ * Missing arguments get their defaults.
+ */
 function argumentsOf(shape: string, takes: readonly Argument[], list: string): number[] {
   const names = takes.map(([name]) => name);
   const given = new Map<string, string>();

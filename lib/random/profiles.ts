@@ -11,9 +11,12 @@ export interface Profile {
   readonly A: string;
   readonly R: string;
   readonly S: string;
-  /** Added to every message between the coordinator and a replica that is not local, ms. */
+  /**
+   * The delay in ms that is added to every message between the coordinator and a replica that is
+   * not local.
+   */
   readonly remoteMs: number;
-  /** What was measured, and anything unusual about the numbers. */
+  /** A description of the measured system, and of anything unusual about its numbers. */
   readonly about: string;
   readonly source: string;
 }

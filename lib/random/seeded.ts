@@ -10,7 +10,7 @@ import { xoroshiro128plusFromState } from "pure-rand/generator/xoroshiro128plus"
 import { md5Of } from "../dynamo/ring/position.ts";
 import type { Random } from "../dynamo/types/random.ts";
 
-/** Random numbers, uniform in [0, 1). */
+/** A source of random numbers that are uniform in [0, 1). */
 export interface FloatSource {
   float(): number;
 }
@@ -18,7 +18,8 @@ export interface FloatSource {
 type Generator = ReturnType<typeof xoroshiro128plusFromState>;
 
 export class SeededRandom implements Random, FloatSource {
-  // Both are made at their first use: most generators of a run, those of its spare nodes, have none.
+  // The path's digest and the generator are computed on first use, because most generators of a
+  // run, such as those of spare nodes, are never used.
   private knownPath: string | undefined;
   private begun: Generator | undefined;
 
@@ -39,9 +40,9 @@ export class SeededRandom implements Random, FloatSource {
   }
 
   /**
-   * The generator of a seed. A number and its decimal text give the same generator, so a seed may
-   * come from a program or from a command line. Throws {@link RangeError} when a number is not
-   * finite.
+   * Returns the root generator for a seed. A number and its decimal text give the same generator,
+   * so a seed may come from a program or from a command line. Throws {@link RangeError} if a number
+   * is not finite.
    */
   static from(seed: number | string): SeededRandom {
     if (typeof seed === "number" && !Number.isFinite(seed)) {
@@ -50,7 +51,10 @@ export class SeededRandom implements Random, FloatSource {
     return new SeededRandom(null, `${seed}`);
   }
 
-  /** The child of that name. It is always the same, whatever either of the two has drawn. */
+  /**
+   * Returns the child generator with this name. Its numbers depend only on the seed and the names,
+   * not on what any generator has drawn.
+   */
   child(name: string): SeededRandom {
     return new SeededRandom(this, name);
   }
@@ -59,9 +63,10 @@ export class SeededRandom implements Random, FloatSource {
     return this.generator.next() >>> 0;
   }
 
-  /** Uniform in [0, 1), 53 bits. */
+  /** Returns a number that is uniform in [0, 1), with 53 random bits. */
   float(): number {
-    // Only the high bits: the lowest bits of xoroshiro128+ are a linear sequence.
+    // Only the high bits of each draw are used, because the lowest bits of xoroshiro128+ are a
+    // linear sequence.
     const high = this.generator.next() >>> 5;
     const low = this.generator.next() >>> 6;
     return (high * 0x4000000 + low) / 0x20000000000000;
@@ -74,7 +79,10 @@ export class SeededRandom implements Random, FloatSource {
   }
 }
 
-/** Four words of state from a digest. A state of zeros would give zeros forever. */
+/**
+ * Turns a digest into the generator's four words of state. It avoids the all-zero state, which
+ * would produce zeros for ever.
+ */
 function stateOf(digest: string): number[] {
   const words = [0, 8, 16, 24].map((at) => parseInt(digest.slice(at, at + 8), 16) | 0);
   return words.every((word) => word === 0) ? [1, 0, 0, 0] : words;

@@ -5,16 +5,19 @@
 
 import { inMs, timeUnitNamed } from "./duration.ts";
 
-/** Longer than any sensible mixture. Specs come from outside, so there must be a limit. */
+/**
+ * The most characters that a latency spec may have. Specs come from users, so there must be a
+ * limit; no sensible mixture reaches it.
+ */
 export const SPEC_CHARACTERS_MAX = 4_096;
 
 export class SpecError extends Error {
   override name = "SpecError";
   constructor(
     readonly spec: string,
-    /** The number of characters before the error. */
+    /** The number of characters in the spec before the error. */
     readonly place: number,
-    /** What is wrong and what is allowed. */
+    /** The part of the message that says what is wrong and what is allowed. */
     readonly reason: string,
   ) {
     super(`Cannot read latency '${shortened(spec)}' at character ${place + 1}: ${reason}`);
@@ -44,7 +47,7 @@ export class SpecReader {
     return this.place === this.spec.length;
   }
 
-  /** Returns to an earlier position. */
+  /** Moves the cursor back to an earlier position. */
   rewind(place: number): void {
     this.at = place;
   }
@@ -53,7 +56,7 @@ export class SpecReader {
     throw new SpecError(this.spec, place, reason);
   }
 
-  /** Consumes the character if it comes next. */
+  /** Consumes the character if it comes next, and returns whether it did. */
   takes(character: string): boolean {
     if (this.spec[this.place] !== character) return false;
     this.at++;
@@ -67,7 +70,10 @@ export class SpecReader {
     }
   }
 
-  /** Consumes what matches here; null when nothing does. */
+  /**
+   * Consumes and returns the text that the pattern matches at the cursor; null if it does not
+   * match.
+   */
   match(pattern: RegExp): string | null {
     const sticky = new RegExp(pattern.source, "y");
     sticky.lastIndex = this.place;
@@ -76,7 +82,7 @@ export class SpecReader {
     return found;
   }
 
-  /** Reads a decimal number. Messages call it `name`. */
+  /** Reads a decimal number. `name` is what error messages call that number. */
   number(name: string): number {
     const place = this.place;
     const text = this.match(/[+-]?(\d+\.?\d*|\.\d+)([eE][+-]?\d+)?/);
@@ -96,7 +102,7 @@ export class SpecReader {
     return inMs(value, unit ?? "ms");
   }
 
-  /** What comes next, for a message. */
+  /** Describes the next token for an error message, such as `'exp'` or "the end". */
   found(): string {
     const rest = this.spec.slice(this.place);
     if (rest === "") return "the end";

@@ -20,9 +20,12 @@ import {
 } from "./keys.ts";
 import type { FloatSource } from "./seeded.ts";
 
-/** YCSB's zipfian range has room for twice the inserts that it expects. */
+/** YCSB's zipfian range has room for this many times the inserts that it expects. */
 export const INSERT_ROOM = 2;
-/** A draw is repeated until it meets a key that exists, so a nearly empty range is slow. */
+/**
+ * Limits the room for inserts, as a multiple of the initial keys. A draw is repeated until it hits
+ * an existing key, so a nearly empty range would be slow.
+ */
 export const INSERT_ROOM_MAX = 1_000;
 
 interface YcsbOptions extends KeyOptions {
@@ -31,7 +34,7 @@ interface YcsbOptions extends KeyOptions {
 }
 
 export class YcsbKeys implements KeyChooser {
-  /** Keys with a lower number can be chosen. */
+  /** The number of keys that can be chosen: those numbered from 0 to `count` - 1. */
   count: number;
   private named: number;
   private inserting = new Set<string>();
@@ -43,7 +46,8 @@ export class YcsbKeys implements KeyChooser {
     private readonly options: YcsbOptions,
   ) {
     this.count = this.named = initialCount;
-    // With YCSB's exponent, ranks follow YCSB's approximation of the law.
+    // If the exponent is YCSB's own, YCSB's approximation of Zipf's law is used instead of the
+    // exact law.
     const skew = options.skew === ZIPFIAN_THETA ? undefined : options.skew;
     if (pattern === "scrambled-zipfian") this.draw = this.zipfian(skew);
     else if (pattern === "latest") this.draw = this.latest(skew);
@@ -71,28 +75,33 @@ export class YcsbKeys implements KeyChooser {
     return key;
   }
 
-  /** Takes the key of any operation that has ended: during an insert, no other one has that key. */
+  /**
+   * Notes that an operation on this key has ended. It may be called for any operation, because no
+   * other operation uses a key while that key is being inserted.
+   */
   ended(key: string): void {
     if (!this.inserting.delete(key)) return;
     while (this.count < this.named && !this.inserting.has(this.name(this.count))) this.count++;
   }
 
   private zipfian(skew: number | undefined): KeyChooser["next"] {
-    // YCSB's range includes its upper bound. That one key more changes where every rank falls.
+    // YCSB's range includes its upper bound. The extra key matters, because it changes the key to
+    // which each rank is hashed.
     const draw = hashedRanks(this.initialCount + this.options.newKeys + 1, skew);
     return (random) => {
       for (;;) {
         const number = draw(random);
         if (number < this.count) return this.name(number);
-        // A steeper law than YCSB's could draw the same few missing keys without end.
+        // With an exponent above 1, retrying could draw the same few missing keys for ever, so the
+        // draw is mapped to an existing key.
         if ((skew ?? 0) > 1) return this.name(number % this.initialCount);
       }
     };
   }
 
   private latest(skew: number | undefined): KeyChooser["next"] {
-    // YCSB has one rank fewer than keys, and fits its formula only to the number at the start. The
-    // formula needs three ranks.
+    // YCSB uses one rank fewer than there are keys, and fits its formula only to the initial
+    // number. The formula needs at least three ranks.
     const ranks = new ZipfRanks(skew, Math.max(3, this.initialCount - 1));
     return (random) => {
       const newest = this.count - 1;

@@ -7,7 +7,7 @@ export type ZoneSpecs = Readonly<Record<string, Readonly<Record<string, string>>
 export class ZoneLatency {
   private readonly bySender = new Map<string | undefined, Map<string | undefined, Distribution>>();
 
-  /** Throws `SpecError`. */
+  /** Parses the spec of each pair of zones. Throws `SpecError` if one is invalid. */
   constructor(specs: ZoneSpecs = {}) {
     for (const [from, row] of Object.entries(specs)) {
       const parsed = Object.entries(row).map(([to, spec]) =>
@@ -17,12 +17,15 @@ export class ZoneLatency {
     }
   }
 
-  /** A spec holds in both directions unless both are given. Undefined for a pair without one. */
+  /**
+   * Returns the latency from one zone to another, or undefined if the pair has none. A spec for one
+   * direction also applies to the other, unless that has its own.
+   */
   between(from: string | undefined, to: string | undefined): Distribution | undefined {
     return this.bySender.get(from)?.get(to) ?? this.bySender.get(to)?.get(from);
   }
 
-  /** The longest mean of a pair; 0 without any. */
+  /** The highest mean latency of any pair of zones, in ms; 0 if no pair is given. */
   get farthestMs(): number {
     return Math.max(0, ...this.all.map((each) => each.mean()));
   }
