@@ -1,4 +1,7 @@
-/** The operations and faults that a step of a plot stands for, once its nodes and time are known. */
+/**
+ * Turns a step of a plot into concrete operations and faults, once its nodes and its time are
+ * known.
+ */
 import { positionOf } from "../../dynamo/ring/position.ts";
 import { ZERO } from "../../dynamo/ring/span.ts";
 import type { RequestOptions } from "../../dynamo/types/client_messages.ts";
@@ -10,36 +13,54 @@ import { chance, drawFault, integer, plainDice } from "../scenario/swarm_faults.
 import type { Act, ScriptedOperation } from "../workload/workload_plan.ts";
 import type { Harm } from "./plot.ts";
 
-/** In virtual µs. */
+/** A period that begins at `atUs` and lasts for `forUs`, in virtual µs. */
 export interface Span {
   readonly atUs: number;
   readonly forUs: number;
 }
 
-/** What the clients of a run do. */
+/** Describes how the clients of an aimed run behave. */
 export interface Habits {
   readonly clients: number;
-  /** Each key has its own, so that one run has strict and sloppy keys, with deletes and without. */
+  /**
+   * The behaviour for each key. Keys differ, so that one run has both strict and sloppy keys, with
+   * and without deletes.
+   */
   readonly keys: ReadonlyMap<string, KeyHabits>;
 }
 
 export interface KeyHabits {
   readonly options: RequestOptions;
   readonly writes: readonly Act[];
-  /** The share of the steps that use the key. Every request repairs, so only a cold key stays harmed. */
+  /**
+   * The share of the read steps and of the write steps that use the key. Every request repairs its
+   * key, so damage lasts only on a cold key.
+   */
   readonly heat: Readonly<Record<"reads" | "writes", number>>;
   /** True if only the first writes of a run use the key. */
   readonly isArchived?: boolean;
 }
 
-/** Reads come together, as the first to end repairs what the others could have missed. One may follow. */
+/**
+ * The patterns of start times for the reads of one key, in µs. Reads start together, because the
+ * first to end repairs what the others could have missed. One may follow later.
+ */
 const READS_US = [[0, 1], [0, 1, 2], [0, 1, 40_000]];
-/** Writes come alone, at once, or one after the other. */
+/**
+ * The patterns of start times for the writes of one key, in µs: a single write, concurrent writes,
+ * or one after the other.
+ */
 const WRITES_US = [[0], [0], [0], [0, 500], [0, 15_000], [0, 500, 15_000], [0, 15_000, 30_000]];
-/** A stream of writes meets the background work that its first ones have caused. */
+/**
+ * The start times of a long series of writes, in µs. Its later writes meet the background work that
+ * its first ones cause.
+ */
 const STREAM_US = Array.from({ length: 12 }, (_, i) => i * 45_000);
 
-/** Each key draws its own requests and their time, so one run tries many histories. */
+/**
+ * Draws the requests of one read or write step. Each key gets its own requests and times, so that
+ * one run tries many histories.
+ */
 export function requestsAt(
   nodes: readonly string[],
   does: "reads" | "writes",
@@ -64,14 +85,18 @@ export function requestsAt(
   }).toSorted((a, b) => a.atUs - b.atUs);
 }
 
-/** Pages of a listing. Each has the options of some key, and starts at zero or just at that key. */
+/**
+ * Draws requests for pages of a listing. Each uses the options of some key, and starts at the
+ * beginning of the ring or exactly at that key.
+ */
 export function listsAt(
   nodes: readonly string[],
   { atUs, forUs }: Span,
   { keys }: Habits,
   random: SeededRandom,
 ): ScriptedOperation[] {
-  // A listing repairs nothing, so the first one comes before the gets, which do.
+  // The first listing starts at once, before the step's gets can repair anything. A listing itself
+  // repairs nothing.
   return [0, integer(random, 0, forUs), integer(random, 0, forUs)].map((laterUs) => {
     const [key, { options }] = pick(random, [...keys]);
     return {
@@ -86,10 +111,15 @@ export function listsAt(
   });
 }
 
-/** For this long, an ousted node cannot hear of its removal. */
+/**
+ * How long a node that is removed while running gets no gossip, and so cannot hear of its removal.
+ */
 const DEAF_MS = 3_000;
 
-/** The harm at this node, and at full strength more often than not. */
+/**
+ * Returns the faults that carry out a disruption at this node. A fault with a probability is
+ * usually drawn at full strength.
+ */
 export function faultsAt(
   node: string,
   harm: Harm,
@@ -122,7 +152,7 @@ export function faultsAt(
   if (harm === "ousted") {
     const deaf = { kind: "loss", atMs, forMs: DEAF_MS, legs: ["other"], probability: 1 } as const;
     return [
-      // Only a node that is believed down can be removed.
+      // The partition is needed because only a node that is believed down can be removed.
       { kind: "partition", atMs, forMs, groups: [[node], others], how: "refuse" },
       { ...deaf, to: [node] },
       { ...deaf, from: [node] },

@@ -1,4 +1,7 @@
-/** An aimed run: a small cluster with short timers, and a plot that is acted out on it. */
+/**
+ * Builds an *aimed run*: a small cluster with short timers, in which faults are aimed at the nodes
+ * and moments where they are most likely to reveal a bug. `plot.ts` defines the terms.
+ */
 import { PARTITIONINGS } from "../../dynamo/ring/ring_state.ts";
 import type { RequestOptions } from "../../dynamo/types/client_messages.ts";
 import {
@@ -23,13 +26,19 @@ import { THEMES } from "./themes.ts";
 
 interface Aim {
   readonly kinds: readonly FaultKind[];
-  /** Only what `always-writeable` can judge: few kinds of faults, a fast network and fast disks. */
+  /**
+   * True to draw only runs that `always-writeable` can judge: few kinds of faults, a fast network
+   * and fast disks.
+   */
   readonly isCalm: boolean;
   readonly isChurn: boolean;
   readonly config: Pick<ClusterConfig, "mode" | "readFanout">;
 }
 
-/** The most is promised where quorums overlap, and a bug shows where they only just do. */
+/**
+ * The settings of N, R and W to draw from. In all of them the quorums only just overlap: overlap
+ * gives the strongest guarantees, and a minimal overlap lets a bug show.
+ */
 export const QUORUMS = [
   ...Array<Pick<ClusterConfig, "n" | "r" | "w">>(12).fill({ n: 3, r: 2, w: 2 }),
   { n: 1, r: 1, w: 1 },
@@ -41,15 +50,21 @@ export const QUORUMS = [
   { n: 4, r: 2, w: 3 },
 ];
 
-/** With the last one transfers and repairs are slow, so that more happens while they last. */
+/**
+ * The network latencies to draw from. The last makes transfers and repairs slow, so that more
+ * happens while they last.
+ */
 const LATENCIES = ["all=1", "all=uniform(0,5)", "all=exp(0.3)", "uniform(0,5);other=uniform(5,25)"];
-/** The share of the plots that hold messages and disk accesses back. */
+/** The share of the plots that are late plots, which hold messages and disk accesses back. */
 const LATE_SHARE = 0.55;
 const TIMEOUT_MS = 200;
-/** A request with this timeout can outlast two eras. */
+/** A request timeout that is long enough for a request to outlast two eras. */
 const LONG_TIMEOUT_MS = 1_000;
 
-/** The run after its last step, and not yet done. Its scenario is complete. */
+/**
+ * Draws an aimed run, and plays it up to the last step of its plot. The returned run is not done
+ * yet, but its scenario already lists all faults and operations.
+ */
 export function aimedRun(seed: number, random: SeededRandom, aim: Aim, options?: RunOptions): Run {
   const { isCalm, isChurn } = aim;
   const kinds = aim.kinds.filter((kind) => !isCalm || WRITEABLE_FAULTS.includes(kind));
@@ -60,7 +75,8 @@ export function aimedRun(seed: number, random: SeededRandom, aim: Aim, options?:
     : new LateGrammar(random.child("plot"), kinds, isChurn).plotAbout(theme);
   const quorums = { ...pick(random, QUORUMS), ...theme?.config };
   const sloppy = isCalm || chance(random, 0.45);
-  // Stand-ins, and the successors of an owner that goes, need more than N nodes.
+  // The cluster needs more than N nodes to have a stand-in, or a successor for an owner that leaves
+  // or is removed.
   const needsRoom = sloppy || plot.flat().some(({ does }) => does === "remove" || does === "leave");
   const room = chance(random, 0.22)
     ? -1
@@ -83,10 +99,12 @@ export function aimedRun(seed: number, random: SeededRandom, aim: Aim, options?:
     network: { latency: isCalm ? "all=uniform(0,3)" : pick(random, LATENCIES) },
     disk: isCalm ? { store: "uniform(0,2)" } : drawDisk(random),
     durationMs: Math.max(...plot.flat().map(({ endMs }) => endMs)) + TIMEOUT_MS,
-    // A cluster that a known hole has split never converges, and would take ten minutes to show it.
+    // The limit is shortened because a cluster that a known hole has split never converges, and
+    // would take ten minutes to show it.
     convergeWithinMs: 150_000,
   });
-  // Long requests matter where they can outlast eras, and where clocks are set while they last.
+  // Long timeouts are drawn mainly where they matter: if a request can outlast eras, or a clock is
+  // set while it runs.
   const isTimed = scenario.config.reapIntervalMs > 0 ||
     plot.flat().some(({ does }) => does.startsWith("clock"));
   const isPatient = chance(random, isTimed ? 0.6 : 0.05) &&
@@ -98,7 +116,10 @@ export function aimedRun(seed: number, random: SeededRandom, aim: Aim, options?:
   return director.run;
 }
 
-/** In many runs a repair is slow or off, or it would mend a missing copy before that is read. */
+/**
+ * Draws the cluster's settings. In many runs a repair mechanism is slow or off, because it would
+ * otherwise replace a missing copy before a read could notice.
+ */
 export function drawSettings(random: SeededRandom, isCalm: boolean): Partial<ClusterConfig> {
   return {
     partitioning: pick(random, PARTITIONINGS),
@@ -140,7 +161,8 @@ function drawHabits(
   const drawWrites = (): Act[] => [
     "put",
     ...(["put-with-context", "update", "delete"] as const).filter(() => chance(random, 0.6)),
-    // The checkers cannot know all that a blind delete covers, so most keys get none.
+    // Most keys get no deletes without a context, because the checkers cannot know all that such a
+    // delete covers.
     ...chance(random, reapIntervalMs > 0 ? 0.5 : isLate ? 0.25 : 0.1)
       ? ["delete-blind", "delete-blind"] as const
       : [],
@@ -149,7 +171,8 @@ function drawHabits(
     const heat = { reads: pick(random, [0.3, 0.7, 1]), writes: pick(random, [0.3, 0.7, 1]) };
     return [`k${i}`, { options: drawOptions(), writes: drawWrites(), heat }] as const;
   });
-  // These cost few requests, and show every harm that later requests would have mended.
+  // Archived keys are written only at the start. They cost few requests, and reveal damage that
+  // later writes would have repaired.
   const archived = Array.from({ length: 6 }, (_, i) => {
     const heat = { reads: pick(random, [0, 0.3]), writes: 1 };
     return [`a${i}`, { options: {}, writes: ["put"], heat, isArchived: true }] as const;

@@ -1,6 +1,7 @@
 /**
- * Acts a plot out. It watches the run, gives each step its time and nodes, and adds it to the scenario as
- * plain faults and operations. It adds no event of its own, so the scenario repeats the run exactly.
+ * Plays a plot on a running simulation. The director watches the run, gives each step its time and
+ * nodes, and adds the step to the scenario as plain faults and operations. It adds no event of its
+ * own, so the scenario repeats the run exactly.
  */
 import { pick, shuffled } from "../../dynamo/types/random.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
@@ -34,10 +35,13 @@ export class Director {
   /** The node that has lost data most recently. */
   private lastLoser: string | undefined;
   private hasWritten = false;
-  /** Draws the listings; null in a run without any. */
+  /** The generator from which listings are drawn; null if this run's clients list no keys. */
   private readonly listing: SeededRandom | null;
 
-  /** The scenario gives the cluster and the duration. Its faults and operations are replaced. */
+  /**
+   * `given` supplies the cluster and the duration. Its faults and operations are replaced by those
+   * of the plot.
+   */
   constructor(
     given: Scenario,
     private readonly habits: Habits,
@@ -76,8 +80,9 @@ export class Director {
         this.request(step.does, cast.slice(0, step.nodes), { atUs, forUs });
       } else if (step.holds !== undefined) this.holder.open({ atUs, forUs }, step.holds);
       else {
-        // Nodes that this round has spared come first: faults on one node mostly hide each other. But
-        // a node that has recovered once keeps traces of that, so it often loses its disk again.
+        // Nodes that this round has not hit yet are preferred, because faults on one node mostly
+        // hide each other. But a node that has recovered once keeps state from that, so it is often
+        // chosen to lose its disk again.
         const isLoss = FAMILIES.losses.includes(step.does);
         const favourite = isLoss && chance(random, 0.6) ? this.lastLoser : undefined;
         const rank = (id: string): number => hit.includes(id) ? 2 : id === favourite ? 0 : 1;
@@ -93,12 +98,18 @@ export class Director {
     }
   }
 
-  /** Lets the last holds reach their milestones. The scenario is complete afterwards. */
+  /**
+   * Runs on until the last holds have reached their milestones. After that, the scenario lists all
+   * faults and operations.
+   */
   finish(): void {
     this.runUntil(usOf(this.run.scenario.durationMs), () => !this.holder.isWatching);
   }
 
-  /** Runs up to the step's moment. Null if the step becomes due first. */
+  /**
+   * Runs until the step's cue occurs, and returns the nodes involved in it. Returns null if the
+   * step becomes due first.
+   */
   private waitFor({ cue, dueMs }: Step): Moment | null {
     const signs = new Set<string>(cue?.signs);
     const moments: Moment[] = [];
@@ -114,7 +125,7 @@ export class Director {
 
   private runUntil(atUs: number, isTime = () => false, watch?: Tracer["stepped"]): void {
     const { run, holder } = this;
-    // A tracer makes every step slower, so it is set only while somebody watches.
+    // A tracer slows every step down, so one is set only while a cue or a hold needs it.
     run.simulation.tracer = watch === undefined && !holder.isWatching ? null : {
       stepped: (node, event, effects, at) => {
         watch?.(node, event, effects, at);
@@ -138,7 +149,10 @@ export class Director {
     if (does === "writes") this.hasWritten = true;
   }
 
-  /** Clients ask the node while the harm lasts. A kill comes when the node has begun to recover. */
+  /**
+   * Disrupts a node that has just come back on another disk, and sends it reads meanwhile. A kill
+   * is delayed until the node has begun to recover.
+   */
   private welcome(does: Harm, node: string, atUs: number): void {
     const forUs = integer(this.random, 100, 700) * US_PER_MS;
     const span = { atUs: does === "kill" ? atUs + forUs : atUs, forUs };
@@ -152,7 +166,8 @@ export class Director {
 
   add<F extends Fault>(drawn: F): F {
     const { simulation } = this.run;
-    // As a file would give it: the trace hash depends on the order of the fields.
+    // The fault is parsed as if it came from a file, because the trace hash depends on the order of
+    // its fields.
     const fault = readFault(new Fields(drawn.kind, drawn), simulation.machines.map(({ id }) => id));
     simulation.scheduleFault(fault, this.faults.push(fault) - 1);
     return fault as F;
@@ -168,19 +183,19 @@ export class Director {
     this.faults[this.faults.indexOf(fault)] = { ...fault, forMs };
   }
 
-  /** One request, at any member. */
+  /** Schedules one request for the key at a random member. */
   ask(act: Act, key: string, atUs: number): void {
     const node = pick(this.random, this.members);
     const { options = {} } = this.habits.keys.get(key) ?? {};
     this.schedule({ atUs, client: 0, act, key, node, options });
   }
 
-  /** Requests for many keys, at any members. */
+  /** Schedules reads or writes of many keys at random members. */
   burst(does: "reads" | "writes", span: Span): void {
     this.request(does, this.members, span);
   }
 
-  /** A brief harm to the node, or the join of a spare. */
+  /** Schedules a brief fault of this kind on the node. A `join` is applied to a spare instead. */
   provoke(harm: FaultKind, node: string, atUs: number): void {
     const { id: spare } = pick(this.random, this.run.scenario.spares);
     this.harm(harm, harm === "join" ? spare : node, { atUs, forUs: 0 });

@@ -1,12 +1,15 @@
 /**
- * The grammar of aimed runs. A quorum hides any one fault. So most bugs show only if a write is left
- * with few copies, something happens to those, and a read follows:
+ * Draws the plots of aimed runs (`plot.ts`). A quorum hides any single fault. So most bugs show
+ * only if a write is left with few copies, something happens to those copies, and a read follows:
  *
- *     plot  = weather*  round+  [ending]
- *     round = weakening*  writes  [writes]  [hiding]  (harm [sequel])*  [restarts]  [repair]  reads
+ *     plot  = background*  round+  [ending]
+ *     round = weakening*  writes  [writes]  [hiding]  (disruption [follow-up])*
+ *             [restarts]  [repair]  reads
  *
- * A step between the first writes and the reads may wait for a moment, and so may further requests.
- * Where a list has an entry twice, that is drawn twice as often.
+ * A *background* fault lasts for the entire run. A *weakening* keeps the next writes from an owner,
+ * and a *hiding* makes a good copy unreachable. A step between the first writes and the reads may
+ * wait for a cue, and so may further requests. An entry that a list has twice is drawn twice as
+ * often.
  */
 import { pick } from "../../dynamo/types/random.ts";
 import type { FaultKind } from "../../faults/faults.ts";
@@ -18,7 +21,7 @@ import type { Role } from "./roles.ts";
 
 type Family = readonly Harm[];
 
-/** A list that has each entry as often as its weight says. */
+/** Returns a list in which each entry appears as many times as its weight, for use with `pick`. */
 function weighted<T extends string>(weights: Partial<Record<T, number>>): T[] {
   return Object.entries(weights).flatMap(([each, weight]) =>
     Array<T>(weight as number).fill(each as T)
@@ -44,7 +47,10 @@ function families(weights: Partial<Record<keyof typeof FAMILIES, number>>): Fami
 
 const WEAKENINGS = families({ lags: 4, stops: 2, ailments: 2, noise: 1 });
 export const HARMS = families({ stops: 2, losses: 4, changes: 3, ailments: 1, noise: 1 });
-/** Requests succeed in spite of these, even on all links. */
+/**
+ * The faults that may last for an entire run. Requests succeed in spite of them, even if they
+ * affect all links.
+ */
 export const WEATHER = weighted<Harm>({
   duplicate: 2,
   reorder: 2,
@@ -53,7 +59,7 @@ export const WEATHER = weighted<Harm>({
   "flaky-link": 1,
 });
 
-/** What may happen next to the same node. */
+/** For each disruption, the disruptions that may follow it on the same node. */
 const SEQUELS: Partial<Record<Harm, Family>> = {
   join: ["leave", "lag"],
   leave: ["join"],
@@ -65,7 +71,7 @@ const SEQUELS: Partial<Record<Harm, Family>> = {
   "disk-corrupt": ["leave", "restart"],
 };
 
-/** What a node may meet as it comes back on another disk. */
+/** The disruptions that may hit a node just as it comes back on another disk. */
 export const WELCOMES = weighted<Harm>({
   partition: 2,
   kill: 2,
@@ -82,10 +88,16 @@ const GAPS = weighted<Draft["gap"]>({ short: 2, medium: 5, long: 1 });
 const { write: _, ...BACKGROUND } = MOMENTS;
 
 export class Grammar {
-  /** Many harms, some on several nodes at once. Other plots have few, which leaves more to check. */
+  /**
+   * True if the plot has many disruptions, some on several nodes at once. A plot with few stays
+   * within the fault budget more often, which leaves more to check.
+   */
   private readonly isWild: boolean;
 
-  /** `kinds`: the faults that may occur. `isChurn`: every round changes the members. */
+  /**
+   * `kinds` lists the kinds of faults that may occur. With `isChurn`, every round changes the
+   * membership.
+   */
   constructor(
     protected readonly random: SeededRandom,
     protected readonly kinds: readonly FaultKind[],
@@ -114,15 +126,17 @@ export class Grammar {
 
   private ending(): Draft[] {
     if (!chance(this.random, 0.25)) {
-      // A loss must still be known after restarts, until it is accepted.
+      // This ending tests that the cluster remembers a loss across restarts, until the loss is
+      // accepted.
       return this.isWild ? [...this.restarts(), ...this.harm([["accept-loss"]])] : [];
     }
-    // Only after a quiet time are tombstones reaped, so that a backup is outdated.
+    // This ending rolls a node back after a long pause, in which tombstones are reaped, so that its
+    // backup is outdated.
     const writes = { ...this.requests("writes"), gap: "long" } as const;
     return [writes, ...this.harm([["restore"]], "owner"), this.requests("reads")];
   }
 
-  /** With this probability, a harm that lasts for the whole run. */
+  /** With this probability, draws a fault from `family` that lasts for the entire run. */
   protected weather(probability: number, family: Family, role: Role, nodes: number): Draft[] {
     return (chance(this.random, probability) ? this.oneOf([family]) : [])
       .map((does) => ({ does, role, nodes, gap: "short", lasts: Infinity }));
@@ -163,7 +177,7 @@ export class Grammar {
     };
   }
 
-  /** Keeps the next writes from an owner. */
+  /** Draws a fault that keeps the next writes from reaching an owner. */
   protected weakening(): Draft[] {
     const { random } = this;
     return this.oneOf(WEAKENINGS).map((does) => ({
@@ -175,7 +189,10 @@ export class Grammar {
     }));
   }
 
-  /** Keeps a good copy from those who would repair with it. */
+  /**
+   * Draws a fault that makes a node with a good copy unavailable, so that repairs cannot use that
+   * copy.
+   */
   private hiding(): Draft[] {
     const lasts = integer(this.random, 3, 8);
     return this.oneOf([[...FAMILIES.stops, "disk-failing", "disk-failing"]]).map((does) => ({
@@ -187,7 +204,7 @@ export class Grammar {
     }));
   }
 
-  /** Shows what nodes have kept only in memory. */
+  /** Draws restarts of several nodes, which reveal state that the nodes kept only in memory. */
   private restarts(): Draft[] {
     const nodes = pick(this.random, [2, Infinity, Infinity]);
     return this.oneOf([["restart"]]).map((does) => ({
@@ -220,7 +237,10 @@ export class Grammar {
     });
   }
 
-  /** The step at a moment that the one before is likely to bring about, mostly on one of its two nodes. */
+  /**
+   * Returns the step with a cue that the step `before` is likely to cause. Usually the step is also
+   * aimed at the sender or receiver of that cue.
+   */
   private cued(step: Draft, before: Draft): Draft {
     const { random } = this;
     const likely: readonly Sign[] = before.does === "writes"
@@ -238,7 +258,10 @@ export class Grammar {
     return { ...step, role, cue: { signs, nth: pick(random, [1, 1, 2, 3, 8]) } };
   }
 
-  /** A family, then one of its harms; none if the run may have none of them. */
+  /**
+   * Draws one of the families, and then one disruption from it. Returns nothing if the run allows
+   * none of them.
+   */
   protected oneOf(families: readonly Family[]): Harm[] {
     const isAllowed = (harm: Harm): boolean =>
       this.kinds.includes(FORMS[harm as keyof typeof FORMS] ?? harm);

@@ -1,13 +1,14 @@
 /**
- * Makes single messages and disk accesses late. Most guards are against something late, and a random
- * delay rarely spans the right change. So the holder waits for that change, and helps it along:
+ * Delays single messages and disk accesses in a late plot. Most of the core's guards protect
+ * against something that arrives late, and a random delay rarely spans the change that makes it
+ * dangerous. So the holder waits for that change, called a milestone, and helps to bring it about:
  *
- * 1. It sees n1 send a copy of k3 to n4, and holds that message with a fault `hold`.
- * 2. It has drawn the milestone `reaped`, so it has a client delete k3.
- * 3. When k3's tombstone is reaped, it ends the fault, and then has k3 read.
+ * 1. It sees n1 send a copy of k3 to n4, and holds that message with a `hold` fault.
+ * 2. It has drawn the milestone `reaped`, so it makes a client delete k3.
+ * 3. When k3's tombstone is reaped, it ends the fault, and then makes a client read k3.
  *
- * It draws for each *kind* of message or access, when it first sees one. Drawing for each message
- * would hardly ever pick the one hint among a thousand heartbeats.
+ * It decides for each *kind* of message or access, when it first sees one. Deciding for each
+ * message would hardly ever pick the one hint among a thousand heartbeats.
  */
 import { isWithin } from "../../dynamo/ring/ownership.ts";
 import { positionOf } from "../../dynamo/ring/position.ts";
@@ -25,7 +26,7 @@ import { isOfReaping, type Milestone, MILESTONES, type Reached, reachedBy } from
 import { signOf } from "./moments.ts";
 import type { Holding } from "./plot.ts";
 
-/** Adds to the scenario of the run. */
+/** The director's methods with which the holder adds faults and requests to the run's scenario. */
 interface Script {
   add<F extends Fault>(fault: F): F;
   release(fault: HoldFault, atUs: number): void;
@@ -34,21 +35,26 @@ interface Script {
   provoke(harm: FaultKind, node: string, atUs: number): void;
 }
 
-/** How many more things of one kind are held, and with what probability each. */
+/**
+ * How many more messages or accesses of one kind may be held, and the probability of holding each.
+ */
 interface Quota {
   left: number;
   readonly probability: number;
-  /** The probability that a hold gets one of the few harms of the span. */
+  /**
+   * The probability that a hold comes with a disruption, as long as the step has disruptions left.
+   */
   readonly harms: number;
 }
 
 /**
- * A key's first hold decides on its others. Holds of many kinds would keep the key from its milestone,
- * and one late copy shows nothing if the next one arrives in time. So each key is a trial of its own.
+ * The plan for all holds of one key, drawn at its first hold. Holds of many kinds would keep the
+ * key from reaching its milestone, and one late copy shows nothing if the next one arrives in time.
+ * So each key is a separate experiment.
  */
 interface Plan {
   readonly kind: string;
-  /** The probability that a thing of another kind is held too. */
+  /** The probability that a message or access of another kind is held too. */
   readonly others: number;
   readonly isAnswer: boolean;
   readonly until: Milestone;
@@ -56,14 +62,23 @@ interface Plan {
 
 interface Hold {
   readonly fault: HoldFault;
-  /** Whose milestone it waits for; without a key, that of any. */
+  /**
+   * The key whose milestone the hold waits for. If undefined, the milestone of any key ends the
+   * hold.
+   */
   readonly key: string | undefined;
   readonly until: Milestone;
-  /** It ends then at the latest, as its milestone may need the very thing that is held. */
+  /**
+   * The latest time at which the hold ends. The limit is needed because the milestone may depend on
+   * the very message that is held.
+   */
   readonly endUs: number;
 }
 
-/** How long a hold waits for a reaping, and for other milestones: within one of the two timeouts. */
+/**
+ * The longest that a hold waits for a reaping. For other milestones it waits one of `OTHER_MS`,
+ * each just below a request timeout in use.
+ */
 const REAPING_MS = 4_000;
 const OTHER_MS = [150, 800];
 
@@ -87,7 +102,10 @@ export class Holder {
     return now < this.span.atUs + this.span.forUs || this.holds.some(({ endUs }) => now < endUs);
   }
 
-  /** Things are held during the span, and may stay so beyond it. */
+  /**
+   * Starts holding messages and disk accesses that begin during the span. A hold may outlast the
+   * span.
+   */
   open(span: Span, holding: Holding): void {
     this.span = span;
     this.holding = holding;
@@ -140,8 +158,9 @@ export class Holder {
   }
 
   /**
-   * For example `replica.put handoff`, or `load for get`. A kind ends with `foreign` if a stand-in or a
-   * former owner is asked, or uses its disk.
+   * Names the kind of a message or access, such as `replica.put handoff` or `load for get`. The
+   * name ends with `foreign` if the node that is called, or that uses its disk, does not own the
+   * key.
    */
   private kindOf({ key, node, peer = node }: Held, event: Event, effect: Effect): string {
     const cause = effect.kind !== "call" && "request" in event
@@ -152,7 +171,8 @@ export class Holder {
   }
 
   private drawPlan(kind: string): Plan {
-    // The answer to a copy says little, and the copy itself much.
+    // For a replicated write the request itself is usually held, because a late copy is more
+    // dangerous than a late acknowledgement.
     const isAnswer = chance(this.random, kind.startsWith("replica.put replicate") ? 0.15 : 0.5);
     const until = pick(this.random, this.holding.until);
     return {
@@ -163,7 +183,7 @@ export class Holder {
     };
   }
 
-  /** One of the keys that a call is about, by its list of keys or its range. */
+  /** Picks one of the keys that a call is about, from its list of keys or from its range. */
   private someKeyOf(effect: Effect): string | undefined {
     if (effect.kind !== "call") return undefined;
     const { request } = effect;
@@ -197,18 +217,19 @@ export class Holder {
     this.holds.push({ fault, key, until, endUs: atUs + usOf(forMs) });
   }
 
-  /** Has the key written, if that brings the milestone about. */
+  /** Schedules a put or delete of the key, if the milestone is one that a write brings about. */
   private write(key: string, until: Milestone): void {
     const causes = MILESTONES[until];
     if (!("acts" in causes) || this.awaitsReaping(key)) return;
-    // A tombstone must reach every owner to be reaped, so it waits until nothing more is held.
+    // A tombstone must reach every owner to be reaped, so the delete waits until the span ends and
+    // no more messages are caught.
     const atUs = isOfReaping(until)
       ? this.span.atUs + this.span.forUs
       : this.soonAfter(this.world.now);
     this.script.ask(pick(this.random, causes.acts), key, atUs);
   }
 
-  /** Harms a node, if that brings the milestone about. */
+  /** Disrupts a node, if the milestone is one that a fault brings about. */
   private harm({ what, key, node, peer = node, answer }: Held, until: Milestone): void {
     const { random, script, world: { machines, now, ring } } = this;
     const causes = MILESTONES[until];
@@ -219,7 +240,8 @@ export class Holder {
       const sender = answer ? peer : node;
       const third = ring.steps[0]?.sender ?? pick(random, machines).id;
       script.provoke(kind, pick(random, [sender, sender, peer, third]), atUs);
-      // Writes show whether the node keeps its promises. Damage needs a read to be found.
+      // Writes follow the fault, to test whether the node keeps its promises. After damage, reads
+      // follow instead, because only a read finds it.
       const span = { atUs, forUs: this.soonAfter(0) };
       if (kind !== "disk-corrupt") script.burst("writes", span);
       else if (key !== undefined) script.burst("reads", span);
@@ -227,7 +249,8 @@ export class Holder {
     } else if (
       isOfReaping(until) && what === "replica.get" && this.holding.kinds.includes("clock-skew")
     ) {
-      // A read outlasts a reaping only if its node's clock is set back, which puts its timeout off.
+      // A read outlasts a reaping only if its node's clock is set back, which postpones its
+      // timeout.
       script.add({
         kind: "clock-skew",
         atMs: atUs / US_PER_MS,

@@ -1,10 +1,11 @@
 /**
- * The grammar of late plots, in which `holder.ts` holds messages and disk accesses back. They have few
- * other faults, so that what is held reaches its milestone. The steps in braces are watched:
+ * Draws *late plots*, in which `holder.ts` holds messages and disk accesses back. They have few
+ * other faults, so that a held message's milestone is reached. The holder is active during the
+ * steps in braces. The second form of a round is for themes about reaping:
  *
- *     plot  = [weather]  round+
- *     round = [weakening]  writes  { harm*  requests  writes  reads }
- *           | [weakening]  writes  { [harm]  requests }  calm  [{ backup }]     for a reaping
+ *     plot  = [background]  round+
+ *     round = [weakening]  writes  { disruption*  requests  writes  reads }
+ *           | [weakening]  writes  { [disruption]  requests }  calm  [{ rollback }]
  */
 import { pick, shuffled } from "../../dynamo/types/random.ts";
 import { FAULTS } from "../../faults/faults.ts";
@@ -14,11 +15,13 @@ import { isOfReaping } from "./milestones.ts";
 import { MOMENTS } from "./moments.ts";
 import { type Draft, type Harm, type Plot, type Theme, timed } from "./plot.ts";
 
-/** How the harm of a theme differs from one that hits one owner for some steps. */
+/**
+ * The disruptions of a theme that differ from the default, which hits one owner for several steps.
+ */
 const SHAPES: Partial<Record<Harm, Partial<Draft>>> = {
   join: { role: "spare" },
   wipe: { lasts: 0 },
-  // It takes two missing disks to raise a doubt.
+  // Two nodes are unmounted, because it takes two missing disks to raise a doubt.
   unmount: { role: "holder", nodes: 2 },
 };
 
@@ -44,12 +47,16 @@ export class LateGrammar extends Grammar {
       this.spread("writes", "change"),
       this.spread("reads", "medium"),
     ];
-    // A backup is noticed only if gossip has had the time to spread the writes that it lacks.
+    // A rollback is noticed only if gossip has had time to spread the writes that the backup lacks,
+    // so the pause is longer then.
     const gap = steps.some(({ does }) => does === "restore") ? "change" : "brief";
     return [...this.opening(gap), ...this.watched(theme, steps)];
   }
 
-  /** The calm gives the reaping its time. A brief harm may meet one of its steps. */
+  /**
+   * Draws a round for a theme about reaping. It ends with a calm period in which tombstones can be
+   * reaped. A brief disruption may hit one step of that reaping.
+   */
   private reapingRound(theme: Theme): Draft[] {
     const { random } = this;
     const cue = { signs: [pick(random, MOMENTS.reaping)], nth: integer(random, 1, 8) };
@@ -69,7 +76,7 @@ export class LateGrammar extends Grammar {
     return [...weakenings.map((step) => ({ ...step, lasts: 2 })), { ...this.burst("writes"), gap }];
   }
 
-  /** The theme's harms, and the requests that meet them. */
+  /** Draws the theme's disruptions, followed by reads and writes that run into them. */
   private trouble({ harms, atOnce }: Theme, lasts: number): Draft[] {
     const usual = { role: "owner", nodes: 1, gap: "short", lasts } as const;
     return [
@@ -79,7 +86,10 @@ export class LateGrammar extends Grammar {
     ];
   }
 
-  /** Peers ask a node on a backup for its records, while the answers that would expose it are late. */
+  /**
+   * Draws steps in which peers ask a rolled-back node for its records, while the answers that would
+   * reveal the rollback are held.
+   */
   private backup(): Draft[] {
     const brief = { role: "member", gap: "short", lasts: 0 } as const;
     const welcome = this.some([0, 1, 1], () => this.oneOf([WELCOMES, ["disk-failing"]]));
@@ -90,9 +100,10 @@ export class LateGrammar extends Grammar {
     ]);
   }
 
-  /** The steps, and a `hold` that lasts as long as they do. */
+  /** Returns the steps, preceded by a `hold` step that lasts as long as they do. */
   private watched({ favours, until }: Pick<Theme, "favours" | "until">, steps: Draft[]): Draft[] {
-    // A second lost disk mostly overruns the fault budget, and leaves little to check.
+    // If the steps already destroy a disk, the holder usually may not destroy another. That would
+    // overrun the fault budget, and leave little to check.
     const isMild = steps.some((step) => isIn(FAMILIES.losses, step)) && chance(this.random, 0.67);
     const kinds = this.kinds.filter((kind) => !isMild || !FAULTS[kind].destroys);
     const holds = { favours, until, harmsMax: pick(this.random, [1, 1, 2]), kinds };

@@ -1,12 +1,12 @@
 /**
- * The milestones of a key or range: the changes after which a late message or disk access can do
- * harm, because what it says is no longer true.
+ * Defines the *milestones* of a key or range. A milestone is a change after which a late message or
+ * disk access is dangerous, because what it says is no longer true.
  */
 import type { Effect, Event } from "../../dynamo/types/events.ts";
 import type { FaultKind } from "../../faults/faults.ts";
 import type { Act } from "../workload/workload_plan.ts";
 
-/** What brings a milestone about: a write of the key, or a harm to a node. */
+/** The ways to bring a milestone about: by a write of the key, or by a fault on a node. */
 type Causes = { readonly acts: readonly Act[] } | { readonly harms: readonly FaultKind[] };
 
 const DELETE = { acts: ["delete-blind"] } as const;
@@ -35,14 +35,17 @@ export function isOfReaping(milestone: Milestone): boolean {
   return MILESTONES[milestone] === DELETE;
 }
 
-/** A milestone that a node has reached. Without keys or a range, it counts for every key. */
+/**
+ * A milestone that a node has reached. If it names neither keys nor a range, it applies to every
+ * key.
+ */
 export interface Reached {
   readonly milestone: Milestone;
   readonly keys?: readonly string[];
   readonly range?: number;
 }
 
-/** The milestone that a step's event or effect shows; null for most. */
+/** Returns the milestone that this event or effect of a replica shows, or null if it shows none. */
 export function reachedBy(sign: Event | Effect): Reached | null {
   if (sign.kind === "start") return { milestone: "restarted" };
   if (sign.kind === "remove") return { milestone: "dropped", keys: [sign.key] };
@@ -55,7 +58,8 @@ export function reachedBy(sign: Event | Effect): Reached | null {
     const { request } = sign;
     if (request.method === "range.fence") return { milestone: "fenced" };
     if (request.method !== "reap.ask" && request.method !== "reap.drop") return null;
-    // A mark names no keys, but the drop leaves as soon as all members have marked them.
+    // A `reap.mark` call names no keys. So `reap.drop` signals "marked" instead: it is sent as soon
+    // as all members have marked the keys.
     const milestone = request.method === "reap.ask" ? "asked" : "marked";
     return { milestone, keys: request.keys.map(([key]) => key) };
   }

@@ -1,12 +1,18 @@
 /**
- * The moments at which a fault does most harm. Each lasts a few milliseconds, so faults at random times
- * mostly miss them. A moment is known by its signs: what a node stores, answers or calls.
+ * Defines the moments at which a fault is most dangerous. Each lasts a few milliseconds, so faults
+ * at random times mostly miss them. A moment is recognised by its *signs*: the names of the stores,
+ * answers and calls that a node makes then.
  */
 import type { Effect } from "../../dynamo/types/events.ts";
 
-/** A call's sign is its method and its purpose. */
+/**
+ * The signs of each moment. The sign of a call is its method, followed by its purpose if it has
+ * one.
+ */
 export const MOMENTS = {
-  /** Between a store and its answer, and just after the acknowledgement. */
+  /**
+   * The moments of a write: between a store and its completion, and just after the acknowledgement.
+   */
   write: ["store", "written"],
   hint: ["replica.put handoff", "orphan.check"],
   transfer: ["range.keys", "range.fence", "range.advance", "range.confirm"],
@@ -17,7 +23,10 @@ export const MOMENTS = {
 
 export type Sign = typeof MOMENTS[keyof typeof MOMENTS][number];
 
-/** The sign that the effect gives. Most effects give one that no moment has. */
+/**
+ * Returns the name by which an effect is matched against the signs in {@link MOMENTS}. Most effects
+ * match none.
+ */
 export function signOf(effect: Effect): string {
   if (effect.kind === "respond") return effect.reply.status;
   if (effect.kind !== "call") return effect.kind;

@@ -1,4 +1,12 @@
-/** A plot says what happens in an aimed run, without naming a node. `grammar.ts` draws one. */
+/**
+ * A *plot* says what happens in an aimed run, without naming a node. `grammar.ts` draws one, and
+ * `director.ts` plays it.
+ *
+ * A plot is a list of *rounds*, each about one key, and a round is a list of *steps*. A step sends
+ * reads or writes, or causes a *disruption*: a fault, possibly in one of the special forms below. A
+ * step names its nodes by *role*, such as "owner" (`roles.ts`). It may wait for a *cue*, which is a
+ * moment of the protocol such as a fence (`moments.ts`).
+ */
 import type { ClusterConfig } from "../../dynamo/types/config.ts";
 import { pick } from "../../dynamo/types/random.ts";
 import type { FaultKind } from "../../faults/faults.ts";
@@ -8,13 +16,15 @@ import type { Milestone } from "./milestones.ts";
 import type { Sign } from "./moments.ts";
 import type { Role } from "./roles.ts";
 
-/** Faults in a special form, each with its kind. */
+/** The disruptions that are special forms of a fault, each with the kind of fault that it uses. */
 export const FORMS = {
-  /** One node gets no copies of writes. */
+  /** One node misses all replicated writes. */
   "lag": "loss",
-  /** Every node misses some. */
+  /** Every node misses some replicated writes. */
   "thin": "loss",
-  /** These two hit few messages or accesses, so that long work fails in the middle. */
+  /**
+   * The two flaky forms hit only a few messages or disk accesses, so that long jobs fail halfway.
+   */
   "flaky-link": "loss",
   "flaky-disk": "disk-failing",
   /** A node restarts again and again. */
@@ -25,18 +35,24 @@ export const FORMS = {
 
 export type Harm = FaultKind | keyof typeof FORMS;
 
-/** What a late plot is about: see `themes.ts`. */
+/** The mechanism that a late plot tests, such as hints or reaping: see `themes.ts`. */
 export interface Theme {
-  /** The harms that set its mechanism going. */
+  /** The disruptions that trigger the theme's mechanism. */
   readonly harms: readonly Harm[];
-  /** So many of them hit the holders of one write. By default, one hits any owner. */
+  /**
+   * If set, this many disruptions hit the nodes that acknowledged one write. By default, one
+   * disruption hits any owner.
+   */
   readonly atOnce?: number;
-  /** Matches the kinds that are held most often, as `Holder` names them. */
+  /**
+   * Matches the kinds of messages and disk accesses that are held most often, as `Holder.kindOf`
+   * names them.
+   */
   readonly favours: RegExp;
   readonly until: readonly Milestone[];
   /** The number of founders. By default N + 1, which leaves a stand-in or a successor. */
   readonly nodes?: number;
-  /** The settings that its mechanism needs. The others are drawn. */
+  /** The settings that the theme's mechanism needs. All other settings are drawn at random. */
   readonly config: Partial<ClusterConfig>;
 }
 
@@ -48,37 +64,52 @@ export interface Holding extends Pick<Theme, "favours" | "until"> {
 interface Deed {
   readonly does: Harm | "writes" | "reads";
   readonly role: Role;
-  /** How many nodes of the role it takes, at most. */
+  /** The most nodes of the role that the step applies to. */
   readonly nodes: number;
-  /** Its moment: the `nth` of these signs since the step before. */
+  /** The step's cue: the step begins at the `nth` of these signs after the previous step. */
   readonly cue?: { readonly signs: readonly Sign[]; readonly nth: number };
-  /** Further harms that its nodes meet as it ends, such as a partition after a wipe. */
+  /**
+   * Further disruptions that hit the step's nodes as the step ends, such as a partition after a
+   * wipe.
+   */
   readonly welcome?: readonly Harm[];
-  /** For a `hold`: what is held while the step lasts, and the faults that may come with it. */
+  /**
+   * For a `hold` step, which messages and accesses are held while it lasts, and which faults may
+   * come with them.
+   */
   readonly holds?: Holding;
 }
 
-/** A step before it has its times. */
+/** A step whose times are not yet fixed. */
 export interface Draft extends Deed {
-  /** The pause after it. */
+  /** The length of the pause between this step and the next. */
   readonly gap: keyof typeof GAPS_MS;
-  /** For how many steps it lasts, itself included. 0: for an instant. */
+  /** The number of steps for which this step lasts, itself included. 0 means only an instant. */
   readonly lasts: number;
 }
 
 export interface Step extends Deed {
-  /** It is taken at this time at the latest, so a bug that suppresses its moment does not stop it. */
+  /**
+   * The latest time at which the step begins. It begins then even without its cue, so a bug that
+   * suppresses the cue cannot prevent it.
+   */
   readonly dueMs: number;
-  /** When its fault ends, or its last request is sent. A `restore` begins with its backup. */
+  /**
+   * The time at which the step's fault ends, or its last request is sent. A `restore` step begins
+   * with the backup, and rolls the node back at this time.
+   */
   readonly endMs: number;
-  /** It lasts at most this long, however early its moment comes. */
+  /** The longest that the step lasts, however early its cue comes. */
   readonly forMs: number;
 }
 
-/** The steps of a round are about one key. */
+/** The rounds of an aimed run. All steps of one round are aimed at the same key. */
 export type Plot = readonly (readonly Step[])[];
 
-/** Within a request; past one; past a timeout; past a change of members; past every timer. */
+/**
+ * The shortest and longest pause of each kind between two steps. In order, they end: within a
+ * request, after a request, after a timeout, after a membership change, and after every timer.
+ */
 const GAPS_MS = {
   short: [2, 40],
   brief: [40, 120],
@@ -88,8 +119,8 @@ const GAPS_MS = {
 } as const;
 
 /**
- * Gives the steps their times. A fault ends when a later step is due, so its duration is known as it
- * begins. The first round is the weather.
+ * Gives the drafted steps their times. A fault ends when a later step is due, so its duration is
+ * known as it begins. The first round holds the background faults.
  */
 export function timed(random: SeededRandom, rounds: readonly (readonly Draft[])[]): Plot {
   const drafts = rounds.flat();
@@ -111,7 +142,8 @@ export function timed(random: SeededRandom, rounds: readonly (readonly Draft[])[
         forMs,
       };
       if (deed.does !== "restore") return { number, step };
-      // Its node is chosen when the backup is made: mostly in this round, else in any earlier one.
+      // A rollback's node is chosen when its backup is made, so the step moves to that time. That
+      // is usually in this round, and otherwise in an earlier one.
       const from = pick(random, [number, number, 1, integer(random, 1, number)]);
       const earlier = rounds[from]?.filter((each) => drafts.indexOf(each) <= index) ?? [];
       const dueMs = dueOf(drafts.indexOf(pick(random, earlier))) - 1;

@@ -1,17 +1,23 @@
-/** What a node is to a key, or to the moment. A step of a plot names a role, and no node. */
+/**
+ * Defines the *roles* by which a step of a plot names its nodes. A role is a node's relation to the
+ * round's key or to the step's cue, such as "owner" or "sender".
+ */
 import type { OwnerStep } from "../../dynamo/ring/ring.ts";
 import type { Operation } from "../workload/history.ts";
 import type { World } from "../world/world.ts";
 
-/** What is known when a step is taken. */
+/** The state of the run from which roles are resolved when a step begins. */
 export interface Scene {
   readonly world: World;
-  /** The key that the round is about, and its last acknowledged write. */
+  /** The key that the round is aimed at. `write` is that key's last acknowledged write. */
   readonly key: string;
   readonly write: Operation | undefined;
-  /** The nodes that the round's faults have hit so far, in that order. */
+  /** The nodes that the round's faults have hit so far, in the order in which they were hit. */
   readonly hit: readonly string[];
-  /** The node that gave the step's sign, and the one that it calls. */
+  /**
+   * The node whose effect was the step's cue. If that effect was a call, `receiver` is the node
+   * that it called.
+   */
   readonly sender?: string | undefined;
   readonly receiver?: string | undefined;
 }
@@ -34,7 +40,10 @@ const ROLES = {
 
 export type Role = keyof typeof ROLES;
 
-/** The nodes that have the role. If none has, the key's owners take it: no step is left out. */
+/**
+ * Returns the nodes that have the role. If no node has it, returns the key's owners, so that no
+ * step is left out.
+ */
 export function nodesIn(role: Role, scene: Scene): readonly string[] {
   const nodes = ROLES[role](scene);
   return nodes.length > 0 ? nodes : owners(scene);

@@ -1,16 +1,23 @@
 /**
- * A late plot has one theme. Any message or disk access may be held in it, but there are hundreds of
- * pairs of a kind and a milestone, so those that belong to one mechanism are drawn more often.
+ * The themes of late plots. Any message or disk access may be held until any milestone, but that
+ * makes hundreds of combinations. So each late plot has one *theme*, which favours the combinations
+ * that belong to one mechanism.
  */
 import type { Theme } from "./plot.ts";
 
 const REAPED = ["asked", "asked", "marked", "reaped"] as const;
 const REAPING = { reapIntervalMs: 100, tombstoneGraceMs: 200 };
-/** A hint can outlast a reaping. */
+/** Settings under which hints are delivered so slowly that one can outlast a reaping. */
 const SLOW_HINTS = { ...REAPING, sloppy: true, handoffIntervalMs: 4_000 };
-/** Calls wait long enough for an answer that is held during a whole move or refill. */
+/**
+ * Settings under which a call waits long enough for an answer that is held during an entire move or
+ * refill.
+ */
 const PATIENT = { timeoutMs: 1_000, patienceMs: 100, reapIntervalMs: 0 };
-/** Reads promise the most, and only they repair. */
+/**
+ * Settings with strict quorums, which give reads the strongest guarantees, and with no repair but
+ * read repair.
+ */
 const STRICT = { ...PATIENT, sloppy: false, antiEntropyIntervalMs: 0 };
 
 export const THEMES: Readonly<Record<string, Theme>> = {

@@ -1,21 +1,35 @@
-/** A scope: a small cluster, a few requests, and what may go wrong in it. */
+/**
+ * A *scope* is one subject of an exhaustive search: a small cluster, a few requests, and the faults
+ * that may occur.
+ */
 import type { Fault } from "../../faults/faults.ts";
 import type { ScenarioInput } from "../scenario/scenario.ts";
 
 export interface Scope {
   readonly name: string;
-  /** What it explores, in one line. */
+  /** A one-line description of what the scope explores. */
   readonly about: string;
-  /** An ordered run. Its requests and faults come in the default order at their times. */
+  /**
+   * The scenario to explore, as an ordered run. Without deviations, its requests and faults happen
+   * at their listed times.
+   */
   readonly scenario: ScenarioInput;
-  /** Deviations begin at this time, ms: before it the run only prepares the state. */
+  /**
+   * The time from which the search tries deviations, in ms. Until then the run only prepares the
+   * state.
+   */
   readonly fromMs: number;
-  /** Each of these may begin at any moment. */
+  /** The faults that the search may begin before any event. */
   readonly faults: readonly Fault[];
-  /** Whether calls and their answers may also arrive twice. */
+  /** True if the search also lets calls and their answers arrive twice. */
   readonly duplicates?: boolean;
-  /** Whether other random numbers are tried. With gossip there are too many. */
+  /**
+   * True if the search also tries other values for the replicas' random draws. With gossip there
+   * are too many draws for that.
+   */
   readonly draws?: boolean;
-  /** Explores on until the replicas are equal, and applies every checker then. */
+  /**
+   * True if each run continues until the replicas are equal, so that every checker can be applied.
+   */
   readonly heals?: boolean;
 }

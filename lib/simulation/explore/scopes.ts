@@ -8,7 +8,7 @@ import type { Scope } from "./scope.ts";
 
 const US_PER_MS = 1_000;
 
-/** Small, and with as little background work as the scope can do with. */
+/** The settings that scopes start from: a small ring, and as little background work as possible. */
 const CONFIG: ScenarioInput["config"] = {
   n: 3,
   r: 2,
@@ -111,7 +111,7 @@ export const SCOPES: readonly Scope[] = [
       faults: [
         { kind: "partition", atMs: 20, forMs: 20, groups: [["n1", "n2"], ["n3"]], how: "drop" },
         { kind: "leave", atMs: 150, node: "n3" },
-        // The question about the tombstone reaches n3 only after the repair by n2.
+        // This partition makes n1's `reap.ask` reach n3 only after n2's read has repaired n3.
         { kind: "partition-oneway", atMs: 199, forMs: 31, from: ["n1"], to: ["n3"], how: "hold" },
       ],
       workload: script(
@@ -145,7 +145,7 @@ export const SCOPES: readonly Scope[] = [
     name: "read-fanout",
     about: "a read asks R replicas while one has missed the write and another gives its range up",
     scenario: {
-      // Here `b` belongs to n1, n2 and n4.
+      // With four nodes and four partitions, the key `b` belongs to n1, n2 and n4.
       nodes: 4,
       seed: 1,
       config: {

@@ -30,7 +30,7 @@ import { isAct, type Task } from "../world/tasks.ts";
 import type { Scope } from "./scope.ts";
 import { WorldPrint } from "./world_print.ts";
 
-/** Checkers that need no end state. */
+/** The checkers that can run before a run is done, because they need no end state. */
 const EARLY_CHECKERS: readonly Checker[] = [
   honestReplies,
   quorumReads,
@@ -43,40 +43,46 @@ const EARLY_CHECKERS: readonly Checker[] = [
   oneOwnerList,
 ];
 
-/** Random numbers of one step for which another value is tried. */
+/** The most random draws of one step for which the search tries another value. */
 const DRAWS_MAX = 4;
 
-/** A longer run has no end. */
+/** A run that takes more steps than this is assumed never to end. */
 const STEPS_MAX = 100_000;
 
 interface Finding {
   readonly violation: Violation;
-  /** Replays the run. */
+  /** A scenario that replays the run in which the violation was found. */
   readonly scenario: Scenario;
 }
 
 export interface Progress {
-  /** Steps that reached a state, new or not. */
+  /** The number of states visited, including repeated visits. */
   readonly states: number;
   readonly distinct: number;
   readonly runs: number;
-  /** The longest run, in events. */
+  /** The number of events in the longest run. */
   readonly depth: number;
-  /** All runs with at most this many deviations have been explored; -1: not even the default one. */
+  /**
+   * All runs with at most this many deviations have been explored. It is -1 until the run without
+   * deviations has been.
+   */
   readonly completed: number;
 }
 
-/** One run on its way through the search. */
+/** One run that the search is following, with the deviations that led to it. */
 interface Path {
   run: Run;
   readonly print: WorldPrint;
   readonly deviations: readonly Deviation[];
-  /** How many more deviations it may have. */
+  /** The number of further deviations that this run may have. */
   readonly left: number;
-  /** The last event was at this node; null: none, or at several. */
+  /**
+   * The index of the node at which the last event happened. Null if there was no event yet, or it
+   * may have changed several nodes.
+   */
   last: number | null;
   steps: number;
-  /** The fingerprint after the last event; null before the first. */
+  /** The fingerprint of the run's state after the last event; null before the first event. */
   hash: number | null;
 }
 
@@ -86,7 +92,10 @@ export class Search {
   private runs = 0;
   private depth = 0;
   private completed = -1;
-  /** For each state the most deviations that were still allowed when it was explored. */
+  /**
+   * Maps each explored state's fingerprint to the most deviations that were still allowed when it
+   * was explored.
+   */
   private readonly explored = new Map<number, number>();
   private readonly scenario: Scenario;
 
@@ -100,8 +109,8 @@ export class Search {
   }
 
   /**
-   * Explores all runs with up to this many deviations, the fewest first. Stops at a violation. It
-   * yields after every state, so that the caller can stop it.
+   * Explores all runs with up to `deviationsMax` deviations, the fewest first, and stops at a
+   * violation. Yields after every state, so that the caller can stop the search.
    */
   *explore(deviationsMax: number): Generator<void, void> {
     while (this.completed < deviationsMax) {
@@ -147,7 +156,10 @@ export class Search {
     }
   }
 
-  /** Whether the step may need random numbers. To try others, it must be repeated. */
+  /**
+   * True if the task's step may draw random numbers that the scope wants varied. Trying other
+   * numbers means repeating the step.
+   */
   private mayDraw(task: Task | undefined): boolean {
     return this.scope.draws === true &&
       (task?.kind === "timer" || (task?.kind === "delivery" && task.event.kind === "client"));
@@ -190,7 +202,8 @@ export class Search {
   private wasExplored(path: Path): boolean {
     const { run, print, last, left } = path;
     const hash = print.hashOf(run, last);
-    // An event without any effect, such as the timer of something that is over.
+    // An event that changes nothing, such as the timer of a finished request, does not count as
+    // reaching an explored state.
     if (hash === path.hash) return false;
     path.hash = hash;
     const most = this.explored.get(hash);
@@ -199,7 +212,7 @@ export class Search {
     return false;
   }
 
-  /** Explores every run that deviates here. */
+  /** Explores every run that deviates from this path before its next event. */
   private *branch(path: Path): Generator<void, void> {
     const { run: { simulation }, last } = path;
     const { order, queue } = orderedOf(simulation);
@@ -226,9 +239,10 @@ export class Search {
     const { simulation } = child.run;
     const { order, queue } = orderedOf(simulation);
     order.apply(simulation, queue, deviation);
-    // A late event that came at once would not be late.
+    // No delayed event may be released right after a deviation, because an event that arrived at
+    // once would not be delayed.
     child.last = NO_NODE;
-    // A fault may change any node.
+    // A fault may change any node, so all nodes' fingerprints must be computed again.
     return deviation.do === "fault" ? { ...child, last: null, print: new WorldPrint() } : child;
   }
 
@@ -243,13 +257,14 @@ export class Search {
     };
   }
 
-  /** What may happen instead of the next event. */
+  /** Returns the deviations that may happen instead of the next event. */
   private deviations({ run }: Path, task: Task): Deviation[] {
     const { simulation } = run;
     const { order, queue } = orderedOf(simulation);
     const next = order.nameOf(simulation, task);
     const deviations: Deviation[] = [];
-    // Where nothing is healed in the end, a message that stays late is a lost one.
+    // Losing a message is tried only in scopes that heal. In the others, a message that stays
+    // delayed is as good as lost.
     if (task.kind === "disk" || isCallOrReply(task)) deviations.push({ next, do: "delay" });
     if (this.scope.heals === true && isCallOrReply(task)) deviations.push({ next, do: "lose" });
     if (this.scope.duplicates === true && isCallOrReply(task)) {
@@ -273,10 +288,13 @@ function endedIn({ driver: { history } }: Run): number {
   return history.operations.reduce((sum, { outcome }) => outcome === "pending" ? sum : sum + 1, 0);
 }
 
-/** Instead of a node's index. */
+/** Takes the place of a node's index for an event that changes no node. */
 const NO_NODE = -1;
 
-/** The only node that the task changes; null if there may be several. */
+/**
+ * Returns the index of the only node that the task changes, `NO_NODE` if it changes none, or null
+ * if it may change several.
+ */
 function nodeOf(task: Task | undefined): number | null {
   if (task?.kind === "answer" || task?.kind === "wake" || task?.kind === "request") return NO_NODE;
   if (task === undefined || !("node" in task)) return null;

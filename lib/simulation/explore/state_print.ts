@@ -20,18 +20,24 @@ import { IdTable } from "../../dynamo/util/id_table.ts";
 import { CALL_IDS_FROM, CountedRandom } from "../world/dice.ts";
 import { CLOCK_START_US } from "../world/machine.ts";
 
-/** The fingerprint of a part of the state. Its times and ids are kept apart, as they change alone. */
+/**
+ * The fingerprint of a part of the state. Its times and ids are kept outside the hash, because
+ * their meaning changes even while this part does not.
+ */
 export interface StatePrint {
   readonly hash: number;
-  /** All times in it, in the order in which they appear. */
+  /** All times in this part of the state, in the order in which they appear. */
   readonly times: readonly number[];
-  /** For each id in it, the order in which it appears. */
+  /** Maps each id in this part of the state to its rank by first appearance. */
   readonly ids: ReadonlyMap<number, number>;
 }
 
 type Class = abstract new (...args: never[]) => object;
 
-/** Fields that never change, or do not change what a node does. */
+/**
+ * For each class, the fields that fingerprints leave out because they never change, or do not
+ * affect what a node does.
+ */
 const LEFT_OUT: ReadonlyMap<unknown, ReadonlySet<string>> = new Map<Class, Set<string>>([
   [Replica, new Set(["initialConfig", "wake"])],
   [NodeContext, new Set(["config", "counters", "knobs"])],
@@ -40,7 +46,10 @@ const LEFT_OUT: ReadonlyMap<unknown, ReadonlySet<string>> = new Map<Class, Set<s
   [Outbox, new Set(["now", "lastId"])],
 ]);
 
-/** Statistics and caches as a whole. A Merkle tree follows from the records. */
+/**
+ * The classes that fingerprints leave out entirely: statistics, and caches such as Merkle trees,
+ * which follow from the records.
+ */
 const CLASSES_LEFT_OUT: ReadonlySet<unknown> = new Set<Class>([
   DiskLatency,
   FailureDetector,
@@ -50,7 +59,7 @@ const CLASSES_LEFT_OUT: ReadonlySet<unknown> = new Set<Class>([
 const MARKS = { undefined: 1, null: 2, true: 3, false: 4, function: 5, array: 6, map: 7, set: 8 };
 const TEXTS_KNOWN_MAX = 1_000_000;
 
-/** Mixes words into 52 bits. */
+/** Hashes a sequence of 32-bit words into 52 bits. */
 export class Mixer {
   private a = 0x9747b28c | 0;
   private b = 0x1b873593 | 0;
@@ -62,7 +71,7 @@ export class Mixer {
     this.b = b ^ b >>> 15;
   }
 
-  /** A number of any size. */
+  /** Adds any number to the hash, including fractions and numbers beyond 32 bits. */
   addNumber(value: number): void {
     const low = value | 0;
     this.add(low);
@@ -134,8 +143,8 @@ class Walk {
   }
 
   /**
-   * Deadlines come last. Those of conversations that are over do nothing: their ids appear nowhere
-   * else.
+   * Adds the queued deadlines, after all other state. A deadline is skipped if its id appears
+   * nowhere else, because its conversation is over and it will do nothing.
    */
   addLater(): void {
     for (const queue of this.queues) {
@@ -193,14 +202,18 @@ class Walk {
 
   private addMap(value: ReadonlyMap<unknown, unknown>): void {
     this.mixer.add(MARKS.map + value.size);
-    // In an order that does not depend on when each entry was added.
+    // The keys are sorted, so that the hash does not depend on the order in which the entries were
+    // added.
     for (const key of value.size > 1 ? [...value.keys()].sort() : value.keys()) {
       this.add(key);
       this.add(value.get(key));
     }
   }
 
-  /** Only instances of classes point back at each other. */
+  /**
+   * Adds an instance of a class. Only instances can refer to each other in cycles, so only they are
+   * checked for repeated visits.
+   */
   private addInstance(value: object): void {
     const { mixer, seen } = this;
     const known = seen.get(value);

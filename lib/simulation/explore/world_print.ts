@@ -1,8 +1,9 @@
 /**
- * The fingerprint of a whole ordered run: nodes, messages, disk accesses, plans and what clients know.
+ * Computes the fingerprint of an entire ordered run: its nodes, messages, disk accesses and planned
+ * tasks, and what its clients know.
  *
- * Only the node that took the last step is read again. What a message or a disk access contains never
- * changes, so it is read once.
+ * Only the node that took the last step is hashed again. The content of a message or a disk access
+ * never changes, so it is hashed once.
  */
 import type { Run } from "../run.ts";
 import { type Operation, precedes } from "../workload/history.ts";
@@ -25,7 +26,9 @@ const CODES: Readonly<Record<Task["kind"], number>> = {
   "renew-disk": 12,
 };
 
-/** An id that the node has forgotten: an answer to it does nothing. */
+/**
+ * Takes the place of a call id that its node has forgotten. An answer to such a call does nothing.
+ */
 const FORGOTTEN = -1;
 const END_OF_LIST = 0x5bd1e995;
 
@@ -45,7 +48,10 @@ export class WorldPrint {
     return copy;
   }
 
-  /** `stepped`: the only node that may have changed since the last time; null: any may have. */
+  /**
+   * Returns the fingerprint of the run's state. `stepped` is the only node that may have changed
+   * since the last call, or null if any may have.
+   */
   hashOf(run: Run, stepped: number | null): number {
     const { simulation } = run;
     const { machines, ordered, clock } = simulation;
@@ -146,7 +152,10 @@ export class WorldPrint {
     return this.nodes[node]?.ids.get(id) ?? FORGOTTEN;
   }
 
-  /** What clients know, and which operations ended before others began. */
+  /**
+   * Adds to the fingerprint what the clients know, and which operations ended before the pending
+   * ones began.
+   */
   private addClients(mixer: Mixer, { driver }: Run): void {
     const { history } = driver;
     let ended = 0;

@@ -1,10 +1,16 @@
-/** The races around the move of a range. Each comment ends with the harm that its guard prevents. */
+/**
+ * The races around the move of a range, each under the name of the guard that it tests. Each
+ * comment gives the race, and then what would go wrong without the guard.
+ */
 import type { Guard } from "../../dynamo/types/guards.ts";
 import { KNOBS } from "../../dynamo/types/knobs.ts";
 import { ONE_COPY, type Race } from "./stage.ts";
 
 export const MOVE_RACES = {
-  /** n1 still looks for the keys of its damaged records as s1 takes over. s1 would lack them. */
+  /**
+   * s1 takes over n1's ranges while n1 is still looking up the keys of its damaged records. Without
+   * the guard, s1 would lack those keys.
+   */
   "key-unknown": {
     nodes: 3,
     config: { partitions: 12, tokensPerNode: 3, transfersMax: 12 },
@@ -19,7 +25,10 @@ export const MOVE_RACES = {
     },
   },
 
-  /** Loads of n1 wait until n1 has handed its ranges over. They would find the copies dropped. */
+  /**
+   * n1's loads are held until n1 has handed its ranges over. Without the guard, n1 would drop its
+   * copies meanwhile, and the loads would find nothing.
+   */
   "orphan-in-use": {
     nodes: 2,
     config: ONE_COPY,
@@ -31,7 +40,10 @@ export const MOVE_RACES = {
     },
   },
 
-  /** s1 joins, leaves and joins. An advance of its first join would move a range without a copy. */
+  /**
+   * s1 joins, leaves and joins again, and a `range.advance` from its first join arrives late.
+   * Without the guard, that call would move a range that s1 has not copied.
+   */
   "other-epoch": {
     nodes: 1,
     config: { ...ONE_COPY, timeoutMs: 200 },
@@ -46,7 +58,10 @@ export const MOVE_RACES = {
     },
   },
 
-  /** n1 lists its keys, and is wiped before s1 fetches them. s1 would take "nothing" for each record. */
+  /**
+   * n1 lists its keys for s1, and is wiped before s1 fetches their records. Without the guard, s1
+   * would accept n1's "no record" for each key.
+   */
   "source-restarted": {
     nodes: 2,
     config: { n: 2, r: 1 },
@@ -62,7 +77,10 @@ export const MOVE_RACES = {
     },
   },
 
-  /** n1 is wiped, and reaches only n2, which has missed n1's registers. n1 would reuse their epochs. */
+  /**
+   * n1 writes registers, is wiped, and then reaches only n2, which has missed those registers.
+   * Without the guard, n1 would use their epochs again.
+   */
   "writer-unsure": {
     nodes: 3,
     play(stage) {
@@ -75,7 +93,10 @@ export const MOVE_RACES = {
     },
   },
 
-  /** n3 runs on after its removal. Writes would count it after its successor has made its copy. */
+  /**
+   * n3 keeps running after its removal. Without the guard, writes would count n3's acknowledgements
+   * after its successor has copied the range.
+   */
   "answer-of-removed": {
     nodes: 4,
     also: ["call-of-removed"],
@@ -102,7 +123,10 @@ export const MOVE_RACES = {
     },
   },
 
-  /** n3's acknowledgement is late, and s1 succeeds n3. The put would ask s1 too, and count both. */
+  /**
+   * n3's acknowledgement of a put is late, and meanwhile s1 takes n3's place. Without the guard,
+   * the put would ask s1 too, and count both as copies.
+   */
   "slot-counted": {
     nodes: 3,
     config: { sloppy: true, hintedHandoff: true, patienceMs: 1_000 },
@@ -112,14 +136,21 @@ export const MOVE_RACES = {
       stage.ask(100, "put", "n1", { w: 3 });
       stage.order(150, "join", "s1");
       stage.order(200, "leave", "n3");
-      // If n2 goes without a successor, s1 is also asked as its stand-in.
+      // In half of the runs n2 leaves too. It has no successor, so s1 is also asked as n2's
+      // stand-in.
       if (stage.between(0, 1) === 1) stage.order(800, "leave", "n2");
     },
   },
 
   /**
-   * n1 asks n3 for the key of a damaged record before n2 hands its copy to n3, and n2 afterwards.
-   * If n2 dropped its copy unconfirmed, n1 would give the key up, and its successor would lack it.
+   * n1 looks for the key of a damaged record while that key moves:
+   *
+   * 1. n1 asks n3, which does not have the key yet.
+   * 2. n2 hands its copy to n3.
+   * 3. n1's question reaches n2.
+   *
+   * Without the guard, n2 would drop its copy before n1 has confirmed. n1 would then give the key
+   * up, and n1's successor would lack it.
    */
   "lookup-other-ring": {
     nodes: 3,
@@ -136,7 +167,10 @@ export const MOVE_RACES = {
     },
   },
 
-  /** n3 lacks the puts, and its gets reach n2 after n2 has left. n2 would answer "absent" too. */
+  /**
+   * n3 has missed the puts, and its gets reach n2 only after n2 has left. Without the guard, n2
+   * would answer "absent" too.
+   */
   "read-at-non-owner": {
     nodes: 3,
     play(stage) {
@@ -149,7 +183,10 @@ export const MOVE_RACES = {
     },
   },
 
-  /** n1 has not heard that n3 is removed. It would let n3's successor copy, and then write with n3. */
+  /**
+   * n1 has not heard that n3 is removed. Without the guard, n1 would let n3's successor copy the
+   * range, and then still count n3 for its writes.
+   */
   "source-unaware": {
     nodes: 4,
     config: { partitions: 16, tokensPerNode: 4 },
@@ -167,7 +204,10 @@ export const MOVE_RACES = {
     },
   },
 
-  /** n1 reads for a delete, and hands its ranges over meanwhile. It would commit as no owner. */
+  /**
+   * n1 hands its ranges over while it reads for a delete without a context. Without the guard, n1
+   * would commit the delete although it is no longer an owner.
+   */
   "commit-at-non-owner": {
     nodes: 2,
     config: { n: 2 },
@@ -180,7 +220,10 @@ export const MOVE_RACES = {
     },
   },
 
-  /** n2 has fenced its ranges for s1, and is wiped before they move. It would serve them again. */
+  /**
+   * n2 has fenced its ranges for s1, and is wiped before they move. Without the guard, n2 would
+   * serve those ranges again.
+   */
   "fences-lost": {
     nodes: 3,
     also: ["ranges-unknown", "listed-at-non-owner"],
@@ -196,7 +239,10 @@ export const MOVE_RACES = {
     },
   },
 
-  /** n1 stores a register, and is removed before it tells anybody. Its epoch would be begun twice. */
+  /**
+   * n1 stores a new register, and is removed before it tells any peer. Without the guard, the next
+   * register writer would use the same epoch again.
+   */
   "writer-removed": {
     nodes: 3,
     config: { partitions: 8 },
@@ -209,7 +255,10 @@ export const MOVE_RACES = {
     },
   },
 
-  /** Stand-ins take a further put while n2 confirms their copy. They would drop that put as well. */
+  /**
+   * The stand-ins take another put while n2's confirmation of their earlier copy is in flight.
+   * Without the guard, they would drop the new put as well.
+   */
   "hint-changed": {
     nodes: 3,
     also: ["orphan-changed"],
@@ -226,7 +275,10 @@ export const MOVE_RACES = {
     },
   },
 
-  /** n2 is wiped, and leaves before its refill. s1 would inherit its slots without the puts. */
+  /**
+   * n2 is wiped, and leaves before its refill is complete. Without the guard, s1 would take n2's
+   * place as an owner without the puts.
+   */
   "source-untrusted": {
     nodes: 3,
     play(stage) {

@@ -1,7 +1,8 @@
 /**
- * Some guards prevent a harm that takes several late things in one order. Aimed runs draw that
- * too rarely, so each such *race* is written out, under the name of its guard. A seed draws its keys,
- * ring, latencies and knobs. A race only arranges the faults: the usual checkers judge the run.
+ * Some of the core's guards prevent a failure that needs several delayed events in one exact order.
+ * Aimed runs draw such an order too rarely, so each such *race* is scripted, under the name of its
+ * guard. A seed draws its keys, ring, latencies and knobs. A race only arranges the faults: the
+ * usual checkers judge the run.
  */
 import { PARTITIONINGS } from "../../dynamo/ring/ring_state.ts";
 import type { ClusterConfig } from "../../dynamo/types/config.ts";
@@ -22,7 +23,10 @@ export const RACES = { ...MOVE_RACES, ...RECOVERY_RACES, ...REAPING_RACES };
 export type RaceName = keyof typeof RACES;
 export const RACE_NAMES = Object.keys(RACES) as RaceName[];
 
-/** Calls outlast what is held, and no repair hides a missing copy. */
+/**
+ * The default settings of a race: calls wait longer than any hold lasts, and no background repair
+ * hides a missing copy.
+ */
 const PATIENT = {
   sloppy: false,
   partitions: 4,
@@ -34,7 +38,9 @@ const PATIENT = {
   reapIntervalMs: 0,
 } satisfies Partial<ClusterConfig>;
 
-/** The run goes on for this long after its last fault and request, so that their harm shows. */
+/**
+ * How long a race's run continues after its last fault and request, so that their effects can show.
+ */
 const AFTERMATH_MS = 1_000;
 
 export function drawRace(

@@ -1,8 +1,11 @@
-/** The races around eras and reaping. Each comment ends with the harm that its guard prevents. */
+/**
+ * The races around eras and reaping, each under the name of the guard that it tests. Each comment
+ * gives the race, and then what would go wrong without the guard.
+ */
 import type { Guard } from "../../dynamo/types/guards.ts";
 import { ONE_COPY, type Race, type Stage } from "./stage.ts";
 
-/** An era lasts 100 or 200 ms. */
+/** Settings for fast reaping, under which an era lasts 100 or 200 ms. */
 const REAPING = { timeoutMs: 100, patienceMs: 50, reapIntervalMs: 100, tombstoneGraceMs: 200 };
 
 const SLOW_HINTS = {
@@ -16,7 +19,10 @@ const SLOW_HINTS = {
   handoffIntervalMs: 3_000,
 };
 
-/** n2 is down for a put. The copy reaches its stand-in at 600 ms, just after the ask step. */
+/**
+ * Scripts a put while n2 is down, and then a delete. The put's copy reaches n2's stand-in only at
+ * 600 ms, just after the ask step of reaping.
+ */
 function sendLateCopies(stage: Stage): void {
   stage.crash(40, 100, "n2");
   stage.hold(40, 600, { node: "n1", what: "replica.put", peer: "n3" });
@@ -26,7 +32,10 @@ function sendLateCopies(stage: Stage): void {
 }
 
 export const REAPING_RACES = {
-  /** One founder admits s1, and the other does not hear of it. Its eras would outdate s1's disk. */
+  /**
+   * One founder admits s1, and the other founder does not hear of it. Without the guard, the other
+   * would raise eras without asking s1, and so make s1's disk outdated.
+   */
   "reap-other-plan": {
     nodes: 2,
     config: { ...REAPING, n: 2, gossipIntervalMs: 1_000 },
@@ -44,8 +53,12 @@ export const REAPING_RACES = {
   },
 
   /**
-   * n3 is removed while it runs on a second directory. After a reaping it starts on its first, which
-   * would adopt the era. n3 then joins with a third, and gets the first back, with the deleted values.
+   * A removed node's old directory must not adopt a new era:
+   *
+   * 1. n3 is removed while it runs on a second directory.
+   * 2. The keys are deleted and reaped.
+   * 3. n3 starts on its first directory. Without the guard, that directory would adopt the era.
+   * 4. n3 joins with a third directory, and then gets the first back, with the deleted values.
    */
   "era-unchecked": {
     nodes: 3,
@@ -61,7 +74,10 @@ export const REAPING_RACES = {
     },
   },
 
-  /** n3 misses the deletes, and then cannot read its values. It would agree to the reaping. */
+  /**
+   * n3 misses the deletes, and its disk then fails to load its old values. Without the guard, n3
+   * would agree to the reaping.
+   */
   "reap-unread": {
     nodes: 3,
     config: REAPING,
@@ -73,7 +89,10 @@ export const REAPING_RACES = {
     },
   },
 
-  /** s1 has copied values that are deleted before its fence. If it kept quiet, they would be reaped. */
+  /**
+   * s1 has copied values for a move, and they are deleted before the range is fenced. Without the
+   * guard, s1 would not object, and their tombstones would be reaped.
+   */
   "reap-unsettled": {
     nodes: 1,
     config: { ...REAPING, ...ONE_COPY },
@@ -86,7 +105,10 @@ export const REAPING_RACES = {
     },
   },
 
-  /** A late copy arrives before the mark step, or is still being stored. It would outlive the tombstone. */
+  /**
+   * A late copy of a deleted value arrives before the mark step of reaping, or is still being
+   * stored then. Without the guard, that copy would outlive the tombstone.
+   */
   "reap-key-changed": {
     nodes: 3,
     also: ["reap-key-busy"],
@@ -99,7 +121,10 @@ export const REAPING_RACES = {
     },
   },
 
-  /** The stand-in n3 restarts after the late copy has arrived. It would not object to the mark. */
+  /**
+   * The stand-in n3 restarts after a late copy has arrived, and so forgets the round of reaping.
+   * Without the guard, n3 would not object in the mark step.
+   */
   "reap-round-forgotten": {
     nodes: 3,
     config: SLOW_HINTS,
@@ -110,7 +135,10 @@ export const REAPING_RACES = {
     },
   },
 
-  /** n3 lacks a value, and reads it. The answer comes after its reaping, and n3 would store it. */
+  /**
+   * n3 lacks a value, and reads it from its peers. Their answers arrive after the value is deleted
+   * and reaped. Without the guard, n3 would store the value.
+   */
   "answer-outdated": {
     nodes: 3,
     config: REAPING,
@@ -123,7 +151,10 @@ export const REAPING_RACES = {
     },
   },
 
-  /** n2 starts on a backup from before a reaping. A repair would fetch its deleted values. */
+  /**
+   * n2 is rolled back to a backup from before a reaping. Without the guard, n1's repair would fetch
+   * the deleted values from n2.
+   */
   "disk-withheld": {
     nodes: 3,
     config: { ...REAPING, patienceMs: 100, antiEntropyIntervalMs: 60_000 },
@@ -136,7 +167,10 @@ export const REAPING_RACES = {
     },
   },
 
-  /** The drop is late, and the keys are put and deleted again. It would take the new tombstones. */
+  /**
+   * A `reap.drop` call is late, and meanwhile its keys are put and deleted again. Without the
+   * guard, it would drop the new tombstones.
+   */
   "drop-of-changed": {
     nodes: 2,
     config: { ...REAPING, n: 2 },
@@ -149,7 +183,10 @@ export const REAPING_RACES = {
     },
   },
 
-  /** n2 is removed, joins with a new directory, and later starts on the old one. It would serve it. */
+  /**
+   * n2 is removed, joins again with a new directory, and later starts on its old one. Without the
+   * guard, n2 would serve from the old directory.
+   */
   "directory-removed": {
     nodes: 3,
     play(stage) {

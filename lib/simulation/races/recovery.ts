@@ -1,9 +1,15 @@
-/** The races around an empty or older disk. Each comment ends with the harm that its guard prevents. */
+/**
+ * The races around an empty or rolled-back disk, each under the name of the guard that it tests.
+ * Each comment gives the race, and then what would go wrong without the guard.
+ */
 import type { Guard } from "../../dynamo/types/guards.ts";
 import type { Race } from "./stage.ts";
 
 export const RECOVERY_RACES = {
-  /** n2's backup answers a load only after its refill. With n3's answer, the key would be absent. */
+  /**
+   * n2 is rolled back, and the result of a load from its old disk arrives only after its refill.
+   * Without the guard, that result and n3's answer would make the key look absent.
+   */
   "read-before-refill": {
     nodes: 3,
     play(stage) {
@@ -16,7 +22,10 @@ export const RECOVERY_RACES = {
     },
   },
 
-  /** n2 starts on a backup, and reaches nobody. It would give old answers, although R + W > N. */
+  /**
+   * n2 is rolled back, and reaches no peer. Without the guard, n2 would answer strict reads with
+   * old values, although R + W > N.
+   */
   "strict-read-alone": {
     nodes: 2,
     config: { n: 2, r: 1 },
@@ -29,8 +38,12 @@ export const RECOVERY_RACES = {
   },
 
   /**
-   * n1 is wiped, and n2 starts on a backup. n1 would refill from n2 before the peers have exposed
-   * it. n2 forgets that in a restart, so each would count one missing disk, and none raise a doubt.
+   * Two disks are missing, but no node would notice both:
+   *
+   * 1. n1 is wiped, and n2 is rolled back.
+   * 2. Without the guard, n1 refills from n2 before the peers have revealed the rollback.
+   * 3. n2 restarts, and forgets that n1 has copied from it.
+   * 4. Each of the two counts one missing disk, so neither raises a doubt.
    */
   "source-unconfirmed": {
     nodes: 3,
@@ -46,7 +59,10 @@ export const RECOVERY_RACES = {
     },
   },
 
-  /** The two disks with the writes are missing for a while. The doubt would end before n3 has them. */
+  /**
+   * The two disks that have the writes are unmounted for a while, which raises a doubt. Without the
+   * guard, the doubt would end on their return, before n3 has the writes.
+   */
   "not-handed-back": {
     nodes: 3,
     also: ["delete-in-doubt"],
@@ -59,7 +75,10 @@ export const RECOVERY_RACES = {
     },
   },
 
-  /** n2's backup takes more writes than its lost disk had. After a restart it would end the doubt. */
+  /**
+   * n2 is rolled back, and then takes more writes than its lost disk had. Without the guard, after
+   * a restart it would pass for that lost disk, and end the doubt.
+   */
   "not-the-missing-disk": {
     nodes: 3,
     play(stage) {
@@ -71,7 +90,10 @@ export const RECOVERY_RACES = {
     },
   },
 
-  /** The peers hear from n2's backup, and restart before it hears them. They would vouch for it. */
+  /**
+   * n2 is rolled back. Its peers hear from it, and restart before n2 hears their objection. Without
+   * the guard, they would then confirm n2's disk as the latest.
+   */
   "life-unconfirmed": {
     nodes: 3,
     config: { timeoutMs: 700, gossipIntervalMs: 100 },
@@ -89,7 +111,10 @@ export const RECOVERY_RACES = {
     },
   },
 
-  /** n1 is wiped, and refills from n2's backup before n4 exposes that. Nobody would raise a doubt. */
+  /**
+   * n1 is wiped, and refills from the rolled-back n2 before n4 reveals the rollback. Without the
+   * guard, no node would raise a doubt.
+   */
   "backup-copied": {
     nodes: 4,
     config: { gossipIntervalMs: 100 },
@@ -102,7 +127,10 @@ export const RECOVERY_RACES = {
     },
   },
 
-  /** n2 acknowledges a put, is wiped, and refills while n1 still stores. Only n1 would have the put. */
+  /**
+   * n2 acknowledges a put, is wiped, and refills from n1 while n1 is still storing that put.
+   * Without the guard, only n1 would have the put.
+   */
   "source-storing": {
     nodes: 3,
     play(stage) {
@@ -114,7 +142,10 @@ export const RECOVERY_RACES = {
     },
   },
 
-  /** n1's snapshot is from a run that a restore has abandoned, and n2's is not. They would be merged. */
+  /**
+   * In the second restore, n1's snapshot is from the timeline that the first restore abandoned, and
+   * n2's is not. Without the guard, the two would be merged.
+   */
   "snapshot-unfit": {
     nodes: 2,
     config: { n: 2 },
@@ -127,7 +158,10 @@ export const RECOVERY_RACES = {
     },
   },
 
-  /** n1's copy of a put is damaged before n2 has one. n1 would replace it by the peers' older value. */
+  /**
+   * n1's copy of a put is damaged before n2 has received the put. Without the guard, n1 would
+   * replace the damaged record by its peers' older value.
+   */
   "rescue-during-put": {
     nodes: 3,
     play(stage) {
@@ -141,7 +175,10 @@ export const RECOVERY_RACES = {
     },
   },
 
-  /** n2's records are damaged while n1 is down. n2 would replace them by n3's older ones. */
+  /**
+   * n2's records are damaged while n1, the only other node with the latest puts, is down. Without
+   * the guard, n2 would replace them by n3's older records.
+   */
   "rescue-incomplete": {
     nodes: 3,
     play(stage) {
@@ -153,7 +190,10 @@ export const RECOVERY_RACES = {
     },
   },
 
-  /** s1 joins after the snapshots, and runs on during the restore. Its ring and values would stay. */
+  /**
+   * s1 joins after the snapshots were taken, and keeps running during the restore. Without the
+   * guard, s1's ring and values would survive the restore.
+   */
   "other-timeline": {
     nodes: 2,
     also: ["disk-abandoned", "restore-unsaved"],

@@ -1,4 +1,7 @@
-/** The words in which a race is written. All times are virtual ms from the start of the run. */
+/**
+ * The building blocks with which a race is scripted. All times are in virtual ms from the start of
+ * the run.
+ */
 import { ZERO } from "../../dynamo/ring/span.ts";
 import type { RequestOptions } from "../../dynamo/types/client_messages.ts";
 import type { ClusterConfig } from "../../dynamo/types/config.ts";
@@ -11,13 +14,19 @@ import { integer } from "../scenario/swarm_faults.ts";
 import type { Act, ScriptedOperation } from "../workload/workload_plan.ts";
 
 export interface Race {
-  /** The number of founders. They are n1, n2 and so on, and s1 is a spare. */
+  /** The number of founders. They are named n1, n2 and so on. There is also one spare, s1. */
   readonly nodes: number;
-  /** Where it differs from a patient cluster with strict quorums, N = 3 and R = W = 2. */
+  /**
+   * The settings that differ from the default of races: long timeouts, strict quorums, N = 3 and R
+   * = W = 2.
+   */
   readonly config?: Partial<ClusterConfig>;
-  /** The knobs that are not drawn, because other values would keep the race from its guard. */
+  /**
+   * The knobs that are fixed instead of drawn, because with other values the race would not reach
+   * its guard.
+   */
   readonly knobs?: Partial<Knobs>;
-  /** Further guards that the race needs, besides the one that it is named after. */
+  /** Further guards that the race triggers, besides the one that it is named after. */
   readonly also?: readonly Guard[];
   play(stage: Stage): void;
 }
@@ -27,13 +36,16 @@ type Order = "join" | "leave" | "remove" | "restart" | "repair";
 export const ONE_COPY = { n: 1, r: 1, w: 1 };
 
 const KEYS = 8;
-/** The requests of one step begin within this time. */
+/** The requests of one call of `ask` begin at random times within this many ms. */
 const SPREAD_MS = 10;
 
 export class Stage {
   readonly faults: Fault[] = [];
   readonly operations: ScriptedOperation[] = [];
-  /** They are drawn, so a node has other places among the owners in each run. */
+  /**
+   * The keys of the race. They are drawn at random, so that each node's place among the owners
+   * varies between runs.
+   */
   readonly keys: readonly string[];
 
   constructor(private readonly random: SeededRandom) {
@@ -45,7 +57,10 @@ export class Stage {
     return integer(this.random, least, most);
   }
 
-  /** One request for each key. A listing comes before gets, as it must give the same answers. */
+  /**
+   * Schedules one request for each key at this node. Gets are preceded by a listing, which must
+   * give the same answers.
+   */
   ask(atMs: number, act: Act, node: string, options: RequestOptions = {}): void {
     if (act === "get") this.list(atMs, node);
     for (const key of this.keys) {
@@ -59,13 +74,19 @@ export class Stage {
     this.operations.push({ atUs: atMs * US_PER_MS, client: 0, node, options: {}, ...all });
   }
 
-  /** Puts at n1 that the lagging node misses, so that each has no more than W copies. */
+  /**
+   * Schedules a put of each key at n1, and makes the `lagging` node miss them, so that each put has
+   * only W copies.
+   */
   putWithout(atMs: number, lagging: string): void {
     this.faults.push({ kind: "loss", atMs, forMs: 80, to: [lagging], legs: ["W"], probability: 1 });
     this.ask(atMs, "put", "n1");
   }
 
-  /** Holds the first `count` such things; by default, as many as there are keys. */
+  /**
+   * Holds the first `count` matching messages or disk accesses until `untilMs`. `count` defaults to
+   * the number of keys.
+   */
   hold(atMs: number, untilMs: number, held: Held, count = KEYS): void {
     const fault = { kind: "hold", atMs, forMs: untilMs - atMs, ...held } as const;
     this.faults.push(...Array<Fault>(count).fill(fault));

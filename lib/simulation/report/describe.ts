@@ -18,7 +18,10 @@ import type { ListReply, ListRequest } from "../../dynamo/types/listing.ts";
 
 const TEXT_SHOWN_MAX = 24;
 
-/** A value in readable form: its text if it is printable, otherwise its length. */
+/**
+ * Returns a value in readable form: its text if that is printable, otherwise its length. A
+ * tombstone is shown as †.
+ */
 export function describeValue(base64: string | null): string {
   if (base64 === null) return "†";
   const text = atob(base64).replace(/\.+$/, "");
@@ -26,20 +29,24 @@ export function describeValue(base64: string | null): string {
   return text.length <= TEXT_SHOWN_MAX ? text : `${text.slice(0, TEXT_SHOWN_MAX)}…`;
 }
 
-/** `n1:3`. The other parts of an actor are shown only if the node has restarted. */
+/**
+ * Describes a dot, such as `n1:3`. The rest of the actor's name is shown only if it is not the
+ * node's first actor.
+ */
 function describeDot([actor, counter]: Dot): string {
   return `${describeActor(actor)}:${counter}`;
 }
 
 export function describeActor(actor: string): string {
   const [node, data, boot = ""] = actor.split("/");
-  // Without the random number of the boot: within a run the incarnation identifies it.
+  // The boot's random number is left out, because within one run the incarnation identifies the
+  // boot.
   const [incarnation, count] = boot.replace(/-[^.]*/, "").split(".");
   const isFirst = data === "d1" && incarnation === "1" && count === "1";
   return isFirst ? node as string : `${node}/${data}/${incarnation}.${count}`;
 }
 
-/** `n1.d1/2/7`: the seventh request of the node's second start. */
+/** Shortens a request id. For example, `n1.d1/2/7` is the seventh request of n1's second start. */
 function describeRequestId(requestId: string): string {
   const [sender, start, sequence] = requestId.split("/");
   return `${sender}/${Math.floor(Number(start) / BOOT_NUMBERS)}/${sequence}`;
@@ -56,7 +63,7 @@ function describeVersion(version: Version): string {
   return `${describeValue(version.value)} (${describeDot(version.dot)}${over})`;
 }
 
-/** The versions of a key, each with its dot and clock. */
+/** Describes the versions of a key, each with its dot and clock. */
 export function describeSiblings(siblings: Siblings): string {
   return siblings.length === 0 ? "nothing" : siblings.map(describeVersion).join(" | ");
 }
@@ -71,7 +78,9 @@ function namesOf(keys: readonly KeyDigest[]): string {
   return keys.map(([key]) => key).join(", ");
 }
 
-/** Without the start of the node that has named it. */
+/**
+ * Shortens the name of a round of reaping, by dropping the prefix that identifies its node's start.
+ */
 function describeRound(name: string): string {
   return name.replace(/^.*\./, "");
 }
@@ -159,12 +168,15 @@ export function describeRequest(request: ClientRequest | ListRequest | PeerReque
   }
 }
 
-/** `n1 1/7`: the seventh heartbeat of the node's first start. */
+/** Describes a heartbeat. For example, `n1 1/7` is the seventh heartbeat of n1's first start. */
 function describeBeat(id: string, incarnation: number, heartbeat: number): string {
   return `${id} ${incarnation}/${heartbeat}`;
 }
 
-/** In the order of the nodes' ids, which are not sent. */
+/**
+ * Lists the heartbeats in a gossip message. The message has no node ids, so they are listed in the
+ * order of the ids.
+ */
 function describeHeartbeats(counts: CountsText): string {
   let heartbeat = 0;
   return heartbeatsIn(counts).map((difference) => heartbeat += difference).join(", ");
@@ -183,7 +195,7 @@ function describeStates(lines: readonly StateLine[]): string {
   );
 }
 
-/** The first digits of a hash are enough to see whether two are equal. */
+/** Shortens a hash to its first digits, which are enough to see whether two hashes are equal. */
 function describeHash(hash: string): string {
   return /^0*$/.test(hash) ? "empty" : `${hash.slice(0, 6)}…`;
 }
@@ -280,7 +292,7 @@ function describeKnownReply(reply: ClientReply | ListReply | PeerReply): string 
   }
 }
 
-/** Which children of a tree's node are not empty, and their hashes. */
+/** Lists the children of a Merkle tree node that are not empty, with their hashes. */
 function describeChildren(hashes: readonly string[]): string {
   const full = hashes.flatMap((hash, i) => hash === "" ? [] : [`${i} ${describeHash(hash)}`]);
   return full.length === 0 ? "all empty" : full.join(", ");
@@ -290,7 +302,7 @@ function describeRecord(record: StoredRecord | null): string {
   return record === null ? "no record" : describeSiblings(record.siblings);
 }
 
-/** An input of a replica. */
+/** Describes an event that a replica receives, in one line. */
 export function describeEvent(event: Event): string {
   switch (event.kind) {
     case "client":
@@ -333,7 +345,7 @@ function describeAdminRequest(request: AdminRequest): string {
   }
 }
 
-/** The content of a message. */
+/** Describes the content of any message, whether request, reply or failure, in one line. */
 export function describeContent(content: unknown): string {
   if (typeof content !== "object" || content === null) return `${content}`;
   if ("method" in content) return describeRequest(content as PeerRequest);

@@ -9,7 +9,7 @@ export interface DiagramMessage {
   readonly from: number;
   readonly to: number;
   readonly sentAt: number;
-  /** When it arrived or was lost; null if it was still in flight. */
+  /** The time at which the message arrived or was lost; null if it was still in flight. */
   readonly endedAt: number | null;
   readonly lost: string | null;
   readonly text: string;
@@ -17,7 +17,7 @@ export interface DiagramMessage {
 
 export interface DiagramNote {
   readonly at: number;
-  /** The line of the process that it belongs to; null for all processes. */
+  /** The index of the lane in which the note is drawn; null if it applies to all lanes. */
   readonly lane: number | null;
   readonly kind: "operation" | "fault";
   readonly text: string;
@@ -25,7 +25,7 @@ export interface DiagramNote {
 
 export interface Diagram {
   readonly title: string;
-  /** Processes: the clients first, then the nodes. */
+  /** The name of the process in each vertical lane: the clients first, then the nodes. */
   readonly lanes: readonly string[];
   readonly messages: readonly DiagramMessage[];
   readonly notes: readonly DiagramNote[];
@@ -34,7 +34,9 @@ export interface Diagram {
 /** The maximum number of messages and notes. A longer diagram would be unreadable. */
 const DIAGRAM_ITEMS_MAX = 400;
 
-/** The diagram of a trace up to `until` (virtual µs), without background messages. */
+/**
+ * Builds the diagram of a trace up to the time `until` (virtual µs), without background messages.
+ */
 export function diagramOf(
   title: string,
   nodes: readonly string[],
@@ -78,14 +80,14 @@ export function diagramOf(
   return { title, lanes, messages: [...messages.values()], notes };
 }
 
-/** Messages that belong to no client request, such as gossip and anti-entropy. */
+/** True if the message belongs to no client request, such as gossip or anti-entropy. */
 function isBackground({ from, to, leg, text }: TraceEntry & { what: "sent" }): boolean {
   return leg === "other" && from !== CLIENTS && to !== CLIENTS && !text.startsWith("forward");
 }
 
 const LANE_WIDTH = 9;
 
-/** The diagram as text: a row for the end of each message and for each note. */
+/** Renders the diagram as text, with one row for the end of each message and one for each note. */
 export function renderText({ title, lanes, messages, notes }: Diagram): string {
   const rows: { at: number; text: string }[] = notes.map(({ at, lane, kind, text }) => ({
     at,

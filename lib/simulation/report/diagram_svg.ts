@@ -10,10 +10,10 @@ const LEFT = 90;
 const TOP = 64;
 const ROW = 26;
 const NOTE_WIDTH = 420;
-/** The approximate width of a character of the title. */
+/** The approximate width of one character of the title, in pixels. */
 const TITLE_CHARACTER = 8;
 
-/** One self-contained SVG document. */
+/** Renders the diagram as a self-contained SVG document. */
 export function renderSvg(diagram: Diagram): string {
   const scale = rowsOf(diagram);
   const width = Math.max(
@@ -56,7 +56,10 @@ const STYLE = ".paper{fill:#fff}text{font:12px system-ui,sans-serif;fill:#1b2530
   ".message{stroke:#1f5fa8;fill:none;marker-end:url(#head)}.message.lost{stroke:#b3261e;stroke-dasharray:5 3;marker-end:none}" +
   ".text{font-size:10px}.cross{stroke:#b3261e;stroke-width:2}.operation{fill:#1b7f4b}.fault{fill:#b3261e}";
 
-/** Each instant gets its own row, in order: with a linear time scale most of the drawing is empty. */
+/**
+ * Maps each time in the diagram to a row of its own, in order. With a linear time scale, most of
+ * the drawing would be empty.
+ */
 function rowsOf({ messages, notes }: Diagram): Map<number, number> {
   const moments = new Set<number>(notes.map((note) => note.at));
   for (const { sentAt, endedAt } of messages) {
@@ -74,7 +77,7 @@ function drawMessage(message: DiagramMessage, y: (at: number) => number, end: nu
   const { from, to, sentAt, endedAt, lost, text } = message;
   const [x1, y1] = [laneX(from), y(sentAt)];
   const y2 = y(endedAt ?? end);
-  // A lost message ends halfway.
+  // The arrow of a lost message ends halfway between the two lanes.
   const x2 = lost === null ? laneX(to) : (laneX(from) + laneX(to)) / 2;
   const details = `${text}${lost === null ? "" : ` (${lost})`}`;
   const cross = lost === null

@@ -69,7 +69,7 @@ interface FinishedRun {
   readonly driver: RunDriver;
 }
 
-/** How often each situation occurred in a run. */
+/** Counts how often each of the interesting situations occurred in a run. */
 export function sometimesOf(
   { scenario, simulation, driver }: FinishedRun,
   checks: readonly CheckResult[],
@@ -84,7 +84,8 @@ export function sometimesOf(
   const { hintTtlMs, tombstoneGraceMs } = scenario.config;
   const healedMs = driver.healedAt / 1_000;
   const limits = scenario.faults.filter((fault) => fault.kind === "key-limit");
-  // A spare that never joined was never started.
+  // Each boot after the first is a restart. A spare that never joined has no boot at all, so the
+  // count is clamped at 0.
   const restarts = simulation.machines.reduce((sum, { boot }) => sum + Math.max(0, boot - 1), 0);
   const guards = GUARDS.map((
     name,

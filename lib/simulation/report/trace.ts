@@ -10,7 +10,7 @@ import type { Operation } from "../workload/history.ts";
 import type { TracedMessage, Tracer } from "../world/tracer.ts";
 import { describeContent, describeEvent } from "./describe.ts";
 
-/** `at` is the time in virtual µs since the start. */
+/** One entry of a trace. `at` is its time in virtual µs since the start of the run. */
 export type TraceEntry =
   | {
     readonly at: number;
@@ -45,7 +45,7 @@ export type TraceEntry =
     readonly text: string;
   };
 
-/** Converts the events of a run to entries, and passes them on one by one. */
+/** A tracer that converts the events of a run to trace entries, and passes each to `write`. */
 export class TraceWriter implements Tracer {
   constructor(private readonly write: (entry: TraceEntry) => void) {}
 
@@ -103,7 +103,7 @@ function describeEnd({ id, kind, outcome, returned, listed, acks, reason }: Oper
   return `get #${id} returns ${found === "" ? "nothing" : found}`;
 }
 
-/** Keeps the first `entriesMax` entries in memory. */
+/** A tracer that keeps the first `entriesMax` trace entries in memory. */
 export class TraceMemory extends TraceWriter {
   readonly entries: TraceEntry[];
 

@@ -7,10 +7,10 @@ import type { TraceEntry } from "./trace.ts";
 
 export const TRACE_FORMATS = ["lines", "chrome", "shiviz"] as const;
 export type TraceFormat = typeof TRACE_FORMATS[number];
-/** Formats that need the whole trace. */
+/** The formats that can only be written once the entire trace is known. */
 export type ExportFormat = Exclude<TraceFormat, "lines">;
 
-/** The text of a file in that format, of a trace that is kept in memory. */
+/** Returns the text of a file that has these trace entries in the given format. */
 export function exportTrace(
   format: ExportFormat,
   entries: readonly TraceEntry[],
@@ -31,10 +31,16 @@ interface ChromeEvent {
   readonly [field: string]: unknown;
 }
 
-/** Short steps would be invisible. */
+/**
+ * The duration with which a message's sending or arrival is drawn, in µs. With no duration it would
+ * be invisible.
+ */
 const STEP_US = 1;
 
-/** Each process is a track; requests are spans, messages are arrows. */
+/**
+ * Returns the trace in Chrome's format. Each process is a track, requests are spans, and messages
+ * are arrows.
+ */
 function chromeTrace(entries: readonly TraceEntry[]): string {
   const tracks = new Map<string, number>();
   const events: ChromeEvent[] = [];
@@ -117,9 +123,9 @@ function chromeTrace(entries: readonly TraceEntry[]): string {
 const SHIVIZ_PATTERN = String.raw`(?<event>.*)\n(?<host>\S*) (?<clock>{.*})`;
 
 /**
- * ShiViz takes the first line of an uploaded file as the pattern of an event, and the second as the
- * delimiter between executions, which is empty here. Then each event has two lines: its text, and its
- * process and vector clock.
+ * Returns the trace as a log for ShiViz. ShiViz takes the first line of an uploaded file as the
+ * pattern of an event, and the second as the delimiter between executions, which is empty here.
+ * Then each event has two lines: its text, and its process and vector clock.
  */
 function shivizLog(entries: readonly TraceEntry[]): string {
   const clocks = new Map<string, Map<string, number>>();
