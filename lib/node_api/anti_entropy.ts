@@ -1,4 +1,4 @@
-/** The bodies of `/anti-entropy`. */
+/** The schemas of the requests and answers of `/anti-entropy`. */
 import * as z from "zod";
 import { utf8Length } from "../dynamo/requests/request_options.ts";
 import type { AntiEntropyState, ExchangeReport } from "../dynamo/types/admin.ts";
@@ -16,7 +16,7 @@ import {
 } from "./fields.ts";
 
 export const AntiEntropyRequest = request({
-  // The handler knows how many ranges there are, and names both bounds.
+  // The handler checks the bounds, because only it knows how many ranges the ring has.
   range: z.int("a whole number")
     .meta({ description: "Compare only this range of the ring", minimum: 0 }),
   key: z.string(`text of 1 to ${KEY_BYTES_MAX} bytes of UTF-8`).min(1).max(KEY_BYTES_MAX)

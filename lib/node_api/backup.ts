@@ -1,4 +1,4 @@
-/** The bodies of `/backup`: what `admin export` and `admin import` exchange with a node. */
+/** The schemas of `/backup`, the routes that `admin export` and `admin import` call on a node. */
 import * as z from "zod";
 import type { ErrorCode } from "../dynamo/types/errors.ts";
 import type { MemberStatus } from "../dynamo/types/ids.ts";
@@ -35,7 +35,7 @@ const keyVersions = z.object({
   siblings: z.array(ExportedVersion).describe("Sorted by dot"),
 });
 
-/** What one node holds in a part of the ring, as an owner or for others. */
+/** One page of the records that a node holds in a part of the ring, as an owner or a stand-in. */
 export const RecordPage = z.object({
   node: nodeId,
   members: z.array(z.object({
@@ -59,7 +59,8 @@ export const RecordPage = z.object({
 export const RecordBatch = request({
   mode: oneOf(VERSION_MODES)
     .describe("The version mode of the records, which must be the cluster's"),
-  // Versions get the same checks as those from peers, which are faster and also cover their order.
+  // The handler validates versions with the checks for peers' messages, which are faster than the
+  // schema and also check the versions' order.
   records: z.array(checkedByHandler(keyVersions), `a list of at most ${BATCH_RECORDS_MAX}`)
     .max(BATCH_RECORDS_MAX).describe("At most 1,000"),
 });

@@ -1,11 +1,13 @@
-/** What nodes and the client library both know of `POST /kv`, which takes many calls in one request. */
+/**
+ * The constants of a batch (`POST /kv`, many calls in one request) that nodes and clients share.
+ */
 
 export const BATCH_PATH = "/kv";
-/** No form of a web page can have this type, so a browser asks the node first (a CORS preflight). */
+/** A batch's media type. No HTML form can send it, so other sites need a CORS preflight first. */
 export const BATCH_TYPE = "application/x-ndjson";
 export const BATCH_LINES_MAX = 1_000;
 export const BATCH_BYTES_MAX = 16 * 1_048_576;
-/** A node runs so many lines of a batch at once. */
+/** The most lines of one batch that a node runs concurrently. */
 export const RUNNING_LINES_MAX = 32;
 
 export function isBatchType(contentType: string | null | undefined): boolean {

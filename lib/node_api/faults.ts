@@ -1,4 +1,4 @@
-/** The bodies of `/faults`. `nodes/faults/fault_settings.ts` says what the faults do. */
+/** The schemas of `/faults`. `nodes/faults/fault_settings.ts` describes what the faults do. */
 import * as z from "zod";
 import {
   BYTES_PER_SECOND_MAX,
@@ -24,12 +24,12 @@ import {
 } from "./fields.ts";
 import { DISK_SLOW_MS_MAX } from "./limits.ts";
 
-/** As many nodes as a launcher starts. */
+/** The most non-members that a request may name. A launcher starts at most this many nodes. */
 const STRANGERS_MAX = 100;
 
 type Untimed<F> = F extends unknown ? Omit<F, "atMs" | "forMs" | "everyMs"> : never;
 
-/** A scenario's link fault without its times: it lasts until the next `PUT` or `DELETE` of `/faults`. */
+/** A scenario's link fault without its times. It lasts until `/faults` is next set or cleared. */
 export type LastingLinkFault = Untimed<TimedLinkFault>;
 
 const distinct = <S extends z.ZodType>(item: S) => z.array(item).min(1).meta({ uniqueItems: true });
@@ -41,7 +41,9 @@ const ends = {
   legs: distinct(oneOf(MESSAGE_LEGS)).describe("Default: all messages").exactOptional(),
 };
 
-/** The compiler demands each kind of the scenario's link faults here, with each of its fields. */
+/**
+ * The fields of each kind of link fault. The type fails to compile if a kind or field is missing.
+ */
 const LINK_FIELDS: { [F in LastingLinkFault as F["kind"]]: FieldsOf<Omit<F, "kind">> } = {
   "loss": { probability: probability(), ...ends },
   "duplicate": { probability: probability(), withinMs: ms(), ...ends },
@@ -62,7 +64,10 @@ const LINK_FIELDS: { [F in LastingLinkFault as F["kind"]]: FieldsOf<Omit<F, "kin
   "flapping": { periodMs: ms(1), downMs: ms().describe("At most periodMs"), ...ends, how },
 };
 
-/** Only a description: a node reads link faults with the scenario's reader, so that both agree. */
+/**
+ * The schema of a link fault, for documentation only. Nodes validate link faults with the scenario
+ * parser, so that nodes and scenarios accept the same ones.
+ */
 export const LinkFault = z.xor(
   Object.entries(LINK_FIELDS).map(([kind, fields]) => request({ kind: oneOf([kind]), ...fields })),
 ) as z.ZodType as z.ZodType<LastingLinkFault, LastingLinkFault>;
@@ -104,7 +109,7 @@ export const Faults = faultSettings.extend({
   injected: map(number(), "How often each fault has been injected"),
 });
 
-/** Null means the same as a field that is left out. */
+/** Makes a field optional, and treats null as if the field had been left out. */
 function nullAsAbsent<S extends z.ZodType>(schema: S) {
   const reader = z.preprocess((given) => given ?? undefined, schema.optional());
   return reader as z.ZodType as z.ZodOptional<S>;

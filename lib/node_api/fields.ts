@@ -1,17 +1,17 @@
 /**
- * The fields that several bodies of a node's API share.
+ * Schema helpers and fields that several bodies of a node's API share.
  *
- * In a request, the `error` of a schema is its requirement, such as "true or false". `parse_body.ts`
- * puts the field's name before it and the given value after it.
+ * In the schema of a request, the error message is just the requirement, such as "true or false".
+ * `parse_body.ts` makes a sentence of it, with the field's name and the given value.
  */
 import * as z from "zod";
 import type { Member as CoreMember } from "../dynamo/types/ids.ts";
 import { ID_CHARACTERS_MAX, POSITION } from "./limits.ts";
 
-/** `T`, readonly at every depth. */
+/** The type `T`, made readonly at every depth. */
 export type Frozen<T> = T extends object ? { readonly [K in keyof T]: Frozen<T[K]> } : T;
 
-/** With `satisfies`, demands a schema for each field of a type of the core, and no other. */
+/** Use with `satisfies` to require exactly one schema for each field of the core's type `T`. */
 export type FieldsOf<T> = { readonly [K in keyof T]-?: z.ZodType<T[K]> };
 
 const described = <S extends z.ZodType>(schema: S) => (description?: string): S =>
@@ -22,7 +22,7 @@ export const number = described(z.number());
 export const integer = described(z.int());
 export const flag = described(z.boolean("true or false"));
 
-/** An object with any names. */
+/** Returns the schema of an object with arbitrary property names, whose values match `values`. */
 export const map = <S extends z.ZodType>(values: S, description?: string) =>
   described(z.record(z.string(), values))(description);
 
@@ -34,7 +34,7 @@ export const wholeNumber = (min: number, max: number) =>
 
 export const probability = described(z.number("a probability, a number from 0 to 1").min(0).max(1));
 
-/** An object in a request. It may have no other fields. */
+/** Returns the schema of an object in a request. Unknown fields are refused. */
 export function request<Shape extends z.ZodRawShape>(shape: Shape, allowed = Object.keys(shape)) {
   const names = allowed.join(", ");
   return z.strictObject(shape, {
@@ -44,8 +44,8 @@ export function request<Shape extends z.ZodRawShape>(shape: Shape, allowed = Obj
 }
 
 /**
- * A list that may be long. Zod makes an issue of hundreds of bytes for each wrong item, so it is shown
- * the list only up to the first one.
+ * Returns the schema of a list that may be long. Zod allocates hundreds of bytes for each invalid
+ * item, so the list is cut off after the first invalid one before Zod validates it.
  */
 export function longList<S extends z.ZodArray<z.ZodType>>(
   list: S,
@@ -58,7 +58,10 @@ export function longList<S extends z.ZodArray<z.ZodType>>(
   return z.preprocess(upToFirstWrong, list) as z.ZodType as z.ZodType<z.output<S>, z.input<S>>;
 }
 
-/** Accepts any value, which the handler then validates. `schema` describes it and types it for callers. */
+/**
+ * Returns a schema that accepts any value, for fields that the handler validates itself. `schema`
+ * only documents the field and gives callers its type.
+ */
 export function checkedByHandler<S extends z.ZodType>(schema: S): z.ZodType<unknown, z.input<S>> {
   return z.unknown().or(schema) as z.ZodType<unknown, z.input<S>>;
 }

@@ -1,4 +1,4 @@
-/** The JSON answers of `/kv` and `/debug/keys`. */
+/** The schemas of the JSON answers of `/kv` and `/debug/keys`. */
 import * as z from "zod";
 import type { ReplicaTrace as CoreTrace } from "../dynamo/types/client_messages.ts";
 import type { Clock } from "../dynamo/versions/clock.ts";

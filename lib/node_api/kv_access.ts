@@ -1,6 +1,11 @@
 /**
- * Whom a node serves at `/kv`: those with the `token`, or everybody (`open`). A node with a new disk and
- * no token serves nobody while it is `undecided`, or `withheld` as its cluster requires one.
+ * Which clients a node serves at `/kv`:
+ *
+ * - `token`: those that send the token.
+ * - `open`: all clients.
+ * - `undecided`: none yet. The node has a new disk and no token, and has not heard whether its
+ *   cluster requires one.
+ * - `withheld`: none. The node has a new disk and no token, but its cluster requires one.
  */
 export const KV_ACCESS = ["token", "open", "undecided", "withheld"] as const;
 

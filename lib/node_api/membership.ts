@@ -1,4 +1,4 @@
-/** The bodies of `/membership`. */
+/** The schemas of the requests and answers of `/membership`. */
 import * as z from "zod";
 import type { TransfersState } from "../dynamo/types/admin.ts";
 import { NAME_PATTERN, NAME_RULE } from "../dynamo/types/config.ts";
@@ -21,7 +21,7 @@ import {
 } from "./fields.ts";
 import { URL_CHARACTERS_MAX, WEIGHT_MAX } from "./limits.ts";
 
-/** A node cannot be called at a wildcard address. */
+/** True if other nodes could call this URL: it is HTTP or HTTPS, and not a wildcard address. */
 function isCallable(given: string): boolean {
   const url = URL.parse(given);
   return url !== null && given.length <= URL_CHARACTERS_MAX && /^https?:$/.test(url.protocol) &&
@@ -41,7 +41,7 @@ const newNode = {
     .optional(),
 };
 
-/** A request for a plan, with these fields, or for the commit of a plan. */
+/** Returns the schema of a request that either plans a change with `fields`, or commits a plan. */
 function planOrCommit<Shape extends z.ZodRawShape>(fields: Shape) {
   const plan = z.literal(true, "true, or planId must name a plan of this node")
     .describe("Plan the change, and say what it would move");

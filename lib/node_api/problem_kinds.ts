@@ -1,4 +1,4 @@
-/** The code, status and title of every problem. Nodes load this file, so it imports no zod. */
+/** The code, status and title of every problem. Nodes load this file at start, so it avoids Zod. */
 import type { ErrorCode } from "../dynamo/types/errors.ts";
 
 export type ProblemCode =
@@ -70,5 +70,5 @@ export const KINDS: Record<ProblemCode, Kind> = {
 };
 
 export const PROBLEM_TYPE_PREFIX = "urn:dynamo-simulator:problem:";
-/** The `Retry-After` of every 503. */
+/** The value of the `Retry-After` header in every 503 answer, in seconds. */
 export const RETRY_AFTER_S = "1";

@@ -1,4 +1,4 @@
-/** The answers of `/ring`. */
+/** The schemas of the answers of `/ring` and `/ring/{key}`. */
 import * as z from "zod";
 import type { Partitioning, Token } from "../dynamo/ring/ring_state.ts";
 import {

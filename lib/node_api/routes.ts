@@ -1,14 +1,16 @@
 /**
- * The contract of a node's JSON routes: handlers, callers and `/openapi.json` all follow this table.
+ * The contract of a node's JSON routes: handlers, callers and `/openapi.json` all follow this
+ * table.
  *
- * Any code may import this file, also for a browser: it names the schemas and does not load them.
+ * Any code may import this file, even in a browser, because it only names the schemas and does not
+ * load them.
  */
 import type { SchemaName, Sent, Shape } from "./schemas.ts";
 import type { NodeStatus } from "./status.ts";
 
 export type { NodeStatus, Shape };
 
-/** The schemas of each route's body and of its answer with status 200. */
+/** For each route, the names of the schemas of its request body and of its 200 answer. */
 export const JSON_ROUTES = {
   "GET /status": { answer: "Status" },
   "GET /latencies": { answer: "Latencies" },
@@ -34,7 +36,7 @@ export const JSON_ROUTES = {
   "DELETE /faults": { answer: "Faults" },
 } as const satisfies Record<string, { readonly body?: SchemaName; readonly answer: SchemaName }>;
 
-/** Every query parameter is optional. */
+/** The query parameters of the routes that take any. Callers may leave each of them out. */
 interface Queries {
   "GET /ready": { quorum: boolean; started: boolean };
   "GET /debug/keys": { prefix: string; limit: number; after: string };
@@ -44,7 +46,7 @@ interface Queries {
 
 type Routes = typeof JSON_ROUTES;
 
-/** For each route, the `answer` that a caller gets, and the `query` and `body` if it takes them. */
+/** For each route, the type of its `answer`, and of its `query` and `body` if it takes them. */
 export type NodeApi = {
   readonly [R in keyof Routes]:
     & { readonly answer: R extends "GET /status" ? NodeStatus : Shape<Routes[R]["answer"]> }

@@ -1,6 +1,6 @@
 /**
- * All bodies of a node's API, by their names in `/openapi.json`. Generated clients name their classes
- * after these, so a name never changes.
+ * The schemas of all bodies in a node's API, by their names in `/openapi.json`. Generated clients
+ * name their classes after these, so a name must never change.
  */
 import * as z from "zod";
 import { AntiEntropy, AntiEntropyRequest, Exchange, Trees } from "./anti_entropy.ts";
@@ -65,7 +65,7 @@ export const SCHEMAS = {
     skip: text().nullable().optional()
       .describe("Listings: the `after` that goes on behind `range`; null if nothing is behind it"),
   }),
-  // OpenAPI Generator fails on a property whose only type is null.
+  // `id` is not typed as null, because OpenAPI Generator fails on a property of only that type.
   RpcRefusal: z.object({
     jsonrpc: oneOf(["2.0"]),
     id: z.unknown().describe("Always null"),
@@ -77,8 +77,8 @@ export const SCHEMAS = {
 
 export type SchemaName = keyof typeof SCHEMAS;
 
-/** The type of an answer, or of a request once the node has read it. */
+/** The TypeScript type of the named schema: an answer, or a request after validation. */
 export type Shape<Name extends SchemaName> = Frozen<z.output<typeof SCHEMAS[Name]>>;
 
-/** The type of a request as a caller writes it. */
+/** The TypeScript type of a request with the named schema, as a caller sends it. */
 export type Sent<Name extends SchemaName> = Frozen<z.input<typeof SCHEMAS[Name]>>;

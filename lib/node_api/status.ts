@@ -1,4 +1,6 @@
-/** What a node reports about itself: `/status`, `/latencies`, `/health` and `/ready`. */
+/**
+ * The schemas of what a node reports about itself: `/status`, `/latencies`, `/health`, `/ready`.
+ */
 import * as z from "zod";
 import type { Counters, PeerHealth } from "../dynamo/counters.ts";
 import type { MemberReport } from "../health/health.ts";
@@ -143,23 +145,25 @@ export const Status = z.object({
     .optional(),
 });
 
-// The verdicts of `health.ts` take a status as a report. Without these lines they would take a renamed
-// field for one that an older node leaves out.
+// These lines fail to compile if a field that `health.ts` reads is renamed here. `health.ts` would
+// otherwise silently treat it as a field that an older node leaves out.
 Status.shape satisfies Record<keyof MemberReport, z.ZodType>;
 recovery.shape satisfies Record<keyof MemberReport["recovery"], z.ZodType>;
 
 type Optional<T, K extends keyof T> = Omit<T, K> & Partial<Pick<T, K>>;
 
-/** The status that a node of this release sends. */
+/** The `/status` answer of a node of this release, in which nearly all fields are present. */
 export type CurrentStatus = Optional<Required<Frozen<z.infer<typeof Status>>>, "restore">;
 
-/** The status of a node of any release. Older nodes leave out the optional fields. */
+/** The `/status` answer of a node of any release. Older nodes leave out the optional fields. */
 export interface NodeStatus
   extends Omit<Optional<Frozen<z.infer<typeof Status>>, "keysMax">, "requests"> {
   readonly requests: Optional<CurrentStatus["requests"], "offered" | "asReplica">;
 }
 
-/** What every release sends. Nested fields are checked loosely, since a later release may add values. */
+/**
+ * The status fields of all releases. Nested ones are checked loosely, as later ones may add values.
+ */
 const Recognisable = Status.pick({
   id: true,
   cluster: true,
@@ -179,7 +183,7 @@ const Recognisable = Status.pick({
   } satisfies Partial<Record<keyof NodeStatus, z.ZodType>>,
 );
 
-/** Tells the status of a node, of any release, from the answer of another server. */
+/** True if the answer is the status of a node of any release, and not from some other server. */
 export function isNodeStatus(answer: unknown): answer is NodeStatus {
   return Recognisable.safeParse(answer).success;
 }

@@ -1,11 +1,15 @@
-/** What a node that stops and the client library rely on. `nodes/process/shutdown.ts` has the steps. */
+/**
+ * The constants of a graceful stop that nodes and clients share. See `nodes/process/shutdown.ts`.
+ */
 
-/** Each answer of a node that is about to stop has this header, so that clients turn to other nodes. */
+/**
+ * A node that is about to stop adds this header to its answers, so that clients switch to others.
+ */
 export const STOPPING_HEADER = "x-dynamo-stopping";
-/** With the default drain, a stop is over after this time. */
+/** The longest time that a node takes to stop, with the default drain time. */
 export const STOP_MS_MAX = 10_000;
 /**
- * The client library closes a connection that has been idle for this long, and a node that stops waits
- * for that. Servers and firewalls drop idle connections too, and a write on a dropped one is indeterminate.
+ * The client library closes a connection after this idle time, and a stopping node waits for that.
+ * Servers and firewalls also drop idle connections, and a write on a dropped one is indeterminate.
  */
 export const CLIENT_IDLE_MS = 4_000;

@@ -1,11 +1,11 @@
 /**
- * Which web pages may send requests to a node or to the dashboard.
+ * Decides which web pages may send requests to a node or to the dashboard.
  *
  * DNS rebinding lets another site's page reach a server on loopback under that site's own host
- * name. So the Host header must name this machine, or the host of the node's own URL,
- * which a proxy in front of it passes on. Pages of other origins can read a node's
- * responses only if `--allow-origin` lists their origin (CORS). Without it, browsers hide the
- * responses from the page and do not send its puts.
+ * name. So the Host header must name this machine, or the host of the node's own URL, which a proxy
+ * in front of the node passes on. Pages of other origins can read a node's responses only if
+ * `--allow-origin` lists their origin (CORS). Otherwise, browsers hide the responses from the page
+ * and do not send its puts.
  */
 import { problem } from "./problems.ts";
 
@@ -15,14 +15,14 @@ export function isLoopback(host: string): boolean {
   return LOOPBACK.test(host) || host === "::1";
 }
 
-/** Checks the authority (`host[:port]`) in a request. */
+/** Checks a request's Host header (`host[:port]`), to protect against DNS rebinding. */
 export class HostCheck {
-  /** Null if the server listens beyond loopback: it may have any name there, so all names pass. */
+  /** The loopback host that the server listens on. Null for other hosts, where any name passes. */
   private readonly listenHost: string | null;
-  /** A cache of authorities that passed: most requests use the same few. */
+  /** A cache of the Host values that have passed. Most requests use the same few. */
   private readonly passed = new Set<string>();
 
-  /** `ownUrl` returns the URL at which others reach the server. */
+  /** `ownUrl` returns the server's public URL, whose host name is also accepted. */
   constructor(listenHost: string, private readonly ownUrl?: () => string) {
     this.listenHost = isLoopback(listenHost) ? listenHost : null;
   }
@@ -39,7 +39,7 @@ export class HostCheck {
     return this.ownUrl && URL.parse(this.ownUrl())?.hostname;
   }
 
-  /** The 403 response for a node to send; null if the request passes. */
+  /** Returns a 403 response if the request's Host is not allowed, and otherwise null. */
   refuse(authority: string): Response | null {
     if (this.passes(authority)) return null;
     return problem(
@@ -50,11 +50,14 @@ export class HostCheck {
   }
 }
 
-/** Answers without an end. Their credential is checked when they open, and may be withdrawn later. */
+/**
+ * Tracks endless responses with the credential that opened each, so that they can be ended when
+ * that credential is revoked.
+ */
 export class OpenStreams {
   private readonly authorizations = new Map<() => void, string | null>();
 
-  /** Returns a function to call when the stream has ended by itself. */
+  /** Registers a stream that `end` can stop. Returns a function that unregisters it. */
   add(authorization: string | null, end: () => void): () => void {
     this.authorizations.set(end, authorization);
     return () => this.authorizations.delete(end);
@@ -80,7 +83,7 @@ const PREFLIGHT_SECONDS = "600";
 export class Cors {
   private readonly allowed: ReadonlySet<string>;
 
-  /** Origins such as `http://localhost:8000`. */
+  /** `origins` lists the allowed origins, such as `http://localhost:8000`. */
   constructor(origins: readonly string[]) {
     this.allowed = new Set(origins);
   }
@@ -89,7 +92,7 @@ export class Cors {
     return this.allowed.size === 0;
   }
 
-  /** The response to a preflight; null if the request is not a preflight from an allowed origin. */
+  /** Answers a CORS preflight from an allowed origin. Returns null for any other request. */
   preflight(request: Request): Response | null {
     const origin = this.originOf(request);
     if (origin === null || request.method !== "OPTIONS") return null;

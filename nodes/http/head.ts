@@ -1,10 +1,11 @@
 /**
- * Answers HEAD like GET without the body, and with its length (RFC 9110, section 9.3.2). The request
- * stays the one that came: a copy as GET would make Deno print a warning about `request.signal`.
+ * Answers HEAD like GET, with the body's length but without the body (RFC 9110, section 9.3.2).
+ * Handlers get the original HEAD request, because copying it as a GET would make Deno print a
+ * warning about `request.signal`.
  */
 import type { MiddlewareHandler } from "hono";
 
-/** From the answer to GET, the one to HEAD. */
+/** Converts the response to a GET into the response to a HEAD. */
 export async function headOf(got: Response): Promise<Response> {
   const { status, body } = got;
   const headers = new Headers(got.headers);
@@ -13,8 +14,9 @@ export async function headOf(got: Response): Promise<Response> {
 }
 
 /**
- * Serves an app. Hono leaves no body in an answer to HEAD, and for those Deno sends a length of 0. An
- * event stream has no length, so its answer gets a body, which is never sent.
+ * Serves a request with a Hono app. Hono removes the body from an answer to HEAD, and Deno then
+ * sends a length of 0. That is wrong for an event stream, which has no length. So its answer gets
+ * an empty stream as a body, which is never sent.
  */
 export async function serveApp(
   app: { fetch(request: Request): Response | Promise<Response> },
@@ -30,12 +32,12 @@ function isEventStream({ headers }: Response): boolean {
   return headers.get("content-type")?.startsWith("text/event-stream") === true;
 }
 
-/** Hono's first middleware: Hono itself only drops the body. */
+/** Middleware that sets Content-Length for HEAD, where Hono only drops the body. Use it first. */
 export const measureHead: MiddlewareHandler = async (c, next) => {
   await next();
   if (c.req.method !== "HEAD") return;
   if (isEventStream(c.res)) {
-    // It has no end and so no length.
+    // An event stream never ends, so it has no length to measure.
     await c.res.body?.cancel();
     return;
   }

@@ -1,4 +1,4 @@
-/** A JSON response. It ends with a newline, so a terminal shows the next prompt on a new line. */
+/** Returns a JSON response. It ends with a newline, so a terminal's prompt starts a new line. */
 export function jsonAnswer(
   value: unknown,
   status = 200,

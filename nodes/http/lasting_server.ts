@@ -1,7 +1,9 @@
 /**
- * `Deno.serve` that outlasts a shortage of file descriptors. When Deno cannot accept a connection, it
- * closes the listener for good and rejects `finished`. Its open connections are still served. So a new
- * server takes over the address after a pause; until then new connections are refused.
+ * A `Deno.serve` that survives a shortage of file descriptors.
+ *
+ * When Deno cannot accept a connection, it closes the listener for good and rejects `finished`, but
+ * still serves the open connections. So a new server takes over the address after a pause. Until
+ * then, new connections are refused.
  */
 
 const PAUSE_MS = 100;
@@ -11,7 +13,7 @@ type Fetch = (request: Request) => Response | Promise<Response>;
 interface LastingOptions<Addr extends Deno.Addr> {
   /** Calls `Deno.serve` with the signal and the handler. `addr` is null at the first call. */
   readonly serve: (signal: AbortSignal, fetch: Fetch, addr: Addr | null) => Deno.HttpServer<Addr>;
-  /** Told when connections cannot be accepted; again only after a minute without that. */
+  /** Is called when accepting a connection fails, unless it also failed in the last minute. */
   readonly warn: (message: string) => void;
 }
 
@@ -26,19 +28,22 @@ export class LastingServer<Addr extends Deno.Addr> {
   private failedAt = -Infinity;
   private isClosed = false;
 
-  /** Throws like `Deno.serve` if it cannot listen. */
+  /** Starts listening. Throws the error of `Deno.serve` if that fails. */
   constructor(private readonly options: LastingOptions<Addr>, private readonly fetch: Fetch) {
     this.addr = this.open(null);
   }
 
-  /** Ends all connections at once, also those with a stream that would never end. */
+  /** Ends all connections at once, including those with an endless stream. */
   async close(): Promise<void> {
     this.reopenNoMore();
     for (const abort of this.servers.values()) abort.abort();
     await this.finished;
   }
 
-  /** Closes each connection after its answers. `close` must not follow: Deno would throw an uncaught error. */
+  /**
+   * Closes each connection once its pending answers are sent. Do not call `close` afterwards, or
+   * Deno throws an uncaught error.
+   */
   async shutdown(): Promise<void> {
     this.reopenNoMore();
     await Promise.allSettled([...this.servers.keys()].map((server) => server.shutdown()));
@@ -58,7 +63,7 @@ export class LastingServer<Addr extends Deno.Addr> {
     }, addr);
     this.servers.set(server, abort);
     this.finished = server.finished.catch((error) => {
-      // A long shortage ends many servers. Those that nobody has used must not pile up.
+      // A long shortage ends many servers, so forget the ones that never got a request.
       if (!wasAsked) {
         this.servers.delete(server);
         server.shutdown().catch(() => {});

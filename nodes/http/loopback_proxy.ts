@@ -1,18 +1,20 @@
 /**
- * Keeps requests to this machine away from the proxy of `HTTP_PROXY`, `HTTPS_PROXY` or `ALL_PROXY`.
- * Deno's `fetch` and its KV Connect client make no exception for loopback. The proxy could not reach our
- * nodes, and it would receive the cluster's secret. Calls between nodes never use a proxy (`rpc/http2`).
+ * Keeps requests to this machine from going through `HTTP_PROXY`, `HTTPS_PROXY` or `ALL_PROXY`.
+ *
+ * Deno's `fetch` and its KV Connect client make no exception for loopback. The proxy could not
+ * reach local nodes, and it would receive the cluster's secret. Calls between nodes (`rpc/http2`)
+ * never use a proxy.
  */
 
-/** Deno reads only the first of these that is set. Other programs prefer the second. */
+/** Both spellings are set: Deno prefers `NO_PROXY`, and other programs prefer `no_proxy`. */
 const VARIABLES = ["NO_PROXY", "no_proxy"];
-/** A connection to a wildcard address also stays on this machine. */
+/** The hosts that bypass the proxy. Wildcard addresses are included, as they reach this machine. */
 const LOOPBACK = ["localhost", "127.0.0.0/8", "::1", "0.0.0.0", "::"];
 
 /**
- * Adds loopback to `NO_PROXY`, for this process and those that it starts. Call it before the first
- * `fetch`, because Deno reads the variable only then. Does nothing in a process that may not use its
- * environment: a launcher's node has inherited the variable.
+ * Adds loopback to `NO_PROXY`, for this process and its children. Call this before the first
+ * `fetch`, because Deno reads the variable only then. Does nothing without permission for the
+ * environment, as in a launcher's node, which has already inherited the variable.
  */
 export function bypassProxyForLoopback(): void {
   const isAllowed = (variable: string) =>

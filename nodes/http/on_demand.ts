@@ -1,17 +1,18 @@
 /**
  * Loads a module when it is first needed, but only while the process has file descriptors to spare.
- * Without them Deno 2.9.6 remembers the failed import for ever, or even ends the process with a panic.
+ * If an import runs out of them, Deno 2.9.6 caches the failure for ever, or even panics.
  */
 import { ProblemError } from "./problems.ts";
 
 const SPARE_DESCRIPTORS = 16;
 
-/** Describes the 503 of a route that loads a module. */
+/** The OpenAPI description of the 503 of a route that loads a module on demand. */
 export const SHORTAGE = "The node is short of file descriptors";
 
 /**
- * `host` is an address on which the process may listen. The result throws a {@link ProblemError} during
- * a shortage, and tries again at its next call.
+ * Returns a function that loads a module once. During a shortage of file descriptors, the function
+ * throws a {@link ProblemError}, and tries again at its next call. `host` is an address on which
+ * the process may listen, for testing the descriptors.
  */
 export function onDemand<Module>(host: string, load: () => Promise<Module>): () => Promise<Module> {
   let loaded: Promise<Module> | undefined;
@@ -25,7 +26,9 @@ export function onDemand<Module>(host: string, load: () => Promise<Module>): () 
   };
 }
 
-/** Opens sockets to find out, because a node may have no permission for any file but its own. */
+/**
+ * True if file descriptors are scarce. It tests with sockets, as a node may lack file permissions.
+ */
 function lacksDescriptors(hostname: string): boolean {
   const host = hostname.includes(":") ? `[${hostname}]` : hostname;
   if (Deno.permissions.querySync({ name: "net", host }).state !== "granted") return false;

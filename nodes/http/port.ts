@@ -1,32 +1,37 @@
 /**
- * A TCP port whose connections this process accepts itself. A node that stops must close its listener,
- * and go on serving the connections that it has. `Deno.serve` can only close both together.
+ * A TCP port whose connections this process accepts itself. A stopping node must close its listener
+ * but keep serving its open connections, and `Deno.serve` can only close both together.
  *
- * `Deno.listen` accepts the connections. A listener of `node:net` that has once been out of file
- * descriptors never accepts again, and reports no error.
+ * The listener is Deno's, because one from `node:net` that has once run out of file descriptors
+ * never accepts again, and reports no error.
  */
 import { setImmediate as nextTurn, setTimeout as pause } from "node:timers/promises";
 import { waitAtMost } from "../system/wait_at_most.ts";
 
-/** A connection that is being served. */
+/** An accepted connection that is being served. */
 export interface Connection {
   /** Resolves when the connection has closed, for whatever reason. */
   readonly closed: Promise<void>;
-  /** Closes the connection, if it can after the answers that are under way. */
+  /** Closes the connection, after the answers in progress if possible. */
   close(): Promise<void> | void;
 }
 
-/** Takes a connection over. Returns null if it has closed the connection. */
+/** Starts serving an accepted connection. Returns null if it has closed the connection instead. */
 export type Serve = (connection: Deno.TcpConn) => Connection | null;
 
-/** The pause after a connection could not be accepted. Clients wait in the backlog meanwhile. */
+/**
+ * The pause after accepting a connection failed. Clients wait in the kernel's backlog meanwhile.
+ */
 const PAUSE_MS = 100;
 const WARNINGS_APART_MS = 60_000;
-/** A lull is so many turns of the event loop without a new connection. One turn may not read the listener. */
+/**
+ * The listener counts as quiet after this many turns of the event loop without a new connection. A
+ * single turn may not poll the listener at all.
+ */
 const LULL_TURNS = 3;
 const LULL_TURN_MS = 3;
 const LULL_WAIT_MS_MAX = 1_000;
-/** How long the last answers may take to leave. A client may keep its request open for ever. */
+/** How long `close` waits for the last answers. A client could keep its request open for ever. */
 export const CLOSE_MS_MAX = 200;
 
 export class Port {
@@ -38,7 +43,7 @@ export class Port {
   private acceptedCount = 0;
   private failedAtMs = -Infinity;
 
-  /** Throws like `Deno.listen`. `warn` is told when connections cannot be accepted. */
+  /** Starts listening, or throws as `Deno.listen` does. `warn` is called if accepting fails. */
   constructor(
     address: { readonly hostname: string; readonly port: number },
     private readonly serve: Serve,
@@ -55,9 +60,11 @@ export class Port {
   }
 
   /**
-   * Closes the listener, so that further connections are refused. The kernel completes a connection
-   * before this process accepts it, and resets those that still wait when the listener closes. Their
-   * clients may have sent a write already. So the listener closes in a lull, just after it was read.
+   * Closes the listener, so that further connections are refused.
+   *
+   * The kernel completes a connection before this process accepts it, and resets the ones that are
+   * still queued when the listener closes. Their clients may already have sent a write. So this
+   * waits for a quiet moment, and closes the listener just after it was polled.
    */
   async stopListening(): Promise<void> {
     const untilMs = performance.now() + LULL_WAIT_MS_MAX;
@@ -98,7 +105,7 @@ export class Port {
     try {
       accepted.setNoDelay(true);
     } catch {
-      // The client has gone already, which the first read shows.
+      // The client has already disconnected. The first read will notice that.
     }
     const connection = this.serve(accepted);
     if (connection === null) return;
@@ -106,7 +113,7 @@ export class Port {
     void connection.closed.then(() => this.open.delete(connection));
   }
 
-  /** The usual cause is a shortage of file descriptors. */
+  /** Warns and pauses after a failed accept, usually caused by a shortage of file descriptors. */
   private pauseAfter({ message }: Error): Promise<void> {
     if (performance.now() - this.failedAtMs >= WARNINGS_APART_MS) {
       this.warn(`new connections have to wait for the moment: ${message}`);
@@ -116,7 +123,7 @@ export class Port {
   }
 }
 
-/** True if the client has reset its connection before it was accepted, as health checks of proxies do. */
+/** True if the client reset its connection before it was accepted, as proxies' health checks do. */
 function hasGone(error: unknown): boolean {
   const { NotConnected, ConnectionAborted, ConnectionReset } = Deno.errors;
   return [NotConnected, ConnectionAborted, ConnectionReset].some((kind) => error instanceof kind);

@@ -1,10 +1,12 @@
 /**
- * Reads the bodies of requests, with limits on the size of each, on its time, and on the memory of all
- * that are incomplete. An upload counts with the bytes that it has sent, and not with those that it has
- * announced, so a slow one takes little from others. When memory is short, slow ones give way.
+ * Reads the bodies of requests, with limits on each body's size and duration, and on the total
+ * memory of all incomplete bodies. An upload counts with the bytes that have arrived, not with its
+ * Content-Length, so a slow upload takes little from others. When memory is short, slow uploads are
+ * aborted.
  *
- * A refused body is not stored. But up to a limit it is still read and discarded first: if a request is
- * answered and reset while the client is sending, the client may report an error instead of the response.
+ * A refused body is not stored, but up to a limit it is still read and discarded. If a request is
+ * answered and reset while the client is still sending, the client may report a connection error
+ * instead of the response.
  */
 import { joinedBytes } from "../../lib/text/bytes.ts";
 
@@ -12,28 +14,28 @@ type Body = { readonly kind: "read"; readonly bytes: Uint8Array<ArrayBuffer> } |
 
 export type UnreadBody =
   | { readonly kind: "too-large" }
-  /** `broken`: the client disconnected or violated the protocol. The others are codes of problems. */
+  /** `broken`: the client disconnected or violated the protocol. The rest are problem codes. */
   | { readonly kind: "broken" | "too-slow" | "overloaded" | "not-ready"; readonly detail: string };
 
 interface BodyLimits {
   /** The time in which a whole body must arrive. */
   readonly deadlineMs: number;
-  /** The bytes of all incomplete bodies. One body alone may have more. */
+  /** The limit on the total bytes of all incomplete bodies. A single body alone may exceed it. */
   readonly incompleteBytesMax: number;
-  /** An upload that has taken this long is ended if others need its memory. */
+  /** An upload that has taken this long is aborted if other uploads need its memory. */
   readonly slowMs: number;
 }
 
-/** A mebibyte arrives in time at 280 kbit/s. */
+/** The default limits. The deadline allows a value of 1 MiB to arrive at 280 kbit/s. */
 export const BODY_LIMITS: BodyLimits = {
   deadlineMs: 30_000,
   incompleteBytesMax: 64 * 1_048_576,
   slowMs: 1_000,
 };
 
-/** A body of this size takes no more memory than its connection, so it is not counted. */
+/** A body up to this size is never refused for lack of memory: its connection takes as much. */
 const UNCOUNTED_BYTES_MAX = 65_536;
-/** How much of a refused body is read and discarded, and for how long. */
+/** The most bytes of a refused body that are read and discarded, and the longest time for that. */
 const DRAIN_BYTES_MAX = 64 * 1_048_576;
 const DRAIN_MS_MAX = 2_000;
 
@@ -45,17 +47,17 @@ type Reader = ReadableStreamDefaultReader<Uint8Array>;
 interface Upload {
   readonly startedAt: number;
   readonly resolve: (body: Body) => void;
-  /** Null if the body is taken in one piece. */
+  /** The reader of the body's stream. Null if the body is read in one piece. */
   reader: Reader | null;
   chunks: Uint8Array[];
   bytes: number;
 }
 
 export class BodyReader {
-  /** Oldest first. */
+  /** The uploads in progress, oldest first. */
   private readonly uploads = new Set<Upload>();
   private incompleteBytes = 0;
-  /** One timer serves all uploads: a timer for each would cost every put 2 µs. */
+  /** One timer for the deadlines of all uploads. A timer for each would cost every put 2 µs. */
   private timer: AbortSignal | null = null;
 
   constructor(private readonly limits: BodyLimits) {}
@@ -76,8 +78,8 @@ export class BodyReader {
   private async receive(upload: Upload, request: Request, bytesMax: number): Promise<void> {
     const announced = Number(request.headers.get("content-length") ?? NaN);
     if (announced <= Math.min(bytesMax, UNCOUNTED_BYTES_MAX)) {
-      // The server enforces Content-Length, so the body can be taken in one piece. Touching
-      // `request.body` would turn it into a stream.
+      // The server enforces Content-Length, so a small body can be read in one piece. Accessing
+      // `request.body` would turn it into a slower stream.
       const bytes = await request.bytes();
       return this.end(upload, bytes.length > bytesMax ? TOO_LARGE : { kind: "read", bytes });
     }
@@ -97,7 +99,7 @@ export class BodyReader {
     this.end(upload, { kind: "read", bytes: joinedBytes(upload.chunks) });
   }
 
-  /** Ends slow uploads until the incomplete bodies fit. Returns whether this upload may go on. */
+  /** Aborts slow uploads until all incomplete bodies fit. Returns true if `upload` may continue. */
   private makeRoomFor(upload: Upload): boolean {
     const fits = () =>
       this.incompleteBytes <= Math.max(this.limits.incompleteBytesMax, upload.bytes);
@@ -117,7 +119,7 @@ export class BodyReader {
     };
   }
 
-  /** Unlike `setTimeout`, this timer does not keep a process or a test from ending. */
+  /** Starts the deadline timer. Unlike `setTimeout`, it does not keep a process or test alive. */
   private setTimer(ms: number): void {
     this.timer = AbortSignal.timeout(ms);
     this.timer.addEventListener("abort", () => this.abortLate());
@@ -145,7 +147,7 @@ export class BodyReader {
     upload.reader?.cancel().catch(() => {});
   }
 
-  /** Only the first end of an upload counts. */
+  /** Finishes an upload with its result. A second call for the same upload has no effect. */
   private end(upload: Upload, body: Body): void {
     this.release(upload);
     upload.resolve(body);
@@ -160,14 +162,14 @@ export class BodyReader {
   }
 }
 
-/** Memory belongs to the process, so all routes share one reader. */
+/** The one reader that all routes share, because its memory limit applies to the whole process. */
 const BODIES = new BodyReader(BODY_LIMITS);
 
 export function readBody(request: Request, bytesMax: number): Promise<Body> {
   return BODIES.read(request, bytesMax);
 }
 
-/** Ends the bodies that still arrive with a refusal, on which their clients turn to another node. */
+/** Refuses all uploads in progress with `not-ready`, which makes their clients try another node. */
 export function refuseUploads(detail: string): void {
   BODIES.abortAll({ kind: "not-ready", detail });
 }

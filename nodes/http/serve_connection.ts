@@ -1,8 +1,9 @@
 /**
- * Serves HTTP/1.1 and HTTP/2 on a connection that a `Port` has accepted, with the server of `Deno.serve`.
+ * Serves HTTP/1.1 and HTTP/2 on a connection that a `Port` has accepted, using the HTTP server
+ * behind `Deno.serve`.
  *
- * Deno has a function for that, but does not document it. If a release lacks it, `listen.ts` pipes the
- * connections to a `Deno.serve` instead, as it does for TLS. That is slower, and behaves the same.
+ * Deno has an undocumented function for that. If a release lacks it, `listen.ts` pipes the
+ * connections to a `Deno.serve` instead, as it does for TLS. That is slower, but behaves the same.
  */
 import type { Serve } from "./port.ts";
 
@@ -19,7 +20,9 @@ interface Internals {
   ) => Deno.HttpServer;
 }
 
-/** Null if this release of Deno cannot serve a single connection. */
+/**
+ * Returns a function that serves one connection, or null if this release of Deno cannot do that.
+ */
 export function connectionServer(fetch: Fetch, onError: OnError): Serve | null {
   const { internal } = Deno as { internal?: symbol };
   const internals: Internals | undefined = internal && Reflect.get(Deno, internal);
@@ -27,7 +30,7 @@ export function connectionServer(fetch: Fetch, onError: OnError): Serve | null {
   if (serveOn === undefined) return null;
   return (connection) => {
     const server = serveOn(connection, undefined, fetch, onError, () => {});
-    // Both promises reject if the client has broken its connection.
+    // `finished` and `shutdown` reject if the client breaks the connection, which is no error here.
     return {
       closed: server.finished.catch(() => {}),
       close: () => server.shutdown().catch(() => {}),

@@ -1,10 +1,10 @@
-/** `/membership/accept-loss`: the operator gives up the missing data of ranges. */
+/** `/membership/accept-loss`: the operator accepts that the missing data of some ranges is lost. */
 import type { NodeService } from "../host/node_service.ts";
 import { problemOf } from "../http/problems.ts";
 import { askReplica } from "./ask_replica.ts";
 import type { JsonRoutes } from "./json_route.ts";
 
-/** Room for the starts of all ranges of the largest ring. */
+/** The limit on the request's body. It can list the starts of all ranges of the largest ring. */
 const BODY_BYTES_MAX = 4 * 1_048_576;
 
 export function acceptLossRoutes(service: NodeService): JsonRoutes {

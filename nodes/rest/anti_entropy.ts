@@ -1,6 +1,6 @@
 /**
- * `/anti-entropy`: an operator or a test lets a node compare itself with its co-owners now, or pauses
- * that. It needs the cluster's secret.
+ * `/anti-entropy`: makes a node compare its data with the other owners at once, or pauses its
+ * scheduled comparisons. These routes need the cluster's secret.
  */
 import { ConfigError, requireInteger } from "../../lib/dynamo/types/config.ts";
 import type { Shape } from "../../lib/node_api/routes.ts";
@@ -49,7 +49,7 @@ export function antiEntropyRoutes(service: NodeService): JsonRoutes {
   };
 }
 
-/** The grid, roots and leaves, as a reader compares them with those of the other owners. */
+/** Returns this node's Merkle roots and the requested leaves, for comparing with other owners'. */
 function showTrees(leavesOf: string, service: NodeService): Shape<"Trees"> | Response {
   const { config, replica } = service;
   if (config.antiEntropyIntervalMs === 0) {
@@ -78,7 +78,9 @@ function showTrees(leavesOf: string, service: NodeService): Shape<"Trees"> | Res
   };
 }
 
-/** `{}` compares every range, `{range}` or `{key}` one; `{pause}` alone compares none. */
+/**
+ * Runs anti-entropy: `{}` for all ranges, `{range}` or `{key}` for one, `{pause}` alone for none.
+ */
 async function compare(
   service: NodeService,
   { range, key, pause }: Shape<"AntiEntropyRequest">,

@@ -1,45 +1,54 @@
 /**
- * A route of a node's REST API as data: who may use it, its parameters and body, its answers, and its
- * handler. `rest.ts` serves the table of routes, and `openapi.ts` describes it.
+ * A route of a node's REST API as data: who may use it, its parameters and body, its answers, and
+ * its handler. `rest.ts` serves the table of routes, and `openapi.ts` describes it.
  *
- * Routes only name their schemas, so that a node starts without loading them. `json_route.ts` makes
- * these routes from the typed ones, which most are.
+ * Routes refer to their schemas by name, so that a node can start without loading them. Most routes
+ * are written in the typed form of `json_route.ts`, which converts them to this one.
  */
 import type { SchemaName } from "../../lib/node_api/schemas.ts";
 import type { QueryParameters, Target } from "../../lib/node_api/http/request_target.ts";
 
-/** May answer synchronously, because every `await` costs time in each request. */
+/** A route's handler. It may answer synchronously, which saves the cost of an `await`. */
 export type Handler = (request: Request, target: Target) => Response | Promise<Response>;
 
 export interface Content {
   readonly schema: SchemaName;
-  /** The media type; JSON when left out. */
+  /** The media type of the body. Default: JSON. */
   readonly type?: string;
   readonly example?: unknown;
 }
 
-/** Text alone describes a problem document if the status is an error, and an empty body otherwise. */
+/**
+ * Documents one status of a route. A plain string means a problem document if the status is an
+ * error, and an empty body otherwise.
+ */
 export type Answer = string | AnswerWithBody;
 
 interface AnswerWithBody extends Content {
   readonly description: string;
-  /** Descriptions of its headers, by name. */
+  /** A description of each header of the answer, by the header's name. */
   readonly headers?: Readonly<Record<string, string>>;
 }
 
 export interface Route {
   /**
-   * `open`: anybody. `clients`: with the clients' token, if the node was started with one; outside
-   * `/kv` the cluster's secret serves too. `secret`: with the cluster's secret.
+   * Who may call the route:
+   *
+   * - `open`: anybody.
+   * - `clients`: callers with the clients' token, if the node was started with one. Outside `/kv`,
+   *   the cluster's secret is accepted too.
+   * - `secret`: callers with the cluster's secret.
    */
   readonly access: "open" | "clients" | "secret";
   readonly summary: string;
   readonly description?: string;
   readonly query?: QueryParameters<Record<string, unknown>>;
-  /** Descriptions of the request headers that it uses, by name. */
+  /** A description of each request header that the route reads, by the header's name. */
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: Content & { readonly required?: boolean };
-  /** By status, without those that follow from `access` or that every route may answer with. */
+  /**
+   * The route's answers by status. Those that `access` implies, or all routes share, are omitted.
+   */
   readonly answers: Readonly<Record<number, Answer>>;
   readonly handle: Handler;
 }
@@ -47,7 +56,9 @@ export interface Route {
 type Method = "GET" | "PUT" | "POST" | "DELETE";
 type Path = `/${string}`;
 
-/** By method and path. The path is written as in OpenAPI; `{key}` can only be its last segment. */
+/**
+ * Routes by method and path. A path is written as in OpenAPI, and `{key}` must be its last segment.
+ */
 export type RouteTable = Readonly<Record<`${Method} ${Path}`, Route>>;
 
 export interface ApiRoute extends Route {

@@ -23,9 +23,9 @@ import { ringRoutes } from "./ring.ts";
 export interface RouteOptions extends BatchOptions {
   /** The address that the server listens on. */
   readonly host: string;
-  /** Whether the answer to this request may name keys. */
+  /** Returns true if the request's credentials allow its answer to contain the names of keys. */
   readonly maySeeKeys: (request: Request) => boolean;
-  /** The certificates in use, for `/metrics`. */
+  /** Returns the TLS certificates in use, whose expiry dates `/metrics` reports. */
   readonly certificates?: () => readonly CertificateEnd[];
 }
 
@@ -101,7 +101,9 @@ function eventRoutes(service: NodeService): RouteTable {
   };
 }
 
-/** These routes are rarely used, so their libraries are loaded on demand instead of at every start. */
+/**
+ * Returns `/metrics`, `/openapi.json` and `/docs`. They are rarely used, so they load on demand.
+ */
 function descriptionRoutes(
   service: NodeService,
   { host, certificates }: RouteOptions,
@@ -173,7 +175,8 @@ function rpcRoutes(service: NodeService): RouteTable {
         503: "The node is stopping",
       },
       handle: (request) => {
-        // Not `whyNotReady`: nodes that start together must be able to check their disks with each other.
+        // Peers are served before the node is ready, because nodes that start together must be able
+        // to check their disks with each other.
         const notServing = service.whyNotServing();
         return notServing === null ? service.rpc.handle(request) : problem("not-ready", notServing);
       },

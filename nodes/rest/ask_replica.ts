@@ -1,8 +1,8 @@
-/** Hands an operator's request to the replica. */
+/** Passes an operator's request to this node's replica, and resolves with the reply. */
 import type { AdminReply, AdminRequest } from "../../lib/dynamo/types/admin.ts";
 import type { NodeService } from "../host/node_service.ts";
 
-/** The status of a successful reply, by the method of the request. */
+/** For each method of an operator's request, the `status` of a successful reply. */
 interface Success {
   "anti-entropy": "anti-entropy";
   "loss.accept": "accepted";

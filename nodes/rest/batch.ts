@@ -20,11 +20,11 @@ import { type KvHandlers, unreadAnswer } from "./kv.ts";
 
 export interface BatchOptions {
   readonly batches: BatchRoom;
-  /** The answer to an error that a call has thrown. */
+  /** Turns an error that a line's call has thrown into the answer for that line. */
   readonly failureOf: (error: unknown, isRead: boolean) => HttpAnswer;
 }
 
-/** A caller that takes no answers for so long loses the rest of its batch, which holds memory. */
+/** A batch is ended if its caller reads no answers for this long, because it holds memory. */
 const STALL_MS = 60_000;
 const STALLED = problemAnswer(
   "too-slow",
@@ -33,7 +33,7 @@ const STALLED = problemAnswer(
   { title: "The answers were not read in time", definite: false },
 );
 const STALLED_LINE = Buffer.from(answerLine(null, STALLED));
-/** A long line is sent in parts, so that a slow reader shows progress. */
+/** The largest chunk to send. Long lines are split, so that a slow reader still shows progress. */
 const CHUNK_BYTES_MAX = 262_144;
 const EXAMPLE = '{"id":1,"method":"put","key":"greeting","value":"hello"}\n' +
   '{"id":2,"method":"get","key":"cart"}\n';
@@ -87,7 +87,10 @@ export function batchRoutes(
   };
 }
 
-/** Does for a line what `rest.ts` does around a single request, since a node's state may change between two. */
+/**
+ * Returns the server for the lines of batches. It repeats for each line the checks and counting
+ * that `rest.ts` does for a request, because the node's state may change between two lines.
+ */
 function lineServer(service: NodeService, kv: KvHandlers, { failureOf }: BatchOptions): LineServer {
   const { config, gate, meter, store } = service;
   const answerTo = async ({ method, call }: Line): Promise<HttpAnswer> => {
@@ -120,7 +123,10 @@ function lineServer(service: NodeService, kv: KvHandlers, { failureOf }: BatchOp
   };
 }
 
-/** A stream costs more than a plain body, and the lines of a short batch often end together. */
+/**
+ * Starts a batch, and responds with its first answers. If those are all, the response has a plain
+ * body, which is cheaper than a stream. The lines of a short batch often finish together.
+ */
 async function respond(run: BatchRun): Promise<Response> {
   run.advance();
   const first = run.isDone ? "" : await nextAnswers(run);
@@ -130,12 +136,12 @@ async function respond(run: BatchRun): Promise<Response> {
     return new Response(first, { headers });
   }
   const response = new Response(streamOf(run, first), { headers });
-  // Otherwise nginx holds answers back until its buffer is full.
+  // Without this header, nginx would hold the answers back until its buffer is full.
   response.headers.append("x-accel-buffering", "no");
   return response;
 }
 
-/** Waits for an answer, and takes it with all others of that turn of the event loop. */
+/** Waits for the next answer, and returns it with all others that finish in the same turn. */
 function nextAnswers(run: BatchRun): Promise<string> {
   return new Promise((resolve) => {
     run.onAnswer = () => {
@@ -146,7 +152,7 @@ function nextAnswers(run: BatchRun): Promise<string> {
   });
 }
 
-/** The stream has no queue of its own, so answers are taken only as fast as the caller reads them. */
+/** Streams a batch's answers. The stream has no queue, so the caller's reading sets the pace. */
 function streamOf(run: BatchRun, first: string): ReadableStream<Uint8Array> {
   let unsent = Buffer.from(first);
   let stall: ReturnType<typeof setTimeout> | undefined;
@@ -163,7 +169,7 @@ function streamOf(run: BatchRun, first: string): ReadableStream<Uint8Array> {
     const chunk = unsent.subarray(0, CHUNK_BYTES_MAX);
     unsent = unsent.subarray(chunk.length);
     if (unsent.length === 0 && run.isDone) return end(controller, chunk);
-    // The timer comes first, because `enqueue` may call `pull` at once.
+    // Start the timer before `enqueue`, which may call `pull`, and so clear the timer, at once.
     stall = setTimeout(() => end(controller, Buffer.concat([unsent, STALLED_LINE])), STALL_MS);
     controller.enqueue(chunk);
   };
@@ -172,7 +178,7 @@ function streamOf(run: BatchRun, first: string): ReadableStream<Uint8Array> {
     async pull(controller) {
       clearTimeout(stall);
       if (unsent.length === 0) unsent = Buffer.from(await nextAnswers(run));
-      // There is nothing if the caller has gone meanwhile.
+      // `unsent` is still empty if the caller has disconnected in the meantime.
       if (unsent.length > 0) send(controller);
     },
     cancel: close,

@@ -1,6 +1,6 @@
 /**
- * `/debug`: what this node itself stores, without asking other nodes. For operators and tests. It shows
- * values, so it needs the cluster's secret.
+ * `/debug`: shows operators and tests what this node itself stores, without asking other nodes. The
+ * answers include values, so these routes need the cluster's secret.
  */
 import { positionOf } from "../../lib/dynamo/ring/position.ts";
 import type { KeyPlace, StoredRecord } from "../../lib/dynamo/types/records.ts";
@@ -15,7 +15,7 @@ import { shownVersion } from "../../lib/node_api/http/shown_version.ts";
 const KEYS_PREFIX = "/debug/keys/";
 const LIMIT_DEFAULT = 100;
 const LIMIT_MAX = 1_000;
-/** Most records read for one answer, so that a rare prefix does not read the whole disk. */
+/** The most records to read for one page, so that a rare prefix does not scan the whole disk. */
 const EXAMINED_MAX = 20_000;
 const SCAN_RECORDS = 500;
 
@@ -55,8 +55,8 @@ export function debugRoutes(service: NodeService): JsonRoutes {
 }
 
 /**
- * Keys in ring order; keys stored as hints for other nodes are listed separately. A page has at most
- * `limit` records of both kinds. `after` is the last key of the previous page; `next` is null after the
+ * Returns a page of this node's keys in ring order, with hinted copies in a separate list. A page
+ * has at most `limit` records in all. `after` is the previous page's `next`, which is null on the
  * last page.
  */
 async function listKeys(
@@ -83,7 +83,7 @@ async function listKeys(
       const entry = { key: record.key, hash: position, siblings: record.siblings.length };
       const { hintFor = [] } = record;
       if (hintFor.length > 0) hints.push({ ...entry, for: shownHints(record) });
-      // The node stores its own keys whether or not they are also hints.
+      // A key that this node owns is listed under `keys` even if it also has a hint.
       if (hintFor.length === 0 || isPrimary(service, record.key)) keys.push(entry);
       if (++listed < limit) continue;
       place = { key: record.key, position };
@@ -119,7 +119,7 @@ function isPrimary({ self, replica: { ring } }: NodeService, key: string): boole
   return ring.primariesOfKey(key).includes(self.id);
 }
 
-/** The nodes that the record is a hint for, and since when (ms since 1970). */
+/** Returns the nodes that the record is a hint for, each with the hint's time in ms since 1970. */
 function shownHints({ hintFor = [] }: StoredRecord): { node: string; sinceMs: number }[] {
   return hintFor.map(({ node, since }) => ({ node, sinceMs: Math.floor(since / 1_000) }));
 }

@@ -1,6 +1,6 @@
 /**
- * Renders an API's description as HTML: a node's `/docs`, a page that has no script and loads nothing
- * else, and the body of the dashboard's `/api/docs`.
+ * Renders an OpenAPI document as HTML, for a node's `/docs` and the dashboard's `/api/docs`. A
+ * node's page has no script and loads nothing else.
  */
 import { createHash } from "node:crypto";
 
@@ -55,7 +55,7 @@ interface Operation {
   };
 }
 
-/** A whole page. `source` is the path of the OpenAPI document. */
+/** Renders the complete HTML page. `source` is the path at which the OpenAPI document is served. */
 export function renderDocs(document: ApiDocument, source: string): string {
   return `<!doctype html>
 <html lang="en">
@@ -74,7 +74,7 @@ ${docsBody(document, source)}
 `;
 }
 
-/** The content of the page, as HTML. */
+/** Renders the page's content as HTML, without the surrounding document. */
 export function docsBody(document: ApiDocument, source: string): string {
   const url = document.servers?.[0]?.url ?? "";
   const operations = Object.entries(document.paths ?? {}).flatMap(([path, item]) =>
@@ -118,13 +118,13 @@ ${
 </section>`;
 }
 
-/** A curl command to try. A variable stands for the secret. */
+/** Returns an example curl command for an operation, with `$SECRET` in place of the secret. */
 function curlLine(url: string, verb: string, path: string, operation: Operation): string {
   const parts = ["curl"];
   const [content] = Object.entries(operation.requestBody?.content ?? {});
   const isImplied = verb === "get" || (verb === "post" && content !== undefined);
   if (!isImplied) parts.push(`-X ${verb.toUpperCase()}`);
-  // An operation with a token may be open, or take the secret in its place.
+  // Add the header only if the secret is required. A route with a token may also be open.
   if (operation.security?.every((each) => "secret" in each)) {
     parts.push('-H "Authorization: Bearer $SECRET"');
   }
@@ -150,7 +150,7 @@ function table(heads: readonly string[], rows: readonly (readonly string[])[]): 
   return `<table><thead><tr>${head}</tr></thead><tbody>${body.join("")}</tbody></table>`;
 }
 
-/** Renders text between backticks as code. */
+/** Escapes text for HTML, and renders the parts between backticks as code. */
 function marked(text: string): string {
   return escape(text).replace(/`([^`]+)`/g, "<code>$1</code>");
 }

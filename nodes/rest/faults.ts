@@ -1,6 +1,6 @@
 /**
- * `/faults`: the faults that a node injects into itself. It needs the cluster's secret, and a node that
- * was started with `--allow-faults`.
+ * `/faults`: sets the faults that a node injects into itself. These routes need the cluster's
+ * secret, and a node that was started with `--allow-faults`.
  */
 import type { Shape } from "../../lib/node_api/routes.ts";
 import { type FaultSettings, NO_FAULTS, readFaults } from "../faults/fault_settings.ts";
@@ -10,7 +10,7 @@ import { problem } from "../http/problems.ts";
 import type { RouteTable } from "./api_route.ts";
 import type { JsonRoutes } from "./json_route.ts";
 
-/** To be served through {@link ifFaultsAllowed}. */
+/** Returns the routes of `/faults`. They must be wrapped with {@link ifFaultsAllowed}. */
 export function faultRoutes(service: NodeService): JsonRoutes {
   const faults = service.faults as Faults;
   const set = (settings: FaultSettings) => {
@@ -48,7 +48,7 @@ export function faultRoutes(service: NodeService): JsonRoutes {
   };
 }
 
-/** Without `--allow-faults`, the routes are described, but refuse each request before reading it. */
+/** Without `--allow-faults`, makes the routes refuse every request unread. They stay documented. */
 export function ifFaultsAllowed(service: NodeService, routes: RouteTable): RouteTable {
   if (service.faults !== null) return routes;
   const handle = () =>

@@ -1,10 +1,10 @@
-/** The routes that supervisors and load balancers ask. */
+/** `/health` and `/ready`, the routes that supervisors and load balancers poll. */
 import type { NodeService } from "../host/node_service.ts";
 import { problem } from "../http/problems.ts";
 import type { JsonRoutes } from "./json_route.ts";
 import { trueOrFalse } from "../../lib/node_api/http/request_target.ts";
 
-/** The stricter one comes first. */
+/** The optional levels of `/ready`. If a query names both, the first, stricter one applies. */
 const LEVELS = ["quorum", "started"] as const;
 
 export function healthRoutes(service: NodeService): JsonRoutes {

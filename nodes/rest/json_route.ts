@@ -1,9 +1,9 @@
 /**
- * Serves the routes of the contract (`lib/node_api/routes.ts`). Their handlers get a validated body
- * and return data, and the compiler holds both to the contract.
+ * Serves the JSON routes of the contract in `lib/node_api/routes.ts`. Their handlers get a
+ * validated body and return data, and the compiler checks both against the contract.
  *
- * The schemas would add a quarter to the CPU time of a start, and 7 MB. So they are loaded for the first
- * request that has a body, or by {@link preloadSchemas}.
+ * Loading the schemas would add a quarter to the CPU time of a node's start, and 7 MB of memory. So
+ * they are loaded at the first request that has a body, or by {@link preloadSchemas}.
  */
 import { ConfigError } from "../../lib/dynamo/types/config.ts";
 import { JSON_ROUTES, type NodeApi, type Shape } from "../../lib/node_api/routes.ts";
@@ -29,15 +29,15 @@ type BodyOf<R extends Name> = typeof JSON_ROUTES[R] extends { body: infer B exte
   ? Shape<B>
   : undefined;
 
-/** The answer with status 200, or a problem. */
+/** What a handler returns: the data of a 200 answer, or an error `Response`. */
 type Outcome<R extends Name> = NodeApi[R]["answer"] | Response;
 
 interface JsonRoute<R extends Name> extends Pick<Route, "access" | "summary" | "description"> {
   readonly query?: NodeApi[R] extends { query: infer Q } ? QueryParameters<Required<Q>> : never;
   readonly body?: NodeApi[R] extends { body: infer B } ? BodyOptions<B> : never;
-  /** Descriptions by status. */
+  /** A description of each status that the route can answer with, for the OpenAPI document. */
   readonly answers: { readonly 200: string; readonly [status: number]: string };
-  /** Whether the route answers 503 while the node is starting or stopping. */
+  /** True if the route answers 503 while the node is starting or stopping. */
   readonly needsReady?: boolean;
   readonly handle: (
     given: Target & { readonly request: Request; readonly body: BodyOf<R> },
@@ -62,14 +62,15 @@ const importParser = () => import("../../lib/node_api/parse_body.ts");
 let preloaded: Awaited<ReturnType<typeof importParser>> | undefined;
 
 /**
- * For a node that an operator runs. Its files may be replaced by an upgrade while it serves, or it may
- * run short of descriptors, and it must still take membership changes, repairs and imports.
+ * Loads the schemas in advance, for a node that an operator runs. A later load could fail, if an
+ * upgrade has replaced the files or descriptors are scarce, and the node must still accept
+ * membership changes, repairs and imports then.
  */
 export async function preloadSchemas(): Promise<void> {
   preloaded = await importParser();
 }
 
-/** `host` is the address that the node listens on. */
+/** Returns a function that turns typed JSON routes into plain ones. The node listens on `host`. */
 export function jsonServer(service: NodeService, host: string): (table: JsonRoutes) => RouteTable {
   const loadParser = onDemand(host, importParser);
   const serve = (name: Name, route: AnyJsonRoute): Route => {
@@ -87,7 +88,7 @@ export function jsonServer(service: NodeService, host: string): (table: JsonRout
       handle: async (request, target) => {
         const json = schema && await jsonOf(request, options);
         const parser = schema && (preloaded ?? await loadParser());
-        // After the last `await`, since the node may begin to stop while a body arrives.
+        // Check readiness after the last `await`: the node may begin to stop while a body arrives.
         const notReady = needsReady ? service.whyNotReady() : null;
         if (notReady !== null) return problem("not-ready", notReady);
         const body = schema && parser?.parseBody(schema, json);
@@ -103,8 +104,8 @@ export function jsonServer(service: NodeService, host: string): (table: JsonRout
 }
 
 /**
- * An empty body is `{}`. Throws {@link ConfigError} if the body is too large, too dense or not JSON, and
- * {@link ProblemError} if it does not arrive in time.
+ * Reads a request's JSON body, taking an empty one as `{}`. Throws {@link ConfigError} if it is too
+ * large, too complex or not JSON, and {@link ProblemError} if it does not arrive in time.
  */
 async function jsonOf(
   request: Request,

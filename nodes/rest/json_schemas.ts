@@ -18,7 +18,7 @@ const names = z.registry<{ id: string }>();
 for (const [id, schema] of Object.entries({ ...SCHEMAS, Problem })) names.add(schema, { id });
 
 const { schemas } = z.toJSONSchema(names, {
-  // For output, zod would forbid other fields in answers, and a later release may add some.
+  // In "output" mode, Zod would forbid unknown fields in answers, but later releases may add some.
   io: "input",
   uri: (name) => ref(name).$ref as string,
 });
@@ -28,11 +28,11 @@ export const JSON_SCHEMAS: Readonly<Record<string, JsonSchema>> = JSON.parse(
   (key, value) => isObject(value) && key !== "properties" ? simplified(value) : value,
 );
 
-/** Adds the deprecated fields, and removes what says nothing or would mislead a client generator. */
+/** Adds a schema's deprecated fields, and removes keywords that are noise or confuse generators. */
 function simplified(
   { $schema: _, $id: __, propertyNames: ___, ...schema }: JsonSchema,
 ): JsonSchema {
-  // `checkedByHandler` puts "anything" before the schema that describes the value.
+  // `checkedByHandler` makes a union of "anything" and the real schema. Keep only the real one.
   const [first, second] = schema.anyOf ?? [];
   if (first && Object.keys(first).length === 0) return second as JsonSchema;
   if (Array.isArray(schema.type)) {
@@ -43,7 +43,7 @@ function simplified(
   if (schema.maximum === Number.MAX_SAFE_INTEGER) delete schema.maximum;
   if (schema.const !== undefined) schema.enum = [schema.const];
   delete schema.const;
-  // Tuples stay open: in `vector-clock` mode, an entry of a clock has a third item.
+  // Tuples may have extra items: in `vector-clock` mode, a clock's entry has a third one.
   if (schema.prefixItems) {
     for (const key of ["items", "minItems", "maxItems"]) {
       delete schema[key];

@@ -31,7 +31,7 @@ const CONTEXT_IN = {
 };
 const WRITTEN = { schema: "Written", headers: CONTEXT_OUT } as const;
 
-/** The errors of every request for a key. */
+/** The error answers that gets, puts and deletes have in common, for the OpenAPI document. */
 const FAILURES: Readonly<Record<number, Answer>> = {
   400: "Malformed or out of range; `detail` names the field, its value and what is allowed",
   421: "The key's owners changed during the request: try again",
@@ -132,7 +132,7 @@ function namesOf(headers: Readonly<Record<string, string>>): string {
   return Object.keys(headers).join(", ");
 }
 
-/** The answer to a request whose body could not be read. */
+/** Returns the error answer for a request whose body could not be read. */
 export function unreadAnswer(body: UnreadBody, ifTooLarge: HttpAnswer): HttpAnswer {
   if (body.kind === "too-large") return ifTooLarge;
   return problemAnswer(body.kind === "broken" ? "invalid" : body.kind, body.detail);
@@ -140,7 +140,7 @@ export function unreadAnswer(body: UnreadBody, ifTooLarge: HttpAnswer): HttpAnsw
 
 type Opened = Pick<ClientRequest & { method: "put" }, "context" | "fastest">;
 
-/** Carries out calls for keys, whether they come alone or in a batch. A bad context throws. */
+/** Carries out gets, puts and deletes, alone or from a batch. Throws if a context is invalid. */
 export class KvHandlers {
   private readonly budget = new PutBudget();
   private readonly wording: Wording;
@@ -169,7 +169,8 @@ export class KvHandlers {
     const opened = this.open(asked);
     const body = await readBody(request, VALUE_BYTES_MAX);
     if (body.kind === "read") return await this.put(request, asked, opened, body.bytes);
-    // These refusals never reach the service, which counts all other requests.
+    // Count this refusal as offered load here, as it never reaches the service, which counts the
+    // rest.
     if (body.kind === "overloaded") this.service.meter.load.offered++;
     return unreadAnswer(body, tooLarge(request.headers.get("content-length") ?? "more"));
   }

@@ -1,4 +1,4 @@
-/** `GET /kv`: the cluster's keys, page by page. */
+/** `GET /kv`: lists the cluster's keys, page by page. */
 import { responseOf } from "../../lib/node_api/http/answers.ts";
 import { listAnswer, listQuery, readListRequest } from "../../lib/node_api/http/listing.ts";
 import type { NodeService } from "../host/node_service.ts";

@@ -1,10 +1,10 @@
 /**
- * `/membership`: membership changes, in two steps. A request with `plan: true` says what would
- * move and changes nothing. A request with the `planId` commits the plan, unless the membership has
+ * `/membership`: membership changes, in two steps. A request with `plan: true` says what would move
+ * and changes nothing. A request with the `planId` commits the plan, unless the membership has
  * changed since. All requests need the cluster's secret.
  *
- * A node that joins is first called at its address. It must know the cluster's secret and have the same
- * initial configuration, and it tells its own id.
+ * Before a join is planned, the new node is called at its address. It must accept the cluster's
+ * secret and have the same initial configuration, and it reports its own id.
  */
 import { withDeprecatedFieldsThroughout } from "../../lib/deprecated_names.ts";
 import { ConfigError } from "../../lib/dynamo/types/config.ts";
@@ -34,12 +34,12 @@ type Plan = Shape<"Plan">;
 type Commit = { readonly planId: string };
 type NewNode = Exclude<Shape<"JoinRequest">, Commit>;
 
-/** How many plans to remember: as many as the replica keeps. */
+/** The number of recent plans whose kind is remembered. The replica keeps as many plans. */
 const PLANS_MAX = 16;
 
 const EXAMPLE_URL = "http://127.0.0.1:9106";
 
-/** What the routes of all changes have in common. */
+/** Returns the fields that the routes of all four membership changes share. */
 function changeRoute<Example>(summary: string, description: string, example: Example) {
   return {
     access: "secret",
@@ -149,13 +149,13 @@ async function showTransfers(service: NodeService): Promise<Shape<"Transfers"> |
   const reply = await askReplica(service, { method: "membership.transfers" });
   if (reply.status === "error") return problemOf(reply.error);
   const { status: _, ...state } = reply;
-  // A launcher ends the process of a node that has left, so statuses are shown only once durable.
+  // Show only statuses that are on disk: a launcher kills a node as soon as it shows as left.
   const members = service.membership.entries()
     .map(({ member, memberStatus }) => ({ ...member, memberStatus }));
   return withDeprecatedFieldsThroughout({ ...state, members });
 }
 
-/** The answer to a plan, with this node's estimate of what would be copied. */
+/** Returns a plan's answer, with warnings and this node's estimate of the data to be copied. */
 function describePlan(plan: MembershipPlan, service: NodeService): Plan {
   const { planId, act, moves, lost, balance } = plan;
   const copied = moves.filter(({ to }) => to !== null);
@@ -182,7 +182,10 @@ function describePlan(plan: MembershipPlan, service: NodeService): Plan {
   };
 }
 
-/** A forgotten or misspelt zone counts as a further one, so two copies could share a real zone. */
+/**
+ * Warns if a new node would get no keys, or if its zone looks forgotten or misspelt. Such a zone
+ * would count as an extra one, so two copies of a key could end up in the same real zone.
+ */
 function placementWarnings(
   { id, zone }: Member,
   { balance }: MembershipPlan,
@@ -202,7 +205,7 @@ function placementWarnings(
   ];
 }
 
-/** A node on another machine cannot call a member that is known by a loopback address. */
+/** Warns if a remote node joins members with loopback addresses, which it could not call. */
 function loopbackWarnings(joining: Member, members: readonly Member[]): string[] {
   const isLocal = ({ url }: Member) => isLoopback(new URL(url).hostname);
   if (isLocal(joining)) return [];
@@ -211,7 +214,10 @@ function loopbackWarnings(joining: Member, members: readonly Member[]): string[]
   );
 }
 
-/** Calls the new node. It takes the weight and the zone of the `replaced` node if none are given. */
+/**
+ * Calls a new node to learn its identity, and checks that it may join. Its weight and zone come
+ * from the request, else from the node itself, else from the `replaced` node.
+ */
 async function identifyNewNode(
   service: NodeService,
   kind: ActKind,

@@ -1,4 +1,4 @@
-/** The description of the REST API (OpenAPI 3.1). Loaded when it is first requested. */
+/** Builds the OpenAPI 3.1 description of the REST API. The module is loaded on first request. */
 import { KEY_BYTES_MAX } from "../../lib/dynamo/types/config.ts";
 import { BATCH_PATH } from "../../lib/node_api/batch_limits.ts";
 import { BODY_LIMITS } from "../http/request_body.ts";
@@ -9,7 +9,7 @@ import { JSON_SCHEMAS, ref } from "./json_schemas.ts";
 import { KV_PREFIX } from "../../lib/node_api/http/key_requests.ts";
 
 const TEXT = { type: "string" };
-/** A context has the same form in every request and answer. */
+/** Returns a header's schema. The context header has the same one in requests and answers. */
 const headerSchema = (name: string) =>
   name.toLowerCase() === "x-dynamo-context" ? ref("Context") : TEXT;
 
@@ -34,11 +34,14 @@ const REQUEST_ID_IN = {
 const REQUEST_ID_OUT = { "X-Request-Id": "The id of the request in the node's log" };
 const RETRY_AFTER = { "Retry-After": "Seconds to wait before the next attempt" };
 
-/** A value has any media type. openapi-python-client skips a body that has only the wildcard. */
+/**
+ * The media types listed for a value. openapi-python-client skips a body with only the wildcard.
+ */
 const ANY_BODY = ["application/octet-stream", "*/*"];
 /**
- * Clients from OpenAPI Generator accept only the first JSON type that an operation's answers name. If
- * that were `application/json`, which siblings have, a get would return JSON in place of the value.
+ * The media types listed for a value in an answer. Clients from OpenAPI Generator send the first
+ * JSON type among an operation's answers as their Accept header. If that were `application/json`,
+ * the type of siblings, a get would return the JSON envelope instead of the value.
  */
 const ANY_ANSWER = [...ANY_BODY, "application/problem+json"];
 
@@ -88,14 +91,14 @@ export function describeApi(routes: readonly ApiRoute[], url: string) {
   };
 }
 
-/** All answers of the route, by status. */
+/** Returns all answers of a route by status, including those that its access and body imply. */
 export function answersOf(
   { access, answers, body, path }: ApiRoute,
 ): Readonly<Record<number, Answer>> {
   const unauthorized = UNAUTHORIZED[access];
   return {
     ...(unauthorized === undefined ? {} : { 401: unauthorized }),
-    // JSON-RPC has errors of its own.
+    // `/rpc` has no 408, because it reports a slow body as a JSON-RPC error.
     ...(body === undefined || path === RPC_PATH ? {} : { 408: TOO_SLOW }),
     500: "Internal error; see the node's log",
     ...answers,
@@ -120,14 +123,14 @@ function describeRoute(route: ApiRoute) {
   };
 }
 
-/** `getKvByKey` for `GET /kv/{key}`, `postMembershipJoin` for `POST /membership/join`. */
+/** Returns a route's operation id, such as `getKvByKey` for `GET /kv/{key}`. */
 function operationIdOf({ method, path }: ApiRoute): string {
   const words = path.replace("{key}", "by-key").match(/[a-z0-9]+/gi) ?? [];
   const capitalised = words.map((word) => `${word.charAt(0).toUpperCase()}${word.slice(1)}`);
   return `${method.toLowerCase()}${capitalised.join("")}`;
 }
 
-/** The alternatives. The empty one is for a node that has no token. */
+/** Returns the credentials that a route accepts. `{}` means none, for a node without a token. */
 function securityOf({ access, method, path }: ApiRoute): Record<string, never[]>[] | undefined {
   if (access !== "clients") return access === "secret" ? [{ secret: [] }] : undefined;
   const isForValues = path.startsWith(KV_PREFIX) || (path === BATCH_PATH && method === "POST");
@@ -167,7 +170,7 @@ function describeAnswer(answer: Answer, status: number) {
   };
 }
 
-/** `anyTypes` take the place of the wildcard. */
+/** Describes a body for OpenAPI. A body of the wildcard type is listed under each of `anyTypes`. */
 function describeContent(
   { type = "application/json", schema, example }: Content,
   anyTypes: readonly string[],

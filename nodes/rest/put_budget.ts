@@ -1,26 +1,34 @@
 /**
- * Limits the bytes of the puts that a node serves at once. Puts share the CPU, the disk and the
- * connections to peers, so with too many of them all run into their timeout. A few at a time keep the
- * node as busy, and finish. The others wait in line for up to half of their timeout.
+ * Limits the total bytes of the puts that a node serves at once.
+ *
+ * Puts share the CPU, the disk and the connections to peers, so if too many run together, they all
+ * time out. A few at a time keep the node just as busy, and finish. The others queue for up to half
+ * of their timeout.
  */
 
-/** Far less than a small machine replicates in a millisecond, even while it refuses other puts. */
+/**
+ * The budget for each ms of a put's timeout. Even a small, overloaded machine replicates far more.
+ */
 const BYTES_PER_MS = 2 * 1_048_576 / 1_000;
 const BUDGET_BYTES_MIN = 4 * 1_048_576;
-/** The most bytes that are served, and the most that wait. A put takes several times its size in memory. */
+/**
+ * The cap on the bytes being served, and on those queued. A put uses several times its size in RAM.
+ */
 const BYTES_MAX = 64 * 1_048_576;
-/** Values up to this size may exceed the budget by half, so that large ones do not shut them out. */
+/** Values up to this size may exceed the budget by half, so that large ones cannot starve them. */
 const SMALL_BYTES_MAX = 65_536;
-/** A smaller value costs no more than its request, and the replica limits the number of requests. */
+/** Smaller values are not counted. The replica's limit on the number of requests covers them. */
 const COUNTED_BYTES_MIN = 4_096;
 
 export class PutBudget {
   private servingBytes = 0;
   private waitingBytes = 0;
-  /** The waiting puts, oldest first. Each function starts its put and returns true if there is room. */
+  /** The queued puts, oldest first. Each function starts its put, and returns true, if it fits. */
   private readonly line = new Set<() => boolean>();
 
-  /** Takes the bytes of a put. Returns what is left of its timeout, or why the put is refused. */
+  /**
+   * Reserves a put's bytes, waiting if needed. Returns its remaining timeout, or why it is refused.
+   */
   async take(bytes: number, timeoutMs: number): Promise<number | string> {
     const inTime = Math.round(timeoutMs * BYTES_PER_MS);
     const budget = Math.min(BYTES_MAX, Math.max(BUDGET_BYTES_MIN, inTime));
@@ -46,7 +54,7 @@ export class PutBudget {
       `at once: it is storing ${this.servingBytes}, and ${this.waitingBytes} are waiting`;
   }
 
-  /** Gives back what {@link take} has taken. */
+  /** Frees the bytes that {@link take} reserved, and starts the queued puts that then fit. */
   release(bytes: number): void {
     if (bytes >= COUNTED_BYTES_MIN) this.servingBytes -= bytes;
     for (const start of this.line) if (!start()) break;

@@ -1,16 +1,18 @@
-/** The id of a request, by which a client finds the lines about it in a node's log. */
+/** Gives each request an id, by which a client can find the request's lines in the node's log. */
 import { RPC_PATH } from "../rpc/messages.ts";
 import type { NodeLog } from "../system/log.ts";
 
 export const REQUEST_ID_HEADER = "x-request-id";
-/** Enough for UUIDs, base64 and the ids of proxies. Without spaces and quotes, it cannot mislead. */
+/**
+ * The ids accepted from clients: UUIDs, base64 and the like, but nothing to forge a log line with.
+ */
 const HARMLESS = /^[\w.:/+=@-]{1,128}$/;
 
-/** A counter is cheaper than a UUID, and keeps answers short. The prefix tells processes apart. */
+/** The random prefix of this process's ids. A counter follows, which is cheaper than a UUID. */
 const PREFIX = crypto.getRandomValues(new Uint8Array(4)).toHex();
 let count = 0;
 
-/** The client's own id if it is harmless, otherwise a new one. */
+/** Returns the client's own request id if it is safe to log, and otherwise a new one. */
 export function requestIdOf({ headers }: Request): string {
   const given = headers.get(REQUEST_ID_HEADER);
   return given !== null && HARMLESS.test(given) ? given : `${PREFIX}-${++count}`;
@@ -28,7 +30,7 @@ export function answerLogger(
     const { status, headers, body } = response;
     if (path === RPC_PATH && status < 400) return;
     const tookMs = Number((performance.now() - startedAtMs).toFixed(1));
-    // A stored value may have the type of a problem too, but not the status.
+    // Check the status too, because a stored value may have a problem's content type.
     const isProblem = status >= 400 && body !== null &&
       headers.get("content-type") === "application/problem+json";
     const why = isProblem ? `: ${(await response.clone().json()).detail}` : "";

@@ -34,7 +34,7 @@ import { type Target, TargetError, targetOf } from "../../lib/node_api/http/requ
 interface Accepted {
   readonly secret: string | null;
   readonly secondSecret?: string | null;
-  /** If given, `/kv` requires it or the second one. */
+  /** The clients' token. If it is set, `/kv` requires this token or `secondKvToken`. */
   readonly kvToken?: string | null;
   readonly secondKvToken?: string | null;
 }
@@ -43,23 +43,23 @@ export interface RestOptions extends Accepted, Pick<RouteOptions, "certificates"
   /** The address that the server listens on. */
   readonly host: string;
   readonly allowOrigins?: readonly string[];
-  /** Whether clients may list keys. With the cluster's secret they always may. */
+  /** True if clients may list keys. A caller with the cluster's secret always may. */
   readonly listKeys?: boolean;
-  /** Called with internal errors. */
+  /** Is called with each unexpected error that a request causes. */
   readonly onError?: (error: unknown, requestId?: string) => void;
-  /** Gets a line for each request, if the level is `debug`. */
+  /** The log that gets one line per request, if the log level is `debug`. */
   readonly log?: NodeLog;
 }
 
 export interface Rest {
-  /** Answers any request; never throws. */
+  /** Answers any HTTP request. Errors become error responses, so this never rejects. */
   readonly fetch: (request: Request) => Promise<Response>;
   readonly routes: readonly ApiRoute[];
-  /** A batch goes on after `fetch` has returned the beginning of its answer. */
+  /** Counts the open batches, which keep running after `fetch` has returned their response. */
   readonly batches: Pick<BatchRoom, "open">;
-  /** When a client last asked for keys, served or not, in ms of `performance.now()`. */
+  /** Returns the `performance.now()` of the last client request for keys, even a refused one. */
   readonly lastClientMs: () => number;
-  /** Accepts these from now on, and ends the streams that others have opened. */
+  /** Replaces the accepted credentials, and ends the streams that revoked ones have opened. */
   readonly accept: (accepted: Accepted) => void;
 }
 
@@ -92,14 +92,14 @@ export function createRest(service: NodeService, options: RestOptions): Rest {
         hasLines = isBatch(request, target);
         const isForKeys = hasLines || target.path.startsWith(KV_PREFIX);
         if (isForKeys) lastClientMs = performance.now();
-        // The refusals of a node that starts or stops are no outage: clients turn to the others.
+        // Metrics skip refusals during a start or stop. Clients fail over, so they are no outage.
         isCounted = isForKeys && service.whyNoExport() === null;
         response = hosts.refuse(target.authority) ?? refuseIfClosed(service) ??
           await handle(request, target);
       } catch (error) {
         response = responseOf(failureOf(error, ["GET", "HEAD"].includes(request.method), id));
       }
-      // A batch that is served counts line by line.
+      // The metrics count an accepted batch line by line, not as one request.
       if (hasLines && response.ok) isCounted = false;
       if (isCounted) service.meter.responded(request.method, response.status);
       if (isPretty(request.url)) response = await indented(response);
@@ -113,7 +113,7 @@ export function createRest(service: NodeService, options: RestOptions): Rest {
   return { routes, accept, fetch, batches, lastClientMs: () => lastClientMs };
 }
 
-/** Connections outlast the node's store, which no route could work without. */
+/** Refuses a request after the node has closed its store, as connections may still be open then. */
 function refuseIfClosed({ isClosed }: NodeService): Response | null {
   return isClosed ? problem("not-ready", "the node is stopping") : null;
 }
@@ -122,7 +122,9 @@ function isBatch({ method }: Request, { path }: Target): boolean {
   return path === BATCH_PATH && method === "POST";
 }
 
-/** The answer to an error caused by the request or by the disk; null for an internal error. */
+/**
+ * Returns the answer for an error caused by the request or the disk, or null for an internal one.
+ */
 function refusalOf(error: unknown): HttpAnswer | null {
   if (
     error instanceof TargetError || error instanceof TokenError || error instanceof ConfigError
@@ -135,9 +137,9 @@ function refusalOf(error: unknown): HttpAnswer | null {
 
 interface Credentials {
   readonly peers: BearerCheck;
-  /** Null if `/kv` is open. */
+  /** Checks the clients' token. Null if `/kv` needs no token. */
   readonly clients: BearerCheck | null;
-  /** Where `/kv` needs a token, the names of keys need that token or the secret. */
+  /** True if a request may see key names. If `/kv` has a token, it needs that or the secret. */
   readonly maySeeKeys: (request: Request) => boolean;
   readonly accept: Rest["accept"];
 }
@@ -179,14 +181,14 @@ function dispatcher(
     if (target.path.startsWith(KV_PREFIX)) return kv(request, target);
     if (target.path === RPC_PATH) return rpc(request, target);
     if (target.path !== LIST_PATH) return serveApp(app, request);
-    // The secret opens only the listing.
+    // On `/kv`, the cluster's secret allows only listing. A batch needs the clients' token.
     if (request.method !== "GET" && request.method !== "HEAD") return batch(request, target);
     const hasSecret = peers.passes(request.headers.get("authorization"));
     return (hasSecret ? listOrBatch : listForClients)(request, target);
   };
 }
 
-/** An application may rely on nobody guessing its keys, as with session ids. So listing is off by default. */
+/** Refuses a listing. That is the default, because keys such as session ids may be secrets. */
 function refuseListing(): Response {
   return problem(
     "listing-not-allowed",
@@ -230,7 +232,8 @@ function forClients(inner: Handler, service: NodeService, clients: BearerCheck |
     if (notReady !== null) return problem("not-ready", notReady);
     const answer = inner(request, target);
     if (!gate.isProvisional || request.method !== "GET") return answer;
-    // This very read may be the first call that reaches a member with a token.
+    // Check the gate again after the read. The read itself may be the first call to reach a member
+    // that requires a token, and its result must then be withheld.
     return Promise.resolve(answer)
       .then((found) => gate.whyClosed === null ? found : problem("not-ready", gate.whyClosed));
   };
@@ -252,7 +255,7 @@ function forPeers(route: ApiRoute, peers: BearerCheck): ApiRoute {
   return { ...route, handle };
 }
 
-/** Refuses a request without the cluster's secret; null if it has it. */
+/** Returns a 401 response unless the request has the cluster's secret, in which case null. */
 function refuseOthers(request: Request, peers: BearerCheck, path: string): Response | null {
   return peers.passes(request.headers.get("authorization"))
     ? null
@@ -267,7 +270,7 @@ function createApp(routes: readonly ApiRoute[], peers: BearerCheck): Hono {
   const app = new Hono();
   app.use(measureHead);
   app.get("/", (c) => c.redirect("/docs"));
-  // Before the routes, and also for unknown paths: without the secret nobody learns which paths exist.
+  // Check the secret before routing, even for unknown paths, so nobody else learns which exist.
   for (
     const pattern of new Set(routes.filter(({ access }) => access === "secret").map(patternOf))
   ) {
@@ -283,7 +286,7 @@ function createApp(routes: readonly ApiRoute[], peers: BearerCheck): Hono {
   app.all("/", (c) => methodNotAllowed(c.req.method, [{ method: "GET" }]));
   app.notFound((c) => problem("not-found", `there is nothing at ${c.req.method} ${c.req.path}`));
   app.onError((error) => {
-    // Answered here, so that an answer to HEAD gets its length.
+    // Answer inside Hono, so that `measureHead` still sets the length of an answer to HEAD.
     const refused = refusalOf(error);
     if (refused === null) throw error;
     return responseOf(refused);
@@ -291,7 +294,7 @@ function createApp(routes: readonly ApiRoute[], peers: BearerCheck): Hono {
   return app;
 }
 
-/** The paths that need the secret because this route does: all with the same first segment. */
+/** Returns the pattern of the paths that a secret route protects: all with its first segment. */
 function patternOf({ path }: ApiRoute): string {
   const [, first, ...rest] = path.split("/");
   return rest.length === 0 ? `/${first}` : `/${first}/*`;

@@ -1,4 +1,4 @@
-/** `/ring`: which nodes own which keys. A client may cache the answer until `ringVersion` changes. */
+/** `/ring`: shows which nodes own which keys. Clients may cache it until `ringVersion` changes. */
 import { withDeprecatedFields } from "../../lib/deprecated_names.ts";
 import { positionOf } from "../../lib/dynamo/ring/position.ts";
 import type { Shape } from "../../lib/node_api/routes.ts";
@@ -28,7 +28,9 @@ export function ringRoutes(service: NodeService): JsonRoutes {
   };
 }
 
-/** The ring as data, which is enough to find any key's nodes, and the table of its ranges. */
+/**
+ * Returns the ring's state, from which a client can find any key's nodes, and a table of ranges.
+ */
 function ringTable({ membership }: NodeService): Shape<"Ring"> {
   const { ring } = membership;
   const { partitioning, partitions, tokens, segments, zoneRule } = ring.state;
@@ -41,7 +43,7 @@ function ringTable({ membership }: NodeService): Shape<"Ring"> {
     members: membership.entries().filter(({ member }) => membership.isActive(member.id))
       .map(({ member, memberStatus }) => withDeprecatedFields({ ...member, memberStatus })),
     tokens,
-    // Only after a membership change, when the owners may differ from those that the tokens name.
+    // `segments` exists only after a membership change, while owners may differ from the tokens'.
     ...(segments === undefined ? {} : { segments }),
     ranges: Array.from({ length: ring.rangeCount }, (_, index) => ({
       ...ring.range(index),

@@ -1,14 +1,15 @@
 /**
- * An answer over HTTP as plain data. Errors of nodes and of the dashboard are RFC 9457 problem details:
- * `type` never changes and ends with the problem's code, and `detail` says what was wrong, its value,
- * and what is allowed.
+ * An HTTP answer as plain data, which real and simulated nodes both build.
+ *
+ * Errors of nodes and of the dashboard are RFC 9457 problem details. Their `type` is stable and
+ * ends with the problem's code. Their `detail` says what was wrong, its value, and what is allowed.
  */
 import type { DynamoError } from "../../dynamo/types/errors.ts";
 import { KINDS, PROBLEM_TYPE_PREFIX, type ProblemCode, RETRY_AFTER_S } from "../problem_kinds.ts";
 
 /**
- * Real and simulated nodes add this to every answer as it leaves. Without it a cache may keep a 404 or
- * the ring for as long as it sees fit (RFC 9111, section 4.2.2).
+ * The `Cache-Control` of every answer of a real or simulated node. Without that header, a cache may
+ * keep a 404 or the ring for as long as it likes (RFC 9111, section 4.2.2).
  */
 export const CACHE_CONTROL = "no-cache";
 
@@ -26,12 +27,12 @@ interface FieldError {
   readonly message: string;
 }
 
-/** Optional members of a problem. More are allowed. */
+/** The optional fields of a problem document. A problem may have further fields. */
 export interface ProblemMembers {
-  /** Replaces the status of the code. */
+  /** An HTTP status to send instead of the usual one for the problem's code. */
   readonly status?: number;
   readonly errors?: readonly FieldError[];
-  /** True if a write is certain to have changed nothing. */
+  /** True if the failed write has certainly changed nothing. */
   readonly definite?: boolean;
 }
 
@@ -47,7 +48,7 @@ export function problemDocument(
   detail: string,
   members: ProblemMembers,
 ): ProblemDocument {
-  // A peer of another version may send a code that is not in the table.
+  // A peer of another release may send a code that is not in the table.
   const { status, title } = KINDS[code] ?? KINDS.internal;
   return { type: `${PROBLEM_TYPE_PREFIX}${code}`, title, status, detail, ...members };
 }
@@ -71,8 +72,8 @@ export function documentAnswer(
 }
 
 /**
- * A node's answer with a problem. `definite` is true unless `members` say otherwise: most problems are
- * found before the request has changed anything.
+ * Returns a node's answer for a problem. `definite` is true unless `members` overrides it, because
+ * most problems are found before the request has changed anything.
  */
 export function problemAnswer(
   code: ProblemCode,
@@ -83,9 +84,9 @@ export function problemAnswer(
   return documentAnswer(problemDocument(code, detail, { definite: true, ...members }), headers);
 }
 
-/** The answer to an error of the core. `token` is the error's context as a token, or null. */
+/** Returns the answer for an error of the core. `token` is the error's sealed context, or null. */
 export function errorAnswer(error: DynamoError, token: string | null): HttpAnswer {
-  // Range registers are for peers only. A client that caches the ring fetches it again.
+  // `registers` is only for peers, so it is left out. A client fetches the ring again instead.
   const { code, message, context: _, registers: __, ...members } = error;
   if (token === null) return problemAnswer(code, message, members);
   return problemAnswer(code, message, { ...members, context: token }, {
@@ -94,8 +95,9 @@ export function errorAnswer(error: DynamoError, token: string | null): HttpAnswe
 }
 
 /**
- * Deno has a fast way for responses with a content type alone. To append the other headers afterwards
- * takes about half the instructions, and `set` would take a third more (counted on 2.9.6).
+ * Converts an answer to a `Response`. Deno 2.9.6 has a fast path for a response whose only header
+ * is its content type. Appending the other headers afterwards takes about half the instructions of
+ * passing them all to the constructor, and `set` would take a third more than `append`.
  */
 export function responseOf({ status, content, headers }: HttpAnswer): Response {
   if (content === null) return new Response(null, { status, headers });

@@ -1,6 +1,7 @@
 /**
- * The lines of `POST /kv`. A line is read into what a request to `/kv/{key}` asks for, and the answer
- * to that request is written as a line. So both routes share all that lies between.
+ * Parses and writes the lines of a batch (`POST /kv`). Each line becomes the same `KeyRequest` as a
+ * request to `/kv/{key}`, and that request's answer is written as a line. So both routes share all
+ * the code in between.
  */
 import { VALUE_BYTES_MAX } from "../../dynamo/types/config.ts";
 import {
@@ -23,27 +24,27 @@ import {
 import { checkedKey, cut, readQuery, type Target, TargetError } from "./request_target.ts";
 
 export interface RawLine {
-  /** Counted from 1, with the blank lines, as an editor does. */
+  /** The line's number in the body, counted from 1 and including blank lines, as in an editor. */
   readonly number: number;
   readonly bytes: Uint8Array;
 }
 
 export interface LineCall extends KeyRequest {
-  /** Empty unless it is a put. */
+  /** The value to store. It is empty for a get or a delete. */
   readonly value: Uint8Array;
 }
 
 export interface Line {
   readonly id: string | number | null;
-  /** For the metrics. A line without a known method counts as a get. */
+  /** The method under which metrics count the line. An unknown method counts as a get. */
   readonly method: KeyRequest["method"];
-  /** An answer if the line is refused. */
+  /** The call to carry out, or the error answer if the line is invalid. */
   readonly call: LineCall | HttpAnswer;
 }
 
 export interface LineReading {
   readonly queries: KeyQueries;
-  /** Throws unless the text is base64. */
+  /** Decodes base64 text. Throws if the text is not valid base64. */
   readonly decoded: (base64: string) => Uint8Array;
 }
 
@@ -51,20 +52,22 @@ type Fields = Readonly<Record<string, unknown>>;
 
 const NEWLINE = 10;
 const BLANKS: readonly (number | undefined)[] = [9, NEWLINE, 13, 32];
-/** It drops a byte order mark at the start of a line. */
+/** A strict UTF-8 decoder, which also drops a byte order mark at the start of a line. */
 const UTF8 = new TextDecoder("utf-8", { fatal: true });
 const ENCODER = new TextEncoder();
 const NO_VALUE = new Uint8Array();
 const METHODS: readonly unknown[] = ["get", "put", "delete"];
 const FIELDS = ["id", "method", "key", "value", "valueBase64", "contentType", "context"];
 
-/** A batch has up to a thousand lines, so only a short one counts as small. */
+/**
+ * The limits on a line's JSON. A batch has up to 1,000 lines, so only short ones count as small.
+ */
 const LINE_FORM: JsonForm = { ...SPARSE_JSON, smallCharactersMax: 1_024, isFlat: true };
 const [OPEN_LIST, CLOSE_LIST, COMMA] = [0x5b, 0x5d, 0x2c];
 const BYTE_ORDER_MARK = [0xef, 0xbb, 0xbf];
 
 const CONTEXT_ADVICE = "give each write the context of a read, in the field context of its line";
-/** To ignore one of these would make another write than the caller has asked for. */
+/** Headers that a batch refuses, because ignoring them would change what its writes mean. */
 const REFUSED_HEADERS = {
   "If-Match": CONTEXT_ADVICE,
   "If-None-Match": CONTEXT_ADVICE,
@@ -77,14 +80,20 @@ export const BATCH_TOO_LARGE = problemAnswer(
     "Nothing was done. Send it in parts",
 );
 
-/** In an array with an object on each line, only the last one has no comma, and would be done alone. */
+/**
+ * The refusal of a body that is a JSON array with one object per line. Read line by line, only its
+ * last object, which has no comma, would be valid, and that call alone would be carried out.
+ */
 const BATCH_IS_ARRAY = problemAnswer(
   "invalid",
   "a batch must have one JSON object on each line: its first line opens a JSON array. " +
     "Nothing was done. Leave out the brackets and the commas between the objects, as jq -c '.[]' does",
 );
 
-/** The refusal of a batch by its head; null if its body may be read. Throws {@link TargetError}. */
+/**
+ * Checks a batch's headers and query. Returns a refusal, or null if its body may be read. Throws
+ * {@link TargetError} for a parameter or header that batches do not support.
+ */
 export function refusalOfBatch(request: RequestHead, { query }: Target): HttpAnswer | null {
   const { headers } = request;
   readQuery(query, {});
@@ -101,7 +110,7 @@ export function refusalOfBatch(request: RequestHead, { query }: Target): HttpAns
   return problemAnswer("unsupported-media-type", detail, {}, { "accept-encoding": "identity" });
 }
 
-/** The lines that are not blank, or the refusal of the whole body. */
+/** Splits a batch's body into its non-blank lines, or returns the refusal of the whole body. */
 export function splitLines(body: Uint8Array): RawLine[] | HttpAnswer {
   if (body.length > BATCH_BYTES_MAX) return BATCH_TOO_LARGE;
   if (beginsAsArray(body)) return BATCH_IS_ARRAY;
@@ -120,7 +129,7 @@ export function splitLines(body: Uint8Array): RawLine[] | HttpAnswer {
   return lines;
 }
 
-/** Whether the first line that is not blank begins with `[`, and does not end with `]`. */
+/** True if the body's first non-blank line begins with `[` and does not end with `]`. */
 function beginsAsArray(body: Uint8Array): boolean {
   let at = 0;
   for (;;) {
@@ -135,7 +144,7 @@ function beginsAsArray(body: Uint8Array): boolean {
   return lastByteOf(line) !== CLOSE_LIST;
 }
 
-/** Blanks do not count. */
+/** Returns the last byte of a line that is not white space. */
 function lastByteOf(line: Uint8Array): number | undefined {
   return line.findLast((byte) => !BLANKS.includes(byte));
 }
@@ -158,11 +167,11 @@ export function readLine({ number, bytes }: RawLine, reading: LineReading): Line
   }
 }
 
-/** The answer's JSON document, with the id, the status and the headers that it does not repeat. */
+/** Returns a call's answer as a line: its JSON document, plus the id, status and some headers. */
 export function answerLine(id: Line["id"], { status, content, headers }: HttpAnswer): string {
   const { "x-dynamo-mode": mode, "retry-after": retryAfter } = headers;
   let front = `{"id":${JSON.stringify(id)},`;
-  // A problem document has its status already.
+  // An error's problem document already has a `status` field.
   if (status < 400) front += `"status":${status},`;
   if (mode !== undefined) front += `"mode":"${mode}",`;
   if (retryAfter !== undefined) front += `"retryAfter":${retryAfter},`;
@@ -185,25 +194,25 @@ function fieldsIn(bytes: Uint8Array): Fields {
   return fields as Fields;
 }
 
-/** The likely slip if a line goes on after its object. */
+/** Returns advice on the likely mistake when a line has more text after its JSON object. */
 function adviceOnRest(line: Uint8Array): string {
   return lastByteOf(line) === COMMA
     ? "Leave out the comma at its end"
     : "curl keeps line ends only with --data-binary";
 }
 
-/** A larger number would come back rounded, and so match no call or another one. */
+/** Checks a line's id. A number beyond 2^53 would be echoed rounded, and match the wrong call. */
 function idOf(id: unknown): string | number {
   if (typeof id === "string") return id;
   if (typeof id === "number" && Math.abs(id) <= Number.MAX_SAFE_INTEGER) return id;
   throw wrong("id", "a string, or a number below 2^53", id);
 }
 
-/** A field that is null counts as left out, so the `context` of any answer can be sent back. */
+/** Parses a line's fields. Null counts as absent, so any answer's `context` can be sent back. */
 function callOf(method: Line["method"], fields: Fields, reading: LineReading): Line["call"] {
   const key = checkedKey(textOf("key", fields["key"]));
   const options = optionsIn(fields, reading.queries[method] as KeyQueries["delete"]);
-  // As around a header's value, white space does not count.
+  // These fields correspond to headers, so they are trimmed as header values are.
   const header = (name: string): string | null =>
     (fields[name] ?? null) === null ? null : textOf(name, fields[name]).trim();
   const token = method === "get" ? null : header("context");
@@ -224,7 +233,7 @@ function optionsIn(fields: Fields, parameters: KeyQueries["delete"]): KeyRequest
     }
     const text = typeof given === "object" ? shown(given) : String(given);
     const value = parameters[name as keyof typeof parameters].read(name, text);
-    // The answer to a line has only one form.
+    // `raw` is accepted but ignored, because the answer to a line is always JSON.
     if (name !== "raw") options[name] = value;
   }
   return options;
@@ -249,7 +258,9 @@ function valueIn(method: Line["method"], fields: Fields, { decoded }: LineReadin
   }
 }
 
-/** UTF-8 has no lone surrogates, so such a text would be stored as another one. */
+/**
+ * Checks that a field is a string without lone surrogates, which UTF-8 could not store unchanged.
+ */
 function textOf(name: string, given: unknown): string {
   if (typeof given !== "string") throw wrong(name, "a string", given);
   if (given.isWellFormed()) return given;

@@ -1,49 +1,59 @@
 /**
- * Decides when the lines of batches start, in real and in simulated nodes. A batch asks for more work
- * than a node should take at once, and for more bytes than it could hold. So a line starts only when
- * earlier ones have ended, and when the caller has read enough of their answers.
+ * Flow control for batches: decides when each line starts, in real and simulated nodes.
+ *
+ * A batch can ask for more work than a node should take on at once, and for more bytes than it can
+ * hold. So a line starts only when enough earlier lines have ended, and the caller has read enough
+ * of their answers.
  */
 import { RUNNING_LINES_MAX } from "../batch_limits.ts";
 import { type HttpAnswer, problemAnswer } from "./answers.ts";
 import { answerLine, type Line, type LineReading, type RawLine, readLine } from "./batch_lines.ts";
 
 /**
- * A batch starts no line while its running lines and its unread answers have so many bytes. And no
- * batch starts a large line while the running lines of all batches have so many.
+ * A batch starts no further line while its running lines and unread answers have this many bytes.
+ * And no batch starts a large line while the running lines of all batches have this many.
  */
 const WINDOW_BYTES = 2 * 1_048_576;
 const LARGE_LINE_BYTES_MIN = 4_096;
-/** While the bodies and unread answers of all batches have so many bytes, each runs line by line. */
+/**
+ * Above this many bytes of bodies and unread answers in total, each batch runs one line at a time.
+ */
 const HELD_BYTES_MAX = 64 * 1_048_576;
-/** A body of this size takes no more memory than its connection, so it is never refused for that. */
+/** A body up to this size is never refused for lack of memory: its connection takes as much. */
 const SMALL_BYTES_MAX = 65_536;
-/** With a longer queue, callers would time out where they could have asked another node. */
+/** The most batches that may queue. With more, callers would time out instead of failing over. */
 const WAITING_BATCHES_MAX = 32;
-/** A long batch begins with so many lines, as it may not know the size of their answers. Each answer adds one. */
+/**
+ * How many lines a long batch runs at first, while the size of its answers is unknown. Each answer
+ * raises that limit by one.
+ */
 const FIRST_LINES = 8;
-/** A get is expected to be as large as recent ones. Each smaller answer lowers that by this factor. */
+/**
+ * A get's answer is expected to be as large as recent ones. Each smaller answer multiplies that
+ * estimate by this factor.
+ */
 const DECAY = 0.75;
-/** Answers are handed over in pieces of about this size, so the rest still counts as unread. */
+/** `take` returns about this many bytes of answers at most, so the rest still counts as unread. */
 const PIECE_BYTES = 262_144;
 
-/** What the batches of one node share. */
+/** Counts the lines and bytes of all batches on one node, and enforces their shared limits. */
 export class BatchRoom {
   open = 0;
   runningLines = 0;
   runningBytes = 0;
   heldBytes = 0;
-  /** The batches that wait for a line of any batch to end, oldest first. */
+  /** The batches that are waiting for a running line of any batch to end, oldest first. */
   readonly waiting = new Set<BatchRun>();
 
-  /** `requestsLimit` tells how many requests the node admits at present. */
+  /** `requestsLimit` returns how many concurrent requests the node currently admits. */
   constructor(private readonly requestsLimit: () => number) {}
 
-  /** The other half is for single requests. */
+  /** True if batch lines use half of the node's request limit. The rest is for single requests. */
   get isFull(): boolean {
     return this.runningLines >= Math.max(1, Math.floor(this.requestsLimit() / 2));
   }
 
-  /** The refusal of a further batch; null if there is room. */
+  /** Returns the "overloaded" answer for a new batch, or null if the node has room for it. */
   refusalOf(lines: readonly RawLine[]): HttpAnswer | null {
     const bytes = bodyBytesOf(lines);
     const mayWait = this.isFull || lines.some((line) => line.bytes.length >= LARGE_LINE_BYTES_MIN);
@@ -66,17 +76,21 @@ export class BatchRoom {
 }
 
 export interface LineServer extends LineReading {
-  /** The node's setting: it refuses requests while values of so many bytes are under way. */
+  /** The node's limit on the bytes of values in flight, above which it refuses requests. */
   readonly requestBytesMax: number;
-  /** About the size of the node's own copy of a key; 0 if it has none. */
+  /** Returns the approximate size of this node's own copy of a key, or 0 if it has none. */
   readonly storedBytesOf?: (key: string) => number;
-  /** Calls `end` once, and not before it has returned. Null: the line gets no answer. */
+  /**
+   * Carries out a line, and calls `end` once, asynchronously. Null means that no answer is sent.
+   */
   readonly serve: (line: Line, end: (answer: HttpAnswer | null) => void) => void;
 }
 
-/** One batch. It begins with {@link advance}, and holds its part of the room until {@link close}. */
+/**
+ * One batch in progress. {@link advance} starts it, and {@link close} frees its share of limits.
+ */
 export class BatchRun {
-  /** Called when there is a further answer to take. */
+  /** Is called each time a new answer is ready for `take`. */
   onAnswer: () => void = () => {};
   private readonly windowBytes: number;
   private readonly bodyBytes: number;
@@ -94,9 +108,9 @@ export class BatchRun {
     private lines: readonly RawLine[],
     private readonly server: LineServer,
   ) {
-    // A value is under way as base64, and once for each replica.
+    // Use a small part of the node's limit: a value travels as base64, and once per replica.
     this.windowBytes = Math.min(WINDOW_BYTES, server.requestBytesMax / 16);
-    // A short batch starts whole, as so many single requests would.
+    // A short batch starts all its lines at once, as the same number of single requests would.
     this.runningMax = lines.length > RUNNING_LINES_MAX ? FIRST_LINES : RUNNING_LINES_MAX;
     this.bodyBytes = bodyBytesOf(lines);
     room.heldBytes += this.bodyBytes;
@@ -107,21 +121,21 @@ export class BatchRun {
     return this.unread.length > 0;
   }
 
-  /** Every line is answered, and every answer taken. */
+  /** True once every line has been answered, and every answer has been taken. */
   get isDone(): boolean {
     return this.started === this.lines.length && this.running === 0 && !this.hasAnswers;
   }
 
-  /** Whether the other batches leave room for its next line. */
+  /** True if the limits shared with other batches allow this batch's next line to start. */
   get hasRoom(): boolean {
     const { isFull, runningBytes } = this.room;
     const bytes = (this.lines[this.started]?.bytes.length ?? 0) + this.expectedGetBytes;
-    // A few slow lines with the largest values must not shut all others out.
+    // Smaller lines get twice the limit, so that a few slow, large lines cannot block them.
     const bytesMax = bytes <= SMALL_BYTES_MAX ? 2 * this.windowBytes : this.windowBytes;
     return !isFull && (bytes < LARGE_LINE_BYTES_MIN || runningBytes < bytesMax);
   }
 
-  /** Starts as many lines as it may. */
+  /** Starts as many of the batch's remaining lines as the limits allow. */
   advance(): void {
     while (this.started < this.lines.length && this.hasWindow) {
       if (!this.hasRoom) return void this.room.waiting.add(this);
@@ -129,7 +143,7 @@ export class BatchRun {
     }
   }
 
-  /** Hands over the next answers, as lines. */
+  /** Removes the next finished answers, and returns them as lines of text. */
   take(): string {
     let piece = "";
     while (this.hasAnswers && piece.length < PIECE_BYTES) piece += this.unread.shift();
@@ -143,7 +157,9 @@ export class BatchRun {
     this.started = 0;
   }
 
-  /** Drops the lines that have not started, and all answers. */
+  /**
+   * Ends the batch: drops its unstarted lines and unread answers, and frees its share of limits.
+   */
   close(): void {
     if (this.isClosed) return;
     this.isClosed = true;
@@ -171,7 +187,7 @@ export class BatchRun {
     this.count(1, bytes);
     this.server.serve(line, (answer) => {
       this.count(-1, -bytes);
-      // Batches that wait come first, or a long one would keep its places until its end.
+      // Waiting batches get the free slot first. Otherwise a long batch would starve them.
       this.room.wake();
       if (answer === null || this.isClosed) return;
       const text = answerLine(id, answer);
@@ -199,7 +215,7 @@ export class BatchRun {
   }
 }
 
-/** The lines are views of one body, and keep all of it in memory. */
+/** Returns the size of a batch's whole body. Its lines are views that keep all of it in memory. */
 function bodyBytesOf([first]: readonly RawLine[]): number {
   return first?.bytes.buffer.byteLength ?? 0;
 }

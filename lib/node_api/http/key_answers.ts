@@ -1,10 +1,10 @@
 /**
- * `/kv/{key}`: how real and simulated nodes word the replies of the core.
+ * Turns the core's replies into the HTTP answers of `/kv/{key}`, for real and simulated nodes.
  *
- * Headers carry what belongs to a value: a client sends `X-Dynamo-Context` back with its next write, and
- * `X-Dynamo-Siblings` is the number of concurrent values. A single value is answered byte for byte as it
- * was put. Several are answered as 300 Multiple Choices in JSON, and the client reconciles them (SOSP
- * 2007, section 4.4).
+ * Headers carry a value's metadata: a client sends `X-Dynamo-Context` back with its next write, and
+ * `X-Dynamo-Siblings` is the number of concurrent values. A single value is returned byte for byte
+ * as it was put. Several values are returned as JSON with status 300 Multiple Choices, and the
+ * client reconciles them (SOSP 2007, section 4.4).
  */
 import type { ClientReply, ReadReply, WriteReply } from "../../dynamo/types/client_messages.ts";
 import type { ClusterConfig } from "../../dynamo/types/config.ts";
@@ -20,7 +20,7 @@ import { shownVersion } from "./shown_version.ts";
 
 export interface SealedContext {
   readonly token: string;
-  /** For an ETag: it depends only on the key and the context, not on the fastest replica. */
+  /** The ETag's text. Unlike the token, it does not depend on which replica answered fastest. */
   readonly tag: string;
 }
 
@@ -31,9 +31,10 @@ export interface Wording {
 }
 
 /**
- * Anybody may have stored a value, so a browser must neither guess its type nor run it with the node's
- * origin. The headers are few and short, because Deno writes a response of up to 512 bytes in one system
- * call and a longer one in two, which costs 8 µs more (measured on 2.9.6).
+ * The headers of every stored value. Anybody may have stored it, so a browser must neither guess
+ * its type nor run it with the node's origin. The headers are few and short, because Deno 2.9.6
+ * writes a response of up to 512 bytes in one system call and a longer one in two, which costs 8 µs
+ * more.
  */
 const VALUE_HEADERS = {
   "x-content-type-options": "nosniff",
@@ -43,7 +44,7 @@ const VALUE_HEADERS = {
 
 const RAW_NOTE = "This is an envelope. Add ?raw to the URL to get the stored value itself.";
 
-/** A request's headers choose the form of its answer. A line of a batch always gets short JSON. */
+/** Where a call came from: a request, whose headers choose the answer's form, or a batch's line. */
 export type Asker = RequestHead | "line";
 
 export function keyAnswer(
@@ -58,7 +59,7 @@ export function keyAnswer(
     reply.error,
     reply.error.context ? tokens.seal(key, reply.error.context).token : null,
   );
-  // Sets and counters need siblings. The usual mode is left out, to keep the headers short.
+  // Set and counter writers must detect `lww`. The default mode is omitted to keep headers short.
   if (mode === "dvv" || method !== "get") return answer;
   return { ...answer, headers: { ...answer.headers, "x-dynamo-mode": mode } };
 }
@@ -107,10 +108,10 @@ function answerRead(request: Asker, reply: ReadReply, wording: Wording): HttpAns
     ...VALUE_HEADERS,
     [CONTEXT_HEADER]: sealed.token,
     "x-dynamo-siblings": `${siblings.length}`,
-    // JSON also describes this read, so answers with equal values are only weakly equal.
+    // A JSON answer also has details of this particular read, so its ETag can only be weak.
     etag: json || many ? `W/"${sealed.tag}-json"` : `"${sealed.tag}"`,
   };
-  // A condition applies only to an answer that would be 2xx (RFC 9110, section 13.2.1).
+  // If-None-Match applies only to a 2xx answer, not to siblings (RFC 9110, section 13.2.1).
   if (!many && matchesEtag(request.headers.get("if-none-match"), headers["etag"] as string)) {
     return { status: 304, content: null, headers };
   }
@@ -127,20 +128,20 @@ function answerRead(request: Asker, reply: ReadReply, wording: Wording): HttpAns
   return jsonAnswer(mayExpectValue ? { note: RAW_NOTE, ...body } : body, headers);
 }
 
-/** What a context covers, for people: its token cannot be read. */
+/** Returns the versions that a context covers in readable form, since its token is opaque. */
 function seenIn({ clock, dots }: CausalContext) {
   return { clock, ...(dots === undefined ? {} : { dots }) };
 }
 
 /**
- * Only a client that names JSON, or asks for indented JSON, gets it. One that accepts anything, or
- * says `?raw`, gets the value itself.
+ * True if the client gets a JSON envelope: it prefers JSON explicitly, or passes `?pretty`. A
+ * client that merely accepts any type, or passes `?raw`, gets the value itself.
  */
 function wantsJson({ headers, url }: RequestHead): boolean {
   return prefers(headers.get("accept"), "application/json") ? !isRaw(url) : isPretty(url);
 }
 
-/** RFC 9110, section 13.1.2: the comparison is weak. */
+/** True if If-None-Match matches the ETag, by weak comparison (RFC 9110, section 13.1.2). */
 function matchesEtag(ifNoneMatch: string | null, etag: string): boolean {
   if (ifNoneMatch === null) return false;
   const opaque = etag.replace(/^W\//, "");

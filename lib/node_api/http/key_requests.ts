@@ -1,4 +1,4 @@
-/** What a request to `/kv/{key}` asks for. Real and simulated nodes both read it here. */
+/** Parses a request to `/kv/{key}`, for both real and simulated nodes. */
 import type { RequestOptions } from "../../dynamo/types/client_messages.ts";
 import {
   type ClusterConfig,
@@ -22,13 +22,13 @@ export const KV_PREFIX = "/kv/";
 export const CONTEXT_HEADER = "x-dynamo-context";
 const CONTENT_TYPE_DEFAULT = "application/octet-stream";
 
-/** Why a well-formed context is refused. */
+/** The messages for a context token that is well-formed but cannot be accepted. */
 export const CONTEXT_REFUSALS = {
   unknown: "the context was changed, or comes from another cluster",
   ofAnotherKey: "the context belongs to another key: it must come from a read or write of this key",
 };
 
-/** As much of a `Request` as is needed before its body. */
+/** The parts of a `Request` that are known before its body is read. */
 export interface RequestHead {
   readonly method: string;
   readonly url: string;
@@ -39,18 +39,18 @@ export interface KeyRequest {
   readonly method: "get" | "put" | "delete";
   readonly key: string;
   readonly options: RequestOptions;
-  /** The context of a write, still sealed. */
+  /** The context token that a write carries, not yet verified. Null if it carries none. */
   readonly token: string | null;
-  /** Of a put's value. */
+  /** The content type of a put's value. It is empty for other methods. */
   readonly contentType: string;
 }
 
 const CONDITION_ADVICE = "send the X-Dynamo-Context of a read, and the write replaces only that";
 
 /**
- * Headers of RFC 9110 that would change what a request does or stores, and that nodes do not implement.
- * They are refused, because ignoring one does something else than was asked. (Range and dates may be
- * ignored: sections 14.2 and 13.1.3.)
+ * Headers of RFC 9110 that nodes do not implement, and that would change what a request does or
+ * stores. They are refused, because ignoring them would do something other than what was asked.
+ * (Range and the date conditions may be ignored: see sections 14.2 and 13.1.3.)
  */
 export const REFUSED_HEADERS = {
   get: { "If-Match": "If-None-Match is supported" },
@@ -63,7 +63,10 @@ export const REFUSED_HEADERS = {
   delete: { "If-Match": CONDITION_ADVICE, "If-None-Match": CONDITION_ADVICE },
 };
 
-/** Throws {@link TargetError}, or returns the answer to a request that is refused in another way. */
+/**
+ * Parses a request for a key. Throws {@link TargetError} if it is malformed (status 400), and
+ * returns an error answer if it is refused with another status.
+ */
 export function readKeyRequest(
   method: KeyRequest["method"],
   request: RequestHead,
@@ -73,7 +76,7 @@ export function readKeyRequest(
   const { headers } = request;
   const key = keyOf(target);
   const options = readQuery(target.query, queries[method] as typeof queries.delete);
-  // The options go to the core and to peers, and this one concerns only the answer's wording.
+  // The options go on to the core and to peers, but `raw` only affects the answer's format.
   if (options.raw !== undefined) delete options.raw;
   refuseHeaders(request, REFUSED_HEADERS[method]);
   const token = method === "get" ? null : headers.get(CONTEXT_HEADER);
@@ -87,7 +90,7 @@ export function readKeyRequest(
   return { method, key, options, token, contentType: contentTypeOf(headers.get("content-type")) };
 }
 
-/** The type that a value is stored with. Throws {@link TargetError}. */
+/** Returns the content type to store with a value. Throws {@link TargetError} if it is invalid. */
 export function contentTypeOf(given: string | null): string {
   if (given === null) return CONTENT_TYPE_DEFAULT;
   if (isContentType(given)) return given;
@@ -101,7 +104,7 @@ export function tooLarge(bytes: number | string): HttpAnswer {
   );
 }
 
-/** Throws {@link TargetError} if the request has one of the headers. */
+/** Throws {@link TargetError} if the request has any of the headers named in `refused`. */
 export function refuseHeaders(
   { method, headers }: RequestHead,
   refused: Readonly<Record<string, string>>,
@@ -119,7 +122,7 @@ export function keyOf({ path }: Target): string {
 
 export type KeyQueries = ReturnType<typeof keyQueries>;
 
-/** The query parameters of each method. */
+/** Returns the query parameters that each method of `/kv/{key}` accepts. */
 export function keyQueries({ n }: ClusterConfig) {
   const replies = (name: string, least: number, what: string) =>
     wholeNumber(least, n, `${name}: ${what}. Default: the cluster's setting`);
@@ -141,7 +144,7 @@ export function keyQueries({ n }: ClusterConfig) {
     w: replies("W", 1, "acknowledgements to wait for, 1 to N"),
     pw: replies("PW", 0, ofPrimaries),
   };
-  // Without a context a delete reads first.
+  // A delete also takes the read parameters, because without a context it reads first.
   return {
     get: { ...read, ...common },
     put: { ...write, ...common },

@@ -1,4 +1,6 @@
-/** `GET /kv`: how real and simulated nodes read the request for a page of keys, and word the reply. */
+/**
+ * Parses a request for a page of keys (`GET /kv`) and builds its answer, for all kinds of nodes.
+ */
 import { md5Of, type Position } from "../../dynamo/ring/position.ts";
 import { ZERO } from "../../dynamo/ring/span.ts";
 import type { ErrorReply } from "../../dynamo/types/client_messages.ts";
@@ -18,7 +20,10 @@ import { decoded, readQuery, TargetError, text, wholeNumber } from "./request_ta
 export const LIST_PATH = "/kv";
 const CHECK_DIGITS = 8;
 
-/** The query parameters: those of a get, and three of its own. An empty one of these has its default. */
+/**
+ * Returns a listing's query parameters: those of a get, plus `prefix`, `limit` and `after`. For
+ * these three, an empty value means the default.
+ */
 export function listQuery(config: ClusterConfig) {
   const limit = wholeNumber(
     1,
@@ -36,9 +41,9 @@ export function listQuery(config: ClusterConfig) {
   };
 }
 
-/** Throws {@link TargetError}. */
+/** Parses the query of a listing. Throws {@link TargetError} if it is invalid. */
 export function readListRequest(query: string, config: ClusterConfig): ListRequest {
-  // A malformed prefix would be read as another text, and its keys would seem to be gone.
+  // Refuse bad percent-encoding. It would become another prefix, and keys would seem to be gone.
   decoded(query);
   const { prefix = "", limit = PAGE_KEYS_DEFAULT, after = "", raw: _, ...options } = readQuery(
     query,
@@ -54,8 +59,9 @@ export function readListRequest(query: string, config: ClusterConfig): ListReque
 }
 
 /**
- * A position and a checksum. The checksum keeps no secret. It finds two slips: a key in place of the cursor,
- * and a prefix that is sent for the first page only, after which a clean-up would delete other keys.
+ * Returns a listing's cursor: a ring position plus a checksum, which is not a security measure. The
+ * checksum catches two mistakes: passing a key as the cursor, and sending the prefix only with the
+ * first page, after which a clean-up script would delete unrelated keys.
  */
 function cursorOf(start: Position, prefix: string): string {
   return start + md5Of(start + prefix).slice(0, CHECK_DIGITS);

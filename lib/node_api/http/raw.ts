@@ -1,9 +1,9 @@
 /**
- * `?raw` in a request for a key: a single value comes without its envelope, whatever the client
- * accepts. Libraries such as axios ask for JSON without being told to.
+ * `?raw` in a request for a key returns a single value without its JSON envelope, whatever the
+ * Accept header says. It is needed because libraries such as axios ask for JSON by default.
  */
 
-/** What a switch in a query says; null if it is neither on nor off. Python writes `True`. */
+/** Parses an on/off query value, or returns null. Case is ignored, because Python writes `True`. */
 export function switchIn(value: string): boolean | null {
   if (/^(|true|1)$/i.test(value)) return true;
   return /^(false|0)$/i.test(value) ? false : null;

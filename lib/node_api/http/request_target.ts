@@ -9,17 +9,17 @@ import { wholeNumberIn } from "../../whole_numbers.ts";
 import { PRETTY } from "./pretty.ts";
 import { switchIn } from "./raw.ts";
 
-/** The request is malformed. The message is for the client. */
+/** The error for a malformed request. Its message is sent to the client. */
 export class TargetError extends Error {
   override name = "TargetError";
 }
 
 export interface Target {
-  /** `host:port` as the client wrote it. */
+  /** The `host:port` of the URL, as the client wrote it. */
   readonly authority: string;
-  /** From the first slash to the question mark, still encoded. */
+  /** The URL's path, from the first slash up to the question mark, still percent-encoded. */
   readonly path: string;
-  /** The part after the question mark; "" if there is none. */
+  /** The URL's query, without the question mark. It is "" if there is none. */
   readonly query: string;
 }
 
@@ -35,7 +35,7 @@ export function targetOf(url: string): Target {
   };
 }
 
-/** The key in the path after `prefix` (such as `/kv/`). Throws {@link TargetError}. */
+/** Decodes the key after `prefix` (such as `/kv/`). Throws {@link TargetError} if it is invalid. */
 export function keyIn(path: string, prefix: string): string {
   const segment = path.slice(prefix.length);
   if (segment.includes("/")) {
@@ -49,7 +49,7 @@ export function keyIn(path: string, prefix: string): string {
   return checkedKey(segment.includes("%") ? decoded(segment) : segment);
 }
 
-/** Throws {@link TargetError} unless the text can be a key. */
+/** Returns the key, or throws {@link TargetError} if it is empty, too long, `.` or `..`. */
 export function checkedKey(key: string): string {
   if (key === "." || key === "..") {
     throw new TargetError(
@@ -65,7 +65,7 @@ export function checkedKey(key: string): string {
   return key;
 }
 
-/** Throws {@link TargetError}. */
+/** Decodes percent-encoded UTF-8. Throws {@link TargetError} if the encoding is malformed. */
 export function decoded(segment: string): string {
   try {
     return decodeURIComponent(segment);
@@ -76,12 +76,12 @@ export function decoded(segment: string): string {
   }
 }
 
-/** How a query parameter is read and described. */
+/** The parser and the OpenAPI description of one query parameter. */
 interface QueryParameter<T> {
   readonly description: string | undefined;
-  /** Its JSON Schema. */
+  /** The JSON Schema of the parameter's value. */
   readonly schema: Readonly<Record<string, unknown>>;
-  /** Throws {@link TargetError} that names the parameter, its value and what is allowed. */
+  /** Parses a value. Throws a {@link TargetError} that names the parameter and what is allowed. */
   readonly read: (name: string, value: string) => T;
 }
 
@@ -110,7 +110,7 @@ export function trueOrFalse(description?: string): QueryParameter<boolean> {
   return { description, schema: { type: "string", enum: ["true", "false"] }, read };
 }
 
-/** A parameter whose name alone turns it on. */
+/** Returns a boolean parameter that is on if only its name is given, as in `?raw`. */
 export function onOrOff(description: string): QueryParameter<boolean> {
   const read = (name: string, value: string) => switchIn(value) ?? trueOrFalse().read(name, value);
   return { description, schema: { type: "boolean" }, read };
@@ -145,7 +145,7 @@ export function readQuery<T extends Record<string, unknown>>(
   return found;
 }
 
-/** The beginning of a client's text, for a message. */
+/** Shortens a client's text to 60 characters, for quoting in an error message. */
 export function cut(text: string): string {
   return text.length > 60 ? `${text.slice(0, 60)}…` : text;
 }

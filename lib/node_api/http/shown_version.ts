@@ -1,4 +1,4 @@
-/** A version as it appears in JSON answers. */
+/** Formats a stored version for JSON answers. */
 import type { Version } from "../../dynamo/versions/versions.ts";
 import type { Shape } from "../routes.ts";
 
@@ -7,7 +7,7 @@ type Decode = (base64: string) => Uint8Array;
 const UTF8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 const READABLE_BYTES_MAX = 1_024;
 
-/** A version as JSON: its value as text or in base64, its vector clock and its dot. */
+/** Returns a version for a JSON answer: its value as text or in base64, its clock and its dot. */
 export function shownVersion(version: Version, decoded: Decode): Shape<"Version"> {
   const { value, contentType, clock, dot, dots, stampUs } = version;
   return {
@@ -27,15 +27,15 @@ function shownValue(base64: string | null, decoded: Decode): Partial<Shape<"Vers
     const text = UTF8.decode(bytes);
     if (isShorterAsText(text, bytes.length, base64.length)) return { value: text };
   } catch {
-    // It is not UTF-8.
+    // The value is not valid UTF-8, so it is shown in base64.
   }
   return { valueBase64: base64 };
 }
 
 /**
- * Whether JSON should have the value as text. JSON writes a control character with six characters, so
- * zero bytes as text are four times as long as in base64. Short text stays readable where only
- * quotation marks, backslashes and line ends make it longer.
+ * True if the value should be shown as text instead of base64. JSON needs six characters for a
+ * control character, so zero bytes are over four times as long as text. A short value stays
+ * readable text even if some escapes, such as of quotation marks and line ends, make it longer.
  */
 function isShorterAsText(text: string, bytes: number, base64Characters: number): boolean {
   const escapes = JSON.stringify(text).length - 2 - text.length;
