@@ -1,7 +1,7 @@
 /**
- * Tells the log what changes in a running node: its disk, recovery, lost ranges, members and transfers.
- * It compares states and does not report each failure, so a line stands for a change however many
- * requests meet it. Peers are told of in `peer_contacts.ts`.
+ * Logs the changes of a running node's state: its disk, recovery, lost ranges, members and
+ * transfers. It compares states instead of reporting each failure, so a change gets one line
+ * however many requests it affects. `peer_contacts.ts` logs the changes that concern peers.
  */
 import type { MemberStatus, NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { Observation } from "../../lib/dynamo/types/observations.ts";
@@ -12,16 +12,31 @@ import { siblingWarnings } from "./fitness.ts";
 import { lossWarnings, ownLosses } from "./loss.ts";
 import type { NodeService } from "./node_service.ts";
 
-/** Some states change without an event, such as a disk that has room again. */
+/**
+ * How often the node's state is polled. Some changes cause no event, such as a full disk having
+ * room again.
+ */
 const LOOK_MS = 500;
-/** A disk at its limit takes some writes and refuses others. It must work so long to count as well. */
+/**
+ * A failing disk must work for this long before its recovery is logged, because a nearly full disk
+ * alternates between taking and refusing writes.
+ */
 const STEADY_MS = 2_000;
-/** Every start waits for peers. Only a longer wait is worth a line. */
+/**
+ * A node's wait for its peers is logged only after this time, because every start waits briefly.
+ */
 const UNCONFIRMED_MS = 5_000;
-/** What comes and goes, such as siblings or failed accesses, is over after so long without it. */
+/**
+ * An intermittent condition, such as many siblings or failing disk accesses, is considered over
+ * after this long without it.
+ */
 const PAUSE_MS = 60_000;
 
-/** For a loss and a doubt: the warning, the line at the end, and its reason if nobody accepted it here. */
+/**
+ * The log texts for lost ranges and for ranges in doubt. `code` selects the warning, `over` is
+ * logged when the condition ends, and `why` explains the end unless the loss was accepted at this
+ * node.
+ */
 const LOSSES = [{
   condition: "loss",
   code: "ranges-lost",
@@ -66,21 +81,28 @@ type Condition =
   | "siblings";
 
 export class ChangeLog {
-  /** When each condition that the log has told of began. */
+  /** The start time of each condition whose beginning was logged and that has not ended. */
   private readonly since = new Map<Condition, number>();
-  /** What was last said of each member, or was true at the start. */
+  /**
+   * The last line about each member: the one logged last, or the one that was true at the start.
+   */
   private readonly members = new Map<NodeId, string>();
   private readonly timer = setInterval(() => this.look(), LOOK_MS);
   private storageFailedAt = -Infinity;
   private storageCode = "";
   private crowdedAt = -Infinity;
   private accessFailedAt = -Infinity;
-  /** What the present transfers have brought to this node. */
+  /** The ranges and keys that this node has received in the current transfers. */
   private taken = { ranges: 0, keys: 0 };
-  /** How many lost ranges, and how many missing disks, the log has told of. */
+  /**
+   * The numbers of lost ranges (`loss`) and of missing disks (`doubt`) that the log has reported.
+   */
   private readonly told = { loss: 0, doubt: 0 };
 
-  /** The node must not have taken its first step. */
+  /**
+   * Must be created before the node's replica takes its first step, so that no observation is
+   * missed.
+   */
   constructor(private readonly node: NodeService, private readonly log: NodeLog) {
     Deno.unrefTimer(Number(this.timer));
     this.lookAtMembers(false);
@@ -147,7 +169,8 @@ export class ChangeLog {
     if (this.lookAtRestore()) return;
     const { status, waitingFor } = replica.recovery;
     if (replica.diskSuspicion !== null) {
-      // Mostly the other owners answer at once, and the start says what became of the disk.
+      // Wait before logging: usually the other owners answer at once, and the restart logs the
+      // outcome.
       if (uptimeMs > UNCONFIRMED_MS) this.begin("outdated", `${replica.diskSuspicion}. ${ASKS}`);
     } else if (status === "settled") this.end("unconfirmed", "the disk counts for reads");
     else if (status === "unconfirmed" && uptimeMs > UNCONFIRMED_MS) {
@@ -163,7 +186,7 @@ export class ChangeLog {
     }
   }
 
-  /** True while the node waits for a restore. */
+  /** Logs the progress of a restore from snapshots. Returns true while the node waits for one. */
   private lookAtRestore(): boolean {
     const { diskSuspicion, missedRestore, recovery: { otherSide }, restoring } = this.node.replica;
     if (missedRestore !== null) {
@@ -182,8 +205,9 @@ export class ChangeLog {
   }
 
   /**
-   * Recovery and transfers find such ranges one by one: one line tells of the first, one of all. A node
-   * cannot know when others have found all ranges in doubt, so it tells of further disks instead.
+   * Logs lost ranges and ranges in doubt. Recovery and transfers find lost ranges one by one, so
+   * one line is logged at the first and another when the count is final. A node cannot know when
+   * the others have found all ranges in doubt, so for those it counts the missing disks instead.
    */
   private lookAtLosses(whyOver?: string): void {
     const { node: { replica }, told } = this;
@@ -207,7 +231,8 @@ export class ChangeLog {
     const [failure] = this.node.storageWarnings;
     if (failure !== undefined) {
       this.storageFailedAt = performance.now();
-      // A disk that was full has another fault once somebody has made room by deleting the store.
+      // Log again if the kind of failure changes, as when somebody deletes the store to free a full
+      // disk.
       if (failure.code !== this.storageCode) this.since.delete("storage");
       this.storageCode = failure.code;
       this.begin("storage", failure.text, "error");
@@ -218,7 +243,7 @@ export class ChangeLog {
 
   private onAccessFailed(reason: string): void {
     this.lookAtStorage();
-    // The store reports each damaged record by itself.
+    // Skip a damaged record, which the store reports itself, and a failure that is already logged.
     if (this.since.has("storage") || reason.includes(" is damaged: ")) return;
     const isNews = performance.now() - this.accessFailedAt > PAUSE_MS;
     this.accessFailedAt = performance.now();
@@ -231,7 +256,7 @@ export class ChangeLog {
       const news = `'${id}' ${MEMBER_NEWS[memberStatus]}${isMember ? ` at ${url}` : ""}`;
       if (this.members.get(id) === news) continue;
       this.members.set(id, news);
-      // The node's command tells of its own end, with what to do.
+      // This node's own leave or removal is logged by its command, along with what to do next.
       const isOwnEnd = id === this.node.boot.self && !this.node.membership.isActive(id);
       if (isTold && !isOwnEnd) this.log.info(news, { event: "member", member: id, memberStatus });
     }

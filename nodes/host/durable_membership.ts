@@ -1,14 +1,14 @@
 /**
- * The membership as it is stored on the disk. A node must tell others only this one. A newer state in
- * memory can be lost in a crash, and others would have acted on a member status or a range register
- * that never became durable.
+ * The membership as it is stored on the disk, which is the only one that a node may report to
+ * others. A newer state in memory can be lost in a crash, and others would then have acted on a
+ * member status or a range register that never became durable.
  */
 import { Membership } from "../../lib/dynamo/membership/membership.ts";
 import type { MembershipState } from "../../lib/dynamo/membership/membership_state.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
 
-/** The part of a replica that is needed. */
+/** The part of a replica that supplies the durable membership. */
 interface DurableSource {
   readonly self: NodeId;
   readonly durableMembership: MembershipState;
@@ -23,7 +23,9 @@ export class DurableMembership {
     private readonly source: DurableSource,
   ) {}
 
-  /** Cached until another state becomes durable. */
+  /**
+   * The membership that was last made durable. The object is cached until another state is saved.
+   */
   get current(): Membership {
     const { initialConfig, source: { self, durableMembership: state } } = this;
     if (this.view === null || this.state !== state) {

@@ -12,9 +12,11 @@ import { OpenStreams } from "../http/access.ts";
 
 const SUBSCRIBERS_MAX = 64;
 const LOST_BYTES = 256;
-/** The events that may wait for one subscriber, in bytes. */
+/** The most bytes of events that may be queued for one subscriber. */
 const QUEUE_BYTES_MAX = 1_048_576;
-/** Shows proxies and clients with a timeout that the connection is alive. */
+/**
+ * The interval of the heartbeat comments that keep proxies and clients from timing the stream out.
+ */
 const HEARTBEAT_MS = 15_000;
 const HEADERS = {
   "content-type": "text/event-stream",
@@ -43,7 +45,9 @@ export class EventStream {
     return this.subscribers.size;
   }
 
-  /** A stream for a new subscriber; null if there are too many. */
+  /**
+   * Returns the response with a new subscriber's stream, or null if there are too many subscribers.
+   */
   open(authorization: string | null = null): Response | null {
     if (this.subscribers.size >= SUBSCRIBERS_MAX) return null;
     let subscriber: Subscriber;
@@ -85,7 +89,10 @@ export class EventStream {
     this.heartbeat = undefined;
   }
 
-  /** This runs inside a step of the replica, where an exception would end the node. */
+  /**
+   * Sends an observation to all subscribers. It must not throw: it runs inside a step of the
+   * replica, where an exception would end the node.
+   */
   private publish(observation: Observation): void {
     try {
       const fields = observation.type === "member"
@@ -108,7 +115,7 @@ export class EventStream {
     const bytes = ENCODER.encode(text);
     for (const subscriber of this.subscribers) {
       const room = subscriber.controller.desiredSize ?? 0;
-      // Some room stays free for the message that events were lost.
+      // Keep some room in the queue for the `dropped` event, which reports the lost events.
       if (room <= bytes.length + LOST_BYTES) {
         subscriber.dropped++;
         continue;

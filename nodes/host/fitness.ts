@@ -1,11 +1,16 @@
-/** Whether a cluster can do what its users expect: keep several copies, and meet its quorums. */
+/**
+ * Checks whether a cluster can do what its users expect: keep several copies, and meet its quorums.
+ */
 import type { Ring } from "../../lib/dynamo/ring/ring.ts";
 import type { ClusterConfig } from "../../lib/dynamo/types/config.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { Warning } from "../../lib/health/warnings.ts";
 import { plural } from "../../lib/text/format.ts";
 
-/** Warns if a cluster of so many members keeps fewer copies than people would assume. */
+/**
+ * Returns a warning if a cluster with this many members keeps only one copy of each key, or fewer
+ * than N.
+ */
 export function copyWarnings({ n, r, w }: ClusterConfig, members: number): Warning[] {
   if (n === 1 && members > 1) {
     const text =
@@ -20,13 +25,15 @@ export function copyWarnings({ n, r, w }: ClusterConfig, members: number): Warni
   return [{ code: "too-few-members", text }];
 }
 
-/** Some of the keys that a warning speaks of. Without `namesKeys`, it names none of them. */
+/** Returns ", for example …" with up to three of the keys, or "" unless `namesKeys` is true. */
 function forExample(keys: Iterable<string>, namesKeys: boolean): string {
   const shown = Iterator.from(keys).take(3).map((key) => `'${key.slice(0, 60)}'`).toArray();
   return namesKeys ? `, for example ${shown.join(", ")}` : "";
 }
 
-/** Warns of keys whose damaged records were given up. */
+/**
+ * Returns a warning about the keys whose damaged records could not be repaired, if there are any.
+ */
 export function lostRecordWarnings(keys: ReadonlySet<string>, namesKeys: boolean): Warning[] {
   if (keys.size === 0) return [];
   const count = plural(keys.size, "damaged record was", "damaged records were");
@@ -35,7 +42,7 @@ export function lostRecordWarnings(keys: ReadonlySet<string>, namesKeys: boolean
   return [{ code: "record-lost", text }];
 }
 
-/** Warns of keys with many siblings. */
+/** Returns a warning about the keys that have many siblings, if there are any. */
 export function siblingWarnings(
   { siblingsWarn }: ClusterConfig,
   crowded: readonly string[],
@@ -48,8 +55,9 @@ export function siblingWarnings(
 }
 
 /**
- * Why the default quorums cannot be met for some key by the members that are `up`; null if they can.
- * Those that are `refilling` take writes, but count for no read.
+ * Returns the reason why the members that are `up` cannot meet the default quorums for some key, or
+ * null if they can for all keys. Members that are `refilling` take writes, but their disks are not
+ * trusted for reads.
  */
 export function whyNoQuorum(
   { r, w, pr, pw, sloppy }: ClusterConfig,

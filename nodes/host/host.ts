@@ -36,26 +36,40 @@ export type Stepper = Pick<Replica, "step">;
 /** The name of the membership document in the store. */
 export const MEMBERSHIP = "membership";
 
+/** Receives the replica's reply to a request of a client, a peer or an administrator. */
 type Answer = (reply: Reply) => void;
 
 /**
- * The shortest delay of a timer, in ms. Every request has a deadline, so under load one is always due
- * soon, and few of them find anything left to do: one timer serves all of these milliseconds.
+ * The shortest delay of the timer, in milliseconds. Every request has a deadline, so under load one
+ * is always due soon, although few of them find any work left. The minimum lets one timer serve all
+ * deadlines of these milliseconds.
  */
 const TIMER_MS_MIN = 5;
-/** If a timer rings so late, this process was paused. */
+/**
+ * If the timer fires more than this many milliseconds late, the process is assumed to have been
+ * paused.
+ */
 const PAUSE_MS = 50;
 /**
- * After a pause, the replica's timer is held back for a grace of so many turns of the event loop. Each
- * takes at least `TIMER_MS_MIN`, so the grace is 50 ms on an idle node. It counts turns and not time,
- * because a second pause would use up the time before any answer is read.
+ * After a pause of the process, the replica's timer is held back for a *grace* period of this many
+ * turns of the event loop. Each turn takes at least `TIMER_MS_MIN`, so the grace is 50 ms on an
+ * idle node. The grace is measured in turns and not in time, because a second pause would use up
+ * the time before any answer is read.
  */
 const GRACE_TURNS = 10;
-/** A node that is late more often than this in one grace is busy and not paused: the grace ends. */
+/**
+ * If the timer is late more often than this in one grace period, the node is busy and not paused,
+ * so the grace ends.
+ */
 const GRACE_PAUSES_MAX = 3;
-/** A node that is always busy must see its timers too, so a grace is not followed by the next one. */
+/**
+ * The minimum time between two grace periods, so that a node that is always busy still gets its
+ * timers.
+ */
 const GRACES_APART_MS = 1_000;
-/** The longest delay of setTimeout, in ms. A longer one is split into several. */
+/**
+ * The longest delay that `setTimeout` allows, in milliseconds. A longer wait is split into several.
+ */
 const TIMER_MS_MAX = 2 ** 31 - 1;
 
 export class Host {
@@ -77,12 +91,12 @@ export class Host {
   private hasListenerFailed = false;
   private watchers = 0;
   private timer: ReturnType<typeof setTimeout> | undefined;
-  /** In ms of `performance.now()`; infinite while no timer is set. */
+  /** The `performance.now()` at which the timer should fire; infinite while no timer is set. */
   private ringsAt = Infinity;
-  /** When the node was last in a grace, by the same clock. */
+  /** The `performance.now()` at which the node was last in a grace period. */
   private lastInGrace = -Infinity;
   private graceTurnsLeft = 0;
-  /** The pauses in the current grace, with the one that began it. */
+  /** The number of pauses in the current grace period, including the pause that began it. */
   private gracePauses = 0;
   private stopped = false;
 
@@ -104,7 +118,10 @@ export class Host {
     return this.waiting.size;
   }
 
-  /** Resolves when the changes of the disk that have begun are over, as the store commits in order. */
+  /**
+   * Resolves when all disk changes begun so far have ended. The store commits in order, so it is
+   * enough to wait for the last.
+   */
   diskWritten(): Promise<void> {
     return this.lastChange;
   }
@@ -120,7 +137,7 @@ export class Host {
     this.deliver({ kind: "client", id, request });
   }
 
-  /** Likewise for a page of keys. */
+  /** Delivers a client's request for a page of keys; `answer` is called once. */
   list(request: ListRequest, answer: (reply: ListReply | ErrorReply) => void): void {
     this.deliver({ kind: "client", id: this.await(answer as Answer), request });
   }
@@ -138,8 +155,8 @@ export class Host {
   }
 
   /**
-   * Subscribes to the replica's observations, with how each replica took part in a request. Returns a
-   * function that unsubscribes.
+   * Subscribes to the replica's observations, and turns on the details of how each replica took
+   * part in a request. Returns a function that unsubscribes.
    */
   watch(listener: (observation: Observation) => void): () => void {
     this.watchers++;
@@ -151,7 +168,10 @@ export class Host {
     };
   }
 
-  /** Subscribes likewise, but without those details unless somebody watches. */
+  /**
+   * Subscribes to the replica's observations, like `watch`, but without turning on the details of
+   * requests. Returns a function that unsubscribes.
+   */
   observe(listener: (observation: Observation) => void): () => void {
     this.listeners.add(listener);
     return () => this.listeners.delete(listener);
@@ -178,7 +198,7 @@ export class Host {
     this.inbox.push(event);
     if (this.stepping) return;
     this.stepping = true;
-    // What an event causes at once happens at the same time.
+    // Read the clock once: an event and all events that it causes immediately get the same time.
     const now = this.now();
     try {
       for (let next = this.inbox.take(); next !== undefined; next = this.inbox.take()) {
@@ -252,7 +272,10 @@ export class Host {
     }
   }
 
-  /** Listeners do side jobs, such as metrics. The replica's state does not depend on them. */
+  /**
+   * Passes an observation to the listeners. They only do side jobs such as metrics, so a listener
+   * that throws does not stop the replica.
+   */
   private emit(observation: Observation): void {
     for (const listener of this.listeners) {
       try {
@@ -278,7 +301,10 @@ export class Host {
     });
   }
 
-  /** One step stores siblings and sends them. They are known by identity: the core never changes them. */
+  /**
+   * Encodes siblings, and reuses the result when the same step both stores and sends them.
+   * Comparing by identity is enough, because the core never mutates siblings.
+   */
   private encode(siblings: Siblings): EncodedSiblings {
     if (this.encoded?.siblings !== siblings) this.encoded = new EncodedSiblings(siblings);
     return this.encoded;
@@ -304,7 +330,10 @@ export class Host {
     );
   }
 
-  /** Reports the outcome of a change of the disk, with the number of durable changes so far. */
+  /**
+   * Waits for a change of the disk, and reports its outcome to the replica, with the disk's count
+   * of writes.
+   */
   private changeDisk(id: number, change: Promise<void>, afterwards?: () => void): void {
     this.lastChange = change.then(
       () => {
@@ -372,7 +401,8 @@ export class Host {
   private setTimer(id: number, at: Micros): void {
     clearTimeout(this.timer);
     const now = performance.now();
-    // Under load a request comes first after a pause, and the replica replaces its overdue timer.
+    // Check for a pause here too. Under load, a request is handled first after a pause, and the
+    // replica then replaces its overdue timer before that can fire.
     this.noticePause(now);
     const dueMs = Math.ceil((at - this.now()) / 1_000);
     const waitMs = this.graceTurnsLeft > 0 ? TIMER_MS_MIN : Math.max(TIMER_MS_MIN, dueMs);
@@ -395,8 +425,10 @@ export class Host {
   }
 
   /**
-   * After a pause of the process, timers run before anything is read. So at first the answers are read
-   * that came meanwhile, and peers that were paused too can answer: otherwise they would count as silent.
+   * Begins a grace period if the timer is overdue because the process was paused. After a pause,
+   * timers run before any socket is read, so peers would be taken for silent although their answers
+   * are waiting. The grace lets the node read those answers first, and gives peers that were paused
+   * too time to answer.
    */
   private noticePause(now: number): void {
     if (now - this.ringsAt <= PAUSE_MS) return;

@@ -1,9 +1,10 @@
 /**
- * The limit of keys on a node, each of which takes memory.
+ * Limits the number of keys on a node, because each key takes memory.
  *
- * A put of a new key is refused before the replica sees it, so the refusal is definite. What other nodes
- * have accepted must still find room, or replicas would differ for good. So the store takes somewhat more
- * records, and only then answers for a new one as a full disk does.
+ * At the limit, a put of a new key is refused before the replica sees it, so the refusal is
+ * definite. Writes that other nodes have accepted must still find room, or replicas would differ
+ * permanently. So the store accepts somewhat more records than the limit, and only then refuses new
+ * keys as a full disk does.
  */
 import { LRUCache } from "lru-cache";
 import type { Replica } from "../../lib/dynamo/replica.ts";
@@ -17,15 +18,21 @@ import type { RecordStore } from "../storage/storage.ts";
 
 const WARNING_SHARE = 0.9;
 
-/** How many records the store of a node with this limit takes. */
+/** Returns the number of records that a store accepts if its node is limited to `keysMax` keys. */
 export function recordsMaxFor(keysMax: number): number {
   return keysMax + Math.max(1_000, Math.ceil(keysMax / 10));
 }
 
 export class KeyLimit {
-  /** A copy of a forwarded put must get the same verdict, or a refused put could be stored. */
+  /**
+   * The verdicts on recent forwarded puts, by request id. A duplicate of a put must get the same
+   * verdict, or a put that was reported as refused could be stored.
+   */
   private readonly verdicts = new LRUCache<string, DynamoError | false>({ max: 8_192 });
-  /** The share of the limit that the log has last told of: 0, the warning share, 1, or the store's. */
+  /**
+   * The last threshold that was logged, as a share of the limit: 0 (none), the warning share, 1, or
+   * the store's own higher limit.
+   */
   private toldShare = 0;
 
   constructor(
@@ -63,9 +70,12 @@ export class KeyLimit {
     for (const { text } of this.warnings) this.log?.warn(text, { event: "key-limit-began" });
   }
 
-  /** Why the request is refused; false if it is not. A forwarded request has a `requestId`. */
+  /**
+   * Returns the error with which to refuse the request, or false if it may proceed. Only a
+   * forwarded request has a `requestId`.
+   */
   refusalOf(request: ClientRequest, requestId?: string): DynamoError | false {
-    // A put with a context overwrites a key, even if this replica lacks it.
+    // A put with a context updates an existing key, even if this replica lacks that key.
     if (request.method !== "put" || request.context !== null) return false;
     if (requestId === undefined) return this.refusalOfKey(request.key);
     const verdict = this.verdicts.get(requestId) ?? this.refusalOfKey(request.key);
@@ -73,11 +83,14 @@ export class KeyLimit {
     return verdict;
   }
 
-  /** Why the key is refused, if it is new here; false if it is not. */
+  /**
+   * Returns the error with which to refuse a put of the key, or false if the put may proceed. Only
+   * a key that is new to this node is refused.
+   */
   refusalOfKey(key: string): DynamoError | false {
     const { store, replica: { membership: { ring } }, boot: { self } } = this.node;
     if (store.count() < this.keysMax || store.sizeOf(key, positionOf(key)) > 0) return false;
-    // Only an owner knows whether the key is new. Another node forwards the put.
+    // Only an owner knows whether the key is new. Any other node lets the put be forwarded.
     return ring.primaries(ring.rangeOfKey(key)).includes(self) && refusal(
       "too-many-keys",
       `Cannot store a new key, as ${self} has reached its limit of ${this.keysMax} keys`,

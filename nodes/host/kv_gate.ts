@@ -1,16 +1,18 @@
 /**
- * Whether a node without a token may serve keys. Its operator may have forgotten the flag, and a node
- * with a new disk cannot know that by itself. So it goes by the members:
+ * Decides whether a node without a token may serve keys. Its operator may have forgotten the flag,
+ * and a node with a new disk cannot know that by itself. So the node asks the other members. A node
+ * is *open* if it serves keys without a token.
  *
- * | the members                             | the node                                    |
- * | --------------------------------------- | ------------------------------------------- |
- * | none has said that it is open           | is `undecided`, and serves no key           |
- * | one is open, and others are yet to say  | serves, but its disk stays `undecided`      |
- * | all have answered, and none has a token | is `open` for good                          |
- * | one has a token                         | is `withheld` until it is started otherwise |
+ * | the other members                       | this node                                    |
+ * | --------------------------------------- | -------------------------------------------- |
+ * | none has said that it is open           | is `undecided`, and serves no key            |
+ * | one is open, and some have not answered | serves keys, but its disk stays `undecided`  |
+ * | all have answered, and none has a token | is `open` permanently                        |
+ * | one has a token                         | is `withheld` until started with other flags |
  *
- * An open disk stays open, so that a cluster can get a token node by node. A `withheld` member may have
- * outlived the token, or may hold the keys that it protects: so only an open member outweighs it.
+ * An open disk stays open, so that a cluster can introduce a token node by node. A `withheld`
+ * member serves no key. It may be the only trace of a token, and may hold the keys that the token
+ * protects. So if a member is `withheld`, this node opens only if another member is open.
  */
 import { tryKvAccess } from "../../lib/client/node_requests.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
@@ -22,12 +24,14 @@ import { type RecordStore, StorageError } from "../storage/storage.ts";
 import type { NodeLog } from "../system/log.ts";
 import { isOtherFounding } from "./node_identity.ts";
 
-/** The name of the document on the disk. */
+/** The name of the store's document that holds the gate's state. */
 export const KV_GATE = "kv-gate";
-/** Null for a node that has a token, or is open for good. */
+/** The stored state of the gate; null for a node that has a token, or is permanently open. */
 export type GateState = "undecided" | "withheld" | null;
 
-/** The node behind the gate. It is read again for each use. */
+/**
+ * The parts of the node that the gate uses. Their values can change, so they are read at each use.
+ */
 interface OwnNode {
   readonly initialConfig: InitialClusterConfig;
   readonly boot: { readonly self: NodeId; readonly dataId: string };
@@ -36,7 +40,7 @@ interface OwnNode {
   readonly secret: string | null;
   readonly ca: string | undefined;
   readonly clusterIds: readonly string[];
-  /** The other active members. */
+  /** The ids of the other active members. */
   readonly peerIds: readonly NodeId[];
   readonly uptimeMs: number;
   urlOf(id: NodeId): string | null;
@@ -44,7 +48,7 @@ interface OwnNode {
 
 export interface GateOptions {
   readonly stored: GateState;
-  /** The node has just founded its cluster, so no member can have a key yet. */
+  /** True if the node has just founded its cluster, so that no member can hold a key yet. */
   readonly isFounder: boolean;
   readonly log?: Pick<NodeLog, "error">;
 }
@@ -63,7 +67,10 @@ export class KvGate {
   private state: GateState;
   private saved: GateState;
   private readonly answers = new Map<NodeId, KvAccess>();
-  /** The node's uptime from which each member may be asked again; infinite while it is asked. */
+  /**
+   * For each member, this node's uptime at which it may ask that member again; infinite while a
+   * question is open.
+   */
   private readonly askAtMs = new Map<NodeId, number>();
   private readonly decided = Promise.withResolvers<void>();
 
@@ -78,17 +85,22 @@ export class KvGate {
     return this.state === "undecided" && isVouchedFor ? "open" : this.state;
   }
 
-  /** Whether a member may still make the node `withheld`. */
+  /**
+   * True while the gate is undecided, so that a member's answer can still make the node `withheld`.
+   */
   get isProvisional(): boolean {
     return this.state === "undecided";
   }
 
-  /** Why clients get no key, whatever they send; null if the gate is no reason. */
+  /** The reason why the gate refuses all requests for keys; null if it lets them pass. */
   get whyClosed(): string | null {
     return WHY_CLOSED[this.access] ?? null;
   }
 
-  /** What the node tells its peers. Founders must not wait for each other; replaced disks must. */
+  /**
+   * The access that this node reports to its peers. An undecided founder on its first disk reports
+   * `open`, because founders must not wait for each other. A node on a replaced disk must wait.
+   */
   get told(): KvAccess {
     const { access, node: { initialConfig: { members }, boot: { self, dataId } } } = this;
     const isFirstDisk = members.some((each) =>
@@ -97,7 +109,7 @@ export class KvGate {
     return access === "undecided" && isFirstDisk && !this.hasHeard("withheld") ? "open" : access;
   }
 
-  /** Takes what a node of this cluster says of itself, if that is anything known. */
+  /** Records the access that a member reports for itself. Unknown values are ignored. */
   hear(peer: NodeId, access: unknown): void {
     const known = KV_ACCESS.find((each) => each === access);
     if (!this.isProvisional || known === undefined || !this.node.peerIds.includes(peer)) return;
@@ -111,7 +123,10 @@ export class KvGate {
     this.settle();
   }
 
-  /** Asks the members whose word is missing. Resolves when that is done, or the node is not `undecided`. */
+  /**
+   * Asks the members whose answer is still needed. Resolves when they have all been asked, or as
+   * soon as the node's access is decided.
+   */
   async look(): Promise<void> {
     this.settle();
     if (!this.isProvisional) return;
@@ -142,12 +157,14 @@ export class KvGate {
     this.saved = this.state;
     store.writeMeta(KV_GATE, this.state).catch((error) => {
       if (!(error instanceof StorageError)) throw error;
-      // The next look tries again.
+      // Mark the state as unsaved, so that the next poll writes it again.
       this.saved = "undecided";
     });
   }
 
-  /** Null without an answer. */
+  /**
+   * Asks a member whether it requires a token. Returns its access, or null if it does not answer.
+   */
   private async ask(id: NodeId): Promise<unknown> {
     const { secret, ca, clusterIds } = this.node;
     const url = this.node.urlOf(id) ?? "";

@@ -1,4 +1,4 @@
-/** What a node says of ranges that are lost or in doubt (`lib/dynamo/recovery`). */
+/** Builds a node's report of the ranges that are lost or in doubt (`lib/dynamo/recovery`). */
 import type { Position } from "../../lib/dynamo/ring/position.ts";
 import type { Replica } from "../../lib/dynamo/replica.ts";
 import { type Losses, namesOf } from "../../lib/health/losses.ts";
@@ -6,8 +6,9 @@ import type { Warning } from "../../lib/health/warnings.ts";
 import { formatRanges } from "../../lib/text/format.ts";
 
 /**
- * The lost ranges among those that the node owns, and the cluster's ranges in doubt. Here those include
- * lost ones, which only their owners can tell apart.
+ * Returns the lost ranges among those that the node owns, and the whole cluster's ranges in doubt.
+ * The ranges in doubt include lost ranges here, because only a range's owners can tell the two
+ * apart.
  */
 export function ownLosses({ lostRanges, recovery, membership }: Replica): Losses {
   const { ring } = membership;
@@ -25,7 +26,9 @@ export function ownLosses({ lostRanges, recovery, membership }: Replica): Losses
   };
 }
 
-/** Empty if none of the node's ranges is lost, and none of the cluster's is in doubt. */
+/**
+ * Returns a warning if any of the node's ranges is lost, and a warning if any range is in doubt.
+ */
 export function lossWarnings({ lost, doubtful, missing }: Losses): Warning[] {
   const extent = ({ starts, share }: typeof doubtful): string =>
     formatRanges({ ranges: starts.length, share });

@@ -1,10 +1,11 @@
 /**
- * `GET /metrics` in Prometheus' text format. The node counts by itself. prom-client is loaded at the first
- * request, and each request gives it the current values.
+ * Renders `GET /metrics` in Prometheus' text format. The node keeps its own counters. prom-client
+ * is loaded only at the first request, and each request copies the current values into it.
  *
- * Under a node's permissions prom-client's own process metrics are 0, so memory comes from
- * `Deno.memoryUsage()`. Names follow Prometheus' conventions (prometheus.io/docs/practices/naming): base
- * units at the end of the name, `_total` for counters only, and `_timestamp_seconds` for points in time.
+ * Under a node's permissions, prom-client's own process metrics are 0, so the memory figures come
+ * from `Deno.memoryUsage()`. Names follow Prometheus' conventions
+ * (prometheus.io/docs/practices/naming): base units at the end of the name, `_total` for counters
+ * only, and `_timestamp_seconds` for points in time.
  */
 import { cpuUsage } from "node:process";
 import { Counter, Gauge, Registry } from "prom-client";
@@ -23,9 +24,9 @@ import { openFiles, openFilesMax } from "./open_files.ts";
 import { metricBuckets } from "./request_meter.ts";
 
 export interface CertificateEnd {
-  /** The flag whose file has the certificate. */
+  /** The name of the flag whose file contains the certificate. */
   readonly file: string;
-  /** In ms since 1970. */
+  /** The time at which the certificate expires, in milliseconds since 1970. */
   readonly endsAtMs: number;
 }
 
@@ -160,9 +161,13 @@ function addReplica(registry: Registry, { replica }: NodeService): void {
   gauge(registry, "dynamo_crowded_keys", "Keys with many siblings", crowdedKeys.length);
 }
 
-/** The members and the progress of membership changes, as this node knows them. */
+/**
+ * Adds the metrics of the members and of the progress of membership changes, as this node knows
+ * them.
+ */
 function addMembership(registry: Registry, { membership }: NodeService): void {
-  // Prometheus wants snake case. A release offered the other labels, so they stay.
+  // Prometheus' convention is snake case. The older label names stay too, because a release offered
+  // them.
   const labelsOf = (memberStatus: string) => ({
     member_status: memberStatus,
     ...withDeprecatedFields({ memberStatus }),
@@ -185,7 +190,7 @@ function addMembership(registry: Registry, { membership }: NodeService): void {
   );
 }
 
-/** The health of each peer as this node sees it, and the hints that this node keeps for it. */
+/** Adds the metrics of each peer: its health as this node sees it, and the hints kept for it. */
 function addPeers(registry: Registry, { replica, members, membership, self }: NodeService): void {
   const { peers, hints, antiEntropy } = replica.stats();
   const byPeer = (name: string, help: string) =>
@@ -353,7 +358,10 @@ function addProcess(registry: Registry): void {
   gauge(registry, "process_start_time_seconds", "Start of the process, since 1970", startedAtS);
 }
 
-/** prom-client's histogram takes single observations, but the node keeps counts, so they are written here. */
+/**
+ * Renders the histograms as text directly. prom-client's histogram takes single observations, but
+ * the node keeps only counts by bucket.
+ */
 function histogramsText({ meter, store, config, self }: NodeService): string {
   const common = `cluster="${config.cluster}",node="${self.id}"`;
   const { commitDurations } = store.stats();

@@ -27,7 +27,10 @@ import {
   ZONE,
 } from "../rpc/membership_guards.ts";
 
-/** A node takes either flag, and refuses both together. The manual's nodes have `--peers`. */
+/**
+ * How messages name the flags for joining. `--peers` comes first, because the manual's nodes use
+ * it, and a node refuses both flags together.
+ */
 export const JOIN_FLAGS = "the cluster's --peers (or, without that flag, --join URL)";
 
 /** The answer to `initial-config`. */
@@ -35,16 +38,20 @@ export interface InitialConfigAnswer {
   readonly initialConfig: InitialClusterConfig;
   readonly membership: MembershipState;
   /**
-   * Whether the store has a record. It decides between two clusters with the same members. Older nodes
-   * do not send it.
+   * True if the answering node's store has a record. This decides between two clusters with the
+   * same members. Older releases do not send it.
    */
   readonly hasKeys?: boolean;
-  /** The name of the restore that the node waits for. Meanwhile it tells no era, as its own will not last. */
+  /**
+   * The name of the restore that the answering node is waiting for. While it waits, it reports era
+   * 0, because the restore will replace its era.
+   */
   readonly restoring?: string;
 }
 
 export const INITIAL_CONFIG_ANSWER: g.Guard<InitialConfigAnswer> = g.object({
-  // The caller gives it to `parseInitialConfig`, as it would a file.
+  // The guard checks no details, because the caller passes this to `parseInitialConfig`, like a
+  // file.
   initialConfig: g.leaf("an object", g.isObject),
   membership: MEMBERSHIP,
   hasKeys: g.optional(g.BOOLEAN),
@@ -54,27 +61,35 @@ export const INITIAL_CONFIG_ANSWER: g.Guard<InitialConfigAnswer> = g.object({
 /** The answer to `identify`. */
 export interface Identity {
   readonly id: NodeId;
-  /** The id of its data directory. */
+  /** The id of the node's data directory. */
   readonly dataId: string;
-  /** Null if the directory never belonged to a member. */
+  /** The saved condition of the node's disk; null if the disk never belonged to a member. */
   readonly condition: DiskCondition | null;
-  /** The URL that it gives to others. */
+  /** The URL at which other nodes should call the node. */
   readonly url: string;
-  /** From its command line; null if not given. */
+  /** The node's `--weight`; null if the flag was not given. */
   readonly weight: number | null;
-  /** From its command line; null if not given. */
+  /** The node's `--zone`; null if the flag was not given. */
   readonly zone: string | null;
   readonly memberStatus: MemberStatus | null;
   readonly fixedConfig: ReturnType<typeof fixedPart>;
-  /** Equal for all nodes with the same initial configuration. */
+  /** A digest that is equal for all nodes with the same initial configuration. */
   readonly initialConfigId: string;
-  /** See {@link clusterIdsOf}. Older nodes do not send them. */
+  /**
+   * The ids that identify the node's cluster; see {@link clusterIdsOf}. Older releases do not send
+   * them.
+   */
   readonly clusterIds?: readonly string[];
-  /** The starts of its ranges that were never complete on its disk. Older nodes do not send them. */
+  /**
+   * The start positions of the node's ranges that were never complete on its disk. Older releases
+   * do not send them.
+   */
   readonly neverComplete?: readonly Position[] | undefined;
-  /** The zone rule of its ring. Older nodes do not send it, even if their ring has one. */
+  /**
+   * The zone rule of the node's ring. Older releases do not send it, even if their ring has one.
+   */
   readonly zoneRule?: string | undefined;
-  /** Whom it serves at `/kv`: see `kv_gate.ts`. Older nodes do not send it. */
+  /** The node's access rule for `/kv`; see `kv_gate.ts`. Older releases do not send it. */
   readonly kvAccess?: string;
 }
 
@@ -86,7 +101,7 @@ const IDENTITY = g.object<Identity>({
   weight: g.nullable(WEIGHT),
   zone: g.nullable(ZONE),
   memberStatus: g.nullable(MEMBER_STATUS),
-  // Its fields are only compared with this node's own.
+  // The guard checks no details, because the fields are only compared with this node's own.
   fixedConfig: g.leaf("an object", g.isObject),
   initialConfigId: SHORT_TEXT,
   clusterIds: g.optional(g.list(g.TEXT)),
@@ -95,7 +110,10 @@ const IDENTITY = g.object<Identity>({
   kvAccess: g.optional(g.TEXT),
 });
 
-/** The parts of a node that go into its answers. They are read again for each answer. */
+/**
+ * The parts of a node that its answers are made from. They can change, so they are read for each
+ * answer.
+ */
 interface IdentifiedNode {
   readonly initialConfig: InitialClusterConfig;
   readonly replica: {
@@ -149,18 +167,22 @@ export function openMethodsOf(service: IdentifiedNode): OpenMethods {
   };
 }
 
-/** A digest of the fixed settings and the first ring. Clusters that were founded alike share it. */
+/**
+ * Returns a digest of the fixed settings and the first ring. Separate clusters that were founded
+ * with the same settings and ring have the same digest.
+ */
 export function initialConfigIdOf({ config, ring }: InitialClusterConfig): string {
   return md5(JSON.stringify([fixedPart(config), ring])).slice(0, 12);
 }
 
 /**
- * What tells one founding of a cluster from another: the random id of its first member's first data
- * directory. That is the first of these ids, and the cluster's id.
+ * Returns the ids that distinguish this cluster from any other, even from one that was founded with
+ * the same settings. The first is the cluster's id: the random id of its first member's first data
+ * directory.
  *
- * The id of that member's present directory follows. A founder of release 0.1 made a new initial
- * configuration on each new disk, so the members of one cluster may differ in the first id. Two nodes
- * belong together if they have an id in common.
+ * If that member has a new data directory, its id follows. In release 0.1, a founder made a new
+ * initial configuration on each new disk, so the members of one cluster may differ in the first id.
+ * Two nodes therefore belong to the same cluster if they have any id in common.
  */
 export function clusterIdsOf(
   initialConfig: InitialClusterConfig,
@@ -172,12 +194,18 @@ export function clusterIdsOf(
   return present === undefined || present === id ? [id] : [id, present];
 }
 
-/** Whether another node's ids show another founding. A node that sends none is taken at its word. */
+/**
+ * True if another node's cluster ids show that its cluster was founded separately. A node that
+ * sends no ids is assumed to belong to this cluster.
+ */
 export function isOtherFounding(own: readonly string[], theirs: unknown): boolean {
   return Array.isArray(theirs) && !theirs.some((id) => own.includes(id));
 }
 
-/** Why a node of this cluster cannot take part: it would look for keys on other nodes. Else null. */
+/**
+ * Returns the reason to refuse the node `id` if it lacks the cluster's zone rule, and null
+ * otherwise. Such a node would look for keys on the wrong owners.
+ */
 export function whyLacksZoneRule(
   { ring }: InitialClusterConfig,
   id: NodeId,
@@ -188,12 +216,15 @@ export function whyLacksZoneRule(
     "would choose other owners for keys: upgrade it to release 0.3 or later";
 }
 
-/** The identity in an answer; null if the answer is malformed. */
+/** Returns the answer to `identify` as an {@link Identity}, or null if it is malformed. */
 export function parseIdentity(given: unknown): Identity | null {
   return g.fits(IDENTITY, given) ? given : null;
 }
 
-/** The difference between the other node's initial configuration and our own; null if there is none. */
+/**
+ * Describes how another node's initial configuration differs from `own`; null if it does not
+ * differ.
+ */
 export function initialConfigDifference(
   own: InitialClusterConfig,
   state: MembershipState | undefined,

@@ -39,9 +39,12 @@ import { RestoreWatch } from "./restore_watch.ts";
 import { TransferWatch } from "./transfer_watch.ts";
 import type { ZoneLatency } from "../../lib/random/zone_latency.ts";
 
-/** A client can set a longer timeout than the default. A peer then waits at most this many times longer. */
+/**
+ * A client can ask for a longer timeout than the default. A peer is assumed to wait for its call at
+ * most this many times the default.
+ */
 const TIMEOUT_FACTOR_MAX = 2;
-/** The time between two looks at readiness and transfers, in ms. */
+/** How often the node polls its readiness, transfers, restore and token gate, in milliseconds. */
 const LOOK_MS = 250;
 
 export interface JoinAttributes {
@@ -53,18 +56,21 @@ interface ServiceOptions {
   readonly initialConfig: InitialClusterConfig;
   /** The stored membership: the changes since the initial configuration. */
   readonly membership?: MembershipDocument | undefined;
-  /** The id of a member, or the description of a node that has not joined yet. */
+  /** This node: its id if it is a member, or its full description if it has not joined yet. */
   readonly self: NodeId | Member;
-  /** The attributes from the command line with which it would join. */
+  /** The weight and zone from the command line, with which the node would join a cluster. */
   readonly joinAttributes?: JoinAttributes | undefined;
   readonly store: RecordStore;
-  /** Where the store is: a path, a URL or `:memory:`. */
+  /** The location of the store: a path, a URL or `:memory:`. */
   readonly kv?: string;
-  /** From this number of keys on, puts of new ones are refused. Default: no limit. */
+  /** Puts of new keys are refused once the node has this many keys. Default: no limit. */
   readonly keysMax?: number;
   readonly secret: string | null;
   readonly kvToken?: string | null;
-  /** Default: the node serves keys without asking its members. */
+  /**
+   * The options of the token gate (`kv_gate.ts`). Without them, the node serves keys without asking
+   * the other members.
+   */
   readonly gate?: GateOptions;
   readonly tokens: ContextTokens;
   readonly ca?: string | undefined;
@@ -72,15 +78,17 @@ interface ServiceOptions {
   readonly zones?: ZoneLatency | undefined;
   /** The share of messages between nodes that are lost, 0 to 1. */
   readonly loss?: number | undefined;
-  /** Whether `/faults` may inject faults. */
+  /** True if faults may be injected through `/faults`. */
   readonly allowFaults?: boolean | undefined;
   readonly seed?: string | undefined;
-  /** The name of the backup that the disks of all members are. */
+  /**
+   * The value of `--restored`: the name of the restore in which all members start from snapshots.
+   */
   readonly restored?: string | undefined;
-  /** Warnings for the operator, for example that a file was set aside. */
+  /** Returns further warnings for the operator, for example that a file was set aside. */
   readonly warnings?: (namesKeys: boolean) => readonly Warning[];
   readonly contacts?: ContactListener;
-  /** Whether the node's peers may know it at another URL. */
+  /** True if the node's peers may know it under another URL. */
   readonly hasMoved?: boolean;
   /** Called when the replica throws; the process should end. */
   readonly onDefect: (error: unknown) => void;
@@ -88,7 +96,10 @@ interface ServiceOptions {
 
 export class NodeService {
   readonly initialConfig: InitialClusterConfig;
-  /** The node as it was started. The membership may know it with other attributes; see `self`. */
+  /**
+   * This node as described at its start. The membership may have other attributes for it; see
+   * `self`.
+   */
   private readonly started: Member;
   readonly boot: Boot;
   readonly store: RecordStore;
@@ -96,12 +107,15 @@ export class NodeService {
   readonly host: Host;
   readonly peers: RpcClient;
   private readonly caller: PeerCaller;
-  /** Null where neither latency nor faults can be injected. */
+  /**
+   * The wrapper that injects latency, loss and faults into calls to peers; null if none can be
+   * injected.
+   */
   private readonly calls: FaultyCaller | null;
   readonly rpc: RpcServer;
   readonly tokens: ContextTokens;
   readonly events: EventStream;
-  /** Null unless the node was started with permission to inject faults. */
+  /** The injected faults; null unless the node was started with permission to inject faults. */
   readonly faults: Faults | null;
   readonly meter = new RequestMeter();
   readonly keyLimit: KeyLimit;
@@ -116,11 +130,11 @@ export class NodeService {
   private readonly closers: { close(): void }[] = [];
   private readonly startedAtMs = performance.now();
   state: "serving" | "draining" | "stopping" = "serving";
-  /** Whether the replica has ended, and the store is being closed. */
+  /** True once the replica has stopped, and the store is closing or closed. */
   isClosed = false;
-  /** Whether it has told a client since its start that a write succeeded. */
+  /** True if the node has acknowledged a client's write since it started. */
   hasAcknowledged = false;
-  /** When `/ready` was last asked, ms of `performance.now()`. */
+  /** The `performance.now()` of the last request for `/ready`. */
   polledAtMs = -Infinity;
 
   constructor(public options: ServiceOptions) {
@@ -177,7 +191,10 @@ export class NodeService {
     });
   }
 
-  /** The network and the disk for the replica, with wrappers for injected latency and faults. */
+  /**
+   * Returns the network and the disk for the replica, wrapped to inject latency and faults if
+   * needed.
+   */
   private environment(faults: Faults | null, random: SeededRandom) {
     const { store, initialConfig, caller: inner, memberOf, boot: { self } } = this;
     const { legs, zones, loss = 0 } = this.options;
@@ -209,7 +226,7 @@ export class NodeService {
     return this.options.joinAttributes ?? {};
   }
 
-  /** Certificates to trust in addition to the system's, PEM. */
+  /** The certificates to trust in addition to the system's, in PEM format. */
   get ca(): string | undefined {
     return this.options.ca;
   }
@@ -222,26 +239,29 @@ export class NodeService {
     return this.options.secret;
   }
 
-  /** Calls other nodes with these from now on. */
+  /** Switches to a new secret and CA for all later calls to other nodes. */
   useCredentials(secret: string | null, ca: string | undefined): void {
     if (secret !== this.secret || ca !== this.ca) this.contacts.onNewCredentials();
     this.options = { ...this.options, secret, ca };
     this.peers.useCredentials(secret, ca);
   }
 
-  /** This node as the membership knows it; if it is not a member, as it was started. */
+  /**
+   * This node's entry in the membership. For a node that is not a member, its description from the
+   * start.
+   */
   get self(): Member {
     const { membership } = this.replica;
     const { id } = this.started;
     return membership.isActive(id) ? membership.entry(id)?.member ?? this.started : this.started;
   }
 
-  /** The durable membership, which may be told to others. */
+  /** The membership as it is stored on the disk, which is safe to report to others. */
   get membership(): Membership {
     return this.durable.current;
   }
 
-  /** Its durable member status; null if it has never been a member. */
+  /** This node's member status as it is stored on the disk; null if it has never been a member. */
   get memberStatus(): MemberStatus | null {
     return this.membership.memberStatus(this.boot.self);
   }
@@ -252,7 +272,10 @@ export class NodeService {
     return () => this.membershipListeners.delete(listener);
   }
 
-  /** Likewise, whenever {@link memberStatus} has changed. */
+  /**
+   * Calls the listener whenever {@link memberStatus} has changed. Returns a function to
+   * unsubscribe.
+   */
   onMemberStatus(listener: () => void): () => void {
     let last = this.memberStatus;
     return this.onMembership(() => {
@@ -267,7 +290,10 @@ export class NodeService {
     for (const listener of [...this.membershipListeners]) listener();
   }
 
-  /** Whether the cluster was restored from snapshots, or the node waits for that. */
+  /**
+   * True if the cluster has been restored from snapshots, or this node is waiting for such a
+   * restore.
+   */
   get isRestored(): boolean {
     return this.replica.membership.timeline > 0 || this.replica.restoring !== null;
   }
@@ -276,12 +302,12 @@ export class NodeService {
     return clusterIdsOf(this.initialConfig, this.replica.durableMembership);
   }
 
-  /** The other active members. */
+  /** The ids of the other active members. */
   get peerIds(): readonly NodeId[] {
     return this.replica.membership.peers;
   }
 
-  /** A current or former member, so that it can be called; null for a node that never was one. */
+  /** Returns the current or former member with this id; null if no such node was ever a member. */
   readonly memberOf = (id: NodeId): Member | null =>
     this.replica.membership.entry(id)?.member ?? null;
 
@@ -292,39 +318,42 @@ export class NodeService {
       .filter(({ id }) => membership.isActive(id));
   }
 
-  /** The member's URL; null if the node never was a member. */
+  /** Returns the URL of a current or former member; null if no such node was ever a member. */
   readonly urlOf = (id: NodeId): string | null => this.memberOf(id)?.url ?? null;
 
-  /** Why peers are refused; null if they are served. */
+  /** Returns the reason why the node refuses the calls of peers; null if it serves them. */
   whyNotServing(): string | null {
     return this.state === "stopping" ? "the node is stopping" : null;
   }
 
-  /** Why clients are refused; null if they are served. */
+  /** Returns the reason why the node refuses clients; null if it serves them. */
   whyNotReady(): string | null {
     return this.whyNoExport() ?? this.contacts.claim;
   }
 
-  /** Why an export is refused; null if it is served. */
+  /** Returns the reason why the node refuses to export its data; null if it can export. */
   whyNoExport(): string | null {
     const reason = this.whyNotServing();
     if (reason !== null || this.replica.isReady) return reason;
     return "the node is asking its peers what they remember of it";
   }
 
-  /** Why the disk fails, be it by a fault that was set at `/faults`; null if it works. */
+  /**
+   * The reason why the disk fails, including a fault injected through `/faults`; null if the disk
+   * works.
+   */
   get storageFailure(): string | null {
     return this.store.failure ?? this.faults?.diskFailure ?? null;
   }
 
-  /** The same as a warning. */
+  /** A warning about the disk's failure; empty if the disk works. */
   get storageWarnings(): Warning[] {
     if (this.storageFailure === null) return [];
     const text = `the storage fails: ${this.storageFailure}`;
     return [{ code: this.store.isGone ? "store-gone" : "storage-failing", text }];
   }
 
-  /** Messages that injected latency and faults hold back. */
+  /** The number of messages that injected latency and faults are holding back. */
   get messagesDelayed(): number {
     return this.calls?.messagesDelayed ?? 0;
   }
@@ -333,7 +362,10 @@ export class NodeService {
     return Math.round(performance.now() - this.startedAtMs);
   }
 
-  /** What needs attention at present. Without `namesKeys`, the texts name no key. */
+  /**
+   * Returns all current warnings for the operator. Their texts name keys only if `namesKeys` is
+   * true.
+   */
   warnings(namesKeys: boolean): Warning[] {
     const { replica, config } = this;
     return [
@@ -352,9 +384,12 @@ export class NodeService {
   }
 
   /**
-   * Starts the replica; the server must be listening. Resolves when the node is ready for clients: when
-   * it has asked its peers what they remember of it, at the latest after the configured patience, and
-   * on a new disk whether they need a token. After a restore it also has to have compared its keys.
+   * Starts the replica; the server must already be listening. Resolves when the node is ready for
+   * clients, which takes the following:
+   *
+   * - The node has asked its peers what they remember of it, or the configured patience has passed.
+   * - On a new disk, it has asked them whether they require a token.
+   * - After a restore, it has compared its keys with theirs.
    */
   async start(): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>();
@@ -397,7 +432,7 @@ export class NodeService {
     else this.host.client(request, finish);
   }
 
-  /** Turns `/ready` off, and still serves every request. */
+  /** Makes `/ready` fail, while the node still serves every request. */
   drain(): void {
     if (this.state === "serving") this.state = "draining";
   }
@@ -409,7 +444,7 @@ export class NodeService {
     this.events.close();
   }
 
-  /** Ends the loop and closes connections and the store. */
+  /** Stops the replica's event loop, and closes the connections and the store. */
   async close(): Promise<void> {
     this.stopAccepting();
     this.isClosed = true;

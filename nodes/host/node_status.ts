@@ -1,4 +1,4 @@
-/** The answer to `GET /status`. */
+/** Builds the answer to `GET /status`. */
 import { resolve } from "node:path";
 import { withDeprecatedFields } from "../../lib/deprecated_names.ts";
 import type { CurrentStatus } from "../../lib/node_api/status.ts";
@@ -6,7 +6,10 @@ import { isFile } from "../storage/disk/kv_file.ts";
 import { VERSION } from "../system/version.ts";
 import type { NodeService } from "./node_service.ts";
 
-/** Without `namesKeys`, the status names no key, and has no fields with paths. */
+/**
+ * Returns the node's status. Unless `namesKeys` is true, it names no key, and its fields for paths
+ * are empty.
+ */
 export function nodeStatus(node: NodeService, namesKeys: boolean): CurrentStatus {
   const { initialConfig, self, boot, replica, options } = node;
   const { keys, bytesOnDisk } = node.store.stats();
@@ -70,7 +73,10 @@ export function nodeStatus(node: NodeService, namesKeys: boolean): CurrentStatus
   });
 }
 
-/** The status must also be served when the working directory was deleted, perhaps with the store. */
+/**
+ * Returns the absolute path, or the path as given if the working directory was deleted. `/status`
+ * must still work then, because the store may have been deleted with it.
+ */
 function absolute(path: string): string {
   try {
     return resolve(path);

@@ -1,10 +1,11 @@
 /**
- * The file descriptors of this process, where they can be known. Deno shows /dev/fd and /proc only to a
- * process with all permissions, and Windows has neither. A number that is not known is null, never 0.
+ * Counts the file descriptors of this process, where that is possible. Deno shows /dev/fd and /proc
+ * only to a process with all permissions, and Windows has neither. An unknown number is null, never
+ * 0.
  */
 
 export function openFiles(): number | null {
-  // The listing needs a descriptor of its own.
+  // Subtract the descriptor that the listing itself opens.
   return ifAllowed("/dev/fd", (path) => [...Deno.readDirSync(path)].length - 1);
 }
 
@@ -16,7 +17,8 @@ export function openFilesMax(): number | null {
 
 function ifAllowed<T>(path: string, read: (path: string) => T): T | null {
   try {
-    // Without this question, Deno would stop the node to ask at its terminal.
+    // Check the permission first. Otherwise Deno would block the node with a prompt at its
+    // terminal.
     const { state } = Deno.permissions.querySync({ name: "read", path });
     return state === "granted" ? read(path) : null;
   } catch {

@@ -1,6 +1,10 @@
 /**
- * What a node learns of other nodes when streams open and calls fail: who belongs to another cluster,
- * who refuses it, why a peer cannot be reached, and whose settings differ. Each change is logged once.
+ * Tracks what a node learns about other nodes when streams open and calls fail: which callers
+ * belong to another cluster, which peers refuse this node, why a peer cannot be reached, and whose
+ * settings differ. Each change is logged once.
+ *
+ * A *stranger* is a node of another cluster that calls this node. Its call is a *claim* if its
+ * cluster really lists this node's id as a member (see `claims.ts`).
  */
 import { describeDownCause } from "../../lib/dynamo/gossip/down_cause.ts";
 import { type ClusterConfig, tunablePart } from "../../lib/dynamo/types/config.ts";
@@ -17,11 +21,17 @@ import { NODE_URL } from "../rpc/membership_guards.ts";
 import type { KvGate } from "./kv_gate.ts";
 import { isOtherFounding, whyLacksZoneRule } from "./node_identity.ts";
 
-/** The node whose contacts these are. It is read again for each use. */
+/**
+ * The parts of this node that `PeerContacts` uses. Their values can change, so they are read at
+ * each use.
+ */
 interface OwnNode {
   readonly config: ClusterConfig;
   readonly initialConfig: InitialClusterConfig;
-  /** Whether its `/kv` demands a token. A member that does not would give every key away. */
+  /**
+   * True if this node's `/kv` requires a token. Members compare this, because a single member
+   * without a token would expose every key.
+   */
   readonly requiresToken: boolean;
   readonly gate: Pick<KvGate, "told" | "hear">;
   readonly tokens: { readonly keys: readonly string[]; learn(keys: unknown): void };
@@ -29,49 +39,77 @@ interface OwnNode {
   readonly uptimeMs: number;
   readonly clusterIds: readonly string[];
   readonly self: { readonly id: NodeId; readonly url: string };
-  /** The other active members. */
+  /** The ids of the other active members. */
   readonly peerIds: readonly NodeId[];
   urlOf(id: NodeId): string | null;
 }
 
 export interface ContactListener {
   readonly log: Pick<NodeLog, "info" | "warn">;
-  /** A member of another cluster, which is reached at this URL, takes this node for one of its own. */
+  /**
+   * Called when a node of another cluster calls this node as one of its members. `url` is the
+   * caller's.
+   */
   readonly onStranger?: (url: string) => void;
 }
 
 interface Contact {
   isDown: boolean;
   wasReached: boolean;
-  /** Why the last call failed; null after an answer. */
+  /** The reason why the last call to the peer failed; null once the peer is heard from. */
   failure: string | null;
-  /** The same, if it was a refusal. It stays when the peer is only heard of. */
+  /**
+   * The last failed call, if the peer refused it. Unlike `failure`, only an answer from the peer
+   * clears this, not gossip about it.
+   */
   refusal: Refusal | null;
-  /** The node's uptime when the first call since the last answer failed; null if none has. */
+  /**
+   * This node's uptime at the first failed call since the peer's last answer; null if no call has
+   * failed since.
+   */
   failingSinceMs: number | null;
-  /** The causes of failure that the log has told of since the peer was last reached. */
+  /** The causes of failure that were logged since the peer last answered. */
   readonly logged: Set<string>;
-  /** How its settings differ from this node's; null if they do not, or are not known. */
+  /**
+   * A description of how the peer's settings differ from this node's; null if they agree or are
+   * unknown.
+   */
   difference: string | null;
 }
 
-/** A stranger that has not called for so long is not warned of any more, in ms. */
+/**
+ * The warning about a caller from another cluster ends when it has not called for this many
+ * milliseconds.
+ */
 const STRANGER_MS = 60_000;
 const STRANGERS_MAX = 20;
-/** A claim ends when its members have not called for so long, in ms. */
+/**
+ * Another cluster's claim on this node ends when its members have not called for this many
+ * milliseconds.
+ */
 export const CLAIM_MS = 30_000;
-/** Nodes that start together do not warn of each other for so long, in ms. */
+/**
+ * For this many milliseconds after its start, a node logs no warning about peers that may still be
+ * starting.
+ */
 const STARTING_MS = 5_000;
-/** A peer that is heard of counts as up. It is told of when all calls to it have failed so long, in ms. */
+/**
+ * A peer is logged as unreachable when all calls to it have failed for this many milliseconds, even
+ * if gossip says that it is up.
+ */
 const FAILING_MS = 3_000;
 
-/** A call has failed for a reason that lasts, and that is no silence. */
+/**
+ * A call that was actively refused for a lasting reason, as opposed to a call that got no answer.
+ */
 export interface Refusal {
   readonly kind: "secret" | "certificate" | "identity";
   readonly reason: string;
 }
 
-/** Null if the failure of a call is no refusal. */
+/**
+ * Returns the kind of refusal that a call's error message shows; null if the call was not refused.
+ */
 export function refusalIn(failure: string): Refusal["kind"] | null {
   if (/^HTTP 401\b/.test(failure)) return "secret";
   if (/^HTTP 409\b/.test(failure)) return "identity";
@@ -80,11 +118,19 @@ export function refusalIn(failure: string): Refusal["kind"] | null {
 
 export class PeerContacts implements Handshake {
   private readonly contacts = new Map<NodeId, Contact>();
-  /** When each stranger called last, by the warning about it. */
+  /**
+   * The time of each stranger's last call, keyed by the text of the warning about that stranger.
+   */
   private readonly strangers = new Map<string, number>();
-  /** Whether a peer has accepted this node since its start, or since it took new credentials. */
+  /**
+   * True if a peer has accepted a call from this node since its start, or since its credentials
+   * changed.
+   */
   private wasAccepted = false;
-  /** The node's uptime at each member's last claim, by that member's URL. The latest comes last. */
+  /**
+   * This node's uptime at the last claim from each member of another cluster, by that member's URL.
+   * The latest claim comes last.
+   */
   private readonly claims = new Map<string, number>();
 
   constructor(private readonly node: OwnNode, private readonly listener?: ContactListener) {}
@@ -130,13 +176,16 @@ export class PeerContacts implements Handshake {
     return whyLacksZoneRule(this.node.initialConfig, sender, zoneRule);
   }
 
-  /** What peers made of the old secret and certificates says nothing of the new ones. */
+  /**
+   * Forgets which peers accepted or refused this node, since that applied to its old secret and
+   * certificates.
+   */
   onNewCredentials(): void {
     this.wasAccepted = false;
     for (const contact of this.contacts.values()) contact.refusal = null;
   }
 
-  /** Returns the caller, which also notes when a peer that has failed answers again. */
+  /** Wraps the caller, so that `PeerContacts` notices when a failing peer answers again. */
   watching(inner: PeerCaller): PeerCaller {
     return {
       call: (to, request, timeoutMs, done) => {
@@ -148,7 +197,8 @@ export class PeerContacts implements Handshake {
         }
         inner.call(to, request, timeoutMs, (answer) => {
           if (answer.kind === "reply") this.onReached(to);
-          // The replica has given up by then, and does not report which step was slow.
+          // Record a slow connection here: the replica has already given up on the call, and will
+          // not report this reason.
           else if (answer.reason.startsWith(STILL_CONNECTING)) this.onFailure(to, answer.reason);
           done(answer);
         });
@@ -161,7 +211,7 @@ export class PeerContacts implements Handshake {
     else if (observation.type === "node-down") {
       const contact = this.contactOf(observation.peer);
       contact.isDown = true;
-      // The replica gives up on a silent peer before any call has failed.
+      // The replica may declare a silent peer down before any call to it has failed.
       if (observation.cause === "silent" || observation.cause === "unanswered") {
         contact.failure ??= describeDownCause(observation.cause, null);
       }
@@ -185,9 +235,11 @@ export class PeerContacts implements Handshake {
   }
 
   /**
-   * Why the peers refuse this node, if the fault is its own; null otherwise. A node that was accepted
-   * since its start has not changed, so it is at fault only when several refuse it, and none accepts it.
-   * Their certificates do not count then: all nodes would fail at once when a shared one expires.
+   * The peers' refusal of this node, if the fault seems to be this node's own; null otherwise.
+   *
+   * A node that was accepted since its start has not changed, so it is at fault only if it has
+   * several peers and all of them refuse it. Refused certificates are ignored in that case, because
+   * otherwise all nodes would report a fault at once when a shared certificate expires.
    */
   get refusal(): Refusal | null {
     const { peerIds } = this.node;
@@ -207,7 +259,10 @@ export class PeerContacts implements Handshake {
     return { kind, reason: `no peer accepts this node, and calls to ${ids} are refused: ${why}` };
   }
 
-  /** The member at this URL has called, and has confirmed that its cluster lists this node. */
+  /**
+   * Records a claim: the node at `url` has called, and has confirmed that its own cluster lists
+   * this node.
+   */
   onClaim(url: string): void {
     const isNew = this.claim === null;
     this.claims.delete(url);
@@ -215,12 +270,15 @@ export class PeerContacts implements Handshake {
     if (isNew && this.claim !== null) this.listener?.log.warn(this.claim, { event: "claimed" });
   }
 
-  /** Whether another cluster lists this node. Only the operator knows which of the two is right. */
+  /**
+   * True if another cluster lists this node as a member. Only the operator knows which cluster is
+   * right.
+   */
   get isClaimed(): boolean {
     return this.claimant !== null;
   }
 
-  /** The URL of the member whose claim is the latest that lasts. */
+  /** The URL of the node that made the latest claim that has not expired; null if there is none. */
   private get claimant(): string | null {
     for (const [url, atMs] of this.claims) {
       if (this.node.uptimeMs - atMs > CLAIM_MS) this.claims.delete(url);
@@ -229,8 +287,9 @@ export class PeerContacts implements Handshake {
   }
 
   /**
-   * Why a node without peers refuses clients; null if nobody claims it. It would call the other
-   * cluster's keys absent, and acknowledge writes that never reach that cluster.
+   * The reason why this node refuses clients if it has no peers and another cluster claims it; null
+   * otherwise. If it served them, it would report the other cluster's keys as absent, and
+   * acknowledge writes that never reach that cluster.
    */
   get claim(): string | null {
     const { claimant, node } = this;
@@ -244,7 +303,8 @@ export class PeerContacts implements Handshake {
       text === null ? [] : [{ code, text }];
     const ofPeers = this.node.peerIds.flatMap((id) => {
       const { failure, refusal, isDown, logged, difference } = this.contactOf(id);
-      // A peer that is down shows as such. One that is alive and cannot be called would not show.
+      // A peer that is down shows in the status anyway. Warn about a peer that is up but cannot be
+      // called, which nothing else would show.
       const isOneWay = !isDown && logged.size > 0;
       const cause = refusal?.reason ?? (isOneWay ? failure : null);
       return [
@@ -264,7 +324,7 @@ export class PeerContacts implements Handshake {
       return `the nodes belong to different clusters: '${self.id}' to ${own[0]}, and ` +
         `'${sender}' to ${shown(clusterIds?.[0] ?? cluster)}`;
     }
-    // The sender may have been of another cluster, and have come over.
+    // The sender belongs to this cluster now, so drop any claim that it made from another cluster.
     this.claims.delete(originOf(envelope) ?? "");
     this.strangers.delete(this.warningOf(envelope));
     this.node.tokens.learn(sealKeys);
@@ -289,7 +349,10 @@ export class PeerContacts implements Handshake {
     contact.difference = difference;
   }
 
-  /** Both clusters hear it from each other, so it takes no side. */
+  /**
+   * Returns the warning about a caller from another cluster. Both clusters show such a warning, so
+   * its text does not say which is right.
+   */
   private warningOf(stranger: Envelope & Introduction): string {
     const origin = originOf(stranger) ?? "an unknown URL";
     return `'${stranger.sender}' of another cluster, at ${origin}, takes this node for its member ` +
@@ -313,7 +376,10 @@ export class PeerContacts implements Handshake {
     }
   }
 
-  /** A peer that calls this node may still be out of its reach. Only an answer shows that it is not. */
+  /**
+   * Records that a peer is up. The peer may still be unreachable from this node, so its logged
+   * failures stay until it answers a call.
+   */
   private onHeardOf(peer: NodeId): void {
     const contact = this.contactOf(peer);
     contact.isDown = false;
@@ -332,7 +398,10 @@ export class PeerContacts implements Handshake {
     contact.logged.clear();
   }
 
-  /** A single late answer is not worth a line: the peer must be believed down, refuse, or keep failing. */
+  /**
+   * Logs that a peer cannot be reached, once for each cause. A single late answer is not logged:
+   * the peer must be believed down, refuse calls, or keep failing.
+   */
   private tellFailure(peer: NodeId): void {
     const contact = this.contactOf(peer);
     const { failure, failingSinceMs, isDown, logged } = contact;
@@ -369,7 +438,10 @@ export class PeerContacts implements Handshake {
   }
 }
 
-/** Earlier releases tell only whether they have a token, and 0.1.0 not even that. */
+/**
+ * Returns a peer's access rule for `/kv`. Older releases report only whether they have a token, and
+ * 0.1.0 reports nothing.
+ */
 function kvAccessIn({ kvAccess, settings }: Introduction): string | undefined {
   const requiresToken = settings?.["requiresToken"];
   return kvAccess ?? (requiresToken === undefined ? undefined : requiresToken ? "token" : "open");
@@ -379,7 +451,10 @@ function originOf({ url }: Introduction): string | null {
   return fits(NODE_URL, url) ? new URL(url).origin : null;
 }
 
-/** Calls fail in several ways for one cause, and these would take turns in the log. */
+/**
+ * Maps a call's error message to its cause. One cause produces several messages, which would
+ * otherwise each be logged.
+ */
 function causeOf(failure: string): string {
   if (
     /in time$|no heartbeat$|not answered$|does not answer$|no longer used$|was replaced$/.test(

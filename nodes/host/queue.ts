@@ -1,6 +1,7 @@
 /**
- * First in, first out, for a queue that is emptied all the time. It keeps its memory, where an array
- * that becomes empty gives it back and allocates room for 17 items at the next `push`.
+ * A FIFO queue for items that are taken almost as soon as they are pushed. It keeps its memory,
+ * whereas an array releases its memory whenever it becomes empty, and allocates room for 17 items
+ * at the next `push`.
  */
 export class Queue<T> {
   private readonly items: (T | undefined)[] = [];

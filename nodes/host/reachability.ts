@@ -1,7 +1,8 @@
 /**
- * Whether peers can call this node. A node whose URL, firewall or certificate is wrong still reaches its
- * peers and is heard of, so nothing else shows it. Each call that arrives is proof. When none arrives,
- * the node asks some peers to call it back, and they tell why they cannot.
+ * Finds out whether peers can call this node. A node with a wrong URL, firewall rule or certificate
+ * can still call its peers, and they believe it up, so nothing else reveals the problem. Each
+ * incoming call proves that the node is reachable. When no call arrives, the node asks some peers
+ * to call it back, and they report why they cannot.
  */
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { Warning } from "../../lib/health/warnings.ts";
@@ -10,7 +11,10 @@ import { fits } from "../codec/guards.ts";
 import { NODE_URL } from "../rpc/membership_guards.ts";
 import type { NodeLog } from "../system/log.ts";
 
-/** The node that is to be reached. It is read again for each use. */
+/**
+ * The parts of this node that `Reachability` uses. Their values can change, so they are read at
+ * each use.
+ */
 interface OwnNode {
   readonly self: { readonly id: NodeId; readonly url: string };
   readonly config: { readonly gossipIntervalMs: number };
@@ -20,38 +24,47 @@ interface OwnNode {
   urlOf(id: NodeId): string | null;
 }
 
-/** Why a peer could not call this node. */
+/** A peer's report of why it could not call this node. */
 interface Failure {
   readonly peer: NodeId;
   readonly reason: string;
 }
 
-/** A node that was reached asks again when no peer has called for so long, in ms. */
+/** A node asks its peers to call back when none has called it for this many milliseconds. */
 const SILENCE_MS = 5_000;
 const ASK_AGAIN_MS = 1_000;
 const PEERS_ASKED_MAX = 3;
-/** How long the node waits for a peer, which may itself wait for a name server and a connection, in ms. */
+/**
+ * How long the node waits for a peer's answer to `call-back`, in milliseconds. The peer may itself
+ * have to wait for DNS and a connection.
+ */
 const ANSWER_MS = 20_000;
 
 export class Reachability {
-  /** Whether a peer has called since the start. */
+  /** True if a peer has called this node since its start. */
   wasReached = false;
-  /** What the peers said that were asked last. Empty if a peer has called since. */
+  /**
+   * The failures that peers reported in the last round of call-backs; empty if a peer has called
+   * since.
+   */
   failures: readonly Failure[] = [];
   private calls = 0;
   private callsAtLastLook = 0;
-  /** The node's uptime at which it asks next; infinite while it asks. */
+  /** This node's uptime at which it next asks peers to call back; infinite while it is asking. */
   private askAtMs = 0;
   private rounds = 0;
 
-  /** `hasMoved`: the node's peers may know it at another URL. */
+  /** `hasMoved` is true if the node's peers may know it under another URL. */
   constructor(
     private readonly node: OwnNode,
     private readonly hasMoved: boolean,
     private readonly log?: Pick<NodeLog, "info" | "warn">,
   ) {}
 
-  /** A peer's call has arrived. Soon after a move it may have gone to the old URL, and proves nothing. */
+  /**
+   * Records that a peer's call has arrived. A call soon after the node has moved is ignored: it may
+   * have gone to the old URL, and so proves nothing about the new one.
+   */
   onCall(): void {
     if (this.wasReached || !this.hasMoved || this.node.uptimeMs > SILENCE_MS) this.onReached();
   }
@@ -64,7 +77,9 @@ export class Reachability {
     this.log?.info("peers reach this node again", { event: "unreachable-ended" });
   }
 
-  /** Asks some of the peers that are up to call back, if that is due. */
+  /**
+   * Asks a few of the peers that are up to call this node back, if no peer has called for a while.
+   */
   async look(peersUp: () => readonly NodeId[]): Promise<void> {
     const { calls, node } = this;
     if (this.askAtMs === Infinity) return;
@@ -95,13 +110,14 @@ export class Reachability {
       if (failure === null) this.onReached();
     } catch (error) {
       if (!(error instanceof OneShotCallError)) throw error;
-      // A peer of an earlier release cannot be asked, and without gossip it may never call.
+      // Assume that the node is reachable. A peer of an older release does not know `call-back`,
+      // and without gossip it may never call by itself.
       if (error.isUnknownMethod && config.gossipIntervalMs === 0) this.onReached();
     }
     return [];
   }
 
-  /** Why peers cannot be counted on to reach this node; null if they can. */
+  /** The reason to doubt that peers can reach this node; null if they can. */
   get whyUnreached(): string | null {
     if (this.wasReached && this.failures.length === 0) return null;
     return this.warnings[0]?.text ?? `no peer has called this node at ${this.node.self.url} yet`;
@@ -116,8 +132,9 @@ export class Reachability {
 }
 
 /**
- * The answer to `call-back`: `failure` says why the member `id` cannot be called, and is null if it can.
- * Only a URL that this node knows as that member's is called.
+ * Handles `call-back`: calls the member `id` at `url`. In the answer, `failure` says why the call
+ * failed, or is null if it succeeded. The URL is called only if this node knows it as that
+ * member's.
  */
 export async function callBack(
   node: OwnNode,

@@ -1,6 +1,7 @@
 /**
- * The three answers of `/ready`. The plain one fails only on evidence of the node's own fault, so an
- * outage of its peers takes no node out of a load balancer. The other two gate a rolling update.
+ * Computes the answers of `/ready`, `/ready?quorum` and `/ready?started`. Plain `/ready` fails only
+ * on evidence of the node's own fault, so an outage of its peers takes no node out of a load
+ * balancer. The other two gate a rolling update.
  */
 import type { Membership } from "../../lib/dynamo/membership/membership.ts";
 import type { Replica } from "../../lib/dynamo/replica.ts";
@@ -10,7 +11,10 @@ import { whyNoQuorum } from "./fitness.ts";
 import { type PeerContacts, type Refusal, refusalIn } from "./peer_contacts.ts";
 import type { Reachability } from "./reachability.ts";
 
-/** The node that is judged. It is read again for each answer. */
+/**
+ * The parts of the node that decide its readiness. They can change, so they are read for each
+ * answer.
+ */
 interface OwnNode {
   readonly state: "serving" | "draining" | "stopping";
   readonly config: ClusterConfig;
@@ -27,7 +31,7 @@ interface OwnNode {
   whyNoExport(): string | null;
 }
 
-/** The title and the detail of the problem. */
+/** The reason why a node is not ready, as the title and detail of the HTTP problem. */
 interface Unready {
   readonly title: string;
   readonly detail: string;
@@ -40,7 +44,7 @@ const REFUSALS: Readonly<Record<Refusal["kind"], string>> = {
 };
 
 export class Readiness {
-  /** Whether `/ready?quorum` has held since the start. */
+  /** True if the check of `/ready?quorum` has passed at least once since the start. */
   private hasHadQuorum = false;
 
   constructor(private readonly node: OwnNode) {}
@@ -61,7 +65,10 @@ export class Readiness {
       because("The node's storage fails", failure && `the storage fails: ${failure}`);
   }
 
-  /** `/ready?quorum`: also null only if the default quorums can be met with this node's help. */
+  /**
+   * `/ready?quorum`: null only if `/ready` passes, and the default quorums can be met with this
+   * node's help.
+   */
   get quorum(): Unready | null {
     const { replica, reachability } = this.node;
     const { status, waitingFor } = replica.recovery;
@@ -78,7 +85,10 @@ export class Readiness {
     return why;
   }
 
-  /** Why the members that this node reaches cannot meet the default quorums; null if they can. */
+  /**
+   * The reason why the members that this node reaches cannot meet the default quorums; null if they
+   * can.
+   */
   get whyTooFewInReach(): string | null {
     const { config, membership, replica, boot: { self } } = this.node;
     const up = new Set([...this.peersUp, ...membership.isActive(self) ? [self] : []]);
@@ -86,12 +96,18 @@ export class Readiness {
     return whyNoQuorum(config, membership.ring, up, refilling);
   }
 
-  /** `/ready?started`: as `quorum` until that has held once, and then as `plain`. */
+  /**
+   * `/ready?started`: the same as `/ready?quorum` until that has passed once, and then the same as
+   * `/ready`.
+   */
   get started(): Unready | null {
     return this.hasHadQuorum ? this.plain : this.quorum;
   }
 
-  /** To be called often, so that a quorum counts although nobody has asked for it. */
+  /**
+   * Must be called often. Records a passing quorum check even if nobody requests `/ready`, and
+   * checks whether peers can reach the node.
+   */
   look(): Promise<void> {
     this.hasHadQuorum ||= this.quorum === null;
     return this.node.reachability.look(() => this.peersToCall);
@@ -102,12 +118,18 @@ export class Readiness {
     return this.node.members.map(({ id }) => id).filter((id) => peers[id]?.up);
   }
 
-  /** The peers that should be calling this node. Nobody calls a node that is no member. */
+  /**
+   * The peers that should be calling this node: none if it is not a member, because nobody calls a
+   * non-member.
+   */
   private get peersToCall(): NodeId[] {
     return this.node.membership.isActive(this.node.boot.self) ? this.peersUp : [];
   }
 
-  /** A refusal of this node's calls, or of all calls to it since its start. */
+  /**
+   * The problem if peers refuse this node's calls, or if it has refused all of their calls since
+   * its start; null otherwise.
+   */
   private get refusal(): Unready | null {
     const { contacts: { refusal }, reachability: { wasReached, failures, whyUnreached } } =
       this.node;

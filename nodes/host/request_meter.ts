@@ -1,7 +1,7 @@
 /**
- * Latencies of the requests that clients sent to this node, until they were answered: for `/metrics`,
- * and for `/latencies`, from which the percentiles of a whole cluster can be computed. A request costs
- * a few additions.
+ * Measures how long this node takes to answer its clients' requests. The results go to `/metrics`,
+ * and to `/latencies`, from which the percentiles of a whole cluster can be computed. Recording a
+ * request costs only a few additions.
  */
 import { LoadCounter } from "../../lib/autoscale/load_counter.ts";
 import type { ClientReply, ClientRequest } from "../../lib/dynamo/types/client_messages.ts";
@@ -15,7 +15,7 @@ import {
   latencyCounts,
 } from "../../lib/stats/latency_counts.ts";
 
-/** The upper bounds of Prometheus' buckets, ms: some of {@link BOUNDS_MS}. */
+/** The upper bounds of the Prometheus buckets, in milliseconds: a subset of {@link BOUNDS_MS}. */
 const METRIC_BOUNDS_MS: readonly number[] = [
   ...[0.5, 1, 2.5, 5, 10, 25, 50, 100, 250, 500],
   ...[1_000, 2_500, 5_000, 10_000],
@@ -26,24 +26,30 @@ interface RequestSeries extends Durations {
   readonly outcome: string;
 }
 
-/** What came of the HTTP requests for keys with one method. */
+/** The numbers of HTTP requests for keys with one method, by outcome. */
 interface KvOutcomes {
-  /** Also if the key has no value. */
+  /** Requests that succeeded, including gets of a key that has no value. */
   served: number;
-  /** The node or the cluster could not do it: 421, and 500 or above. */
+  /** Requests that the node or the cluster could not carry out: status 421, or 500 and above. */
   failed: number;
-  /** The token is missing or wrong. */
+  /** Requests whose token was missing or wrong. */
   unauthorized: number;
-  /** The client's other mistakes. */
+  /** Requests that were refused for any other mistake of the client. */
   rejected: number;
 }
 
 const noOutcomes = (): KvOutcomes => ({ served: 0, failed: 0, unauthorized: 0, rejected: 0 });
 
 export class RequestMeter {
-  /** Each count exists from the start, because Prometheus sees no increase in a series' first value. */
+  /**
+   * The outcomes by method. Each count exists from the start, because Prometheus does not see the
+   * first value of a new series as an increase.
+   */
   readonly kv = { get: noOutcomes(), put: noOutcomes(), delete: noOutcomes() };
-  /** There are few, so a search takes less time than to make a name for a map. */
+  /**
+   * The latency series, one for each method and outcome. There are few, so a linear search is
+   * faster than building a key for a map.
+   */
   private readonly all: RequestSeries[] = [];
   /** The number of observations of each type. */
   readonly observed = new Map<Observation["type"], number>();
@@ -53,12 +59,14 @@ export class RequestMeter {
     this.observed.set(type, (this.observed.get(type) ?? 0) + 1);
   }
 
-  /** A client's request was answered after this time. */
+  /** Records the latency and the outcome of a client's request. */
   answered(method: ClientRequest["method"], reply: ClientReply, tookMs: number): void {
     addDuration(this.seriesOf(method, outcomeOf(reply)), tookMs);
   }
 
-  /** A request for a key was answered with this status, whether or not it has reached the replica. */
+  /**
+   * Counts the HTTP status of a request for a key, whether or not the request reached the replica.
+   */
   responded(method: string, status: number): void {
     const outcomes = this.kv[method === "PUT" ? "put" : method === "DELETE" ? "delete" : "get"];
     if (status < 400 || status === 404) outcomes.served++;
@@ -99,7 +107,10 @@ export class RequestMeter {
   }
 }
 
-/** The number of requests up to each of Prometheus' bounds, in seconds; the last one is of all. */
+/**
+ * Returns the cumulative Prometheus buckets: each upper bound in seconds, with the number of
+ * requests up to it. The last bucket counts all requests.
+ */
 export function metricBuckets(counts: LatencyCounts): (readonly [leS: number, count: number])[] {
   let total = 0;
   let bucket = 0;

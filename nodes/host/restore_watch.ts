@@ -1,7 +1,8 @@
 /**
- * The node's part in telling what a restore merged. It records on the disk when the node last ran,
- * logs each restore, and warns of disks that were far apart and of a name that is used again.
- * `lib/dynamo/recovery/restore.ts` gathers the disks' times, and keeps them with the membership.
+ * Helps an operator see what a restore from snapshots has merged. It records on the disk when the
+ * node last ran, and logs each restore. It warns if the snapshots were taken far apart, or if the
+ * name of a restore is used again. `lib/dynamo/recovery/restore.ts` collects the times of all
+ * disks, and keeps them with the membership.
  */
 import { hasName, timelineOf } from "../../lib/dynamo/membership/membership_state.ts";
 import type { Replica } from "../../lib/dynamo/replica.ts";
@@ -25,7 +26,10 @@ import type { NodeLog } from "../system/log.ts";
 import { waitAtMost } from "../system/wait_at_most.ts";
 import type { Host } from "./host.ts";
 
-/** The parts of a node that are watched. They are read again for each use. */
+/**
+ * The parts of the node that `RestoreWatch` uses. Their values can change, so they are read at each
+ * use.
+ */
 interface WatchedNode {
   readonly boot: Boot;
   readonly config: ClusterConfig;
@@ -37,22 +41,35 @@ interface WatchedNode {
 }
 
 const RECORD_MS_MAX = 60_000;
-/** A running node's snapshot has a time that lags by up to one interval. That must raise no warning. */
+/**
+ * The node records its time this many times within the span by which snapshots may differ without a
+ * warning. The time in a running node's snapshot lags by up to one interval, and that lag alone
+ * must not cause the warning.
+ */
 const RECORDS_PER_LIMIT = 4;
-/** How long a stop waits for its record, in ms. */
+/** How long a stopping node waits for its last run to be recorded, in milliseconds. */
 const STOP_MS = 500;
-/** After this time, a member that has not answered is taken to be down, and not to be restored. */
+/**
+ * A member that has not answered this long after the start is assumed to be down, and not in the
+ * middle of a restore.
+ */
 const GATHER_MS = 600_000;
 
 export class RestoreWatch {
-  /** When the node first had a sign that its `--restored` was meant as a new restore. */
+  /**
+   * The time at which the node noticed that its `--restored` name, although used before, seems
+   * meant as a new restore; undefined if it has not.
+   */
   private reusedAtMs: number | undefined;
-  /** The node's uptime at which the next record is due; infinite while one is written. */
+  /** The node's uptime at which it next records its run on the disk; infinite during that write. */
   private recordAtMs = 0;
   private toldTimeline = 0;
   private readonly toldCodes = new Set<string>();
 
-  /** The node must not have taken its first step. */
+  /**
+   * Must be created before the node's replica takes its first step, so that no observation is
+   * missed.
+   */
   constructor(
     private readonly node: WatchedNode,
     private readonly log?: Pick<NodeLog, "info" | "warn">,
@@ -64,24 +81,29 @@ export class RestoreWatch {
       `--restored ${restored} has no effect, as the cluster has been through that restore. To ` +
         "restore again, give a new name",
     );
-    // A flag that was merely left set is the one that the disk last ran with. If the disk has not
-    // run since its last restore, that is the name of that restore.
+    // Tell a reused name from a flag that was merely left set. A flag that was left set has the
+    // value with which the disk last ran or, if the disk has not run since its last restore, the
+    // name of that restore.
     const run = lastRun?.timeline === timelineOf(state) ? lastRun : undefined;
     const earlier = run === undefined ? state?.restored?.names.at(-1) : run.restored;
     this.reusedAtMs = earlier === restored ? run?.reusedAtMs : Date.now();
-    // An interrupted recovery also begins again with this cause, and says nothing about the disk.
+    // Watch for a rollback only on a settled disk. An interrupted recovery resumes with the same
+    // cause, which then says nothing about the disk's age.
     if (condition !== "whole" || membership?.replaced !== undefined) return;
     host.observe((seen) => {
       if (seen.type === "recovering" && seen.cause === "restored") this.onOlderDisk();
     });
   }
 
-  /** Peers have shown that the node was started on an older copy of its disk. */
+  /**
+   * Records that the node was rolled back: its peers have shown that it started on an older copy of
+   * its disk.
+   */
   onOlderDisk(): void {
     if (this.node.boot.restored !== undefined) this.reusedAtMs = Date.now();
   }
 
-  /** The last restore that the disk knows of. */
+  /** The report of the last restore that the disk knows of; undefined if there was none. */
   get report(): RestoreReport | undefined {
     const { restored } = this.node.replica.membership;
     return restored && reportOf(restored);
@@ -101,7 +123,7 @@ export class RestoreWatch {
     if (this.node.uptimeMs >= this.recordAtMs) await this.record();
   }
 
-  /** Records the time of the stop. A disk that hangs keeps its earlier time. */
+  /** Records the time of the stop on the disk. If the disk hangs, it keeps its earlier time. */
   async close(): Promise<void> {
     await waitAtMost(STOP_MS, this.record());
   }
@@ -127,9 +149,10 @@ export class RestoreWatch {
   }
 
   /**
-   * False while the disk is still the snapshot that it was at the start, and must keep that time.
-   * That is so during the wait for a restore. A start that lacks the flag by mistake looks like any
-   * other. So each start counts only once the node has stored a record, or all members run with it.
+   * True if the node may record that it has run on this disk. While the disk is still the unchanged
+   * snapshot, as during the wait for a restore, it must keep the snapshot's time. A start that
+   * lacks `--restored` by mistake looks like any other start. So the node has run only once it has
+   * stored a record, or once all members are running with it.
    */
   private get hasRun(): boolean {
     const { replica, store, uptimeMs } = this.node;

@@ -1,6 +1,6 @@
 /**
- * Notices transfers that make no progress. Only the node that carries a step out can tell: to all
- * others, the copying of a large range looks the same as a stall.
+ * Detects transfers that make no progress. Only the node that carries out a transfer can tell: to
+ * all other nodes, the copying of a large range looks the same as a stall.
  */
 import type { Replica } from "../../lib/dynamo/replica.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
@@ -14,7 +14,10 @@ interface OwnNode {
   readonly uptimeMs: number;
 }
 
-/** Transfers have stalled after so many of the cluster's timeouts without progress, and at least so long. */
+/**
+ * Transfers are considered stalled after this many request timeouts without progress, but not
+ * before `STALL_MS_MIN`.
+ */
 const STALL_TIMEOUTS = 5;
 const STALL_MS_MIN = 5_000;
 
@@ -23,7 +26,7 @@ export class TransferWatch {
 
   constructor(private readonly node: OwnNode) {}
 
-  /** To be called often. */
+  /** Records whether this node's transfers have made progress. Must be called often. */
   look(): void {
     const { replica, uptimeMs } = this.node;
     const { length } = this.ownSteps;
