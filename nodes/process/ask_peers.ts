@@ -21,12 +21,14 @@ import { isCandidate } from "./founding.ts";
 
 interface Credentials {
   readonly secret: string | null;
-  /** Certificates to trust in addition to the system's, PEM. */
+  /** The certificates to trust in addition to the system's, in PEM format. */
   readonly ca: string | undefined;
   readonly timeoutMs?: number;
 }
 
-/** How long a member that can start without an answer waits for one, in ms. */
+/**
+ * How long a member waits for a peer's answer if it can also start without one, in milliseconds.
+ */
 export const OPTIONAL_ANSWER_MS = 1_000;
 
 export async function askCluster(url: string, credentials: Credentials): Promise<PeerAnswer> {
@@ -54,7 +56,10 @@ export async function askCluster(url: string, credentials: Credentials): Promise
   }
 }
 
-/** The answer of one of these nodes that lists `id` as a member; undefined if none does. */
+/**
+ * Asks the nodes at `urls` for their cluster. Returns the first answer that lists `id` as a member,
+ * or undefined if none does.
+ */
 export async function askClusterOf(
   id: NodeId,
   urls: readonly string[],
@@ -65,7 +70,7 @@ export async function askClusterOf(
     .find((answer) => membershipIn(answer, id).isActive(id));
 }
 
-/** Null if no node answers at the address. */
+/** Asks the node at `url` for its identity. Returns null if there is no valid answer. */
 export async function identityAt(url: string, credentials: Credentials): Promise<Identity | null> {
   try {
     return parseIdentity(await askNode(url, "identify", credentials));
@@ -75,13 +80,19 @@ export async function identityAt(url: string, credentials: Credentials): Promise
   }
 }
 
-/** Why other nodes cannot refill a member. If `isFinal`, waiting for them will not help. */
+/**
+ * The reason why other nodes cannot refill a member's disk. If `isFinal`, waiting will not help.
+ */
 export interface NoRefill {
   readonly reason: string;
   readonly isFinal: boolean;
 }
 
-/** Null if each range of the member has another owner that answers, and whose disk is complete. */
+/**
+ * Returns the reason why peers cannot refill the member `id`, or null if they can. Each of its
+ * ranges needs another owner that answers, whose disk is settled, and on which that range is
+ * complete.
+ */
 export async function whyNoRefill(
   id: NodeId,
   cluster: ClusterView,

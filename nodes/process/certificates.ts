@@ -1,4 +1,7 @@
-/** When a node's certificates end, and whether they work, at its start and after a change. */
+/**
+ * Checks a node's TLS certificates at its start and after a reload: when they expire, and whether
+ * they work.
+ */
 import type { X509Certificate } from "node:crypto";
 import { dateText } from "../system/certificate_dates.ts";
 import { isVersion1 } from "../system/signatures.ts";
@@ -8,26 +11,30 @@ import type { TlsOptions } from "./tls_front.ts";
 
 type TlsFiles = Pick<Credentials, "tls" | "ca">;
 
-/** Object identifiers of RFC 5280, 4.2.1.12, as DER in hex. Deno does not parse this extension. */
+/**
+ * The object identifiers of the extended key usage and of `serverAuth` (RFC 5280, 4.2.1.12), as DER
+ * in hex. Deno does not parse this extension.
+ */
 const [EXTENDED_KEY_USAGE, SERVER_AUTH] = ["0603551d25", "06082b06010505070301"];
 const FOR_CLIENTS = "Its extended key usage lacks serverAuth";
 
 export interface CertificateInUse {
-  /** The flag whose file has it. */
+  /** The name of the flag whose file contains the certificate. */
   readonly file: "cert" | "ca";
   readonly fingerprint: string;
-  /** For messages, such as "the certificate 'CN=n1' of --cert". */
+  /** The certificate's name in messages, such as "the certificate 'CN=n1' of --cert". */
   readonly name: string;
-  /** In ms since 1970. */
+  /** The beginning of the certificate's validity, in milliseconds since 1970. */
   readonly startsAtMs: number;
   readonly endsAtMs: number;
-  /** Whether it is the node's own, and of X.509 version 1. */
+  /** True if this is the node's own certificate and has X.509 version 1. */
   readonly isOwnVersion1: boolean;
 }
 
 /**
- * The node's certificate and its issuers. Other certificates of `--ca` do not count, such as the old
- * one during a change. If `--ca` has no issuer of this node, its last certificate to end counts.
+ * Returns the certificates whose dates matter: the node's own and its issuers. Other certificates
+ * in `--ca` are ignored, such as the old CA during a rotation. If `--ca` has no issuer of this
+ * node, the certificate in it that expires last is used instead.
  */
 export function certificatesInUse({ tls, ca }: TlsFiles): CertificateInUse[] {
   const own = tls === undefined ? [] : certificatesIn(tls.cert, "--cert");
@@ -48,7 +55,7 @@ export function certificatesInUse({ tls, ca }: TlsFiles): CertificateInUse[] {
   ];
 }
 
-/** Null while the certificate is valid. */
+/** Returns a message if the certificate has expired or is not yet valid, and null otherwise. */
 export function whyOutOfDate({ name, startsAtMs, endsAtMs }: CertificateInUse): string | null {
   if (Date.now() > endsAtMs) return `${name} has expired (valid until ${dateText(endsAtMs)})`;
   if (Date.now() >= startsAtMs) return null;
@@ -56,8 +63,9 @@ export function whyOutOfDate({ name, startsAtMs, endsAtMs }: CertificateInUse): 
 }
 
 /**
- * Why the node at `url` must not change from `old` to `next`; null if it may. Name and issuer count only
- * if the old certificate had them right: behind a proxy, or for clients alone, a node may need neither.
+ * Returns the reason why the node at `url` must not switch from the `old` files to the `next`, or
+ * null if it may. The host name and the issuer are checked only if the old certificate had them
+ * right: a node behind a proxy, or with only clients, may need neither.
  */
 export async function whyUnusable(
   old: TlsFiles,
@@ -79,16 +87,20 @@ export async function whyUnusable(
     return "no certificate of --ca has signed that of --cert. Add its issuer to --ca, or the " +
       "missing intermediate certificate to --cert";
   }
-  // An old certificate that has expired must not hold up a new secret or CA.
+  // If peers refuse the old certificate too, as after it has expired, do not block a new secret or
+  // CA.
   if (await whyRefusedByPeers(old.tls, old.ca) !== null) return null;
   return refusalText(next.tls, refusal);
 }
 
-/** Why the node could not complete a handshake even with a client that checks nothing; null if it can. */
+/**
+ * Returns the reason why the node could not complete a handshake even with a client that verifies
+ * nothing; null if it can.
+ */
 export async function whyNoHandshake(tls: TlsOptions): Promise<string | null> {
   const failure = await shakeHands(tls, { ca: tls.cert, rejectUnauthorized: false });
   if (failure?.side !== "server") return null;
-  // The runtime says "unsupported protocol", whatever it cannot use.
+  // The runtime reports "unsupported protocol" for every cause, so derive the cause from the key.
   const { asymmetricKeyType: type, asymmetricKeyDetails: details } = ownIn(tls).publicKey;
   const kind = details?.namedCurve ?? (type === "rsa" ? `RSA-${details?.modulusLength}` : type);
   const cause = /^(prime256v1|secp(384|521)r1|ed25519|RSA-(2048|3072|4096))$/.test(kind ?? "")
@@ -99,12 +111,13 @@ export async function whyNoHandshake(tls: TlsOptions): Promise<string | null> {
 }
 
 /**
- * Why peers with the same `--ca` would refuse the node at `url`; null if they would not. A proxy or
- * another client may still accept it.
+ * Returns the reason why peers with the same `--ca` would refuse the node at `url`; null if they
+ * would accept it. This is only a warning, because a proxy or another client may still accept the
+ * node.
  */
 export async function certificateWarning(files: TlsFiles, url: string): Promise<string | null> {
   const { tls, ca } = files;
-  // Dates have warnings of their own.
+  // A certificate that is expired or not yet valid gets a separate warning.
   if (tls === undefined || certificatesInUse(files).some(whyOutOfDate)) return null;
   if (isOnlyForClients(tls)) {
     return `many clients would refuse the certificate of --cert. ${FOR_CLIENTS}`;
@@ -137,7 +150,7 @@ function trustedIn(ca: string | undefined): X509Certificate[] {
   return ca ? certificatesIn(ca, "--ca") : [];
 }
 
-/** The first of `own`, its issuer, that one's issuer, and so on. */
+/** Returns the chain of the first certificate in `own`: that certificate, its issuer, and so on. */
 function chainOf(own: X509Certificate[], trusted: X509Certificate[]): X509Certificate[] {
   const candidates = latestFirst([...trusted, ...own]);
   const chain = own.slice(0, 1);
@@ -149,18 +162,21 @@ function chainOf(own: X509Certificate[], trusted: X509Certificate[]): X509Certif
   return chain;
 }
 
-/** This only chooses whose dates are watched. Whom to trust is decided in `system/trust.ts`. */
+/**
+ * True if `issuer` appears to have signed the certificate. This only selects the certificates whose
+ * dates are watched; `system/trust.ts` decides what is trusted.
+ */
 function seemsSigned(issuer: X509Certificate, certificate: X509Certificate): boolean {
   if (issuer.subject !== certificate.issuer) return false;
   try {
     return certificate.verify(issuer.publicKey);
   } catch {
-    // Deno cannot check every kind of signature.
+    // Deno cannot verify every kind of signature, so the matching name has to be enough.
     return true;
   }
 }
 
-/** Whatever the dates are. */
+/** True if the certificate's chain leads to a certificate in `ca`, regardless of their dates. */
 function leadsToCa({ cert }: TlsOptions, ca: string | undefined): boolean {
   const trusted = trustedIn(ca);
   return sharedBy(chainOf(certificatesIn(cert, "--cert"), trusted), trusted).length > 0;
@@ -185,7 +201,10 @@ async function whyWrongHost(tls: TlsOptions, url: string | undefined): Promise<s
     `${host}, the host of the node's URL`;
 }
 
-/** Peers trust `ca`, Deno's default roots and the system's. */
+/**
+ * Returns the error with which a peer would refuse the certificate, or null. Peers trust `ca`,
+ * Deno's default roots and the system's roots, so each is tried.
+ */
 async function whyRefusedByPeers(tls: TlsOptions, ca: string | undefined): Promise<string | null> {
   const failure = await shakeHands(tls, { ca: ca || undefined });
   if (failure === null || await shakeHands(tls, {}) === null) return null;
@@ -194,12 +213,12 @@ async function whyRefusedByPeers(tls: TlsOptions, ca: string | undefined): Promi
 }
 
 interface HandshakeFailure {
-  /** The side that has failed first. */
+  /** The side of the handshake that failed first. */
   readonly side: "server" | "client";
   readonly message: string;
 }
 
-/** A handshake in memory, whatever the host. Null if it succeeds. */
+/** Runs a TLS handshake in memory, without checking the host name. Returns null if it succeeds. */
 async function shakeHands(
   tls: TlsOptions,
   trust: { readonly ca?: string | string[] | undefined; readonly rejectUnauthorized?: false },

@@ -1,14 +1,14 @@
 /**
- * What a running node does about a *claim*: a member of another cluster has called it, and that
- * cluster, when asked, lists the node's id as a member. Usually the node is that member, and has
- * founded a cluster because its directory was empty.
+ * Decides what a running node does about a *claim*: a member of another cluster has called the
+ * node, and that cluster, when asked, lists the node's id as a member. Usually the node really is
+ * that member, and founded a cluster of its own only because its directory was empty.
  *
- * | the node                                         | reaction                                    |
- * | ------------------------------------------------ | ------------------------------------------- |
- * | has no peers, and has acknowledged no write      | `follow`: it becomes that member            |
- * | is empty, and its cluster is part of the other   | `start-over`: likewise, with a new store    |
- * | has no peers, and cannot become that member      | `refuse-clients` while the claim lasts      |
- * | has peers                                        | `report`: it serves, but is not healthy     |
+ * | the node                                       | reaction                                   |
+ * | ---------------------------------------------- | ------------------------------------------ |
+ * | has no peers, and has acknowledged no write    | `follow`: it becomes that member           |
+ * | is empty, and its cluster is part of the other | `start-over`: it does so with a new store  |
+ * | has no peers, and cannot become that member    | `refuse-clients` while the claim lasts     |
+ * | has peers                                      | `report`: it serves, but is not healthy    |
  */
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import {
@@ -23,12 +23,15 @@ import type { NodeFlags } from "../config/flags.ts";
 import { decideStart, withoutCluster } from "./start_decision.ts";
 
 export interface ClaimFacts extends StartFacts {
-  /** With the node's present membership. */
+  /** What the node's disk remembers, updated with the running node's current membership. */
   readonly disk: DiskMemory & { readonly initialConfig: ClusterAnswer["initialConfig"] };
   readonly answer: ClusterAnswer;
-  /** The store has no record, waits for none, and can be set aside. */
+  /**
+   * True if the store has no record, is not waiting for a refill, and is a file that can be set
+   * aside.
+   */
   readonly isEmpty: boolean;
-  /** The answers of all its peers. They matter only if it is empty. */
+  /** The answers of all the node's own peers. They are needed only if `isEmpty` is true. */
   readonly peers: readonly PeerAnswer[];
 }
 
@@ -45,12 +48,13 @@ export function reactToClaim(facts: ClaimFacts, id: NodeId): Reaction {
   if (file === undefined && decideStart(asNew).kind === "start") {
     const isUnused = own.entries().length === 1 && !disk.holdsWrites;
     if (isUnused && flags.peers === undefined) return "follow";
-    // A new store is needed because the first founder's data id is its cluster's id: with the old
-    // one, each cluster would accept the other's nodes.
+    // Starting over needs a new store, because a cluster's id is its first founder's data id. If
+    // the node kept its data id, each cluster would accept the other's nodes.
     const theirs = membershipIn(answer, id);
     const isPart = own.entries().every(({ member }) => theirs.entry(member.id) !== undefined);
-    // The nodes that stay behind claim this one in turn. So that no node goes back and forth, the
-    // larger cluster wins, and of two with the same members, one with keys wins over one without.
+    // The nodes that stay behind will claim this node in turn. To keep it from switching back and
+    // forth, the larger cluster wins. Of two clusters with the same members, one with keys wins
+    // over one without.
     const givesWay = own.entries().length < theirs.entries().length ||
       (answer.hasKeys === true && !mayPeersHaveKeys(facts));
     if (facts.isEmpty && isPart && givesWay && own.isActive(id)) return "start-over";
@@ -58,14 +62,20 @@ export function reactToClaim(facts: ClaimFacts, id: NodeId): Reaction {
   return isAlone ? "refuse-clients" : "report";
 }
 
-/** A peer that does not say so may have keys. One that is in another cluster has none of this one. */
+/**
+ * True if any of the node's peers may hold keys of its cluster. A peer is assumed to hold some
+ * unless it reports that it has none, or belongs to another cluster.
+ */
 function mayPeersHaveKeys({ disk, peers }: ClaimFacts): boolean {
   return peers.some((peer) =>
     peer.kind !== "cluster" || (belongsTo(disk, peer) && peer.hasKeys !== false)
   );
 }
 
-/** False if `--cluster` names another cluster: then the operator wants a second one. */
+/**
+ * True unless `--cluster` names a different cluster, in which case the operator wants a separate
+ * one.
+ */
 export function mayBelongTo({ config }: NodeFlags, cluster: string): boolean {
   return (config.cluster ?? cluster) === cluster;
 }

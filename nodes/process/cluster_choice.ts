@@ -1,4 +1,7 @@
-/** The first half of `start_decision.ts`: to which cluster a starting node belongs. */
+/**
+ * Decides which cluster a starting node belongs to. This is the first half of the decision in
+ * `start_decision.ts`.
+ */
 import { Membership } from "../../lib/dynamo/membership/membership.ts";
 import {
   awaitedRestore,
@@ -29,14 +32,14 @@ export interface ClusterView {
   readonly state?: MembershipState | undefined;
 }
 
-/** What came of asking the node at `url` for its cluster. */
+/** The result of asking the node at `url` for its cluster. */
 export type PeerAnswer = ClusterAnswer | NoCluster;
 export type ClusterAnswer = ClusterView & {
   readonly kind: "cluster";
   readonly url: string;
-  /** Whether that node's store has a record. Nodes of earlier releases do not say. */
+  /** True if the answering node's store has a record. Older releases do not report this. */
   readonly hasKeys?: boolean | undefined;
-  /** The name of the restore that the node waits for. */
+  /** The name of the restore that the answering node is waiting for. */
   readonly restoring?: string;
 };
 
@@ -47,27 +50,42 @@ export interface StartFacts {
   readonly disk: DiskMemory;
   /** The content of `--initial-config`. */
   readonly file?: InitialClusterConfig | undefined;
-  /** The answer of `--join`, or else of a node that may know this one as a member. */
+  /**
+   * The answer of the node at `--join`, or else of a former peer that may know this node as a
+   * member.
+   */
   readonly answer?: PeerAnswer | undefined;
-  /** The answers of the nodes of `--peers`. */
+  /** The answers of the nodes that `--peers` lists. */
   readonly answers?: readonly PeerAnswer[];
-  /** The answers of members beyond that list that have called this node while it had no cluster. */
+  /**
+   * The answers of members that are not in `--peers`, and that called this node while it had no
+   * cluster.
+   */
   readonly callers?: readonly PeerAnswer[];
-  /** Who answers at the address where the cluster knew this member. */
+  /**
+   * The node that answers at the URL where the cluster last knew this member; null if none does.
+   */
   readonly occupant?: Identity | null;
-  /** The port to take for `--port 0`. */
+  /** The port to use for `--port 0`. */
   readonly freePort: number;
 }
 
 export interface Choice extends ClusterView {
-  /** `rebuilt`: made again from the fixed settings, for a founder whose disk has nothing else. */
+  /**
+   * Where the cluster's configuration comes from: newly `founded`, read from the `disk`, `given` by
+   * a file or a peer, or `rebuilt` from the fixed settings for a founder whose disk has nothing
+   * else.
+   */
   readonly origin: "founded" | "rebuilt" | "disk" | "given";
-  /** The disk had founded a cluster that was never used, and forgets it. */
+  /** True if the node drops the cluster on its disk, which it had founded but never used. */
   readonly forgetsDisk?: boolean;
   readonly warning?: string;
 }
 
-/** The cluster, or the reason to wait. Throws {@link ConfigError}. */
+/**
+ * Returns the cluster that the node should start in, or the reason to wait. Throws {@link
+ * ConfigError}.
+ */
 export function chooseCluster(facts: StartFacts, id: NodeId): Choice | Wait {
   const { flags, disk, file, answer } = facts;
   if (file !== undefined) {
@@ -96,7 +114,10 @@ export function chooseCluster(facts: StartFacts, id: NodeId): Choice | Wait {
   return { reason: `waiting for --join ${answer.url} to answer: ${answer.reason}` };
 }
 
-/** Whether a node with `--peers` has a cluster to go on with, whatever its peers answer. */
+/**
+ * True if a node with `--peers` has a cluster on its disk to continue with, whatever its peers
+ * answer.
+ */
 export function hasCluster(
   { flags, disk }: Pick<StartFacts, "flags" | "disk">,
   id: NodeId,
@@ -124,7 +145,8 @@ function chooseAmong(
     return { ...choice, ...warning !== undefined && { warning } };
   }
   const knowsNode = (answer: ClusterView) => membershipIn(answer, id).entry(id) !== undefined;
-  // The operator's list comes first: a caller may be left over from a cluster that was given up.
+  // Prefer the nodes in `--peers`, because a caller may be left over from a cluster that was
+  // abandoned.
   const clusters = listed.length > 0
     ? listed
     : callers.filter((answer) => answer.kind === "cluster").filter(knowsNode);
@@ -150,8 +172,9 @@ function chooseAmong(
 }
 
 /**
- * Whether the node may learn from the answer. A run that a restore abandons has members and owners that
- * must not get into the restored cluster.
+ * True if the node may merge the membership in the answer into its own. It must not learn from a
+ * timeline that a restore abandons, because that timeline's members and owners must not get into
+ * the restored cluster.
  */
 export function mayLearnFrom(
   { initialConfig, state, url, hasKeys, restoring }: ClusterAnswer,
@@ -162,14 +185,18 @@ export function mayLearnFrom(
   const name = awaitedRestore(flags.restored, disk.membership);
   if (name === null) return timelineOf(state) >= own.timeline;
   if (hasName(state, name)) return true;
-  // A node that has joined after the snapshots may have the flag too.
+  // Listen only to nodes that the snapshot knows as members: a node that joined after the snapshots
+  // were taken may have `--restored` too.
   const members = flags.peers?.filter((peer) => own.peers.includes(peer.id)) ?? [];
   const isMember = members.length === 0 || members.some((peer) => peer.url === url);
   const isSamePast = disk.fixed === null || timelineOf(state) === own.timeline;
   return isMember && (hasKeys === false || (restoring === name && isSamePast));
 }
 
-/** What nodes of one cluster know together. One of them may have missed that this node has gone. */
+/**
+ * Merges the memberships that nodes of one cluster report. A single node may have missed that this
+ * node has left or was removed.
+ */
 function merged(answers: readonly ClusterAnswer[], facts: StartFacts, id: NodeId): ClusterView {
   const latest = Math.max(...answers.map(({ state }) => timelineOf(state)));
   const views = answers.map((answer): ClusterView =>
@@ -192,7 +219,10 @@ function identityOf({ initialConfig, state }: ClusterView) {
   };
 }
 
-/** The cluster that a file or a running node describes, if the disk allows it. */
+/**
+ * Chooses the cluster that a file or a running node describes, if the disk's data allows that.
+ * Throws {@link ConfigError} if it does not.
+ */
 function chooseGiven(facts: StartFacts, id: NodeId, given: ClusterView, source: string): Choice {
   const { disk } = facts;
   const { initialConfig, state } = given;
@@ -204,7 +234,8 @@ function chooseGiven(facts: StartFacts, id: NodeId, given: ClusterView, source: 
   }
   if (isUnused(disk, id)) return { initialConfig, state, origin: "given", forgetsDisk: true };
   const other = `${source} belongs to another cluster than this data`;
-  // A member on a new disk has founded a cluster there. This node's calls let it heal.
+  // The other cluster may have been founded by one of this node's peers after it lost its disk.
+  // Then start as usual: this node's calls make that peer return to the cluster.
   const known = disk.initialConfig === null || facts.file !== undefined
     ? []
     : new Membership(disk.initialConfig, id, disk.membership ?? undefined).entries();
@@ -221,13 +252,14 @@ function chooseGiven(facts: StartFacts, id: NodeId, given: ClusterView, source: 
   );
 }
 
-/** Whether the data on the disk is of this cluster. */
+/** True if the data on the disk belongs to this cluster. */
 export function belongsTo(disk: DiskMemory, { initialConfig, state }: ClusterView): boolean {
   const other = identityOf({ initialConfig, state });
   if (disk.initialConfig !== null) {
     return initialConfigDifference(disk.initialConfig, disk.membership?.state, other) === null;
   }
-  // Without a stored configuration, the cluster must know the directory, or know of none.
+  // The disk has no initial configuration to compare. So the fixed settings must match, and the
+  // cluster must know a settled disk's data id, unless it records no data ids.
   if (JSON.stringify(disk.fixed?.config) !== JSON.stringify(other.fixedConfig)) return false;
   const entries = [state, disk.membership?.state].flatMap((each) => each?.members ?? []);
   const directories = [
@@ -238,7 +270,10 @@ export function belongsTo(disk: DiskMemory, { initialConfig, state }: ClusterVie
     directories.includes(undefined);
 }
 
-/** Whether the disk has founded a cluster that has neither writes nor other members. */
+/**
+ * True if the disk holds no writes and knows no other member, so that its cluster can safely be
+ * dropped.
+ */
 function isUnused({ holdsWrites, initialConfig, membership }: DiskMemory, id: NodeId): boolean {
   const known = [
     ...initialConfig?.members ?? [],
@@ -257,7 +292,8 @@ function ownCluster({ flags, disk }: StartFacts, id: NodeId): Choice {
     other.id !== id && !joined.some(({ member }) => member.id === other.id)
   );
   const { migrated, config: fixed } = disk.fixed ?? {};
-  // A store of format 1 does not remember its peers. A name that a launcher drew shows that it had a file.
+  // A store of format 1 does not remember its peers. But a cluster name of the kind that the
+  // launcher generates shows that the node was started with an `--initial-config` file.
   const isLaunched = migrated !== undefined && flags.config.cluster === undefined &&
     /^dynamo-[0-9a-f]{6}$/.test(fixed?.cluster ?? "");
   if (isOfFile || isLaunched || migrated?.hasOtherFounders === true) {
@@ -266,19 +302,22 @@ function ownCluster({ flags, disk }: StartFacts, id: NodeId): Choice {
         "have their configuration. Start it once with --initial-config FILE or --join URL",
     );
   }
-  // N is 1 by default: W is not lowered for fewer nodes, so N = 3 would refuse every write.
+  // A lone founder defaults to N = 1. W is not lowered for fewer nodes, so with N = 3 every write
+  // would fail.
   const config = clusterConfig({
     n: 1,
     ...migrated && FORMAT1_DEFAULTS,
     ...flags.config,
     ...fixed,
   });
-  // The ring follows from the name, so that it can be rebuilt. The URL is filled in later.
+  // Seed the ring from the names, so that it can be rebuilt later. The URL is filled in afterwards.
   const random = SeededRandom.from(`${config.cluster}/${id}`).child("ring");
-  // The copies that other nodes of format 1 have name no data id, and the cluster's id follows from that.
+  // Omit the data id if other nodes of format 1 may have a copy of this configuration. Their copies
+  // have no data id, and the cluster's id must come out the same.
   const hasDataId = migrated?.wasAlone !== false;
   const ring = makeInitialRing([{ id, weight: 1 }], config, random);
-  // Only a release without zone rules has left a disk with nothing but the fixed settings.
+  // A rebuilt ring has no zone rule: only releases without zone rules stored nothing but the fixed
+  // settings.
   const { zoneRule: _, ...ruleless } = ring;
   const initialConfig = {
     config,
@@ -288,7 +327,7 @@ function ownCluster({ flags, disk }: StartFacts, id: NodeId): Choice {
   return { initialConfig, origin: disk.fixed === null ? "founded" : "rebuilt" };
 }
 
-/** The membership of a view, as this node would see it. */
+/** Returns the membership of the described cluster, as the node `id` would see it. */
 export function membershipIn({ initialConfig, state }: ClusterView, id: NodeId): Membership {
   return new Membership(initialConfig, id, state && { state, marks: [] });
 }

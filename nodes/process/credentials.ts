@@ -11,15 +11,18 @@ import { readUserFile } from "../system/user_file.ts";
 import type { TlsOptions } from "./tls_front.ts";
 
 export interface Credentials {
-  /** The node sends this one. */
+  /**
+   * The cluster's secret, which the node sends to its peers and accepts from them; null if it has
+   * none.
+   */
   readonly secret: string | null;
-  /** Accepted too, while the cluster changes its secret. */
+  /** A second secret that is accepted but not sent, while the cluster rotates its secret. */
   readonly secondSecret: string | null;
   readonly kvToken: string | null;
   readonly secondKvToken: string | null;
-  /** The certificate to serve TLS; without it the node serves cleartext. */
+  /** The certificate and key for TLS. Without them, the node serves cleartext. */
   readonly tls: TlsOptions | undefined;
-  /** Certificates to trust in addition to the system's, PEM. */
+  /** The certificates to trust in addition to the system's, in PEM format. */
   readonly ca: string | undefined;
 }
 
@@ -27,7 +30,10 @@ export const USABLE_KEYS = "RSA of 2048 to 4096 bits, P-256, P-384, P-521 or Ed2
 
 type Files = Pick<NodeFlags, "secretFile" | "kvTokenFile" | "cert" | "key" | "ca">;
 
-/** `old` has the values in use, if the node runs already. Throws {@link ConfigError}. */
+/**
+ * Reads the credentials from their files or the environment. For a reload, `old` has the values in
+ * use. Throws {@link ConfigError}.
+ */
 export function readCredentials(files: Files, old?: Credentials): Credentials {
   const [secret = null, secondSecret = null] = readSecrets(
     "--secret-file",
@@ -44,19 +50,23 @@ export function readCredentials(files: Files, old?: Credentials): Credentials {
     refuseCut("--kv-token-file", [kvToken, secondKvToken], [old.kvToken, old.secondKvToken]);
   }
   const ca = files.ca === undefined ? undefined : readFlagFile("--ca", files.ca);
-  // A node may start with an empty file, but one that becomes empty is half written.
+  // A node may start with an empty `--ca` file. But a file that becomes empty later is probably
+  // half written, and is refused.
   if (ca !== undefined && ca !== (old?.ca ?? "")) certificatesIn(ca, `--ca ${files.ca}`);
   return { secret, secondSecret, kvToken, secondKvToken, tls: readTls(files), ca };
 }
 
-/** A file that is being written may end in the middle of a value that is in use. */
+/**
+ * Throws if the last value read is only the beginning of a value in use. The file is then probably
+ * still being written.
+ */
 function refuseCut(flag: string, read: (string | null)[], inUse: (string | null)[]): void {
   const last = read.findLast((value) => value !== null);
   if (!last || inUse.includes(last) || !inUse.some((value) => value?.startsWith(last))) return;
   throw new ConfigError(`${flag} seems half written: it ends within a value that is in use`);
 }
 
-/** Names what differs, for the log. */
+/** Returns the names of the credentials that have changed, for the log. */
 export function changesBetween(old: Credentials, next: Credentials): string[] {
   const parts = (of: Credentials): Record<string, unknown> => ({
     secret: [of.secret, of.secondSecret],
@@ -69,7 +79,9 @@ export function changesBetween(old: Credentials, next: Credentials): string[] {
     .map(([name]) => name);
 }
 
-/** Throws {@link ConfigError}. */
+/**
+ * Returns the text of the file that a flag names. Throws {@link ConfigError} if it cannot be read.
+ */
 export function readFlagFile(flag: string, path: string): string {
   try {
     return readUserFile(path, flag === "--initial-config" ? "JSON file" : "file of credentials");
@@ -78,7 +90,10 @@ export function readFlagFile(flag: string, path: string): string {
   }
 }
 
-/** Says how the secret and the token were read, where their author may have meant something else. */
+/**
+ * Logs how the secret and the token were interpreted, in the cases where the operator may have
+ * meant something else.
+ */
 export function logReading(credentials: Credentials, log: NodeLog): void {
   const { secret, secondSecret, kvToken, secondKvToken } = credentials;
   const read = { "the secret": [secret, secondSecret], "the token": [kvToken, secondKvToken] };
@@ -93,7 +108,10 @@ export function logReading(credentials: Credentials, log: NodeLog): void {
   }
 }
 
-/** From the file or from the environment; none without both. */
+/**
+ * Returns the secrets in the file, or in the environment variable if no file is given. Returns an
+ * empty list if there is neither.
+ */
 function readSecrets(flag: string, path: string | undefined, variable: string): string[] {
   const text = path === undefined ? environment(variable) : readFlagFile(flag, path);
   if (text === undefined) return [];
@@ -102,19 +120,25 @@ function readSecrets(flag: string, path: string | undefined, variable: string): 
   throw new ConfigError(`${path ?? variable} must contain a valid secret: ${invalid}`);
 }
 
-/** Children get files and have no permission to read the environment. */
+/**
+ * Returns an environment variable, or undefined without the permission to read it. The launcher's
+ * nodes lack that permission, and get their secrets in files.
+ */
 export function environment(variable: string): string | undefined {
   const { state } = Deno.permissions.querySync({ name: "env", variable });
   return state === "granted" ? Deno.env.get(variable) : undefined;
 }
 
-/** Empty without the permission to list the variables. */
+/** Returns all environment variables, or none without the permission to list them. */
 export function wholeEnvironment(): Record<string, string> {
   const { state, partial } = Deno.permissions.querySync({ name: "env" });
   return state === "granted" && !partial ? Deno.env.toObject() : {};
 }
 
-/** `node:tls` takes a key of another certificate without an error, and then fails every handshake. */
+/**
+ * Reads the certificate and the key, and checks that they match. `node:tls` would accept the key of
+ * another certificate, and then fail every handshake.
+ */
 function readTls(files: Files): TlsOptions | undefined {
   if (files.cert === undefined || files.key === undefined) return undefined;
   const [cert, keyFile] = [readFlagFile("--cert", files.cert), readFlagFile("--key", files.key)];
@@ -133,7 +157,10 @@ function readTls(files: Files): TlsOptions | undefined {
   throw new ConfigError(`--key ${files.key} is not the key of --cert ${files.cert}`);
 }
 
-/** Throws {@link ConfigError}, which names the `source`. */
+/**
+ * Parses the certificates in a PEM text. Throws a {@link ConfigError} that names `source` if there
+ * is none, or one is damaged.
+ */
 export function certificatesIn(pem: string, source: string): X509Certificate[] {
   const blocks = pem.split(/(?=-----BEGIN )/).filter((block) => /^-----BEGIN CERT/.test(block));
   try {

@@ -1,4 +1,6 @@
-/** Reads a running node's credentials again, and warns of those that end or that it could not take. */
+/**
+ * Reloads a running node's credentials, and warns about expiring certificates and failed reloads.
+ */
 import { ConfigError } from "../../lib/dynamo/types/config.ts";
 import type { Warning } from "../../lib/health/warnings.ts";
 import type { NodeFlags } from "../config/flags.ts";
@@ -14,7 +16,10 @@ import {
 } from "./certificates.ts";
 import { changesBetween, type Credentials, logReading, readCredentials } from "./credentials.ts";
 
-/** The warning begins when this share of a certificate's life is left, and at most so long, in ms. */
+/**
+ * The warning about expiry begins when this share of a certificate's lifetime is left, but at most
+ * `NOTICE_MS_MAX` before the end.
+ */
 const NOTICE_SHARE = 1 / 3;
 const NOTICE_MS_MAX = 30 * 86_400_000;
 const LOOK_AGAIN_MS = 1_000;
@@ -23,19 +28,19 @@ const VERSION_1 = "is of X.509 version 1. Under Deno before 2.9.10, a false serv
 
 interface WatchedNode {
   readonly log: () => NodeLog;
-  /** Undefined while it is not known. */
+  /** Returns the node's URL, or undefined while it is not known yet. */
   readonly url: () => string | undefined;
   readonly use: (credentials: Credentials) => void;
 }
 
 export class CredentialsWatch {
   certificates: readonly CertificateInUse[];
-  /** Why the last reload has kept the old credentials; null if it has not. */
+  /** The reason why the last reload failed and kept the old credentials; null if it succeeded. */
   private failure: string | null = null;
   private logged: readonly string[] = [];
   private reloading: Promise<void> = Promise.resolve();
 
-  /** It looks at the certificates' dates for as long as the process runs. */
+  /** Starts a timer that checks the certificates' dates for as long as the process runs. */
   constructor(
     private readonly flags: NodeFlags,
     private credentials: Credentials,
@@ -53,21 +58,24 @@ export class CredentialsWatch {
     return [...warnings, { code: "reload-failed", text: this.failure }];
   }
 
-  /** Throws {@link ConfigError} if no client at all could connect. */
+  /**
+   * Throws {@link ConfigError} if no client could complete a TLS handshake with the node's
+   * certificate.
+   */
   async requireHandshake(): Promise<void> {
     const { tls } = this.credentials;
     const reason = tls === undefined ? null : await whyNoHandshake(tls);
     if (reason !== null) throw new ConfigError(reason);
   }
 
-  /** Warns if peers could not connect to the node at `url`. */
+  /** Logs a warning if peers would refuse the certificate of the node at `url`. */
   async logWarning(url: string): Promise<void> {
     const warning = await certificateWarning(this.credentials, url);
     if (warning === null) return;
     this.node.log().warn(`${warning}. Ignore this if a proxy or all who connect accept it`);
   }
 
-  /** One file that cannot work keeps all old values. */
+  /** Reads the credentials again. If any file is unusable, all old values stay in use. */
   reload(): void {
     this.reloading = this.reloading.then(() => this.takeFiles()).catch((error) => {
       this.failure = `the credentials stay as they were: ${(error as Error).message}`;
@@ -103,7 +111,7 @@ export function certificateWarnings(
   certificates: readonly CertificateInUse[],
   paths?: Pick<NodeFlags, "cert" | "ca">,
 ): Warning[] {
-  // A self-signed certificate is in both files.
+  // Remove duplicates, because a self-signed certificate is in both `--cert` and `--ca`.
   const distinct = certificates.filter(({ fingerprint }, at) =>
     certificates.findIndex((other) => other.fingerprint === fingerprint) === at
   );

@@ -1,4 +1,4 @@
-/** What a node's store remembers of its cluster and of its last start. */
+/** Reads and writes what a node's store remembers about its cluster and its last start. */
 import type { MembershipDocument } from "../../lib/dynamo/membership/membership_state.ts";
 import type { DiskCondition } from "../../lib/dynamo/types/boot.ts";
 import type { FixedConfig } from "../../lib/dynamo/types/config.ts";
@@ -14,32 +14,49 @@ import { StartError } from "./start_error.ts";
 
 export interface LastStart {
   readonly address: Address;
-  /** A node that is admitted later may get another URL from the operator. */
+  /**
+   * True if the node was a member at that start. A node that is admitted later may get another URL
+   * from the operator.
+   */
   readonly wasMember: boolean;
-  /** Whether `/kv` demanded a token. */
+  /** True if `/kv` required a token at that start. */
   readonly hasKvToken?: true;
-  /** What the file of `--initial-config` said. Only what changes in it counts as given. */
+  /**
+   * The content of the `--initial-config` file at that start. The next start applies only what has
+   * changed in the file since.
+   */
   readonly file?: Pick<InitialClusterConfig, "config" | "members">;
 }
 
-/** What the migration of a store of format 1 found out. The node's first start uses and drops it. */
+/**
+ * The findings of the migration from format 1. The node's first start after it uses and then drops
+ * them.
+ */
 interface Migrated {
-  /** No other node can have the cluster's initial configuration. */
+  /**
+   * True if the node always ran alone, so that no other node can have the cluster's initial
+   * configuration.
+   */
   readonly wasAlone: boolean;
-  /** The data names another member that never joined, so the cluster began with several. */
+  /**
+   * True if the data names another member that never joined, so the cluster had several founders.
+   */
   readonly hasOtherFounders: boolean;
 }
 
-/** The documents in the store. Each is null until it is written. */
+/** The metadata documents in the store. Each is null until it has been written. */
 export interface Remembered {
-  /** With this node's present settings. Release 0.1 stored it only after `--join`. */
+  /**
+   * The cluster's initial configuration, with this node's current settings. Release 0.1 stored it
+   * only after `--join`.
+   */
   readonly initialConfig: InitialClusterConfig | null;
   readonly fixed: {
     readonly id: NodeId;
     readonly config: FixedConfig;
     readonly migrated?: Migrated;
   } | null;
-  /** Null while nothing has changed since the initial configuration. */
+  /** The stored membership; null while nothing has changed since the initial configuration. */
   readonly membership: MembershipDocument | null;
   readonly lastStart: LastStart | null;
   readonly kvGate: GateState;
@@ -47,16 +64,17 @@ export interface Remembered {
 
 export interface DiskMemory extends Remembered {
   readonly dataId: string;
-  /** Undefined if the directory never belonged to a member. */
+  /** The disk's saved condition; undefined if the disk never belonged to a member. */
   readonly condition: DiskCondition | undefined;
   readonly wasWhole?: true | undefined;
-  /** Whether a client may have been told that a write is on this disk. */
+  /** True if the disk may hold a write that was acknowledged to a client. */
   readonly holdsWrites: boolean;
 }
 
 /**
- * In the order of writing: no document is ever without the configuration that it belongs to. The gate
- * comes before that, as a disk with a cluster and no gate is open.
+ * The names of the documents, in the order in which they are written. The order keeps a crash from
+ * leaving a document without the configuration that it belongs to. The token gate comes first of
+ * all, because a disk with a cluster and no gate serves keys to everyone.
  */
 const DOCUMENTS: Readonly<Record<keyof Remembered, string>> = {
   kvGate: KV_GATE,
@@ -67,13 +85,16 @@ const DOCUMENTS: Readonly<Record<keyof Remembered, string>> = {
 };
 const NAMES = Object.keys(DOCUMENTS) as (keyof Remembered)[];
 
-/** Throws {@link StartError}. */
+/**
+ * Reads everything that the store remembers for a start. Throws {@link StartError} if the
+ * membership is damaged.
+ */
 export async function readMemory(store: RecordStore): Promise<DiskMemory> {
   const documents = await Promise.all(
     NAMES.map(async (name) => [name, await store.readMeta(DOCUMENTS[name]) ?? null]),
   );
   const remembered = Object.fromEntries(documents) as Remembered;
-  // A damaged membership is refused and not ignored: a lost fence can cause a lost write.
+  // Refuse a damaged membership instead of ignoring it: a forgotten fence can cause a lost write.
   const invalid = remembered.membership === null
     ? null
     : validate(STORED_MEMBERSHIP, remembered.membership, "it");
@@ -87,7 +108,10 @@ export async function readMemory(store: RecordStore): Promise<DiskMemory> {
   return { ...remembered, dataId, condition, wasWhole, holdsWrites: store.count() > 0 };
 }
 
-/** The node and the settings of a store, whatever else in it is damaged; null if it never had a cluster. */
+/**
+ * Returns the node id and the settings of a store, even if its other documents are damaged; null if
+ * the store never had a cluster.
+ */
 export async function readOrigin(store: RecordStore): Promise<Remembered["fixed"]> {
   const fixed = await store.readMeta(DOCUMENTS.fixed) as Remembered["fixed"] | undefined;
   if (!fixed) return null;
@@ -96,7 +120,10 @@ export async function readOrigin(store: RecordStore): Promise<Remembered["fixed"
   return { id: fixed.id, config: { ...config, ...fixed.config } };
 }
 
-/** Stores the documents that have changed. An unchanged start needs no room on the disk. */
+/**
+ * Stores only the documents that have changed, so that a start without changes works on a full
+ * disk.
+ */
 export async function remember(
   store: RecordStore,
   old: Remembered,
@@ -104,7 +131,8 @@ export async function remember(
 ): Promise<void> {
   const { incarnation, condition } = store;
   if (old.fixed?.migrated !== undefined && condition !== undefined) {
-    // Peers will remember this start, so the next one has to be confirmed by them.
+    // Saving the state clears the store's `migrated` flag. Peers will remember this start, so they
+    // must confirm the disk at the next one.
     await store.saveDiskState({ incarnation, condition });
   }
   for (const name of NAMES) {

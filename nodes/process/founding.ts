@@ -1,16 +1,18 @@
 /**
- * How the nodes of `--peers` found one cluster.
+ * How the nodes that `--peers` lists found exactly one cluster.
  *
- * A listed node without a cluster is a *candidate*. Only the candidate with the first id founds, and
- * only when all others have answered as candidates with its list and its fixed settings. One write to
- * its disk is the founding. The others then take the cluster from any node that has it. So a kill
- * leaves either no cluster or one that the restarted node hands out.
+ * A listed node without a cluster is a *candidate*. Only the candidate with the first id founds the
+ * cluster, and only when all others have answered as candidates with the same list and fixed
+ * settings. The founding is a single write to its disk. The others then get the cluster from any
+ * node that has it. So if the founder is killed, there is either no cluster, or one that it hands
+ * out after its restart.
  *
- * Members that are not listed may be alive although all listed nodes have empty disks. So a node first
- * listens for their calls, and one that is called never becomes a candidate (`waiting_server.ts`).
+ * Members that are not listed may be alive although all listed nodes have empty disks. So a node
+ * first listens for their calls, and a node that is called never becomes a candidate
+ * (`waiting_server.ts`).
  *
- * The configuration records each candidate's data id. An empty disk that comes later has another, so
- * it is refilled before it answers reads.
+ * The configuration records each candidate's data id. A later empty disk has another id, so it is
+ * refilled before it answers reads.
  */
 import { whyImpossible } from "../../lib/config/cluster_fits.ts";
 import { flagOf } from "../../lib/config/cluster_settings.ts";
@@ -26,13 +28,13 @@ import type { NodeFlags } from "../config/flags.ts";
 import { formatPeers, type ListedPeer } from "../config/peer_list.ts";
 import { defaultRingSeed } from "../system/ring_seed.ts";
 
-/** What a node without a cluster tells those who ask for it. */
+/** What a node without a cluster reports about itself when it is asked for its cluster. */
 export interface Candidate {
   readonly id: NodeId;
   readonly dataId: string;
   readonly weight: number;
   readonly zone?: string;
-  /** Its `--peers`, by id. */
+  /** The candidate's `--peers` as text, sorted by id. */
   readonly peers: string;
   readonly fixedConfig: Readonly<Record<string, unknown>>;
 }
@@ -46,17 +48,20 @@ const CANDIDATE = g.object<Candidate>({
   fixedConfig: g.ANY_OBJECT,
 });
 
-/** An answer that describes no cluster. */
+/** The result of asking a node that has no cluster, does not answer, or refuses the question. */
 export type NoCluster =
   & { readonly url: string; readonly kind: "silent" | "refused"; readonly reason: string }
   & { readonly candidate?: Candidate }
-  /** Of a node that still listens or was called. It only shows whether the founders agree. */
+  /**
+   * `undecided` describes a node that is not yet a candidate, because it is still listening or was
+   * called by a member. It is used only to check that the founders agree.
+   */
   & { readonly undecided?: Candidate };
 
-/** Why a node cannot start yet. */
+/** The reason why a node cannot start yet. */
 export interface Wait {
   readonly reason: string;
-  /** The log tells only the first reason with this topic. Default: the reason. */
+  /** Only the first reason with each topic is logged. Default: the reason itself. */
   readonly topic?: string;
 }
 
@@ -65,10 +70,12 @@ const LISTEN_MS_MAX = 10_000;
 const CONNECTING_MS_MAX = 60_000;
 
 /**
- * How long a node listens before it becomes a candidate, in ms. Each member calls a peer that it
- * believes down once in every gossip interval, which can be four times as long if it is adaptive.
+ * Returns how long a node listens for members before it becomes a candidate, in milliseconds. A
+ * member calls each peer that it believes down once in every gossip interval, and an adaptive
+ * interval can be four times as long.
  *
- * If this node needs `connectingMs` to connect, so may they, and an attempt that fails may be under way.
+ * If this node needs `connectingMs` to connect, members may need as long. That time is added twice,
+ * because a failing attempt may already be under way.
  */
 export function listeningMs(flags: NodeFlags, connectingMs: number = 0): number {
   const { gossipIntervalMs, adaptiveGossip } = clusterConfig(flags.config);
@@ -77,7 +84,10 @@ export function listeningMs(flags: NodeFlags, connectingMs: number = 0): number 
     2 * Math.min(connectingMs, CONNECTING_MS_MAX);
 }
 
-/** Throws {@link ConfigError}. */
+/**
+ * Describes this node as a candidate for a founding. Throws {@link ConfigError} for invalid
+ * settings.
+ */
 export function candidateOf(flags: NodeFlags, id: NodeId, dataId: string): Candidate {
   const { weight = 1, zone, peers = [] } = flags;
   return {
@@ -95,8 +105,9 @@ export function isCandidate(given: unknown): given is Candidate {
 }
 
 /**
- * The new cluster, or the reason to wait, when no answer has a cluster. Throws {@link ConfigError} if
- * waiting will not help.
+ * Decides what to do when no peer has a cluster. Returns the configuration of a new cluster if this
+ * node should found it, and otherwise the reason to wait. Throws {@link ConfigError} if waiting
+ * will not help.
  */
 export function foundAmong(
   peers: readonly ListedPeer[],

@@ -23,9 +23,9 @@ import { membershipIn } from "./cluster_choice.ts";
 import type { NodeLog, RunningNode } from "./node.ts";
 
 interface JoinOptions {
-  /** The URL of a member. */
+  /** The URL of the member to join through. */
   readonly join: string;
-  /** What messages call that member. Default: `--join` and its URL. */
+  /** The name of that member in messages. Default: `--join` and its URL. */
   readonly via?: string;
   readonly joinAttributes: JoinAttributes;
   readonly log: NodeLog;
@@ -36,14 +36,15 @@ export class JoinError extends Error {
   override name = "JoinError";
 }
 
-/** The node warns when it has waited so long to learn of its admission. */
+/** The node warns if it has not learned of its own admission this long after the commit. */
 const WARN_AFTER_MS = 15_000;
-/** The least time between two attempts. */
+/** The minimum time between two attempts to join. */
 const RETRY_MS = 250;
 
 /**
- * Joins through whichever member answers. False for a node that has left or was removed: a supervisor
- * that starts it again must not undo that decision. Throws {@link JoinError}.
+ * Joins through whichever member answers, and returns true once the node is a member. Returns false
+ * for a node that has left or was removed: a supervisor that restarts it must not undo that
+ * decision. Throws {@link JoinError}.
  */
 export async function admitThroughAny(
   node: RunningNode,
@@ -57,7 +58,8 @@ export async function admitThroughAny(
       const answer = await askCluster(url, { secret: service.secret, ca: service.ca });
       return { id, url, view: answer.kind === "cluster" ? membershipIn(answer, self) : null };
     }));
-    // The peer that gave this node its membership may not have heard of its earlier life.
+    // Check with every member: the peer that gave this node the membership may not know that it has
+    // left.
     if (views.some(({ view }) => view?.isGone(self))) return false;
     const member = views.find(({ id, view }) => view?.entry(id)?.memberStatus === "member");
     if (member === undefined) {
@@ -72,8 +74,9 @@ export async function admitThroughAny(
 }
 
 /**
- * True when the node knows that it is a member. With `said`, the topics that the log has had, it tries
- * only once. Throws {@link JoinError}.
+ * Joins through one member, and returns true once the node knows that it is a member. If `logged`,
+ * the set of topics already logged, is given, it makes only one attempt, and returns false if that
+ * fails. Throws {@link JoinError}.
  */
 export async function admit(
   node: RunningNode,
@@ -104,18 +107,24 @@ export async function admit(
   }
 }
 
-/** The random part keeps nodes that join together from spoiling each other's plans again. */
+/**
+ * Waits before the next attempt. The jitter keeps nodes that join together from invalidating each
+ * other's plans again.
+ */
 function pause(): Promise<void> {
   return new Promise((resolve) => setTimeout(resolve, RETRY_MS * (1 + Math.random())));
 }
 
-/** Whether the member has committed the join. Throws if it refuses for a reason that lasts. */
+/**
+ * Makes one attempt to plan and commit the join, and returns true if it is committed. Throws if the
+ * member refuses for a lasting reason.
+ */
 async function planAndCommit(
   { service }: RunningNode,
   { join, via = `--join ${join}`, joinAttributes, log }: JoinOptions,
   said: Set<string>,
 ): Promise<boolean> {
-  // A reload may have changed them since the last attempt.
+  // Read the credentials for each attempt, because a reload may have changed them.
   const { secret, ca } = service;
   const id = service.boot.self;
   const fields = { url: service.self.url, ...joinAttributes };
@@ -126,7 +135,8 @@ async function planAndCommit(
       isServerWrong = isWrongServer(error);
       throw error;
     });
-  // Over a slow link, this request and the member's call to this node each take about one call's time.
+  // Allow for a slow link: this request, and the member's call back to this node, each take about
+  // as long as the last call did.
   const timeoutMs = CHANGE_TIMEOUT_MS + 4 * lastCallMs(join);
   const ask = (body: NodeApi["POST /membership/join"]["body"]) =>
     askRoute(join, "POST /membership/join", { body, secret, timeoutMs }, send);
@@ -146,7 +156,7 @@ async function planAndCommit(
     return true;
   } catch (error) {
     if (!(error instanceof NodeError)) throw error;
-    // A commit has taken effect, but its answer was lost.
+    // An earlier commit took effect, but its answer was lost.
     if (error.message.endsWith(`is a member already, at ${fields.url}`)) return true;
     const cause = isServerWrong ? null : passingCause(error);
     if (cause === null) throw joinError(error, id, via);
@@ -158,7 +168,9 @@ async function planAndCommit(
   }
 }
 
-/** Why the member cannot admit a node just now; null if waiting will not help. */
+/**
+ * Returns the temporary reason why the member cannot admit a node; null if waiting will not help.
+ */
 function passingCause(error: NodeError): string | null {
   const { status, code, message } = error;
   if (status === null) return code === "invalid" ? null : "does not answer";
@@ -166,9 +178,9 @@ function passingCause(error: NodeError): string | null {
   if (isPlanOutdated(error) || code === "unknown-plan") return "is busy with another change";
   // Nodes that start together may join through each other.
   if (message.endsWith("which is not a member itself")) return "is not a member";
-  // On a busy machine, the member's call to this node can be late.
+  // On a busy machine, the member's call to this node can time out.
   if (/no answer within \d+ ms$/.test(message)) return "has no answer from this node";
-  // A new machine or pod starts before the name servers know it. Earlier releases say getaddrinfo.
+  // A new machine or pod can start before DNS knows its name. Older releases report "getaddrinfo".
   if (/the host \S+ was not found$|getaddrinfo/.test(message)) {
     return "cannot resolve this node's name yet";
   }
@@ -178,7 +190,10 @@ function passingCause(error: NodeError): string | null {
   return isPassingStatus(status) && code !== "removed" ? "is not ready" : null;
 }
 
-/** A node that has left or was removed refuses in the same words as one that is yet to join. */
+/**
+ * True if the node at `url` has left or was removed. Its refusal alone does not tell, because a
+ * node that has yet to join refuses in the same words.
+ */
 async function hasGone(
   url: string,
   secret: string | null,
@@ -202,7 +217,10 @@ function joinError({ status, message }: NodeError, id: string, via: string): Joi
   );
 }
 
-/** The node that committed the plan tells the new node. If that message is lost, gossip brings it. */
+/**
+ * Returns a promise that resolves when this node learns that it is a member. The node that
+ * committed the plan tells it, and gossip does if that message is lost.
+ */
 function untilMember(service: RunningNode["service"]) {
   const { promise, resolve } = Promise.withResolvers<void>();
   const check = () => {

@@ -1,8 +1,8 @@
 /**
- * The addresses of a node's peers, in a small file beside its store. When the store is damaged, they
- * are all that tells whom to ask whether the node can be refilled. A node without a cluster keeps the
- * members there that have called it, and a node without peers the claim on it. The file is only a
- * hint: a node works without it.
+ * Keeps the addresses of a node's peers in a small file beside its store. If the store is damaged,
+ * only this file says whom to ask whether the node can be refilled. A node without a cluster also
+ * records the members that have called it, and a node without peers records another cluster's claim
+ * on it. The file is optional: a node works without it.
  */
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import { fits } from "../codec/guards.ts";
@@ -10,13 +10,18 @@ import { ID } from "../codec/record_guards.ts";
 import { NODE_URL } from "../rpc/membership_guards.ts";
 import { isFile } from "../storage/disk/kv_file.ts";
 
-/** A member that has called a node without a cluster. Release 0.1 does not tell its URL. */
+/**
+ * A member that has called a node without a cluster. A member of release 0.1 does not send its URL.
+ */
 export interface Caller {
   readonly id: NodeId;
   readonly url?: string;
 }
 
-/** The member at `claimant` has claimed the node while that was at `url`. */
+/**
+ * Another cluster's claim on this node. `claimant` is the URL of the member that made it, and `url`
+ * was this node's own URL at the time.
+ */
 export interface NotedClaim {
   readonly claimant: string;
   readonly url: string;
@@ -25,7 +30,10 @@ export interface NotedClaim {
 interface KnownPeers {
   readonly id?: NodeId;
   readonly urls: readonly string[];
-  /** Whether another node founded the cluster, so that this one's usual command founds none. */
+  /**
+   * True if another node founded the cluster. This node must then not found one when its store is
+   * empty.
+   */
   readonly hasJoined?: boolean;
   readonly callers?: readonly Caller[];
   readonly claim?: NotedClaim | undefined;

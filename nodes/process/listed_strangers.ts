@@ -1,6 +1,7 @@
 /**
- * Looks for nodes of `--peers` that have a cluster of their own, as after a trial start on two machines.
- * Neither cluster lists the other's node, so neither calls the other, and each would look healthy.
+ * Looks for nodes in `--peers` that belong to a separate cluster, as after a trial start on each of
+ * two machines. Neither cluster lists the other's node, so neither calls the other, and both would
+ * look healthy.
  */
 import type { Warning } from "../../lib/health/warnings.ts";
 import type { ListedPeer } from "../config/peer_list.ts";
@@ -15,7 +16,10 @@ const LOOK_AGAIN_MS = 2_000;
 export class ListedStrangers {
   warnings: readonly Warning[] = [];
 
-  /** Ends when the membership knows every listed node, or when this node stops. */
+  /**
+   * Keeps asking the listed nodes that are not members, and updates `warnings`. Resolves when the
+   * membership knows every listed node, or when this node stops.
+   */
   async watch(
     service: NodeService,
     listed: readonly ListedPeer[],

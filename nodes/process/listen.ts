@@ -13,7 +13,7 @@ const LOOPBACK = "127.0.0.1";
 
 interface ListenOptions {
   readonly host: string;
-  /** The certificate to serve TLS; without it the node serves cleartext. */
+  /** The certificate and key for TLS. Without them, the node serves cleartext. */
   readonly tls?: TlsOptions | undefined;
   /** The location of the node's store. */
   readonly kv: string;
@@ -22,7 +22,7 @@ interface ListenOptions {
 
 export interface Listening {
   readonly port: Port;
-  /** Replaces the certificate, if the port has one. */
+  /** Replaces the certificate for new connections, if the port uses TLS. */
   use?(tls: TlsOptions): void;
   /** Closes the port and its connections. */
   close(): Promise<void>;
@@ -30,7 +30,9 @@ export interface Listening {
 
 type Fetch = (request: Request) => Promise<Response>;
 
-/** Throws {@link StartError}. */
+/**
+ * Opens the port and serves requests with `fetch`. Throws {@link StartError} if it cannot listen.
+ */
 export async function listen(
   options: ListenOptions,
   port: number,
@@ -75,13 +77,15 @@ async function listenBehindFront(
       warn,
     }, fetch);
   const { openTlsFront, socketPathIn } = await import("./tls_front.ts");
-  // The launcher's nodes, which have no TLS, lack the permission for a unix socket.
+  // Use a Unix socket only with TLS. The launcher's nodes have no TLS, and lack the permission for
+  // a socket.
   const path = tls !== undefined && isFile(kv) ? socketPathIn(dirname(kv)) : null;
   const onSocket = path === null ? null : serveOnSocket(path);
   let onPort = path === null ? serveOnLoopback() : null;
   const inner = () => {
     if (onPort === null && path !== null && existsSync(path)) return { path };
-    // The socket goes with a directory that is deleted, and the store's keys must then be saved.
+    // Fall back to a loopback port. The socket vanishes if the data directory is deleted, and the
+    // node must stay reachable then, so that its keys can be rescued.
     onPort ??= serveOnLoopback();
     return { host: LOOPBACK, port: onPort.addr.port, noDelay: true };
   };
@@ -91,7 +95,8 @@ async function listenBehindFront(
   };
   try {
     const front = openTlsFront({ tls, hostname: host, port, inner, warn });
-    // The inner server goes first, so that its last answers and its GOAWAY still reach the clients.
+    // Close the inner server first, so that its last answers and its GOAWAY still reach the
+    // clients.
     const close = async () => {
       await front.port.stopListening();
       await closeInner();
@@ -108,7 +113,7 @@ function removeSocket(path: string): void {
   try {
     Deno.removeSync(path);
   } catch {
-    // Deno has removed it with its listener.
+    // Deno has already removed the socket when it closed the listener.
   }
 }
 
@@ -123,12 +128,16 @@ async function explainListen(error: unknown, host: string, port: number): Promis
       true,
     );
   }
-  // An address or a name may be missing only until the network is up.
+  // Any error but a denied permission may be temporary: an address or a name may be missing only
+  // until the network is up.
   const mayPass = !(error instanceof Deno.errors.PermissionDenied || code === "EACCES");
   return new StartError(`Cannot listen on ${host}:${port}: ${message}`, mayPass);
 }
 
-/** The process on the port, if this one may read /proc without a permission prompt. */
+/**
+ * Describes the process that listens on the port. Returns null if it is unknown, or if this process
+ * may not read /proc.
+ */
 async function whoHolds(port: number): Promise<string | null> {
   const { state } = await Deno.permissions.query({ name: "read", path: "/proc" });
   if (state !== "granted") return null;

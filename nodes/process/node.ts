@@ -1,4 +1,7 @@
-/** One life of a node: it serves on an open store, as its setup says, until it is stopped. */
+/**
+ * Starts one boot of a node: it serves from an open store, as its setup says, until it is stopped.
+ * A process can boot its node several times (`node_runner.ts`).
+ */
 import type { Warning } from "../../lib/health/warnings.ts";
 import type { Legs } from "../../lib/random/latency.ts";
 import { ChangeLog } from "../host/change_log.ts";
@@ -16,20 +19,20 @@ import type { NodeSetup } from "./start_decision.ts";
 import type { ZoneLatency } from "../../lib/random/zone_latency.ts";
 
 export interface NodeOptions extends Credentials {
-  /** A file, or the URL of a KV Connect service. */
+  /** The location of the store: a file, or the URL of a KV Connect service. */
   readonly kv: string;
-  /** From this number of keys on, puts of new ones are refused. */
+  /** Puts of new keys are refused once the node has this many keys. */
   readonly keysMax: number;
-  /** The attributes with which it would join. */
+  /** The weight and zone with which the node would join a cluster. */
   readonly joinAttributes: JoinAttributes;
   readonly allowOrigins: readonly string[];
   readonly legs: Legs | undefined;
   readonly zones?: ZoneLatency | undefined;
   /** The share of messages between nodes that are lost, 0 to 1. */
   readonly loss: number | undefined;
-  /** Whether `/faults` may inject faults. */
+  /** True if faults may be injected through `/faults`. */
   readonly allowFaults: boolean;
-  /** Whether clients may list keys without the cluster's secret. */
+  /** True if clients may list keys without the cluster's secret. */
   readonly listKeys: boolean;
   readonly seed: string | undefined;
   readonly restored?: string | undefined;
@@ -37,7 +40,7 @@ export interface NodeOptions extends Credentials {
   readonly onDefect: (error: unknown) => void;
 }
 
-/** What belongs to this life alone. */
+/** The inputs that differ for each boot of the node within one process. */
 interface Life {
   readonly store: RecordStore;
   readonly setup: NodeSetup;
@@ -53,19 +56,20 @@ export type { NodeLog };
 
 export interface RunningNode {
   readonly service: NodeService;
-  /** The address on which it listens: `http://host:port`. */
+  /** The address on which the node listens, such as `http://host:port`. */
   readonly url: string;
   /** Resolves when the node is ready for clients. */
   readonly settled: Promise<void>;
   useCredentials(credentials: Credentials): void;
-  /** See {@link Shutdown}. */
+  /** Makes `/ready` fail, and keeps serving for `ms`; see {@link Shutdown}. */
   drain(ms: number | undefined): Promise<void>;
   stop(pace: StopPace): Promise<void>;
 }
 
 /**
- * Starts a node. It is listening when this resolves. `beforeServing` runs once the port is its own, so a
- * start that fails there leaves no trace on the disk. Throws `StartError`.
+ * Starts a node, and resolves when it is listening. `beforeServing` runs only after the port has
+ * been opened, so a start that cannot listen does not record itself on the disk. Throws
+ * `StartError`.
  */
 export async function startNode(
   options: NodeOptions,
@@ -92,7 +96,8 @@ export async function startNode(
     log.error(`a request failed because of a defect: ${stackOf(error)}`, fields);
   };
   const rest = createRest(service, { ...options, host, onError, log, certificates });
-  // Requests wait for the few milliseconds between the opening of the port and the start.
+  // Requests that arrive between the opening of the port and the start wait for those few
+  // milliseconds.
   const started = Promise.withResolvers<void>();
   let answer = (request: Request) => started.promise.then(() => rest.fetch(request));
   const requests = new RunningRequests();

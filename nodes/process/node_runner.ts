@@ -1,8 +1,10 @@
 /**
- * Runs the node of a process. `start_inquiry.ts` finds out how it may start, and this file starts it.
+ * Runs the node of a process. `start_inquiry.ts` finds out how the node may start, and this file
+ * starts it.
  *
- * Some facts come out only while the node serves: members claim it, its disk is an outdated backup, or
- * its peers know it at another address. Then it stops and starts again within the same process.
+ * Some facts emerge only while the node is serving: another cluster claims it, its disk is an
+ * outdated backup, or its peers know it at another address. The node then stops and boots again
+ * within the same process.
  */
 import { setTimeout as pause } from "node:timers/promises";
 import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
@@ -42,15 +44,15 @@ interface RunnerOptions extends NodeOptions {
   readonly file: InitialClusterConfig | undefined;
   readonly variables: VariableReport;
   readonly openLog: (id: string) => NodeLog;
-  /** Called for each life of the node. */
+  /** Called each time the node has started, including after a restart within the process. */
   readonly onStarted: (node: RunningNode, log: NodeLog) => void;
-  /** The node has stopped, and cannot start again. */
+  /** Called when the node cannot start, or has stopped and cannot start again. */
   readonly onFailed: (error: unknown) => void;
 }
 
-/** The time between two looks for peers that `--peers` lists at a new address. */
+/** The time between two checks for peers that `--peers` lists at a new address. */
 const LOOK_AGAIN_MS = 2_000;
-/** The least time between two checks of one caller's claim. */
+/** The minimum time between two checks of the same caller's claim on this node. */
 const CHECK_AGAIN_MS = 1_000;
 
 export class NodeRunner {
@@ -59,14 +61,17 @@ export class NodeRunner {
   readonly knownPeers: KnownPeersFile;
   private readonly inquiry = new StartInquiry(this);
   private readonly credentials: CredentialsWatch;
-  /** Null while the node starts. */
+  /** The running node; null while it is starting. */
   private node: RunningNode | null = null;
   private waiting: WaitingServer | null = null;
   private starting: Promise<void> = Promise.resolve();
   private isStopping = false;
-  /** The URLs of callers whose claims are being checked, or have just been. */
+  /** The URLs of the callers whose claims are being checked, or were checked a moment ago. */
   private readonly claimants = new Set<string>();
-  /** The claim for which the node refuses clients, and the timer that forgets it. */
+  /**
+   * The claim because of which the node refuses clients, and the timer that ends it; null if there
+   * is none.
+   */
   private noted:
     | { readonly claim: NotedClaim; readonly timer: ReturnType<typeof setTimeout> }
     | null = null;
@@ -98,7 +103,10 @@ export class NodeRunner {
       .catch(onFailed);
   }
 
-  /** Stops the node. One that is still starting has told nobody anything, and need not be waited for. */
+  /**
+   * Stops the node. Does not wait for a node that is still starting, which has not told anybody
+   * anything yet.
+   */
   async stop(pace: StopPace): Promise<void> {
     this.isStopping = true;
     await this.node?.stop(pace);
@@ -111,12 +119,15 @@ export class NodeRunner {
     await this.stop("planned");
   }
 
-  /** Reads the files of secret, token and certificates again. One bad file keeps all old values. */
+  /**
+   * Reloads the files of the secret, the token and the certificates. If any file is bad, all old
+   * values stay.
+   */
   reload(): void {
     this.credentials.reload();
   }
 
-  /** The node's id as far as it is known without the store. */
+  /** The node's id as far as it can be known without opening the store. */
   get likelyId(): string {
     return this.flags.id ?? this.knownPeers.read().id ?? ID_DEFAULT;
   }
@@ -137,7 +148,7 @@ export class NodeRunner {
       const stored = await readMemory(store);
       const disk = claim === undefined ? stored : { ...stored, holdsWrites: false };
       const waiting = this.waiting = await this.openWhileWaiting(disk);
-      // The files may have been read again while the port was opened.
+      // The credentials may have been reloaded while the port was being opened.
       waiting?.useCredentials(this.options);
       const setup = await this.inquiry.decide(opened, disk, { claim, moved }, waiting).finally(() =>
         waiting?.close()
@@ -163,7 +174,7 @@ export class NodeRunner {
           this.watch(service, setup);
         },
       }, () => remember(store, disk, setup.remembered));
-      // The files may have been read again during the start.
+      // The credentials may have been reloaded during the start.
       this.node.useCredentials(this.options);
       for (const warning of setup.warnings) log.warn(warning);
       if (setup.role === "founder" && this.flags.peers !== undefined) {
@@ -179,11 +190,14 @@ export class NodeRunner {
     this.options.onStarted(this.node, this.log);
   }
 
-  /** Null unless the node has `--peers` and may have to wait for them. */
+  /**
+   * Opens the port of a node that has `--peers` and may have to wait for them. Returns null for any
+   * other node.
+   */
   private async openWhileWaiting(disk: DiskMemory): Promise<WaitingServer | null> {
     const { flags } = this;
     if (flags.peers === undefined || hasCluster({ flags, disk }, this.likelyId)) return null;
-    // A start that is refused whatever the peers say must not open the port.
+    // Do not open the port if the start will be refused whatever the peers say.
     const facts = this.inquiry.factsOf(disk, undefined);
     const decision = decideStart(facts);
     if (decision.kind === "refuse") throw new StartError(decision.reason);
@@ -194,8 +208,9 @@ export class NodeRunner {
   }
 
   /**
-   * Members that move at the same time call each other's old addresses. This node asks at the listed
-   * ones, and starts again to take over what a peer says there about itself.
+   * Finds peers that have moved to the address that `--peers` lists. If members move at the same
+   * time, each calls the other's old address, and they never meet. So this node asks at the listed
+   * address. If the peer confirms its move there, the node restarts to adopt the peer's new entry.
    */
   private async findMovedPeers(service: NodeService, disk: DiskMemory): Promise<void> {
     const entryOf = (id: string) => {
@@ -209,7 +224,7 @@ export class NodeRunner {
       );
       if (moved.length === 0) return;
       const answers = await Promise.all(moved.map(({ url }) => askCluster(url, this.options)));
-      // A peer that can call this node tells of its address by itself meanwhile.
+      // Wait first: a peer that can still call this node will announce its new address by itself.
       await pause(LOOK_AGAIN_MS);
       const found = moved.find(({ id, url }, i) => {
         const answer = answers[i];
@@ -237,7 +252,8 @@ export class NodeRunner {
     notePeers();
     service.onMembership(() => {
       notePeers();
-      // The disk may have lacked a later entry of this member, which wins over the announced one.
+      // The cluster may have a newer entry for this member than its disk had. That entry then wins
+      // over the URL that the node announced, and a restart announces the URL again.
       const isMisplaced = role === "member" && service.self.url !== self.url;
       if (!isMisplaced || this.hasCorrectedAddress) return;
       this.hasCorrectedAddress = true;
@@ -248,7 +264,7 @@ export class NodeRunner {
       const { reason, refillable } = observation;
       this.restart(service, reason, () => {
         if (!refillable) throw outdatedError(this.options.kv, reason);
-        // The empty store must not make the node forget its settings and its address.
+        // Carry the settings and the address over as flags, because the new store will be empty.
         const { host, port, url } = remembered.lastStart.address;
         this.flags = { ...this.flags, id: self.id, host, port, url, config: service.config };
         return { outdated: reason };
@@ -256,7 +272,9 @@ export class NodeRunner {
     });
   }
 
-  /** Asks a caller of another cluster whether that cluster lists this node, and acts on it. */
+  /**
+   * Asks a caller from another cluster whether that cluster lists this node, and reacts if it does.
+   */
   private async checkClaim(url: string, started: ClaimFacts["disk"]): Promise<void> {
     const service = this.node?.service;
     if (service === undefined || this.claimants.has(url)) return;
@@ -274,7 +292,8 @@ export class NodeRunner {
     const emptiness = { isEmpty: peers !== null && isEmpty(), peers: peers ?? [] };
     const facts = { ...this.inquiry.factsOf(disk, claim), disk, answer: claim, ...emptiness };
     const why = `the cluster of ${url} lists it as a member, and it holds no writes of its own`;
-    // A request that was under way may still succeed while the node stops.
+    // The callbacks check the store again, because a request may still succeed while the node
+    // stops.
     switch (reactToClaim(facts, id)) {
       case "follow":
         return this.restart(service, why, () => holdsWrites() ? {} : { claim });
@@ -296,7 +315,10 @@ export class NodeRunner {
     return Promise.all(peers.map(({ url }) => askCluster(url, this.options)));
   }
 
-  /** The claim is noted beside the store while it lasts, so that a restart does not end it. */
+  /**
+   * Makes the node refuse clients because another cluster claims it. The claim is also saved in a
+   * file while it lasts, so that a restart does not end it.
+   */
   private refuseClients({ contacts, self: { id, url } }: NodeService, claimant: string): void {
     const note = (noted: typeof this.noted): void => {
       if (this.noted !== null) clearTimeout(this.noted.timer);
@@ -309,7 +331,10 @@ export class NodeRunner {
     contacts.onClaim(claimant);
   }
 
-  /** `findings` is called when the node has stopped. */
+  /**
+   * Stops the node and boots it again. `findings` is called in between, and returns what the next
+   * boot should know.
+   */
   private restart(service: NodeService, why: string, findings: () => Findings): void {
     this.starting = this.starting.then(async () => {
       const { node } = this;

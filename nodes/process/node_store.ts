@@ -1,4 +1,7 @@
-/** Opens a node's store. A damaged file gives way to an empty one only if peers can refill that. */
+/**
+ * Opens a node's store. A damaged file is replaced with an empty store only if peers can refill the
+ * node.
+ */
 import { basename } from "node:path";
 import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
 import type { Warning } from "../../lib/health/warnings.ts";
@@ -20,29 +23,38 @@ interface StoreOptions {
   readonly log: NodeLog;
   /** The content of `--initial-config`. */
   readonly file?: InitialClusterConfig | undefined;
-  /** Why the file is an outdated backup that must be set aside. */
+  /** If set, the store's file is an outdated backup and must be set aside for this reason. */
   readonly outdated: string | undefined;
-  /** The file that `outdated` speaks of has no record. */
+  /** True if the file that is set aside as `outdated` has no records. */
   readonly isUnused?: boolean;
-  /** Asks the peers; null if they can refill the node. */
+  /** Asks the peers, and returns the reason why they cannot refill the node; null if they can. */
   readonly whyNoRefill: () => Promise<NoRefill | null>;
 }
 
 export interface NodeStore {
   readonly store: RecordStore;
-  /** Whether the store has just taken the place of a file that was set aside. */
+  /** True if the store is new because the old file was set aside during this opening. */
   readonly isReplacement: boolean;
-  /** For `/status`: files that were set aside and still exist, and records that are still damaged. */
+  /**
+   * Returns the warnings for `/status`: files that were set aside and still exist, and records that
+   * are still damaged.
+   */
   readonly warnings: (namesKeys: boolean) => Warning[];
 }
 
-/** A key that only an outdated file has was either deleted and reaped, or is the last copy. */
+/**
+ * The warning about an outdated file. A key that only this file has may have been deleted and
+ * reaped, but it may also be the last copy of a write.
+ */
 const MAY_BE_LAST = ". The outdated file may hold the only copy of some writes";
 const IF_ALL_RESTORED =
   "If all nodes were restored from snapshots, stop them all, and start each " +
   "on its snapshot with --restored NAME, a name that the cluster has not had yet";
 const WARNINGS_MAX = 20;
-/** Other reports are warnings. `change_log.ts` tells when writes begin to fail and when they work again. */
+/**
+ * The log level of each kind of storage report; the default is "warn". A failed write is only
+ * "debug", because `change_log.ts` logs when writes begin to fail and when they work again.
+ */
 const LEVELS: Partial<Record<StorageReport["kind"], keyof NodeLog>> = {
   "migrating": "info",
   "migrated": "info",
@@ -52,7 +64,7 @@ const LEVELS: Partial<Record<StorageReport["kind"], keyof NodeLog>> = {
 const REFILL_WAIT_MS = 20_000;
 const ASK_AGAIN_MS = 250;
 
-/** Throws {@link StartError}. */
+/** Opens the node's store. Throws {@link StartError} if that fails. */
 export async function openNodeStore(options: StoreOptions): Promise<NodeStore> {
   const { kv, id, log, outdated } = options;
   const setAside: (StorageReport & { kind: "file-set-aside" })[] = [];
@@ -123,7 +135,11 @@ async function requireRefill(
   }
 }
 
-/** Under the name that this advises, the node warns of the file, and `admin status` asks no more for it. */
+/**
+ * Returns the error for an outdated store that peers cannot refill. It advises renaming the file as
+ * the node itself would. The node then warns about that file, and `admin status` no longer asks for
+ * the disk.
+ */
 export function outdatedError(kv: string, reason: string): StartError {
   const moves = renamesOf(kv, asideName(kv, "outdated")).filter(([from]) => exists(from))
     .map((paths) => `mv ${paths.map(quoted).join(" ")}`);

@@ -13,8 +13,8 @@ import { StartError } from "./start_error.ts";
 const LOOK_UP_AGAIN_MS = 500;
 
 /**
- * Throws {@link StartError} if another node of the cluster answers at this node's URL. That the
- * membership has the URL for another member proves nothing: members may swap addresses.
+ * Throws {@link StartError} if another node of the cluster answers at this node's URL. It is not
+ * enough that the membership lists the URL for another member, because members may swap addresses.
  */
 export async function requireOwnUrl(
   { self: { id, url }, role, remembered, formerUrl }: NodeSetup,
@@ -45,7 +45,10 @@ export async function requireOwnUrl(
   );
 }
 
-/** A new machine or pod can start before the name servers know the name on which it is to listen. */
+/**
+ * Waits until the name in `--host` resolves. A new machine or pod can start before DNS knows its
+ * name.
+ */
 export async function untilHostResolves(
   { host, join, peers }: NodeFlags,
   log: NodeLog,

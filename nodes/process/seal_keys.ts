@@ -1,12 +1,21 @@
-/** Keeps the keys that open context tokens in the node's store, so that they outlast their secrets. */
+/**
+ * Stores the keys that verify context tokens, so that a client's context stays valid after the
+ * cluster's secret has changed.
+ */
 import { ContextTokens } from "../codec/context_token.ts";
 import type { RecordStore } from "../storage/storage.ts";
 
 const SEAL_KEYS = "seal-keys";
-/** A node without a cluster secret seals contexts with a secret of its own. */
+/**
+ * The name of the document with the random secret that seals contexts on a node without a cluster
+ * secret.
+ */
 const OWN_SECRET = "seal";
 
-/** Tokens that are sealed with `secret`, and open with every key that the store remembers. */
+/**
+ * Returns the codec for context tokens. It seals new tokens with `secret`, and opens tokens with
+ * any key that the store remembers.
+ */
 export async function loadTokens(
   store: RecordStore,
   secret: string | null,
@@ -22,7 +31,9 @@ export async function loadTokens(
   return tokens;
 }
 
-/** Stores the keys now and after each change. Resolves when the present ones are stored. */
+/**
+ * Saves the keys of `tokens` now and after each change. Resolves when the current keys are saved.
+ */
 export function keepKeys(
   store: RecordStore,
   tokens: ContextTokens,
@@ -31,7 +42,7 @@ export function keepKeys(
   let saving = Promise.resolve();
   const save = async () => {
     const { keys } = tokens;
-    // An unchanged start needs no room on the disk.
+    // Write only if the keys have changed, so that a start without changes works on a full disk.
     if (String(await store.readMeta(SEAL_KEYS)) !== String(keys)) {
       await store.writeMeta(SEAL_KEYS, keys);
     }

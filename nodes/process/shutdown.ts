@@ -1,18 +1,19 @@
 /**
- * How a node stops, so that each write that meets it is done, or definitely not done.
+ * Stops a node so that each write that arrives meanwhile either succeeds or definitely fails.
  *
- * A client cannot know what became of a write whose connection closed under it. And a server cannot
- * close an idle HTTP/1.1 connection without that risk, as a request may be on its way. So the node lets
- * its clients do the closing:
+ * A client cannot know the outcome of a write whose connection was closed during the request. And a
+ * server cannot close an idle HTTP/1.1 connection without that risk, because a request may be on
+ * its way. So the node lets its clients close the connections:
  *
- * 1. *Drain.* `/ready` is off, and the node serves on until load balancers have noticed. From here on,
- *    each answer asks its client to close the connection, and to turn to other nodes.
- * 2. *Refuse.* New requests get a definite 503, and peers are asked to end their streams. The listener
- *    closes, and a refused connection is definite too.
- * 3. *Finish.* Running requests get their answers, and an upload that takes too long is refused. Then
- *    the replica ends, and the store is closed.
- * 4. *Linger.* The node goes on refusing until the last connection has closed, or until the client
- *    library has given up those that are idle. What is still open then belongs to other clients.
+ * 1. *Drain.* `/ready` fails, and the node keeps serving until load balancers have noticed. From
+ *    here on, each answer asks its client to close the connection, and to use other nodes.
+ * 2. *Refuse.* New requests get a definite 503, and peers are asked to end their streams. The
+ *    listener closes, and a refused connection is definite too.
+ * 3. *Finish.* Running requests get their answers, and an upload that takes too long is refused.
+ *    Then the replica stops, and the store is closed.
+ * 4. *Linger.* The node keeps refusing until the last connection has closed, or until the client
+ *    library has dropped its idle connections. Any connection still open then belongs to another
+ *    kind of client.
  */
 import { setTimeout as pause } from "node:timers/promises";
 import { CLIENT_IDLE_MS, STOPPING_HEADER } from "../../lib/node_api/stopping.ts";
@@ -25,25 +26,41 @@ import type { NodeLog } from "../system/log.ts";
 import type { Listening } from "./listen.ts";
 
 /**
- * - `planned`: after SIGTERM. The node waits for clients that pause, too.
- * - `prompt`: somebody waits for the stop, as after Ctrl-C or in a test. The node waits for busy clients.
+ * How patiently a stopping node waits for its clients to close their connections.
+ *
+ * - `planned`: after SIGTERM. The node waits for idle clients too.
+ * - `prompt`: somebody is waiting for the stop, as after Ctrl-C or in a test. The node waits only
+ *   for busy clients.
  */
 export type StopPace = "planned" | "prompt";
 
-/** The client's timer starts later than the node's, and may fire late. */
+/**
+ * The time after which the client library has certainly dropped an idle connection. The margin is
+ * needed because the client's timer starts later than the node's, and may fire late.
+ */
 const IDLE_EXPIRED_MS = CLIENT_IDLE_MS + 500;
 /**
- * Step 4 ends when no client has asked for keys for this time. That of a prompt stop is shorter than the
- * Retry-After for which a refused client of any release stays away.
+ * A stopping node stops lingering (step 4) when no client has asked for keys for this long. The
+ * time for a prompt stop is shorter than the Retry-After for which a refused client of any release
+ * stays away.
  */
 const QUIET_MS: Readonly<Record<StopPace, number>> = { planned: IDLE_EXPIRED_MS, prompt: 500 };
-/** Steps 2 to 4 may take this long, or until the connections that were idle at step 1 have expired. */
+/**
+ * The time limit for steps 2 to 4 of the stop. A planned stop extends it until the connections that
+ * were idle at step 1 have expired.
+ */
 const FINISH_MS = 3_000;
-/** With {@link FINISH_MS}, it fits into the 10 s after which Docker kills a container. */
+/**
+ * The default time for draining. Together with {@link FINISH_MS}, it fits into the 10 s after which
+ * Docker kills a container.
+ */
 const DRAIN_MS = 5_000;
-/** A load balancer asks `/ready` at least this often. */
+/** The node assumes that a load balancer watches it if `/ready` was requested within this time. */
 const POLL_MS_MAX = 60_000;
-/** A put is answered after W acknowledgements. Its other copies, and answers to peers, still have to leave. */
+/**
+ * The time for the last messages to be sent. A put is answered after W acknowledgements, when its
+ * other copies and the answers to peers may still be queued.
+ */
 const FLUSH_MS = 20;
 const LOOK_MS = 10;
 
@@ -63,7 +80,10 @@ export class Shutdown {
 
   constructor(private readonly node: NodeParts) {}
 
-  /** Step 1, for `ms`. Without `ms`, the node waits only if somebody polls `/ready`. */
+  /**
+   * Drains the node for `ms` (step 1). If `ms` is undefined, it waits only if something polls
+   * `/ready`.
+   */
   drain(ms: number | undefined): Promise<void> {
     return this.draining ??= this.serveOn(ms);
   }
@@ -78,7 +98,10 @@ export class Shutdown {
     await pause(ms);
   }
 
-  /** Steps 2 to 4. A further call waits for the first, and a prompt one hurries it. */
+  /**
+   * Stops the node (steps 2 to 4). A second call waits for the same stop, and speeds it up if its
+   * pace is `prompt`.
+   */
   stop(pace: StopPace): Promise<void> {
     this.quietMs = Math.min(this.quietMs, QUIET_MS[pace]);
     return this.stopping ??= this.run(pace);
@@ -118,18 +141,24 @@ export class Shutdown {
   }
 }
 
-/** The HTTP requests without an answer, also those whose bodies still arrive. */
+/**
+ * Counts the HTTP requests that have no answer yet, including those whose bodies are still
+ * arriving.
+ */
 export class RunningRequests {
   size = 0;
   private keepAliveEndedAtMs: number | null = null;
 
-  /** `answer` never rejects. */
+  /** Counts a request until its `answer` resolves. `answer` must never reject. */
   count(answer: Promise<Response>): Promise<Response> {
     this.size++;
     return answer.then(this.onAnswer);
   }
 
-  /** Makes each further answer ask its client to close the connection. Returns when that began. */
+  /**
+   * Makes every later answer ask its client to close the connection. Returns the time of the first
+   * call.
+   */
   endKeepAlive(): number {
     return this.keepAliveEndedAtMs ??= performance.now();
   }

@@ -1,17 +1,19 @@
 /**
- * What a node starts as. This is one pure decision, from its flags, its disk and its peers' answer.
+ * Decides how a node starts. The decision is a pure function of its flags, its disk and its peers'
+ * answers. A cluster is *unused* if it has no writes and no other member.
  *
- * | the disk has       | `--join` or `--initial-config` | otherwise                                  |
- * | ------------------ | ------------------------------ | ------------------------------------------ |
- * | nothing            | takes that cluster, or waits   | founds a cluster of one node               |
- * | an unused founding | takes that cluster, or waits   | goes on, or follows members that claim it  |
- * | a cluster          | goes on; another is refused    | goes on                                    |
+ * | the disk has      | with `--join` or `--initial-config` | without them                        |
+ * | ----------------- | ----------------------------------- | ----------------------------------- |
+ * | nothing           | takes that cluster, or waits        | founds a cluster of one node        |
+ * | an unused cluster | takes that cluster, or waits        | keeps it, unless members claim it   |
+ * | a used cluster    | keeps it; refuses another cluster   | keeps it                            |
  *
- * With `--peers`, a disk without a used cluster takes the cluster of a listed node. If none has one, the
- * node waits or founds it (`founding.ts`). A disk with a cluster goes on, and waits for nobody.
+ * With `--peers`, a node without a used cluster takes the cluster of a listed node. If none has
+ * one, the node waits or founds it (`founding.ts`). A node with a used cluster keeps it, and waits
+ * for nobody.
  *
- * A node whose id is not a member's starts as a *non-member*: it stores nothing and forwards requests
- * until a membership change lets it join.
+ * A node whose id is not a member's starts as a *non-member*: it stores nothing and forwards
+ * requests until a membership change lets it join.
  */
 import { Membership } from "../../lib/dynamo/membership/membership.ts";
 import type {
@@ -45,12 +47,15 @@ export interface NodeSetup {
   readonly kind: "start";
   readonly role: "founder" | "member" | "non-member";
   readonly self: Member;
-  /** What the disk must have before anybody hears of this start. */
+  /** The documents that must be on the disk before any other node hears of this start. */
   readonly remembered: Remembered & {
     readonly initialConfig: InitialClusterConfig;
     readonly lastStart: LastStart;
   };
-  /** Where the cluster knows this member with another address or disk; null if it does not. */
+  /**
+   * The URL at which the cluster knew this member, if the member has a new address or a new disk;
+   * null otherwise.
+   */
   readonly formerUrl: string | null;
   readonly warnings: readonly string[];
 }
@@ -65,13 +70,14 @@ const NOTHING_RESTORED =
 export function decideStart(facts: StartFacts): StartDecision {
   try {
     const id = ownId(facts);
-    // Without the secret, the peers' refusals would hide the cause.
+    // Check for the secret first. Without it, the peers would refuse the node, and that error would
+    // hide the cause.
     const others = facts.flags.peers?.filter((peer) => peer.id !== id);
     if (others !== undefined) requireSecret(facts, facts.flags.host ?? HOST_DEFAULT, others.length);
     const cluster = chooseCluster(facts, id);
     if ("reason" in cluster) return { kind: "wait", ...cluster };
     if (cluster.origin === "founded" && facts.flags.restored !== undefined) {
-      // Members that are not listed may still call.
+      // With peers, wait instead of refusing: members that are not listed may still call.
       return { kind: others?.length ? "wait" : "refuse", reason: NOTHING_RESTORED };
     }
     return setUp(facts, id, cluster);
@@ -115,14 +121,16 @@ function setUp(facts: StartFacts, id: NodeId, choice: Choice): NodeSetup {
   const members = choice.initialConfig.members.map((each) =>
     each.id === id && (isAlone || each.url === "") ? { ...each, url } : each
   );
-  // A rebuilt founder does not know where its peers call it. It tells them, unless it only guesses.
+  // A founder with a rebuilt configuration does not know at which URL its peers call it. It
+  // announces its URL, unless that is only a guess from a wildcard `--host`.
   const isGuess = member?.url === "" && isWildcard(address.host) && flags.url === undefined;
   const hasMoved = entry !== undefined && member !== undefined && member.url !== url && !isAlone;
   if (hasMoved && !isGuess) announce(membership, entry, url);
   const isReplaced = member !== undefined && member.dataId !== disk.dataId && file === undefined;
   const formerUrl = (hasMoved || isReplaced) && member.url !== "" ? member.url : null;
   if (formerUrl !== null) requireNoTwin(facts, choice, id, formerUrl);
-  // The store was complete for the cluster that it forgets, which says nothing of this one's ranges.
+  // The store's ranges were complete in the cluster that the node drops, but none is complete in
+  // this cluster.
   const wasOther = choice.forgetsDisk === true && isReplaced && member.dataId !== undefined;
   const { weight = 1, zone } = flags;
   const lastFile = file === undefined
@@ -160,7 +168,10 @@ function setUp(facts: StartFacts, id: NodeId, choice: Choice): NodeSetup {
   };
 }
 
-/** For a lone node with N=1. A list of peers would have founded a cluster with more copies. */
+/**
+ * Returns a warning for a lone node with N=1 whose `--peers` would have founded a cluster with more
+ * copies on an empty store.
+ */
 function trialWarnings({ peers = [], config }: NodeFlags): string[] {
   if (peers.length < 2 || config.n !== undefined) return [];
   return [
@@ -169,7 +180,7 @@ function trialWarnings({ peers = [], config }: NodeFlags): string[] {
   ];
 }
 
-/** Why peers may not find the node at this address. */
+/** Returns warnings about the reasons why peers may not find the node at this address. */
 function addressWarnings(
   id: NodeId,
   { host, port, url }: Address,
@@ -198,7 +209,10 @@ function addressWarnings(
   return warnings;
 }
 
-/** A cluster gets TLS node by node, so this is no refusal. */
+/**
+ * Returns a warning if other members have TLS and this node has not. It is not an error, because a
+ * cluster switches to TLS node by node.
+ */
 function cleartextWarnings(id: NodeId, url: string, membership: Membership): string[] {
   const hasTls = (peer: NodeId) => membership.entry(peer)?.member.url.startsWith("https:");
   if (url.startsWith("https:") || !membership.peers.some(hasTls)) return [];
@@ -208,24 +222,31 @@ function cleartextWarnings(id: NodeId, url: string, membership: Membership): str
   ];
 }
 
-/** The disk as if it had never founded a cluster. The node goes on listening where it did. */
+/**
+ * Returns the disk's memory as if it had never founded a cluster. The address is kept, so the node
+ * listens where it did.
+ */
 export function withoutCluster(disk: DiskMemory): DiskMemory {
   const lastStart = disk.lastStart && { address: disk.lastStart.address, wasMember: false };
   const forgotten = { initialConfig: null, fixed: null, membership: null };
   return { ...disk, ...forgotten, condition: undefined, lastStart };
 }
 
-/** The stored membership, with what a peer has told. */
+/** Returns the stored membership, merged with the state that a peer has reported. */
 function membershipOf({ initialConfig, state }: Choice, disk: DiskMemory, id: NodeId): Membership {
   const membership = new Membership(initialConfig, id, disk.membership ?? undefined);
-  // A member keeps the era of its disk: only that shows whether the disk is an outdated backup.
+  // A member's disk must not adopt the peer's era here: only its own era shows whether it is an
+  // outdated backup.
   if (state !== undefined) {
     membership.merge(disk.condition === undefined ? state : { ...state, era: 0 });
   }
   return membership;
 }
 
-/** Null if nothing differs from the initial configuration and there is nothing else to store. */
+/**
+ * Returns the membership document to store; null if nothing differs from the initial configuration
+ * and there is nothing else to record.
+ */
 function storedForm(
   membership: Membership,
   disk: DiskMemory,
@@ -236,7 +257,8 @@ function storedForm(
   const stored = disk.membership ?? undefined;
   if (stored === undefined && membership.version === "" && document.marks.length === 0) return null;
   if (disk.condition === undefined) return { ...stored, ...document };
-  // The peer may have told of ranges that were cut, or that this disk has never had.
+  // The peer's state may split ranges, or assign ranges that this disk has never had. So update the
+  // record of which ranges are complete.
   const known = new Membership(initialConfig, self, stored);
   const before = known.ring;
   const recovery = new Recovery({ ...disk, self, membership: stored }, initialConfig, known);
@@ -259,13 +281,17 @@ function withNothingComplete(membership: Membership, id: NodeId): MembershipDocu
   return { ...membership.document(), neverComplete };
 }
 
-/** Whether the node was removed with this directory: it may hold keys that were deleted since. */
+/**
+ * True if the node was removed from the cluster with this data directory, which may therefore hold
+ * keys that were deleted since.
+ */
 function isOldDirectory(
   { member, memberStatus, removedData }: MemberEntry,
   disk: DiskMemory,
 ): boolean {
   if (removedData?.includes(disk.dataId) === true) return true;
-  // The membership need not know every directory that the node had.
+  // The membership may not list every directory that the node had, so refuse any former member's
+  // disk.
   return memberStatus === "removed" &&
     (disk.condition !== undefined || member.dataId === disk.dataId);
 }
@@ -284,14 +310,17 @@ function addressOf(
   const listed = urlIn(file);
   let last: Partial<Address> = { ...known && { url: known } };
   if (listed !== undefined && listed !== urlIn(lastStart?.file)) {
-    // The file has a new word on the URL. Flags then only say where to listen, as behind a proxy.
+    // The file lists a new URL for this node. `--host` and `--port` then only say where to listen,
+    // as behind a proxy.
     const url = lastStart?.file === undefined ? known ?? listed : listed;
     const host = flags.host ?? lastStart?.address.host;
     const port = flags.port || portOf(url);
     return { ...ownAddress({ ...flags, host, port }, { url }), ...isUsable(flags, url) && { url } };
   }
   if (lastStart !== null) {
-    // The URL of the admission is the one on this disk: a later one belongs to another last start.
+    // If the node was admitted after its last start, it takes the URL of the admission. Use the
+    // entry on this disk, because a newer entry from a peer comes from a start that this disk does
+    // not know.
     const stored = facts.disk.membership?.state.members.find(({ member }) => member.id === id);
     const admitted = stored?.memberStatus === "member" ? { url: stored.member.url } : last;
     last = { ...lastStart.address, ...isMember && !lastStart.wasMember && admitted };
@@ -317,7 +346,10 @@ function isUsable(flags: NodeFlags, url: string): boolean {
   return flags.url === undefined && !isWildcardUrl(url);
 }
 
-/** Changes the member's entry. Its peers hear of it when it asks them what they remember. */
+/**
+ * Gives the member's entry the new URL. Its peers learn of it when the node asks them what they
+ * remember of it.
+ */
 function announce(membership: Membership, entry: MemberEntry, url: string): void {
   const { asInitial: _, ...rest } = entry;
   const moved = { ...rest, member: { ...entry.member, url }, version: entry.version + 1 };
@@ -325,7 +357,8 @@ function announce(membership: Membership, entry: MemberEntry, url: string): void
 }
 
 function requireAttributes(flags: NodeFlags, member: Member | undefined): void {
-  // An operator who admits the node may choose other values than its flags.
+  // Check only a node that admits itself. An operator who admits a node may choose other values
+  // than its flags.
   if (member === undefined || !flags.admit) return;
   for (const name of ["weight", "zone"] as const) {
     if (flags[name] === undefined || flags[name] === member[name]) continue;
@@ -358,7 +391,10 @@ function opensKv({ disk, hasKvToken }: StartFacts): boolean {
   return disk.lastStart?.hasKvToken === true && !hasKvToken;
 }
 
-/** The launcher's nodes cannot have a token. */
+/**
+ * Returns the initial state of the token gate (`kv_gate.ts`). The launcher's nodes need no gate,
+ * because they cannot have a token.
+ */
 function gateFor({ flags, disk, hasKvToken }: StartFacts, peers: number): GateState {
   if (hasKvToken || flags.dropsKvToken || flags.child) return null;
   return disk.kvGate ?? (disk.fixed === null && peers > 0 ? "undecided" : null);
@@ -371,7 +407,8 @@ function requireKvToken(facts: StartFacts): void {
       "--no-kv-token cannot be combined with --kv-token-file or DYNAMO_KV_TOKEN",
     );
   }
-  // The launcher has no flag for a token, so its children cannot follow the advice.
+  // Do not refuse the launcher's nodes: it has no flag for a token, so they could not follow the
+  // advice.
   if (!opensKv(facts) || dropsKvToken || child) return;
   throw new ConfigError(
     "This node has demanded a token for /kv: give --kv-token-file or DYNAMO_KV_TOKEN again. To " +
@@ -379,7 +416,10 @@ function requireKvToken(facts: StartFacts): void {
   );
 }
 
-/** Two running nodes with one id would each be taken for the other. */
+/**
+ * Throws if a node of this cluster with the same id still answers at `url`. Peers could not tell
+ * the two apart.
+ */
 function requireNoTwin(
   { occupant }: StartFacts,
   cluster: ClusterView,

@@ -1,16 +1,21 @@
 import type { StorageError } from "../storage/storage.ts";
 
-/** Why a node cannot start. The message tells the person who typed the command what to do. */
+/**
+ * Thrown when a node cannot start. The message tells the person who typed the command what to do.
+ */
 export class StartError extends Error {
   override name = "StartError";
 
-  /** `mayPass`: the same command line may work later, as when a port is taken. */
+  /** `mayPass` is true if the same command line may work later, as when a port is taken. */
   constructor(message: string, readonly mayPass: boolean = false) {
     super(message);
   }
 }
 
-/** A lock, a full disk and a silent service may pass. A wrong path or a foreign file does not. */
+/**
+ * Converts an error from opening the store. A lock, a full disk and a silent service may be
+ * temporary, but a wrong path or another program's file is not.
+ */
 export function storeStartError({ code, cause, message }: StorageError): StartError {
   const { PermissionDenied, NotADirectory, IsADirectory } = Deno.errors;
   const isPathWrong = [PermissionDenied, NotADirectory, IsADirectory]

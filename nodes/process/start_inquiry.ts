@@ -25,17 +25,26 @@ import type { WaitingServer } from "./waiting_server.ts";
 
 const ASK_AGAIN_MS = 250;
 
-/** What a life has found out, for the next one. */
+/** What a running node has found out that made it restart, as input for its next boot. */
 export interface Findings {
-  /** The answer of members that claim this node, which has acknowledged no write. */
+  /**
+   * The answer of another cluster's member that claims this node. It is set only if the node has
+   * acknowledged no write.
+   */
   readonly claim?: PeerAnswer | undefined;
-  /** The answer of a peer that has moved. It may be starting again too, and not answer twice. */
+  /**
+   * The answer of a peer that has moved. It is kept because that peer may be restarting too, and
+   * may not answer again.
+   */
   readonly moved?: PeerAnswer | undefined;
-  /** Why the disk must be set aside. */
+  /** If set, the store's file must be set aside for this reason. */
   readonly outdated?: string;
 }
 
-/** The runner's state. It can change while the node waits, as when credentials are read again. */
+/**
+ * The state of the `NodeRunner`. It can change while the node waits, as when credentials are
+ * reloaded.
+ */
 interface RunnerState {
   readonly flags: NodeFlags;
   readonly options: NodeOptions & { readonly file: InitialClusterConfig | undefined };
@@ -76,7 +85,8 @@ export class StartInquiry {
         });
       }
       if (decision.kind === "refuse") throw new StartError(decision.reason);
-      // A member that has lost its store must not found a cluster, which would call its keys absent.
+      // A member that has lost its store must not found a new cluster, which would report its keys
+      // as absent.
       const veto = opened.isReplacement || wasJoined ? forPeers : waiting?.whyNoFounding() ?? null;
       if (decision.kind === "start" && decision.role === "founder" && veto !== null) {
         decision = { kind: "wait", reason: veto };
@@ -87,8 +97,11 @@ export class StartInquiry {
           await requireOwnUrl(decision, { flags, disk, log }, this.runner.options);
           return decision;
         }
-        // The founder may have lost its disk since it answered, and found again on this node's word
-        // that it has no cluster. So the node stops saying that, and acts only on later answers.
+        // Withdraw as a candidate, and ask again before starting. Otherwise this could happen:
+        //
+        // 1. n1 founds a cluster, and answers this node with it.
+        // 2. n1 loses its disk, asks this node, and hears that it is still a candidate.
+        // 3. n1 founds a second cluster, while this node starts in the first.
         waiting.candidate = null;
         continue;
       }
@@ -107,7 +120,10 @@ export class StartInquiry {
     return flags.peers?.filter(({ id }) => id !== likelyId).map(({ url }) => url) ?? [];
   }
 
-  /** A node that needs an answer also asks the peers that it had before its store was lost. */
+  /**
+   * Asks the nodes in `--peers` for their cluster. If `needsAnswer`, it also asks the peers that
+   * the node had before its store was lost.
+   */
   private askListed(needsAnswer: boolean): Promise<PeerAnswer[]> {
     const { knownPeers, options: usual } = this.runner;
     const urls = new Set([...this.listedUrls, ...needsAnswer ? knownPeers.read().urls : []]);
@@ -129,7 +145,10 @@ export class StartInquiry {
     return { flags, hasSecret, hasKvToken, disk, file, answer, freePort };
   }
 
-  /** Asks the node of `--join`. A store that knows no peers asks those that it had before it. */
+  /**
+   * Asks the node at `--join` for its cluster. If that gives none and the store has no membership,
+   * it asks the peers that the node had with an earlier store.
+   */
   private async ask(disk: DiskMemory): Promise<PeerAnswer | undefined> {
     const { flags: { join }, options } = this.runner;
     const joined = join === undefined ? undefined : await askCluster(join, options);

@@ -1,4 +1,7 @@
-/** The settings of one start. A setting keeps its stored value until somebody gives another. */
+/**
+ * Chooses the settings for one start of a node. A setting keeps its stored value until a flag or a
+ * file gives another.
+ */
 import { flagOf } from "../../lib/config/cluster_settings.ts";
 import {
   type ClusterConfig,
@@ -23,8 +26,9 @@ export function requireFixed(flags: NodeFlags, config: ClusterConfig): void {
 }
 
 /**
- * Flags win over what has changed in the file of `--initial-config`, and that over the disk. `offered`
- * are the settings of the file or the cluster, for a disk that has none. Throws {@link ConfigError}.
+ * Returns the settings for this start. Flags win over values that have changed in the
+ * `--initial-config` file, and those win over the stored settings. A disk without settings uses
+ * `offered`, the settings of the file or the cluster. Throws {@link ConfigError}.
  */
 export function settingsForStart(
   flags: NodeFlags,
@@ -32,7 +36,8 @@ export function settingsForStart(
   offered: ClusterConfig,
   isOfFile: boolean,
 ): ClusterConfig {
-  // The launcher gives all its settings in the file, and has no other way to undo a node's own.
+  // For the launcher's nodes the whole file applies, because the launcher has no other way to undo
+  // a stored setting.
   const lastFile = flags.child ? undefined : lastStart?.file?.config;
   const edited = Object.entries(isOfFile ? offered : {})
     .filter(([name, value]) => lastFile?.[name as keyof ClusterConfig] !== value);
@@ -40,7 +45,7 @@ export function settingsForStart(
     ...initialConfig?.config ?? offered,
     ...Object.fromEntries(edited),
   };
-  // A patience that has followed from the timeout goes on following it.
+  // A patience that was derived from the timeout is derived again, so it follows a changed timeout.
   const isChosen = patienceMs !== clusterConfig(kept).patienceMs;
   return clusterConfig({ ...kept, ...isChosen && { patienceMs }, ...flags.config });
 }

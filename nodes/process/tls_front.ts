@@ -1,10 +1,10 @@
 /**
  * A TLS proxy in front of the node's server. `node:tls` negotiates HTTP/2 or 1.1 by ALPN, and pipes
- * the decrypted bytes to a `Deno.serve` on a unix socket. Where there can be no such socket, that
+ * the decrypted bytes to a `Deno.serve` on a Unix socket. If no such socket is possible, that
  * server listens on a free port of the loopback interface.
  *
- * `Deno.serve` supports TLS itself, but never sets TCP_NODELAY on such connections. An answer over 4 KB
- * then takes 44 ms; through this proxy it takes 0.4 to 0.8 ms (measured on Deno 2.9.6).
+ * `Deno.serve` supports TLS itself, but never sets TCP_NODELAY on such connections. An answer over
+ * 4 KB then takes 44 ms; through this proxy it takes 0.4 to 0.8 ms (measured on Deno 2.9.6).
  */
 import { Buffer } from "node:buffer";
 import { connect, type NetConnectOpts, type Socket } from "node:net";
@@ -15,47 +15,48 @@ import { type Connection, Port } from "../http/port.ts";
 import { operatingSystem } from "../system/operating_system.ts";
 
 export interface TlsOptions {
-  /** PEM. */
+  /** The certificate chain in PEM format. `key` is its private key, also in PEM. */
   readonly cert: string;
   readonly key: string;
 }
 
 export interface TlsFront {
   readonly port: Port;
-  /** New connections get this certificate. */
+  /** Uses this certificate for new connections from now on. */
   use(tls: TlsOptions): void;
 }
 
 interface FrontOptions {
-  /** Without a certificate, the bytes are passed on as they are. */
+  /** The certificate and key. Without them, the proxy passes the bytes on unchanged. */
   readonly tls: TlsOptions | undefined;
   readonly hostname: string;
   readonly port: number;
-  /** The address of the server behind the proxy. */
+  /** Returns the address of the server behind the proxy. */
   readonly inner: () => NetConnectOpts;
   readonly warn?: (message: string) => void;
 }
 
 /** The limit of open connections. */
 const CONNECTIONS_MAX = 4_096;
-/** For how long a client may go on sending after the server has closed. */
+/** How long a client may keep sending after the server has closed its side. */
 const LINGER_MS = 30_000;
-/** The size of a TLS record. */
+/** The size of the read buffer: that of the largest TLS record. */
 const READ_BYTES = 16_384;
 
-/** Throws if it cannot listen. */
+/** Opens the proxy's port. Throws if it cannot listen. */
 export function openTlsFront({ tls, hostname, port, inner, warn }: FrontOptions): TlsFront {
   const forward = (outer: Duplex): void => {
     try {
       pipeBothWays(outer, connect(inner()));
     } catch {
-      // The inner server could not be opened, as descriptors have run out. The client tries again.
+      // The inner server could not be opened, because file descriptors have run out. The client
+      // will retry.
       outer.destroy();
     }
   };
   const serverWith = ({ cert, key }: TlsOptions) =>
     createServer({ cert, key, ALPNProtocols: ["h2", "http/1.1"] }, forward)
-      // A failed handshake is an error of the client.
+      // A failed handshake is the client's problem, so only its socket is closed.
       .on("tlsClientError", (_, socket) => socket.destroy());
   let server = tls && serverWith(tls);
   const serve = (connection: Deno.TcpConn): Connection | null => {
@@ -73,7 +74,7 @@ export function openTlsFront({ tls, hostname, port, inner, warn }: FrontOptions)
   return { port: listening, use: (tls) => void (server = serverWith(tls)) };
 }
 
-/** The connection as the kind of stream that `node:tls` takes. */
+/** Wraps a Deno connection in the kind of stream that `node:tls` takes. */
 function duplexOf(connection: Deno.TcpConn): Duplex {
   const buffer = new Uint8Array(READ_BYTES);
   const writeAll = async (bytes: Uint8Array) => {
@@ -98,9 +99,10 @@ function duplexOf(connection: Deno.TcpConn): Duplex {
 }
 
 /**
- * The server may answer and close while the client is still sending, as it does for headers that are too
- * long. That answer must arrive. So the rest of the request is read and dropped: closing a socket with
- * unread bytes resets the connection, and the client could lose the answer.
+ * Pipes a client's connection to the inner server and back. The server may answer and close while
+ * the client is still sending, as it does for headers that are too long. That answer must arrive,
+ * so the rest of the request is read and dropped. Closing a socket with unread bytes would reset
+ * the connection, and the client could lose the answer.
  */
 function pipeBothWays(outer: Duplex, inner: Socket): void {
   ignoreFailedWrites(inner);
@@ -116,14 +118,19 @@ function pipeBothWays(outer: Duplex, inner: Socket): void {
   });
 }
 
-/** A failed write would destroy the socket with its unread answer. Reading also finds that it is closed. */
+/**
+ * Makes the socket ignore failed writes, which would destroy it before its answer has been read. A
+ * closed socket is still noticed when reading.
+ */
 function ignoreFailedWrites(socket: Socket): void {
   const { _write: write, _writev: writeMany } = socket;
   socket._write = (chunk, encoding, done) => write.call(socket, chunk, encoding, () => done());
   socket._writev = (chunks, done) => writeMany?.call(socket, chunks, () => done());
 }
 
-/** A path for the socket in `directory`; null if the system allows none of that length. */
+/**
+ * Returns a new path for a Unix socket in `directory`; null if the path is too long for the system.
+ */
 export function socketPathIn(directory: string): string | null {
   const path = join(directory, `tls-${crypto.randomUUID().slice(0, 8)}.sock`);
   return Buffer.byteLength(path) <= operatingSystem().socketPathBytesMax ? path : null;

@@ -1,8 +1,9 @@
 /**
- * What a node with `--peers` answers until it has a cluster: it is alive, not ready, and has none.
+ * The server of a node with `--peers` while it has no cluster. It answers that the node is alive,
+ * is not ready, and has no cluster.
  *
- * It also notes the members that call it as one of theirs. Their cluster exists, so from the first such
- * call on the node is no candidate for a founding, also after a restart.
+ * It also records the members that call the node as one of their own. Their cluster exists, so
+ * after the first such call the node is never a candidate for a founding, even after a restart.
  */
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import { jsonAnswer } from "../http/json_answer.ts";
@@ -36,11 +37,17 @@ const NO_CLUSTER = "the node has no cluster yet, and waits for its peers";
 const CALLERS_MAX = 16;
 
 export interface WaitingServer {
-  /** What the node tells its peers. Null while it may be about to take a cluster. */
+  /**
+   * What the node reports about itself to peers that ask; null while it may be about to adopt a
+   * cluster.
+   */
   candidate: Candidate | null;
-  /** The members beyond `--peers` that have called, the latest last. */
+  /** The members that have called this node and are not in `--peers`, the latest last. */
   callers: readonly Caller[];
-  /** Why the node may neither found a cluster nor let another node found one; null if it may. */
+  /**
+   * Returns the reason why the node may neither found a cluster nor take part in a founding; null
+   * if it may.
+   */
   whyNoFounding(): string | null;
   useCredentials(credentials: Credentials): void;
   close(): Promise<void>;
@@ -53,7 +60,7 @@ interface WaitingNode {
   readonly log: NodeLog;
 }
 
-/** Throws `StartError`. */
+/** Opens the port of a node that has no cluster yet. Throws `StartError` if it cannot listen. */
 export async function openWaitingServer(
   options: NodeOptions,
   { host, port }: Address,
@@ -94,7 +101,7 @@ export async function openWaitingServer(
     if (path === "/health") return jsonAnswer({ status: "alive" });
     const hasSecret = peers.passes(headers.get("authorization"));
     if (path === RPC_PATH && hasSecret) noteCall(parseEnvelope(headers.get(ENVELOPE_HEADER)));
-    // A member's stream has an envelope, and a starting node's single call has none.
+    // Tell a starting node's question from a member's stream: only the stream has an envelope.
     const isAsked = path === RPC_PATH && !headers.has(ENVELOPE_HEADER) &&
       headers.get("content-type")?.startsWith(JSON_LINES) === true;
     if (!isAsked || server.candidate === null) {
@@ -106,10 +113,11 @@ export async function openWaitingServer(
     }
     const why = server.whyNoFounding();
     const message = why === null ? NO_CLUSTER : `the node is ${why}`;
-    // A founder of an earlier release must not take an undecided node for a candidate.
+    // Nest the description of an undecided node, so that a founder of an older release does not
+    // take it for a candidate.
     const data = why === null ? server.candidate : { undecided: server.candidate };
     return respondWithMessages(body, (_, send) => {
-      // With this code, a node of any release that joins through this one asks again.
+      // This error code makes a node of any release retry if it is joining through this node.
       const error = { code: RpcCode.overloaded, message, data };
       send(plainMessage(JSON.stringify({ jsonrpc: "2.0", id: 1, error })));
     });
@@ -124,12 +132,16 @@ export async function openWaitingServer(
   return server;
 }
 
-/** The member whose stream has this envelope; null if the stream is no reason not to found a cluster. */
+/**
+ * Returns the member that opened a stream with this envelope, or null if its call is no obstacle to
+ * founding a cluster.
+ */
 function callerIn(given: unknown, id: NodeId, flags: NodeFlags): Caller | null {
   const envelope = given as Envelope & Introduction;
   if (refuseEnvelope(given, String(envelope?.cluster)) !== null) return null;
   const { sender, to = id, cluster, url } = envelope;
-  // A listed node is asked in any case. It may lose its disk after its call, and be a candidate again.
+  // Do not record a node in `--peers`, which is asked anyway. It may lose its disk after its call,
+  // and become a candidate again.
   const isListed = flags.peers?.some((peer) => peer.id === sender);
   if (isListed || to !== id || !mayBelongTo(flags, cluster)) return null;
   return { id: sender, ...fits(NODE_URL, url) && { url: new URL(url).origin } };
