@@ -21,7 +21,10 @@ import { decimal, readArguments } from "./options.ts";
 /** Carries out a verb with its arguments and flags, and returns the exit code. */
 type Run<Flags> = (access: Access, flags: Flags, ...args: string[]) => Promise<number>;
 
-/** A time without a zone is refused, as it could be meant in UTC or in local time. */
+/**
+ * Parses an ISO 8601 time into milliseconds since 1970. A time without a zone is refused, as it
+ * could mean UTC or local time.
+ */
 function timeMs(text: string): number {
   if (z.iso.datetime({ offset: true }).safeParse(text).success) return Date.parse(text);
   throw new InvalidArgumentError(
@@ -35,10 +38,13 @@ const command = addCommonFlags(userCommand(
     "Exit codes: 0 done, 1 a check failed or the cluster is not well, 2 bad input.",
 )).configureHelp({ helpWidth: 100, showGlobalOptions: true }).exitOverride();
 
-/** The chosen verb, which runs after all arguments are parsed. */
+/** Runs the chosen verb and returns the exit code. It is called after all arguments are parsed. */
 let act = () => Promise.resolve(0);
 
-/** Declares a verb, such as `key <key>`. Its own flags are added to the result. */
+/**
+ * Declares a verb of `admin`, such as `key <key>`. Returns the verb's command, to which the caller
+ * adds flags.
+ */
 function verb<Flags>(usage: string, about: string, run: Run<Flags>): Command {
   const declared = command.command(usage).description(about);
   return declared.action(() => {
@@ -47,7 +53,10 @@ function verb<Flags>(usage: string, about: string, run: Run<Flags>): Command {
   });
 }
 
-/** A change of the membership. `subjectOf` names its arguments. */
+/**
+ * Declares a verb that changes the membership. `subjectOf` turns the verb's arguments into the
+ * fields of the request for a plan.
+ */
 function changeVerb(
   usage: ActName | `${ActName} <id>`,
   about: string,
@@ -61,7 +70,7 @@ function changeVerb(
   );
 }
 
-/** A verb that shows its plan, and asks before it commits. */
+/** Declares a verb that shows its plan, and asks the operator before it commits the plan. */
 function plannedVerb(usage: string, about: string, run: Run<ChangeFlags>): Command {
   return verb(usage, about, run)
     .option("--yes", "commit the plan without asking")
@@ -74,7 +83,10 @@ function withNewNode(declared: Command): void {
     .option("--zone <name>", "its zone");
 }
 
-/** An unset shell variable must not choose every key. */
+/**
+ * Collects the values of a repeated `--key` or `--prefix`. An empty value is refused, or an unset
+ * shell variable would select every key.
+ */
 function choices(text: string, earlier: readonly string[] = []): string[] {
   if (text === "") throw new InvalidArgumentError("It must not be empty.");
   return [...earlier, text];

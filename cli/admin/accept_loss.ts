@@ -1,4 +1,7 @@
-/** `admin accept-loss`: show what is lost or in doubt, ask, and give the missing data up. */
+/**
+ * `admin accept-loss`: shows the ranges that are lost or in doubt, asks the operator, and then
+ * tells the members to give up the missing data.
+ */
 import { setTimeout as sleep } from "node:timers/promises";
 import { ClusterError } from "../../cluster/client/cluster_error.ts";
 import { acceptOnMembers, survey } from "../../cluster/client/loss.ts";
@@ -11,7 +14,7 @@ import { findAgain, type Members } from "../../cluster/client/members.ts";
 import { print, report, wrapped } from "./output.ts";
 
 const POLL_MS = 200;
-/** The command gives up after so long without progress. */
+/** The command gives up after this many milliseconds without progress. */
 const STALL_MS = 15_000;
 const UNPLANNED = "That was not in the plan: run the command again";
 
@@ -78,9 +81,13 @@ function describe(losses: Losses): string[] {
 }
 
 /**
- * Looks again before each round: a disk may have returned while the operator read the plan, and after
- * a forced removal a range has no owner until a transfer gives it one. A doubt grows while ranges are
- * copied, so its plan is the missing disks. Returns what is left, which is a doubt about other disks.
+ * Tells the members to accept the losses in `plan`, in rounds, until none of those losses is left.
+ * Returns the losses that remain, which can only be doubts about disks that the plan did not name.
+ *
+ * Each round surveys the cluster again. A disk may have returned while the operator read the plan,
+ * and after a forced removal a range has no owner until a transfer gives it one. More ranges can
+ * come into doubt while ranges are copied, so a doubt counts as planned if the plan named its
+ * missing disks.
  */
 async function acceptAll(access: Access, cluster: Members, plan: Losses): Promise<Losses> {
   const planned = new Set(plan.lost.starts);
@@ -95,14 +102,15 @@ async function acceptAll(access: Access, cluster: Members, plan: Losses): Promis
         plan.missing.some((it) => it.id === id && it.dataId === dataId)
       );
     const doubts = isPlanned ? doubtful.starts : [];
-    // An owner that has missed the order copies from one that has got it.
+    // An owner that missed the request to accept the loss copies the range from an owner that got
+    // the request. The command waits for that copy too.
     const lacking = cluster.reached.flatMap(({ status }) => status.recovery.neverComplete ?? []);
     const left = new Set([
       ...due,
       ...doubts,
       ...lacking.filter((start) => planned.has(start)),
     ]).size;
-    // Until the doubt has ended, the owners' copying is the progress.
+    // A doubt ends only after the owners have copied the range, so each copy counts as progress.
     const work = left + lacking.length;
     if (work < progress.left) progress = { left: work, atMs: performance.now() };
     if (left === 0 || performance.now() - progress.atMs > STALL_MS) {

@@ -1,4 +1,6 @@
-/** How `admin` reaches a cluster: the flags of all verbs, and the client that they describe. */
+/**
+ * How `admin` reaches a cluster: the flags that all verbs share, and the client built from them.
+ */
 import { type Command, InvalidArgumentError } from "commander";
 import { ClusterClient, type NodeAddress } from "../../cluster/client/cluster_client.ts";
 import { ClusterError } from "../../cluster/client/cluster_error.ts";
@@ -62,7 +64,10 @@ export function nodeUrl(text: string): string {
   throw new InvalidArgumentError("A node's URL has no path, and looks like http://127.0.0.1:9101.");
 }
 
-/** What another command needs beside `--url`: pairs of a flag and a file. */
+/**
+ * Returns the flags besides `--url` that another command needs to reach the cluster, each followed
+ * by its file.
+ */
 export function accessFlags(
   { secretFile, ca }: {
     readonly secretFile?: string | undefined;
@@ -79,9 +84,9 @@ export class Access extends ClusterClient {
   readonly urls: readonly string[];
   readonly isJson: boolean;
   readonly secret: string | undefined;
-  /** What another command needs beside `--url` to reach the cluster. */
+  /** The flags besides `--url` that another command needs to reach the cluster. */
   readonly flags: readonly string[];
-  /** The host names whose addresses are known. */
+  /** The host names that have already been resolved. */
   readonly #resolved = new Set<string>();
 
   /** Throws {@link ClusterError} for flags or files that cannot be used. */
@@ -98,7 +103,10 @@ export class Access extends ClusterClient {
     this.flags = accessFlags({ secretFile, ca });
   }
 
-  /** The first lookup of a name has the resolver's time limits, and not that of the request. */
+  /**
+   * Sends a request to a node. A new host name is resolved first, so that a slow lookup runs under
+   * the resolver's time limits and does not use up the request's timeout.
+   */
   override async ask<R extends keyof NodeApi>(
     node: string | NodeAddress,
     route: R,
@@ -120,7 +128,7 @@ export class Access extends ClusterClient {
     return await super.ask(node, route, question);
   }
 
-  /** Finds the members, for a verb that cannot work without the secret. */
+  /** Finds the cluster's members. Throws if no secret was given, as the calling verb needs one. */
   async members(): Promise<Members> {
     requireSecret(this.secret);
     return await findMembers(this, this.urls);

@@ -1,4 +1,7 @@
-/** `admin join`, `leave`, `remove` and `replace`: show the plan, ask, and commit it. */
+/**
+ * `admin join`, `leave`, `remove` and `replace`: each shows its plan, asks the operator, and
+ * commits the plan.
+ */
 import { onceBelievedDown } from "../../cluster/client/cluster_client.ts";
 import { asFailure, ClusterError } from "../../cluster/client/cluster_error.ts";
 import { survey } from "../../cluster/client/loss.ts";
@@ -51,7 +54,8 @@ export async function change(
     return 0;
   }
   if (!yes) await confirm(access.isJson ? lines : []);
-  // While the operator was asked, the node may really have returned.
+  // The commit waits for the node to be believed down only with `--yes`. While an operator was
+  // answering the question, the node may really have returned.
   const commit = () => access.commit(planner.url, act, plan.planId);
   await onceBelievedDown(commit, () => isDead && yes).catch(explainCommit);
   report(access.isJson, { ...plan, committed: true }, [
@@ -87,7 +91,10 @@ function describe(act: ActName, { node, url }: PlanFields, plan: Plan): string[]
   ];
 }
 
-/** Throws unless the operator agrees. The question goes to standard error, with `lines` before it. */
+/**
+ * Asks the operator whether to commit the plan, and throws unless the answer is yes. `lines` and
+ * the question go to standard error.
+ */
 export async function confirm(lines: readonly string[]): Promise<void> {
   if (!Deno.stdin.isTerminal()) {
     throw new ClusterError(
@@ -103,14 +110,17 @@ export async function confirm(lines: readonly string[]): Promise<void> {
   throw new ClusterError("failed", "cancelled: nothing has changed");
 }
 
-/** A node of a release without `--force` only says that it does not know the field. */
+/**
+ * Rethrows the error of a plan, with advice to upgrade if the node is too old for `--force`. Such a
+ * node only says that it does not know the field.
+ */
 function explainPlan(error: unknown): never {
   const { message, kind } = asFailure(error);
   if (!message.includes("unknown field 'force'")) throw error;
   throw new ClusterError(kind, `${message}. Upgrade the nodes first: --force needs that`);
 }
 
-/** Adds to the error of a commit whether the change may have been made. */
+/** Rethrows the error of a commit, with a sentence on whether the change may have been made. */
 function explainCommit(error: unknown): never {
   const { message, kind, code, request } = asFailure(error);
   const advice = isPlanOutdated({ code })

@@ -1,4 +1,7 @@
-/** How `admin` comes by the findings, and prints them. */
+/**
+ * Collects what `lib/health` needs to make its findings about a cluster, and formats the findings
+ * for `admin`.
+ */
 import type { Survey } from "../../cluster/client/loss.ts";
 import { type Finding, findingsOf } from "../../lib/health/findings.ts";
 import type { Losses } from "../../lib/health/losses.ts";
@@ -6,7 +9,10 @@ import type { Asker, Silence } from "../../lib/health/situation.ts";
 import type { Access } from "./access.ts";
 import { wrapped } from "./output.ts";
 
-/** The words with which the client tells that a node runs at a silent member's address. */
+/**
+ * Maps phrases in the client's error messages to codes. Each phrase shows that some process does
+ * answer at the address of a member that cannot be reached.
+ */
 const SILENCES: readonly (readonly [string, Silence["code"]])[] = [
   ["is a node of another cluster", "displaced"],
   ["certificate has expired", "certificate-expired"],
@@ -16,7 +22,8 @@ const SILENCES: readonly (readonly [string, Silence["code"]])[] = [
 
 export function askerOf(access: Access, { cluster }: Survey): Asker {
   const silences = cluster.unreached.map(({ id, url, failure: { message } }) => {
-    // Without the address, members that fail alike are told together.
+    // The URL is removed from the reason, so that members that fail in the same way share one
+    // finding.
     const reason = message.replace(url, "it").replace(/^it is (down|unreachable): /, "");
     return [id, {
       reason,
@@ -31,12 +38,14 @@ export function askerOf(access: Access, { cluster }: Survey): Asker {
   };
 }
 
-/** For a command that has done its work, and tells what is still wrong. */
+/**
+ * Returns the findings that make the cluster unhealthy, for a command to print after its own work.
+ */
 export function graveFindings(access: Access, found: Survey): Finding[] {
   return findingsOf(found.view, askerOf(access, found)).filter(({ grave }) => grave);
 }
 
-/** A paragraph for each finding, after an empty line. */
+/** Returns the lines to print for the findings: an empty line and a paragraph for each. */
 export function findingLines(findings: readonly Finding[]): string[] {
   return findings.flatMap(({ code, text, next, grave }, i) => [
     "",
@@ -45,7 +54,7 @@ export function findingLines(findings: readonly Finding[]): string[] {
   ]);
 }
 
-/** The losses in a result of `--json`. */
+/** Returns the fields of `--json` output that describe the ranges that are lost or in doubt. */
 export function lossFields({ lost, doubtful, missing }: Losses): object {
   return {
     lostRanges: lost.starts.length,

@@ -1,4 +1,7 @@
-/** `admin key K`: what each member stores of a key. It reads the disks, so it starts no read repair. */
+/**
+ * `admin key K`: shows what each member stores of a key. It reads each disk directly, so it starts
+ * no read repair.
+ */
 import { asFailure, ClusterError } from "../../cluster/client/cluster_error.ts";
 import { survey } from "../../cluster/client/loss.ts";
 import { utf8Length } from "../../lib/dynamo/requests/request_options.ts";
@@ -15,9 +18,11 @@ type ShownVersion = Shape<"Version">;
 interface Holder {
   readonly id: string;
   readonly owner: boolean;
-  /** The members that it keeps the record for. */
+  /** The members for which this node holds the record as a hint. */
   readonly hintFor: readonly string[];
-  /** Null if it cannot tell; `error` says why. */
+  /**
+   * The versions that this node stores. Null if the node could not be read; `error` then says why.
+   */
   readonly siblings: readonly ShownVersion[] | null;
   readonly error: string | null;
 }
@@ -75,7 +80,10 @@ function holderOf(
   return { id, owner, hintFor, siblings: answer?.siblings ?? [], error: null };
 }
 
-/** Whether all owners answer and have the same versions, and that in words. */
+/**
+ * Returns true if all owners have answered with the same versions, and a sentence that states the
+ * verdict.
+ */
 function verdictOf(nodes: readonly Holder[]): [boolean, string] {
   const held = nodes.filter(({ owner }) => owner).map(({ siblings }) => siblings);
   const reported = held.filter((siblings) => siblings !== null);

@@ -1,6 +1,6 @@
 /**
- * What `admin` prints. Keys, warnings and errors come from nodes and their clients, so every line is
- * escaped here: no text can move the cursor, forge a line or reorder what is shown.
+ * The output of `admin`. Keys, warnings and errors come from nodes and their clients, so every line
+ * is escaped here: no text can move the cursor, forge a line or reorder what is shown.
  */
 import { tableLines } from "../../lib/text/table.ts";
 import { writeAll } from "../options.ts";
@@ -9,7 +9,9 @@ import { showProgress } from "../progress.ts";
 /** Control characters, line and paragraph separators, and marks that change the direction of text. */
 const UNPRINTABLE = /[\p{Cc}\p{Zl}\p{Zp}\p{Bidi_Control}]/gu;
 
-/** Writes unprintable characters as JSON does, so that JSON text keeps its meaning. */
+/**
+ * Replaces unprintable characters with JSON's `\u` escapes, so that JSON text keeps its meaning.
+ */
 export function printable(text: string): string {
   return text.replace(UNPRINTABLE, (c) => `\\u${c.charCodeAt(0).toString(16).padStart(4, "0")}`);
 }
@@ -24,7 +26,7 @@ export function print(...lines: readonly string[]): void {
   write(Deno.stdout, lines);
 }
 
-/** Prints lines that are not the result on standard error. */
+/** Prints warnings, questions and other messages on standard error, apart from the result. */
 export function log(...lines: readonly string[]): void {
   write(Deno.stderr, lines);
 }
@@ -34,7 +36,10 @@ export function report(isJson: boolean, result: object, lines: readonly string[]
   write(Deno.stdout, isJson ? [JSON.stringify(result)] : lines);
 }
 
-/** The width of a paragraph where there is no terminal, and the most that is easy to read. */
+/**
+ * The maximum width of a paragraph, in characters. It is also the width when the terminal's is
+ * unknown.
+ */
 const COLUMNS = 100;
 
 function columns(): number {
@@ -44,7 +49,10 @@ function columns(): number {
   return told > 0 ? Math.min(told, COLUMNS) : COLUMNS;
 }
 
-/** The lines of a paragraph, all but the first indented. A command in backticks stays on one line. */
+/**
+ * Wraps a paragraph into lines, and indents all but the first. A command in backticks stays on one
+ * line.
+ */
 export function wrapped(text: string, indent = "", width: number = columns()): string[] {
   const lines: string[] = [];
   for (const word of printable(text).match(/(?:`[^`]*`|[^ ])+/g) ?? []) {
@@ -56,7 +64,7 @@ export function wrapped(text: string, indent = "", width: number = columns()): s
   return lines;
 }
 
-/** The lines of a table. The columns named in `numeric` are aligned to the right. */
+/** Formats a table as lines. The columns named in `numeric` are aligned to the right. */
 export function table(
   header: readonly string[],
   rows: readonly (readonly string[])[],

@@ -1,6 +1,7 @@
 /**
- * `admin repair`: each member in turn compares its Merkle trees with its co-owners, and they exchange
- * what differs. One member at a time, so that the others stay free for clients.
+ * `admin repair`: each member in turn compares its Merkle trees with those of its co-owners, and
+ * they exchange what differs. Only one member does so at a time, so that the others stay free for
+ * clients.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { asFailure, ClusterError } from "../../cluster/client/cluster_error.ts";
@@ -15,18 +16,21 @@ import { askerOf, findingLines, lossFields } from "./findings.ts";
 import { printable, report, table } from "./output.ts";
 
 const POLL_MS = 1_000;
-/** A comparison takes as long as the data needs. It is given up sooner if its node falls silent. */
+/**
+ * The timeout is a day, because a comparison of much data takes long. The command gives up sooner
+ * if the node stops answering its status requests.
+ */
 const COMPARISON_TIMEOUT_MS = 24 * 3_600_000;
 
 type Comparison = Shape<"AntiEntropy">;
 
 interface Outcome {
   readonly id: string;
-  /** Each range counts once for each co-owner. */
+  /** The number of ranges that the member has compared. A range counts once for each co-owner. */
   readonly ranges: number;
   readonly rangesDiffering: number;
   readonly keysRepaired: number;
-  /** Why its repair is not complete. */
+  /** The reasons why this member's repair is incomplete; empty if it succeeded. */
   readonly problems: readonly string[];
 }
 
@@ -44,10 +48,11 @@ export async function repair(access: Access): Promise<number> {
     if (answer instanceof ClusterError) failures.push(answer);
     nodes.push(outcomeOf(member.id, answer));
   }
-  // For example, the secret is wrong, or anti-entropy is switched off.
+  // If every member has failed and one has refused, the cause is the same everywhere: for example a
+  // wrong secret, or anti-entropy that is switched off.
   const refusal = failures.find(({ kind }) => kind === "refused");
   if (refusal !== undefined && failures.length === members.length) throw refusal;
-  // A comparison can bring damage to light, so the findings are those at its end.
+  // The cluster is surveyed again for the findings, as a comparison can reveal damaged records.
   const after = await findAgain(access, before.cluster).then((found) => survey(access, found))
     .catch(asFailure);
   const surveyed = after instanceof ClusterError ? before : after;
@@ -90,7 +95,10 @@ function isDamage({ code }: Finding): boolean {
   return code === "record-unreadable" || code === "record-lost";
 }
 
-/** A node replaces a damaged record by itself, so no comparison counts that. */
+/**
+ * Returns how many damaged records the nodes replaced between two surveys. Nodes do that by
+ * themselves, so the comparisons do not count those records.
+ */
 function replacedBetween(before: Survey, after: Survey): number {
   const earlier = new Map(
     before.cluster.reached.map(({ id, status }) => [id, status.counters.recovered]),
@@ -100,7 +108,10 @@ function replacedBetween(before: Survey, after: Survey): number {
     .reduce((sum, replaced) => sum + Math.max(0, replaced), 0);
 }
 
-/** A key fails while a node replaces its damaged record, so only a second failure counts. */
+/**
+ * Runs anti-entropy on one member, and once more if some keys have failed. A key fails while a node
+ * replaces its damaged record, so only a second failure counts.
+ */
 async function repairAt(access: Access, url: string): Promise<Comparison> {
   const first = await compare(access, url);
   if (first.exchanges.every(({ keysFailed }) => keysFailed === 0)) return first;
@@ -124,7 +135,8 @@ async function compare(access: Access, url: string): Promise<Comparison> {
     await sleep(POLL_MS, null, { signal });
     return await access.ask(url, "GET /status", { signal });
   };
-  // A node builds its trees after each start and move, unless anti-entropy is switched off.
+  // The comparison must wait for the Merkle trees, which a node rebuilds after each start and each
+  // move of a range. With anti-entropy switched off, it never builds them.
   const hasTrees = status.config.antiEntropyIntervalMs !== 0;
   while (hasTrees && status.ready && !status.antiEntropy.ready) status = await look();
   const over = new AbortController();

@@ -1,4 +1,7 @@
-/** `admin safe-to-stop ID`: what the judgement of `admin status` says about stopping that member. */
+/**
+ * `admin safe-to-stop ID`: says whether every key keeps its quorums without that member. It uses
+ * the same judgement as `admin status`.
+ */
 import { memberNamed } from "../../cluster/client/members.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import { type Access, EXIT_UNWELL } from "./access.ts";
@@ -10,11 +13,13 @@ export async function safeToStop(access: Access, id: NodeId): Promise<number> {
     access,
     await access.members(),
   );
-  // A node that has left is no member, but still runs, so an operator may ask before stopping it.
+  // The id of a node that has left is accepted too: that node still runs, so an operator may ask
+  // before stopping it.
   const hasLeft = cluster.reached.flatMap(({ status }) => status.members)
     .some((member) => member.id === id && member.memberStatus === "left");
   if (!hasLeft) memberNamed(cluster, id);
-  // No member has told of its transfers, and some may be under way.
+  // Without any member's report on transfers there is no verdict, as some transfers may be under
+  // way.
   if (transfersLeft === null) throw transfers.get(cluster.reached[0].id);
   const { reasons, cures } = judgement.onStopping(id);
   const safe = reasons.length === 0;

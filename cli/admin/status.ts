@@ -1,4 +1,4 @@
-/** `admin status`: a row for each member, and whether the cluster is healthy. */
+/** `admin status`: prints a row for each member, and says whether the cluster is healthy. */
 import { asFailure, ClusterError } from "../../cluster/client/cluster_error.ts";
 import { type Survey, survey } from "../../cluster/client/loss.ts";
 import { judge, type Judgement, NO_ANSWER } from "../../lib/health/findings.ts";
@@ -21,34 +21,39 @@ import { report, table } from "./output.ts";
 
 type State = "up" | "leaving" | "recovering" | "not-ready" | "down";
 
-/** The version, the access and the counts are null for a member that does not answer. */
+/**
+ * One member's row in the status table. `version`, `kvAccess` and the counts are null if the member
+ * does not answer.
+ */
 interface Row {
   readonly id: string;
   readonly url: string;
   readonly state: State;
   readonly version: string | null;
   readonly kvAccess: KvAccess | null;
-  /** The part of all keys that it owns, 0 to 1. The shares add up to N. */
+  /**
+   * The fraction of all keys that the member owns, from 0 to 1. The members' shares add up to N.
+   */
   readonly share: number;
   readonly keys: number | null;
   readonly hints: number | null;
   readonly bytesOnDisk: number | null;
   readonly warnings: readonly string[];
-  /** The code of each warning, in the same order. */
+  /** The code of each entry in `warnings`, in the same order. */
   readonly warningCodes: readonly string[];
 }
 
 interface Examination extends Survey {
   readonly nodes: readonly Row[];
   readonly transfers: ReadonlyMap<string, TransfersState | ClusterError>;
-  /** Null if no member has told. */
+  /** The number of transfers still to be made, or null if no member has reported its transfers. */
   readonly transfersLeft: number | null;
   readonly judgement: Judgement;
 }
 
 export async function status(access: Access, flags: { readonly strict?: true }): Promise<number> {
   const found = await findMembers(access, access.urls).catch((error) => {
-    // A script that reads the object gets one also when the whole cluster is down.
+    // A script that reads `--json` still gets an object when the whole cluster is down.
     const { kind, message } = asFailure(error);
     const nothing = { healthy: false, nodes: [], findings: [NO_ANSWER], error: message };
     if (kind !== "refused") report(access.isJson, nothing, findingLines([NO_ANSWER]).slice(1));
@@ -79,7 +84,10 @@ export async function status(access: Access, flags: { readonly strict?: true }):
   return healthy && !(flags.strict && isWarned) ? 0 : EXIT_UNWELL;
 }
 
-/** Asks the members all that the judgement needs. `safe-to-stop` goes by the same answers. */
+/**
+ * Collects the members' reports, and judges the cluster's health. Both `status` and `safe-to-stop`
+ * use the result.
+ */
 export async function examine(access: Access, found: Members): Promise<Examination> {
   const surveyed = await survey(access, found);
   const { cluster, view } = surveyed;
@@ -88,7 +96,8 @@ export async function examine(access: Access, found: Members): Promise<Examinati
   const leaving = cluster.members.filter(({ isLeaving }) => isLeaving).map(({ id }) => id);
   const ownedBy = (id: string): number =>
     shareOf(view.ranges.filter(({ primaries }) => primaries.includes(id)));
-  // Nodes up to 0.5.0 do not tell whether they move keys, so any sign of a move counts for them.
+  // Nodes up to release 0.5.0 do not report `movesKeys`. They are assumed to be moving keys if
+  // there is any sign of a move in the cluster.
   const movesKeys = leaving.length > 0 ||
     states.some(({ left, orphanedReplicas }) => left > 0 || orphanedReplicas);
   const holders = cluster.reached.map(({ id, status }) => ({
@@ -119,13 +128,19 @@ export async function examine(access: Access, found: Members): Promise<Examinati
   return { ...surveyed, nodes, transfers, transfersLeft, judgement };
 }
 
-/** A warning may be about the data, as after a restore, so this line must not read as the last word. */
+/**
+ * Returns the line that declares the cluster healthy. It points to any warnings, as a warning may
+ * concern the data, for example after a restore.
+ */
 function healthyLine(warnings: number): string {
   const caveat = warnings === 0 ? "" : ` But see the ${wordFor(warnings, "warning")} below.`;
   return `Healthy: all members are up and ready.${caveat}`;
 }
 
-/** A cluster is healthy in spite of these, as it gets a token or TLS node by node. */
+/**
+ * Returns lines that name the nodes without a client token or without TLS. Such nodes do not make a
+ * cluster unhealthy, as both are rolled out one node at a time.
+ */
 export function exposureLines(nodes: readonly Row[]): string[] {
   const ids = (holds: (node: Row) => boolean) => nodes.filter(holds).map(({ id }) => id).join(", ");
   const open = ids(({ kvAccess }) => kvAccess === "open");
@@ -139,7 +154,7 @@ export function exposureLines(nodes: readonly Row[]): string[] {
   ].flatMap((line) => line || []);
 }
 
-/** `own` are the member's own warnings. */
+/** Joins the warnings that `admin` has `found` about a member with the member's `own` warnings. */
 function warningFields(
   found: readonly AdminWarning[],
   own: Pick<NodeStatus, "warnings" | "warningCodes"> = { warnings: [] },
@@ -151,7 +166,10 @@ function warningFields(
   };
 }
 
-/** Empty without a secret. Throws if no member accepts the secret. */
+/**
+ * Asks each member for its transfers. Returns an empty map if no secret was given, and throws if no
+ * member accepts the secret.
+ */
 async function transfersOf(
   access: Access,
   { reached }: Members,
@@ -173,7 +191,7 @@ async function stateOf(
   transfers: TransfersState | ClusterError | undefined,
   lag: readonly AdminWarning[],
 ): Promise<Omit<Row, "id" | "url" | "share">> {
-  // Only the releases 0.1.0 do not tell their version.
+  // Only nodes of release 0.1.0 do not report their version.
   const { ready, recovery, version = "0.1.0", keys, hints, bytesOnDisk } = member.status;
   const found: AdminWarning[] = [];
   if (!ready) {

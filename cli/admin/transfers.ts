@@ -1,4 +1,4 @@
-/** `admin transfers`: how far the data has moved after a change of the membership. */
+/** `admin transfers`: shows how far the data has moved after a change of the membership. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { ClusterError } from "../../cluster/client/cluster_error.ts";
 import { type Survey, survey } from "../../cluster/client/loss.ts";
@@ -11,23 +11,29 @@ import { findAgain, type Members } from "../../cluster/client/members.ts";
 import { report, table } from "./output.ts";
 
 const POLL_MS = 500;
-/** A watch without progress says so at this interval. */
+/** While nothing changes, `--watch` repeats its line at this interval. */
 const SILENCE_MS = 10_000;
 
 interface Transfers {
   readonly done: boolean;
-  /** Changes of one owner of one range that are still to be made. */
+  /** The number of transfers still to be made. A transfer changes one owner of one range. */
   readonly left: number;
-  /** The moves that a receiver is working on. */
+  /** The transfers that a receiving node has begun. */
   readonly moving: TransfersState["moves"];
   readonly leaving: readonly string[];
   /** The members that do not answer. */
   readonly unreachable: readonly string[];
-  /** What the members that are to receive data warn of, such as a full disk: `ID: warning`. */
+  /**
+   * The warnings of the members that are to receive data, such as a full disk, each as `ID:
+   * warning`.
+   */
   readonly warnings: readonly string[];
 }
 
-/** Asks every member, as only a receiver knows its progress, and others may not know of a change yet. */
+/**
+ * Returns the state of the cluster's transfers. Every member is asked, as only a receiver knows its
+ * own progress, and some members may not know of a change yet.
+ */
 export async function readTransfers(access: Access, cluster: Members): Promise<Transfers> {
   const answers = await access.askEach(cluster.reached, "GET /membership/transfers");
   const states = [...answers.values()].flatMap((each) => each instanceof ClusterError ? [] : each);
@@ -67,7 +73,7 @@ export async function transfers(
   return !state.done && state.unreachable.length > 0 ? EXIT_UNWELL : 0;
 }
 
-/** Prints a line for each change until all transfers are done. */
+/** Implements `--watch`: prints a line whenever the state changes, until all transfers are done. */
 async function follow(access: Access, cluster: Members): Promise<number> {
   let start = { left: -1, atMs: 0 };
   let last = { left: 0, facts: "", atMs: 0 };
@@ -76,14 +82,16 @@ async function follow(access: Access, cluster: Members): Promise<number> {
     const state = await readWithCopies(access, cluster);
     const { left, done } = state;
     const atMs = performance.now();
-    // Another change of the membership starts the estimate anew.
+    // If more transfers are left than before, the membership has changed again, and the estimate
+    // starts anew.
     if (start.left < 0 || left > last.left) start = { left, atMs };
     const made = start.left - left;
     const msLeft = done ? 0 : made > 0 ? Math.round(left * (atMs - start.atMs) / made) : null;
     const facts = sentence(state, null);
     const isStuck = facts === last.facts;
     if (!isStuck || atMs - last.atMs >= SILENCE_MS) {
-      // Findings may say why nothing moves, and an estimate from earlier progress would mislead.
+      // When nothing moves, an estimate from earlier progress would mislead. The findings are shown
+      // instead, as they may give the cause.
       const estimate = isStuck ? null : msLeft;
       if (done) cluster = await findAgain(access, cluster);
       const found = done || isStuck ? await survey(access, cluster) : null;
@@ -102,7 +110,10 @@ async function follow(access: Access, cluster: Members): Promise<number> {
   }
 }
 
-/** The copying itself is what this command tells of. A damaged record can hold it up. */
+/**
+ * Returns the lines of the findings that matter while data moves: a damaged record, which can hold
+ * a transfer up, and all grave findings but "copying", which this command reports itself.
+ */
 function adviceLines(access: Access, found: Survey): string[] {
   const findings = findingsOf(found.view, askerOf(access, found));
   return findingLines(
@@ -111,8 +122,9 @@ function adviceLines(access: Access, found: Survey): string[] {
 }
 
 /**
- * Also counts what survivors still copy from each other, where an owner has no successor. They would wait
- * for a member that is down, and this command does not.
+ * Like {@link readTransfers}, but afterwards also counts the ranges that the surviving owners still
+ * copy from each other when a removed owner has no successor. These copies are ignored while a
+ * member is down: they would wait for that member, and this command should not.
  */
 export async function readWithCopies(access: Access, cluster: Members): Promise<Transfers> {
   const state = await readTransfers(access, cluster);

@@ -1,6 +1,6 @@
 /**
- * Finds what an earlier export has and a later one lacks. Both are in ring order, so they are read
- * side by side, and memory does not depend on their size.
+ * Finds what an earlier export has and a later export lacks. Both files are in ring order, so they
+ * are read side by side, and memory use does not depend on their size.
  */
 import { positionOf } from "../../../lib/dynamo/ring/position.ts";
 import { compareText } from "../../../lib/dynamo/util/compare.ts";
@@ -15,22 +15,34 @@ import type { KeyVersions } from "../../../nodes/backup/messages.ts";
 import { type End, ExportReader, type Head } from "./file_format.ts";
 import { openInput } from "./files.ts";
 
-/** Numbers of keys. An import of the earlier file would change those of the first three kinds. */
+/**
+ * The number of keys with each kind of difference between two exports. An import of the earlier
+ * file would change the keys that count as `older`, `absent` or `unrelated`.
+ */
 export interface Differences {
-  /** The later file has a version that the earlier one had already replaced or deleted. */
+  /**
+   * Keys for which the later file has a version that was already replaced or deleted in the earlier
+   * file.
+   */
   older: number;
-  /** The later file has no version, and the earlier one has a value. */
+  /** Keys that have a value in the earlier file, and no version at all in the later file. */
   absent: number;
-  /** The earlier file has a value that the later one neither has nor is known to have replaced. */
+  /**
+   * Keys with a value in the earlier file that the later file neither has nor is known to have
+   * replaced.
+   */
   unrelated: number;
-  /** The later file has only values from before the earlier one, which does not have the key. */
+  /**
+   * Keys that the earlier file lacks, although all their versions in the later file predate the
+   * earlier export. They were probably deleted, and have come back.
+   */
   revived: number;
   revivedExample: string | null;
 }
 
-/** An export that is read key by key. Throws `ClusterError` where it is damaged. */
+/** Reads an export key by key. Throws `ClusterError` on reaching a damaged line. */
 export class ExportCursor implements AsyncDisposable {
-  /** Null before the first step, and after the last. */
+  /** The current key with its versions. Null before the first step, and after the last. */
   record: KeyVersions | null = null;
   private readonly reader: ExportReader;
   private readonly records: AsyncGenerator<KeyVersions>;
@@ -64,7 +76,10 @@ async function* recordsOf(path: string, reader: ExportReader): AsyncGenerator<Ke
   }
 }
 
-/** Reads both files to their ends. Each has taken its first step, and both have the same mode. */
+/**
+ * Reads both exports to the end, and counts the keys that differ. Each cursor must have taken its
+ * first step, and both files must have the same version mode.
+ */
 export async function differencesOf(
   earlier: ExportCursor,
   later: ExportCursor,
@@ -97,14 +112,17 @@ export async function differencesOf(
   return found;
 }
 
-/** Ring order, in which a file that has ended comes last. */
+/** Compares two keys in ring order. Null means that a file has ended, and sorts last. */
 function compareKeys(a: KeyVersions | null, b: KeyVersions | null): number {
   if (a === null || b === null) return a === null ? 1 : -1;
   if (a.key === b.key) return 0;
   return compareText(positionOf(a.key), positionOf(b.key)) || compareText(a.key, b.key);
 }
 
-/** Null if the merge changes no value. So a tombstone that was reaped is no difference. */
+/**
+ * Returns the kind of difference that an import would repair by turning `held` into `merged`, or
+ * null if no value would change. A reaped tombstone is therefore no difference.
+ */
 function changeOf(held: Siblings, merged: Siblings): "older" | "absent" | "unrelated" | null {
   const areAmong = (versions: Siblings, others: Siblings) =>
     versions.every((version) => isAmong(version, others));
@@ -113,7 +131,10 @@ function changeOf(held: Siblings, merged: Siblings): "older" | "absent" | "unrel
   return areAmong(held, merged) ? "unrelated" : "older";
 }
 
-/** Clocks are not compared, as a cluster shortens and advances those of versions that it keeps. */
+/**
+ * True if `others` contains the version, judged by its dot and timestamp. Clocks are not compared,
+ * because a cluster shortens and advances the clocks of versions that it keeps.
+ */
 export function isAmong({ dot, stampUs }: Version, others: Siblings): boolean {
   return others.some((other) => sameDot(other.dot, dot) && other.stampUs === stampUs);
 }

@@ -1,14 +1,15 @@
 /**
  * Decides whether an export may destroy the file that it replaces.
  *
- * Snapshots are taken at night, and an export at noon. After a restore, that file has the only copy of
- * the morning's writes, and the next export would replace it. So the two files are compared, and the
- * earlier one is kept if it has something that the new one lacks.
+ * Suppose that snapshots are taken at night, and an export at noon. After a restore from the
+ * snapshots, the export has the only copy of the morning's writes, and the next export would
+ * overwrite it. So the two files are compared, and the earlier file is kept if it has something
+ * that the new file lacks.
  *
- * But a cluster also forgets on purpose. A key that was deleted and reaped is absent, just as one that
- * a restore has undone. So a difference counts only if there was a restore since the earlier file, or
- * if reaping cannot explain it. The second rule finds restores that left no mark, as when `--restored`
- * was forgotten.
+ * But a cluster also forgets keys on purpose. A key that was deleted and reaped is absent, just
+ * like a key whose write a restore has undone. So a difference counts only if there was a restore
+ * since the earlier export, or if reaping cannot explain the difference. The second rule finds
+ * restores that left no mark, as when `--restored` was forgotten.
  */
 import { ClusterError } from "../../../cluster/client/cluster_error.ts";
 import { versioning } from "../../../lib/dynamo/versions/versions.ts";
@@ -25,23 +26,29 @@ import {
   rollForward,
 } from "./roll_forward.ts";
 
-/** What was exported, as it is at the end of the export. */
+/** The cluster or store that was exported, in its state at the end of the export. */
 export interface Origin extends ImportTarget {
-  /** How long the cluster keeps a tombstone at least. Absent for a store. */
+  /** The minimum time for which the cluster keeps a tombstone. Absent in the export of a store. */
   readonly graceMs?: number;
 }
 
-/** Why the earlier file must stay. */
+/** A reason to keep the earlier export instead of overwriting it. */
 export interface Reason {
-  /** Continues "the earlier FILE". */
+  /** The reason in words, as the rest of a sentence that begins "the earlier FILE". */
   readonly text: string;
-  /** The file's head, and the time of its data. Set only if an import would change a key. */
+  /**
+   * The earlier file's head and the time of its data. Set only if importing that file would change
+   * a key.
+   */
   readonly importable?: Importable;
-  /** The keys that are back, and of whose deletes the file has no tombstone. */
+  /**
+   * The deleted keys that have come back. The earlier file has no tombstones for them, so an import
+   * cannot delete them again.
+   */
   readonly revived?: { readonly keys: number; readonly example: string };
 }
 
-/** The field `kept` of `--json`. */
+/** The field `kept` in the output of `export --json`: the new name of the earlier file. */
 export interface Kept {
   readonly file: string;
   readonly rollForward?: string;
@@ -54,16 +61,16 @@ export interface EarlierReport {
 }
 
 interface EarlierFile {
-  /** The name that the user gave, and the real path behind it. */
+  /** The path that the user gave to `--out`. `path` is the real path, with links resolved. */
   readonly out: string;
   readonly path: string;
-  /** Which file had that name when the export began. */
+  /** The device and inode of the file at `out` when the export began; null if unknown. */
   readonly identity: string | null;
 }
 
 /**
- * Gives the earlier file a second name if it has something that the new export at `draft` lacks.
- * `known` is a reason to keep the file whatever that comparison shows.
+ * Keeps the earlier export under a second name if it has something that the new export at `draft`
+ * lacks. If `known` gives a reason, the earlier file is kept whatever the comparison shows.
  */
 export async function keepIfNeeded(
   { out, path, identity }: EarlierFile,
@@ -74,7 +81,8 @@ export async function keepIfNeeded(
   const found = await reasonToKeep(path, draft, origin);
   const head = await headAt(path);
   const isFromBeforeRestore = wasRestoredSince(head?.reapingEra, origin.members);
-  // An export that ran beside this one may have read some keys later, although no disk has gone back.
+  // A concurrent export may have replaced the file meanwhile. That export may have read some keys
+  // later than this one did, so its newer data is no sign of a rollback.
   const isOvertaken = identityAt(path) !== identity && head !== undefined && !isFromBeforeRestore;
   const reason = isOvertaken ? known : found ?? known;
   const others = isFromBeforeRestore ? await adviceOnKeptFiles(path, origin) : [];
@@ -86,7 +94,9 @@ export async function keepIfNeeded(
   return { ...report, warnings: [...report.warnings, ...others] };
 }
 
-/** Null if the export at `draft` may replace the file at `path`. */
+/**
+ * Returns the reason to keep the file at `path`, or null if the export at `draft` may replace it.
+ */
 async function reasonToKeep(
   path: string,
   draft: string,
@@ -97,13 +107,14 @@ async function reasonToKeep(
   try {
     await earlier.step();
     await later.step();
-    // No restore changes the mode, so this file is of another cluster.
+    // A restore never changes the version mode, so the earlier file comes from another cluster.
     if (earlier.head?.mode !== later.head?.mode) return null;
     const found = await differencesOf(earlier, later);
     return judge(found, earlier.head as Head, earlier.end as End, origin);
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;
-    // A file without a head may be a compressed or damaged export, but nothing tells its age.
+    // A file without a head line may be a compressed or damaged export of unknown age. It is kept
+    // only if the cluster has ever been restored.
     if (earlier.head === null && !wasRestoredSince(0, origin.members)) return null;
     return { text: `cannot be compared with this export (${error.message})` };
   }
@@ -115,7 +126,8 @@ function judge(found: Differences, head: Head, end: End, origin: Origin): Reason
   const lacking = found.older + found.absent + found.unrelated;
   const isWhole = end.store === undefined && end.unreachable.length === 0 &&
     !end.missingRanges?.length;
-  // A key that the file lacks was deleted only if the file continues the snapshots, and has all keys.
+  // A key's absence from the earlier file proves a delete only if that file has all keys, and does
+  // not come from an abandoned restore.
   const revived = isWhole && !abandonedRestoreOf(head, origin.members) ? found.revived : 0;
   if (lacking + revived === 0) return null;
   const changes = `has writes or deletes of ${
@@ -130,24 +142,33 @@ function judge(found: Differences, head: Head, end: End, origin: Origin): Reason
   };
 }
 
-/** True if no ordinary work leads from the earlier file to the later one. */
+/**
+ * True if writes, deletes and reaping cannot explain how the earlier export became the later one,
+ * so the disks must have gone back to an older state.
+ */
 function hasGoneBack(found: Differences, head: Head, end: End, origin: Origin): boolean {
   const { members, graceMs } = origin;
   if (found.older > 0) return true;
-  // A store also gives keys away, when it delivers hints and when ranges move.
+  // An absent key proves nothing for a single store, which also drops keys when it delivers hints
+  // and when ranges move.
   if (graceMs === undefined) return false;
-  // A file of another cluster has a warning of its own, and says nothing about this one's past.
+  // An export of another cluster gets a separate warning, and says nothing about this cluster's
+  // past.
   if (members.every(({ clusterId }) => (head.clusterId ?? clusterId) !== clusterId)) return false;
   if (!mayHaveReapedSince(head, members)) {
-    // A truncated vector clock makes a value look unrelated to the one that has replaced it.
+    // In the inexact modes `unrelated` proves nothing: a truncated vector clock makes a value look
+    // unrelated to the value that replaced it.
     return found.absent > 0 || (found.unrelated > 0 && versioning(head.mode).isExact);
   }
-  // A key that was deleted after the earlier export has a tombstone for the grace time.
+  // A key that was deleted after the earlier export keeps its tombstone for the grace time, so it
+  // cannot be absent yet.
   const ageMs = Date.now() - Date.parse(timeOf(head, end));
   return found.absent > 0 && ageMs < graceMs;
 }
 
-/** What to tell of the earlier `out`, which has got the name `file`. */
+/**
+ * Returns the warnings and the JSON field that report that the earlier `out` was kept as `file`.
+ */
 function keptReport(
   out: string,
   file: string,
@@ -173,7 +194,10 @@ function keptReport(
   return { kept, warnings };
 }
 
-/** A store may have stopped long before it was exported. */
+/**
+ * Returns the time of an export's data. For a store that is its last write, as its node may have
+ * stopped long before the export.
+ */
 function timeOf(head: Head, end: End): string {
   return end.store?.lastWriteAt ?? head.startedAt;
 }

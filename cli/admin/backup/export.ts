@@ -27,16 +27,19 @@ interface Finished {
   readonly gaps: Gaps;
   readonly warnings: readonly string[];
   readonly origin: Origin;
-  /** Keeps an earlier file even if its comparison with the new one gives no reason. */
+  /** A reason to keep the earlier export even if the comparison with the new export finds none. */
   readonly keepsEarlier?: Reason | undefined;
 }
 
-/** A cluster or a store. */
+/** The source of an export: a running cluster, or the store of a stopped node. */
 interface Source {
   readonly head: Head;
-  /** The keys in ring order, with the share that is done. */
+  /** The records in ring order, in batches. `done` is the share exported so far, from 0 to 1. */
   readonly windows: AsyncIterable<{ records: readonly KeyVersions[]; done: number }>;
-  /** Is called after the last window. If it throws, the export is left without its last line. */
+  /**
+   * Runs the final checks after the last batch of records. If it throws, the export gets no end
+   * line, so an import rejects it.
+   */
   finish(): Finished | Promise<Finished>;
 }
 
@@ -49,14 +52,16 @@ export async function exportCluster(access: Access, flags: ExportFlags): Promise
   const { members, reached } = await access.members();
   const [{ url, status }] = reached;
   const { cluster, clusterId, config, reapingEra } = status;
-  // A node that another cluster claims is exported alone, which must not pass for that cluster's backup.
+  // A node that another cluster claims is exported alone. Its warnings are repeated, so that nobody
+  // mistakes the file for a backup of that cluster.
   const doubts = members.length === 1 && !status.ready ? status.warnings : [];
   const claimed = reached.filter((member) => member.status.claimed);
   if (flags.complete && claimed.length > 0) {
     throw incomplete(claimed.map(({ id }) => `${id} is claimed by another cluster`));
   }
   const earlier = flags.out === "-" ? undefined : await headAt(flags.out);
-  // A refusal comes at once, and not after the whole ring was read.
+  // This call is only for its exception: the export should be refused at once, not after the whole
+  // ring was read.
   lossWarnings(reached, earlier, flags);
   const replaced = replacementWarnings(earlier, clusterId, flags);
   const settings = SETTINGS.parse(config);
@@ -75,7 +80,8 @@ export async function exportCluster(access: Access, flags: ExportFlags): Promise
           "keys. Keep it, and choose another file",
       );
     }
-    // A loss may have happened while the ring was read. For a member that has gone, its first status counts.
+    // Data may have been lost while the ring was read, so each member's status is fetched again. A
+    // member that does not answer keeps its first status.
     const latest = await Promise.all(
       reached.map((member) =>
         access.ask(member.url, "GET /status").then((status) => ({ status }), () => member)
@@ -101,7 +107,10 @@ export async function exportCluster(access: Access, flags: ExportFlags): Promise
   return await writeExport({ head, windows: reader.windows(), finish }, flags);
 }
 
-/** The cluster may lack acknowledged writes, although all its members can be read. */
+/**
+ * Returns warnings if the cluster may lack acknowledged writes even though all members can be read.
+ * With `--complete` it throws instead, if an earlier export would be replaced.
+ */
 function lossWarnings(
   members: readonly { readonly status: NodeStatus }[],
   earlier: Head | undefined,
@@ -124,7 +133,11 @@ function lossWarnings(
   );
 }
 
-/** Nodes that all start without their volumes found an empty cluster, whose export is complete too. */
+/**
+ * Warns, or with `--complete` throws, if the file to replace is an export of another cluster. Nodes
+ * that all start without their volumes create a new, empty cluster, whose export would pass as
+ * complete and overwrite the real backup.
+ */
 function replacementWarnings(
   head: Head | undefined,
   clusterId: string | undefined,
@@ -145,14 +158,14 @@ function incomplete(causes: readonly string[]): ClusterError {
   return new ClusterError("failed", `the export would not be complete: ${causes.join("; ")}`);
 }
 
-/** The ranges of the ring that overlap a gap. */
+/** Returns the ranges of the ring that overlap one of the gaps. */
 function rangesAt({ ranges }: Shape<"Ring">, gaps: readonly Interval[]): Gaps["missingRanges"] {
   return ranges.filter(({ start, end }) =>
     gaps.some((gap) => isWithin(gap.start, start, end) || isWithin(start, gap.start, gap.end))
   ).map(({ start, end, share, primaries }) => ({ start, end, share, owners: primaries }));
 }
 
-/** Writes the file and reports it. Returns the exit code. */
+/** Writes the export to `out`, and prints the result and the warnings. Returns the exit code. */
 export async function writeExport(source: Source, { out, json }: ExportFlags): Promise<number> {
   const taken = streamsInto(out);
   const text = new ExportText();
@@ -181,7 +194,8 @@ export async function writeExport(source: Source, { out, json }: ExportFlags): P
   const result = json
     ? JSON.stringify({ keys: text.keys, ...gaps, kept: earlier.kept })
     : `Exported ${plural(text.keys, "key")}${out === "-" ? "" : ` to ${out}`}.`;
-  // No message shares a stream with the data. The last line has the gaps, and an import repeats them.
+  // Messages are never printed to a stream that carries the exported data. The gaps are not lost
+  // even then: the export's last line lists them, and an import warns of them again.
   const all = [...warnings, ...gapWarnings(gaps), ...earlier.warnings];
   if (!taken.stderr) log(...all.map((each) => `warning: ${each}`));
   if (!taken.stdout) print(result);

@@ -37,7 +37,10 @@ export async function exportStore(path: string, flags: StoreFlags): Promise<numb
   }
 }
 
-/** A store cannot be kept under a second name, as its log would stay behind. */
+/**
+ * Throws if `out` is a node's store or its write-ahead log. Unlike an earlier export, a store
+ * cannot be kept under a second name, as its log would stay behind.
+ */
 async function refuseStore(out: string): Promise<void> {
   const store = (await Deno.realPath(out).catch(() => out)).replace(/-wal$/, "");
   if (!await isDatabase(store)) return;
@@ -83,7 +86,8 @@ async function exportRecords(
     }
     const lastWriteAt = lastWriteUs === 0 ? startedAt : new Date(lastWriteUs / 1_000).toISOString();
     const gaps = { unreachable: [], ...flags.partial && { damagedRecords, lostPages } };
-    // SQLite removes its log at a clean stop, and the file does not show how its node has stopped.
+    // SQLite removes its write-ahead log at a clean stop. A missing log may also have been left
+    // behind by whoever copied the store, and the store's file does not show which is the case.
     const warnings = exists(`${Deno.realPathSync(path)}-wal`) ? [] : [
       `there is no ${path}-wal: if the node was killed, its latest writes are in that file`,
     ];
@@ -109,8 +113,9 @@ async function exportRecords(
 }
 
 /**
- * The file at `out` may be all that is left of another disk. Only an export of the `whole` store, in the
- * same or an earlier state, may be replaced.
+ * Returns a reason to keep the file at `out`, which may be all that is left of another disk. That
+ * file may be replaced only if it is an export of this same store, in the same or an earlier state.
+ * `complete` identifies this store, and is undefined if the new export may lack keys.
  */
 async function otherDiskAt(out: string, whole: Head["source"]): Promise<Reason | undefined> {
   const { source } = await headAt(out) ?? {};
@@ -118,7 +123,10 @@ async function otherDiskAt(out: string, whole: Head["source"]): Promise<Reason |
   return { text: "may have keys that this export lacks" };
 }
 
-/** The store's cluster, at the URLs that were given, or else at those that the store remembers. */
+/**
+ * Describes the cluster that the store belongs to. The URLs are those of `--url`, or else the
+ * members' URLs that the store remembers.
+ */
 function originOf(memory: DiskMemory | null, flags: StoreFlags): Origin {
   const { era = 0, restored, members: entries } = memory?.membership?.state ?? {};
   const members = entries?.filter(({ memberStatus }) => memberStatus === "member")

@@ -15,11 +15,14 @@ import { RECORD_BYTES_MAX } from "../../../nodes/storage/storage.ts";
 const FORMAT = "dynamo-export";
 const VERSION = 1;
 const HEAD_BYTES_MAX = 4_096;
-/** An input whose head line has not ended within so many bytes is no export, and may never end. */
+/**
+ * An input whose head line has not ended within this many bytes is refused: it is no export, and
+ * may be endless.
+ */
 const BYTES_TO_HEAD_MAX = 65_536;
 const SKIPPED_LINES_MAX = 100_000;
 
-/** The settings of a cluster that an import compares. */
+/** The settings that an import compares between the exported cluster and the target cluster. */
 export const SETTINGS = z.object({
   mode: z.enum(VERSION_MODES),
   siblingsMax: z.number(),
@@ -29,14 +32,14 @@ const HEAD = SETTINGS.extend({
   cluster: z.string(),
   clusterId: z.string().optional(),
   startedAt: z.string(),
-  /** The era of reaping when the export began. */
+  /** The cluster's reaping era when the export began. */
   reapingEra: z.number().optional(),
-  /** The last restore that the exported data had been through. */
+  /** The last restore from snapshots that the cluster had been through before the export. */
   restore: z.object({ name: z.string(), at: z.string() }).optional(),
-  /** The store that was exported: its data id, and the number of its writes. */
+  /** Set in the export of a single store: the id of its data directory, and its count of writes. */
   source: z.object({ dataId: z.string(), writes: z.number() }).optional(),
 });
-/** What an export lacks. */
+/** The fields of the end line that list what may be missing from the export. */
 const GAPS = z.object({
   unreachable: z.array(z.string()),
   /** The ranges for which no owner with complete data was read. */
@@ -48,20 +51,28 @@ const GAPS = z.object({
   })).optional(),
   damagedRecords: z.array(z.object({ position: z.string(), key: z.string().nullable() }))
     .optional(),
-  /** Pages of a store's log that are so damaged that their keys are not known. */
+  /** The number of pages in a store's log that are so damaged that their keys are unknown. */
   lostPages: z.number().optional(),
-  /** The export is of this node's store alone, which may have stopped long before. */
+  /**
+   * Set if the export covers only one node's store. That node may have stopped long before the
+   * export.
+   */
   store: z.object({ node: z.string(), lastWriteAt: z.string() }).optional(),
 });
 const END = GAPS.extend({ keys: z.number(), sha256: z.string() });
-/** What an export prints when it is done. A remote shell may have put that into the same file. */
+/**
+ * Matches the messages that `admin export` prints at its end. A remote shell may have appended them
+ * to the exported data.
+ */
 const OWN_MESSAGE = /^(Exported [\d,]+ keys?\b|warning: |\{"keys":\d+,"unreachable":)/;
 
 export type Head = z.infer<typeof HEAD>;
 export type Gaps = z.infer<typeof GAPS>;
 export type End = z.infer<typeof END>;
 
-/** Makes the text of a file, part by part. */
+/**
+ * Produces the text of an export piece by piece, and keeps the count and checksum for its end line.
+ */
 export class ExportText {
   keys = 0;
   private readonly hash = createHash("sha256");
@@ -87,10 +98,10 @@ export class ExportText {
   }
 }
 
-/** The head of the export at `path`; undefined if there is none. */
+/** Returns the head line of the export at `path`, or undefined if no export is there. */
 export async function headAt(path: string): Promise<Head | undefined> {
   try {
-    // Reading a pipe or a device would take data away, or never end.
+    // Only a plain file is read. Reading a pipe or a device would consume its data, or never end.
     if (!(await Deno.stat(path)).isFile) return undefined;
     using file = await Deno.open(path);
     const start = new Uint8Array(HEAD_BYTES_MAX);
@@ -102,24 +113,27 @@ export async function headAt(path: string): Promise<Head | undefined> {
   }
 }
 
-/** Reads a file once. Throws {@link ClusterError} where it is not a whole export. */
+/**
+ * Parses an export in one pass. Throws {@link ClusterError} if the input is no export, is damaged
+ * or is cut short.
+ */
 export class ExportReader {
-  /** Null until the line has been read. */
+  /** The export's head line. Like `end`, it is null until that line has been read. */
   head: Head | null = null;
   end: End | null = null;
   private readonly hash = createHash("sha256");
   private lineNumber = 0;
   private keys = 0;
-  /** The lines in a row that did not count. */
+  /** The number of consecutive lines that were skipped, such as empty lines. */
   private skipped = 0;
 
   constructor(private readonly name: string) {}
 
-  /** The records in groups, each with the length of its lines. */
+  /** Yields the records of each chunk of input, each record with the length of its line. */
   async *records(
     chunks: AsyncIterable<Uint8Array>,
   ): AsyncGenerator<{ record: KeyVersions; length: number }[]> {
-    // Without `ignoreBOM` a key could lose a U+FEFF.
+    // Without `ignoreBOM`, the decoder could strip a U+FEFF that is part of a key.
     const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
     let [rest, bytes] = ["", 0];
     for await (const chunk of chunks) {
@@ -132,7 +146,8 @@ export class ExportReader {
       if (this.head === null && bytes > BYTES_TO_HEAD_MAX) this.readHead(undefined);
       if (rest.length > RECORD_BYTES_MAX) throw this.refusal("has a line that is too long");
     }
-    // A last line without a line end is whole if it is the end line.
+    // Text after the last newline is parsed only if it can be the end line, or lies outside the
+    // records. Any other such text is a record that was cut off.
     if (this.head === null || this.end !== null || rest.endsWith('"}')) this.read(rest);
     if (this.head === null) throw this.refusal("is empty");
     if (this.end !== null) return;
@@ -154,7 +169,10 @@ export class ExportReader {
     }
   }
 
-  /** Editors and Windows add a byte order mark, carriage returns and empty lines. They do not count. */
+  /**
+   * Parses one line, and returns its record if it has one. Byte order marks, carriage returns and
+   * empty lines are ignored, as editors and Windows add them.
+   */
   private read(text: string): { record: KeyVersions; length: number } | null {
     this.lineNumber++;
     const line = text.trim();

@@ -1,4 +1,7 @@
-/** Where an export goes and where an import comes from: a file, a pipe, or `-`. */
+/**
+ * Opens the output of an export and the input of an import: a file, a pipe, or `-` for a standard
+ * stream.
+ */
 import fs from "node:fs";
 import { dirname, join } from "node:path";
 import { ClusterError } from "../../../cluster/client/cluster_error.ts";
@@ -9,11 +12,14 @@ const CHUNK_BYTES = 65_536;
 type Sink = Pick<Deno.FsFile, "write">;
 type Source = Pick<Deno.FsFile, "read">;
 
-/** Which of the command's own streams lead to the output at `path`, and so must take no message. */
+/**
+ * Returns which of this process's standard streams lead to the export's output at `path`. No
+ * message may be printed to such a stream, as it would corrupt the export.
+ */
 export function streamsInto(path: string): { stdout: boolean; stderr: boolean } {
   const output = identityOf(() => {
     if (path === "-") return fs.fstatSync(1);
-    // A plain file is replaced by a new one, which no stream leads to.
+    // A plain file is replaced by a new file, so no open stream can lead to the output.
     return fs.lstatSync(path).isFile() ? null : fs.statSync(path);
   });
   const leadsThere = (fd: number) =>
@@ -21,12 +27,14 @@ export function streamsInto(path: string): { stdout: boolean; stderr: boolean } 
   return { stdout: path === "-" || leadsThere(1), stderr: leadsThere(2) };
 }
 
-/** Changes when another file takes the name. */
+/**
+ * Returns the device and inode of the file at `path`, which change when another file replaces it.
+ */
 export function identityAt(path: string): string | null {
   return identityOf(() => fs.statSync(path));
 }
 
-/** Null if the file is missing, or the system does not number it. */
+/** Returns "device:inode", or null if the file is missing or the system has no inode numbers. */
 function identityOf(stat: () => fs.Stats | null): string | null {
   try {
     const found = stat();
@@ -37,9 +45,10 @@ function identityOf(stat: () => fs.Stats | null): string | null {
 }
 
 /**
- * Lets `produce` write the output. A file is written under another name and renamed when it is whole, so
- * a failure leaves an earlier file as it was. If that file is not empty, `beforeReplacing` is called
- * just before the rename, with its real path and that of the whole new file.
+ * Opens the output at `path`, and lets `produce` write to it. A file is written under a temporary
+ * name and renamed at the end, so a failure leaves an earlier file untouched. If the earlier file
+ * is not empty, `beforeReplacing` is called just before the rename, with the real paths of the
+ * earlier file and of the finished new file.
  */
 export async function writeOutput<T>(
   path: string,
@@ -81,7 +90,7 @@ export async function writeOutput<T>(
 export async function keepFile(path: string): Promise<string> {
   const name = `${path}.replaced-${new Date().toISOString().replaceAll(":", "-")}`;
   let kept = name;
-  // A clock that was set back can give the same time twice.
+  // A clock that was set back can produce the same name twice, so a number is appended if needed.
   for (let i = 2; fs.existsSync(kept); i++) kept = `${name}-${i}`;
   await Deno.link(path, kept).catch((error) => {
     if (error instanceof Deno.errors.AlreadyExists) throw error;
@@ -92,14 +101,20 @@ export async function keepFile(path: string): Promise<string> {
   return kept;
 }
 
-/** The second names that {@link keepFile} has given, the oldest first. A directory may forbid listing. */
+/**
+ * Returns the paths under which {@link keepFile} has kept earlier files at `path`, oldest first.
+ * The list is empty if the directory cannot be listed.
+ */
 export async function keptFilesOf(path: string): Promise<string[]> {
   const names = await fs.promises.readdir(dirname(path)).catch(() => []);
   return names.map((name) => join(dirname(path), name))
     .filter((file) => file.startsWith(`${path}.replaced-`)).sort();
 }
 
-/** Makes a file's new name durable. Some systems cannot sync a directory. */
+/**
+ * Makes a file's new name durable by syncing its directory. Errors are ignored, as some systems
+ * cannot sync a directory.
+ */
 async function syncName(path: string): Promise<void> {
   await Deno.open(dirname(path))
     .then((directory) => directory.sync().finally(() => directory.close())).catch(() => {});
@@ -114,7 +129,7 @@ export function temporary(path: string): Disposable {
     try {
       fs.rmSync(each, { recursive: true, force: true, maxRetries: 5 });
     } catch {
-      // That must not hide the result of the command.
+      // A failed cleanup must not hide the result of the command.
     }
   };
   temporaries.add(path);
@@ -125,7 +140,10 @@ export function temporary(path: string): Disposable {
   return { [Symbol.dispose]: () => remove(path) };
 }
 
-/** In a container with a read-only root, the working directory may be the only writable place. */
+/**
+ * Creates a temporary file or directory with `make`. Falls back to the working directory, which may
+ * be the only writable place in a container with a read-only root.
+ */
 export function makeTemporary(make: typeof Deno.makeTempFile): Promise<string> {
   const prefix = "dynamo-admin-";
   return make({ prefix }).catch(() => make({ prefix, dir: Deno.cwd() }));
@@ -138,8 +156,9 @@ export interface Input extends Disposable {
 }
 
 /**
- * What can be read only once is copied to a temporary file as it is read. So a reader that refuses the
- * first line has not waited for the rest, or filled the disk with it.
+ * Opens the input of an import so that it can be read several times. A pipe is copied to a
+ * temporary file while it is first read, not in advance. So if its first line is refused, the
+ * command has neither waited for the rest nor filled the disk with it.
  */
 export async function openInput(path: string): Promise<Input> {
   const name = path === "-" ? "standard input" : path;
@@ -165,7 +184,9 @@ export async function openInput(path: string): Promise<Input> {
   };
 }
 
-/** An open file needs no name, and without one no copy of the data outlives the process. */
+/**
+ * Opens a temporary file and unlinks it at once, so that no copy of the data outlives the process.
+ */
 async function namelessFile(): Promise<Deno.FsFile> {
   const path = await makeTemporary(Deno.makeTempFile);
   const file = await Deno.open(path, { read: true, write: true });
@@ -173,7 +194,10 @@ async function namelessFile(): Promise<Deno.FsFile> {
   return file;
 }
 
-/** A chunk is valid until the next one is asked for. */
+/**
+ * Yields the bytes of `source` in chunks. The buffer is reused, so a chunk is valid only until the
+ * next one is requested.
+ */
 async function* chunksOf(
   source: Source,
   fail: (error: Error) => never,
@@ -190,7 +214,10 @@ async function writeBytes(sink: Sink, bytes: Uint8Array): Promise<void> {
   for (let at = 0; at < bytes.length;) at += await sink.write(bytes.subarray(at));
 }
 
-/** For `catch`: throws a {@link ClusterError} that says what failed, and the system's reason. */
+/**
+ * Returns a handler for `catch` that throws a {@link ClusterError} with `what` failed and the
+ * system's reason.
+ */
 export function failing(what: string, kind: ClusterError["kind"]): (error: Error) => never {
   return (error) => {
     if (error instanceof ClusterError) throw error;

@@ -1,8 +1,14 @@
-/** Says what an export lacks, both when it is made and when it is imported. */
+/**
+ * The warnings about what an export lacks. They are printed when the export is made, and again when
+ * it is imported.
+ */
 import { formatRanges, plural } from "../../../lib/text/format.ts";
 import type { Gaps } from "./file_format.ts";
 
-/** The last line of the file lists them all. */
+/**
+ * The warnings name at most this many missing ranges or damaged records. The export's last line
+ * lists them all.
+ */
 const NAMED_MAX = 20;
 
 export function gapWarnings(gaps: Gaps): string[] {

@@ -22,7 +22,10 @@ import { abandonedRestoreOf } from "./restores.ts";
 
 const BATCH_RECORDS = 500;
 const BATCH_CHARACTERS = 1_048_576;
-/** While owners commit one batch, the next ones are read and sent. */
+/**
+ * The number of batches in flight. While the owners commit one batch, the next ones are read and
+ * sent.
+ */
 const BATCHES_AT_ONCE = 3;
 
 type Settings = ReturnType<typeof SETTINGS.parse>;
@@ -31,7 +34,7 @@ interface ImportFlags extends ImportOptions {
   readonly in: string;
   readonly key?: readonly string[];
   readonly prefix?: readonly string[];
-  /** In ms since 1970. */
+  /** The time of `--since`, in milliseconds since 1970. */
   readonly since?: number;
   readonly onlyLost?: boolean;
 }
@@ -39,9 +42,9 @@ interface ImportFlags extends ImportOptions {
 interface CheckedFile {
   readonly head: Head;
   readonly end: End;
-  /** The number of chosen keys. */
+  /** The number of keys in the file that `--key`, `--prefix` and `--since` select. */
   readonly keys: number;
-  /** The number of keys that only `--since` leaves out. */
+  /** The number of keys that match `--key` and `--prefix`, but are too old for `--since`. */
   readonly older: number;
 }
 
@@ -103,7 +106,10 @@ function warn(...warnings: readonly string[]): void {
   log(...warnings.map((warning) => `warning: ${warning}`));
 }
 
-/** A delete after the export leaves a tombstone that stays for at least the grace time. */
+/**
+ * Warns if the export is older than the grace time of tombstones. A key that was deleted after the
+ * export may then have lost its tombstone, and the import would bring the key back.
+ */
 function ageWarnings(
   { head, end }: CheckedFile,
   { reached }: Members,
@@ -144,7 +150,9 @@ function summaryOf({ counts }: Importer, keys: number, flags: ImportFlags): stri
   ];
 }
 
-/** What the counts do not tell, and the way on. */
+/**
+ * Returns the notes that explain the import's counts, and say how to get superseded values back.
+ */
 function notesOn({ counts, deletes, recreated, example }: Importer, overwrite: string): string[] {
   return [
     deletes > 0 && `The added keys include ${plural(deletes, "key")} that the file has as deleted.`,
@@ -193,8 +201,10 @@ async function check(input: Input, target: Settings, choice: KeyChoice): Promise
 }
 
 /**
- * Merges between replicas can take a key past its own cluster's limits. Such a key must not keep a backup
- * from being restored, so only a lower limit refuses it.
+ * Returns why the key's siblings are too many or too large for the target cluster, or null if they
+ * fit. Merges between replicas can take a key past the limits of its own cluster. Such a key must
+ * not block the import of a backup, so it is refused only if the target's limit is lower than the
+ * source's.
  */
 function siblingMismatch(
   { key, siblings }: KeyVersions,
@@ -221,7 +231,8 @@ async function send(
   total: number,
 ): Promise<void> {
   let written = 0;
-  // The first failure ends the generator, and with it the other loops.
+  // All loops share the generator `batches`. The first failure closes it, which ends the other
+  // loops too.
   const loop = async () => {
     for await (const batch of batches) {
       const due = batch.filter(({ key }) => ranges?.takes(key) ?? true);

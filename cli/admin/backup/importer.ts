@@ -1,9 +1,10 @@
 /**
- * Compares the records of a file with what the cluster has, and writes them.
+ * Compares the records of an export with what the cluster has, and writes them.
  *
- * A plain import sends the file's own versions, so a later delete or put wins over them. An overwrite
- * does what a client does that reads a key and then puts: it makes new versions that have seen all
- * present ones. A write that it has not seen stays, as a sibling.
+ * A plain import sends the file's own versions, so a later delete or put wins over them. With
+ * `--overwrite` the import acts like a client that reads a key and then puts: it makes new versions
+ * that supersede all the versions it has read. A write that the import has not seen stays as a
+ * sibling.
  */
 import { withEntry } from "../../../lib/dynamo/versions/clock.ts";
 import {
@@ -24,15 +25,27 @@ export interface ImportOptions {
 }
 
 export class Importer {
-  /** Each key counts as one of the first three. `overwritten` is a part of `added`. */
+  /**
+   * Each imported key counts as either added, unchanged or superseded. `overwritten` counts the
+   * added keys that replaced other versions.
+   */
   readonly counts = { added: 0, unchanged: 0, superseded: 0, overwritten: 0 };
-  /** Of the added keys: those that are deleted in the file. */
+  /** The number of added keys that the file has as deleted. */
   deletes = 0;
-  /** Of the superseded keys: those that are deleted in the file, and have a newer value. */
+  /**
+   * The number of superseded keys that the file has as deleted, and that have a newer value in the
+   * cluster.
+   */
   recreated = 0;
-  /** A key whose value in the file is superseded. */
+  /**
+   * The first key whose value in the file is superseded in the cluster, as an example for the
+   * report.
+   */
   example: string | null = null;
-  /** Each overwritten key gets an actor of its own, so that no dot is issued twice. */
+  /**
+   * A random id of this import. With the counter `actors` it gives each overwritten key an actor of
+   * its own, so that no dot is issued twice.
+   */
   private readonly run = crypto.getRandomValues(new Uint8Array(8)).toHex();
   private actors = 0;
 
@@ -48,7 +61,7 @@ export class Importer {
     if (!this.options.dryRun) await this.owners.write(due);
   }
 
-  /** Counts the key, and returns what to write; null if nothing. */
+  /** Adds the key to the counts, and returns the record to write, or null if no write is needed. */
   private plan({ key, siblings }: KeyVersions, copies: Copies): KeyVersions | null {
     const all = [...copies.ofOwners, ...copies.ofStandIns];
     const held = all.reduce(versioning(this.mode).merge, []);
@@ -61,7 +74,8 @@ export class Importer {
     const isSame = contentOf(held) === wanted;
     this.counts[isSame ? "unchanged" : "added"]++;
     if (!isSame && held.length > 0) this.counts.overwritten++;
-    // An earlier run may have ended before it had written to all owners.
+    // Every owner is checked, as an earlier import may have ended before it had written to all of
+    // them.
     if (isSame && copies.ofOwners.every((copy) => contentOf(copy) === wanted)) return null;
     return { key, siblings: this.successors(values, [...all.flat(), ...siblings]) };
   }
@@ -81,14 +95,17 @@ export class Importer {
     }
   }
 
-  /** New versions of the values, which supersede all that was `seen`, but not each other. */
+  /**
+   * Returns new versions of the values. They supersede all versions in `seen`, but not each other.
+   */
   private successors(values: Siblings, seen: Siblings): Siblings {
     const actor = `import/${this.run}/${++this.actors}`;
     const context = contextOf(seen);
     const stampUs = Math.max(Date.now() * 1_000, context.stampUs + 1);
     const past = {
       "dvv": context,
-      // A truncated clock would not supersede what it had forgotten, so this one stays whole.
+      // This clock is not truncated, or it would fail to supersede the versions whose entries were
+      // dropped.
       "vector-clock": { clock: withEntry(context.clock, [actor, values.length, stampUs]) },
       "lww": { clock: [] },
     }[this.mode];
@@ -98,7 +115,7 @@ export class Importer {
   }
 }
 
-/** What a get would return, as a text that can be compared. */
+/** Returns the values and content types that a get would return, as one string for comparisons. */
 function contentOf(siblings: Siblings): string {
   return valuesOf(siblings).map(({ value, contentType }) => `${value} ${contentType}`).sort()
     .join("\n");

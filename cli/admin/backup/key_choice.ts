@@ -1,6 +1,6 @@
 /**
- * The keys that `--key` and `--prefix` choose: those that match any of them, or all if none is given.
- * `--since` narrows them to those with a write or delete from that time on.
+ * Selects the keys to import by `--key` and `--prefix`: a key must match any one of these flags, if
+ * any is given. `--since` narrows the selection to keys with a write or delete from that time on.
  */
 import { MICROS_PER_MS } from "../../../lib/dynamo/types/ids.ts";
 import type { KeyVersions } from "../../../nodes/backup/messages.ts";
@@ -20,13 +20,13 @@ export class KeyChoice {
     this.unusedPrefixes = new Set(prefixes);
   }
 
-  /** Whether the key is chosen. Notes the flags that have chosen it. */
+  /** True if the key is to be imported. Also records which flags have matched a key. */
   takes({ key, siblings }: KeyVersions): boolean {
     return this.matches(key) &&
       siblings.some(({ stampUs }) => stampUs >= this.sinceMs * MICROS_PER_MS);
   }
 
-  /** Like {@link takes}, but without `--since`. */
+  /** True if the key matches `--key` or `--prefix`, or neither flag is given. Ignores `--since`. */
   matches(key: string): boolean {
     if (this.keys.size + this.prefixes.length === 0) return true;
     const matching = this.prefixes.filter((prefix) => key.startsWith(prefix));
@@ -35,7 +35,7 @@ export class KeyChoice {
     return matching.length > 0 || this.keys.has(key);
   }
 
-  /** The flags that have chosen no key so far. */
+  /** The `--key` and `--prefix` flags that have matched no key so far. */
   get unmatched(): string[] {
     return [
       ...[...this.unusedKeys].map((key) => `--key '${key}'`),

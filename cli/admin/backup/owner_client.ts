@@ -1,8 +1,10 @@
 /**
- * Reads and writes records at all their owners. A record is done when W of them have answered for it.
+ * Reads and writes records directly at all their owners, for an import. A record is done when W
+ * owners have answered for it.
  *
- * Each attempt counts the owners of one view of the ring, so that a former owner and its successor are
- * never counted as two copies. A merge can be repeated, so whatever has failed is simply sent again.
+ * Each attempt counts the owners in one view of the ring, so that a former owner and its successor
+ * are never counted as two copies. A merge is idempotent, so a record that has failed is simply
+ * sent again.
  */
 import { setTimeout as delay } from "node:timers/promises";
 import { asFailure, ClusterError } from "../../../cluster/client/cluster_error.ts";
@@ -17,7 +19,7 @@ import type { NodeAddress } from "../../../cluster/client/cluster_client.ts";
 import { type Asker, askMember, askVersions } from "./requests.ts";
 
 const PAUSE_MS = 250;
-/** A batch waits for a commit, which may take much longer than an answer from memory. */
+/** A batch may take this many times the usual timeout, because it waits for a commit to disk. */
 const TIMEOUTS_PER_BATCH = 3;
 
 type Ring = Shape<"Ring">;
@@ -26,25 +28,34 @@ interface Attempt {
   readonly record: KeyVersions;
   readonly owners: readonly NodeId[];
   readonly refusals: Map<NodeId, string>;
-  /** In a read: what each owner has answered. */
+  /** The siblings that each owner has returned. Only a read fills this list. */
   readonly copies: Siblings[];
 }
 
-/** Asks an owner about its records, and notes the answers in them. Returns why it did not answer. */
+/**
+ * Sends an owner the request for its records, and stores the answers in the attempts. Returns the
+ * error if the owner did not answer, else null.
+ */
 type Call = (owner: NodeAddress, own: readonly Attempt[]) => Promise<ClusterError | null>;
 
-/** What a cluster has of a key, with digests in place of values. */
+/** The copies of one key on the cluster's members, with digests in place of values. */
 export interface Copies {
   readonly ofOwners: readonly Siblings[];
   readonly ofStandIns: readonly Siblings[];
 }
 
 export class OwnerClient {
-  /** The members that could not be read for some key, and the last cause. */
+  /** The members that could not be read for some key, each with its latest error. */
   readonly unread = new Map<NodeId, string>();
-  /** The owners that lack records which a quorum has: how many, and the last cause. */
+  /**
+   * The owners that missed records which a quorum has stored, each with the number of keys and its
+   * latest error.
+   */
   readonly behind = new Map<NodeId, { readonly keys: number; readonly reason: string }>();
-  /** Members that have not answered. They are left out for a while, unless a quorum needs them. */
+  /**
+   * The members that have failed to answer. Each is skipped until `retryAtMs`, unless a quorum
+   * needs it.
+   */
   private readonly silent = new Map<NodeId, { reason: string; retryAtMs: number }>();
   private turn = 0;
   private ring: Promise<Ring>;
@@ -62,15 +73,18 @@ export class OwnerClient {
   }
 
   /**
-   * The copies of each record's key. Throws {@link ClusterError} if too few owners answer in time.
+   * Returns the cluster's copies of each record's key. Throws {@link ClusterError} if too few
+   * owners answer in time.
    *
-   * With `mends`, an owner whose copy is damaged is sent the record. It then replaces its copy or
-   * gives it up, so that a later attempt can read it. Such a copy counts as empty: it may be the one sent.
+   * If `repairsDamage` is set, an owner whose copy is damaged is sent the record. The owner then
+   * replaces its copy or gives it up, so a later attempt can read it. That copy counts as empty,
+   * since it may be the very record that was just sent.
    */
   async read(records: readonly KeyVersions[], mends = false): Promise<Copies[]> {
     const ask = (member: NodeAddress, some: readonly KeyVersions[]) =>
       askVersions(this.access, member, some.map(({ key }) => key), this.batchTimeoutMs);
-    // Stand-ins come first, so that a hint that is delivered meanwhile is found on its owner.
+    // Stand-ins are read before owners, so that a hint that is delivered meanwhile is found on its
+    // owner.
     const standIns = this.cluster.reached.filter(({ id, status }) =>
       Object.values(status.hints).some((count) => count > 0) && !this.unread.has(id)
     );
@@ -102,7 +116,10 @@ export class OwnerClient {
     }));
   }
 
-  /** Throws {@link ClusterError} if a record does not reach its quorum in time. */
+  /**
+   * Sends each record to its owners. Throws {@link ClusterError} if a record does not reach its
+   * quorum in time.
+   */
   async write(records: readonly KeyVersions[]): Promise<void> {
     const done = await this.untilQuorum(records, "is on", async (owner, own) => {
       const answer = await this.offer(owner, own);
@@ -130,7 +147,10 @@ export class OwnerClient {
     return TIMEOUTS_PER_BATCH * this.access.timeoutMs;
   }
 
-  /** Returns the attempts that succeeded. `verb` is for the error, such as "is on". */
+  /**
+   * Repeats `call` until W owners have answered for each record, and returns the successful
+   * attempts. Throws after the timeout, with `verb` (such as "is on") in the message.
+   */
   private async untilQuorum(
     records: readonly KeyVersions[],
     verb: string,
@@ -171,7 +191,8 @@ export class OwnerClient {
     const { members, ranges } = await this.ring;
     const attempts = records.map((record): Attempt => {
       const position = positionOf(record.key);
-      // What lies before the first start belongs to the last range.
+      // A position before the start of the first range belongs to the last range, which wraps
+      // around.
       const range = lastIndexWhere(ranges.length, (i) => (ranges[i]?.start ?? "") <= position);
       return { record, owners: ranges.at(range)?.primaries ?? [], refusals: new Map(), copies: [] };
     });
@@ -193,12 +214,18 @@ export class OwnerClient {
     return attempts;
   }
 
-  /** A silent member must not take most of the time. */
+  /**
+   * Skips a member for ten times as long as its failed request took, so that waiting for it does
+   * not take most of the import's time.
+   */
   private leaveOut(id: NodeId, { message }: ClusterError, tookMs: number): void {
     this.silent.set(id, { reason: message, retryAtMs: performance.now() + 10 * tookMs });
   }
 
-  /** Members take turns, as one of them may have an old ring. If none answers, the last ring stays. */
+  /**
+   * Fetches the ring from a different member each time, as any one member's ring may be outdated.
+   * Returns the previous ring if no member answers.
+   */
   private async readRing(): Promise<Ring> {
     const last = this.ring as Promise<Ring> | undefined;
     const { reached } = this.cluster;

@@ -1,9 +1,10 @@
 /**
- * The keys that `--only-lost` chooses: those of the ranges that are lost or in doubt.
+ * Selects the keys that `import --only-lost` writes: the keys of ranges that are lost or in doubt.
  *
- * A lost range has nothing better than the file. A range in doubt has an owner with data, which rightly
- * lacks the keys whose deletes were reaped. So a file from before a reaping fills only the lost ranges.
- * For example, when three of four disks are gone, every range that is not lost is in doubt.
+ * For a lost range, the file is the best data there is. A range in doubt still has an owner with
+ * data, and that owner rightly lacks the keys whose deletes were reaped. So a file from before a
+ * reaping fills only the lost ranges, or it would bring deleted keys back. That case is common:
+ * when three of four disks are gone, every range that is not lost is in doubt.
  */
 import { W_MIN } from "../../../lib/dynamo/recovery/doubts.ts";
 import { type Position, positionOf } from "../../../lib/dynamo/ring/position.ts";
@@ -13,12 +14,15 @@ import { type Asker, Situation } from "../../../lib/health/situation.ts";
 import { plural } from "../../../lib/text/format.ts";
 import type { Head } from "./file_format.ts";
 
-/** A reaping takes three eras, and members are up to one era apart (`lib/dynamo/repair/reaping.ts`). */
+/**
+ * A delete can have been reaped once a member's era is this far ahead of the export's. Reaping
+ * takes three eras, less one because members may be an era apart (`lib/dynamo/repair/reaping.ts`).
+ */
 const ERAS_TO_REAP = 2;
 
 type Moment = Pick<Head, "clusterId" | "reapingEra">;
 
-/** False only if the members' eras prove that no delete since the export was reaped. */
+/** True unless the members' eras prove that no delete made since the export has been reaped. */
 export function mayHaveReapedSince(file: Moment, members: readonly Moment[]): boolean {
   return members.some(({ clusterId, reapingEra }) =>
     reapingEra === undefined || file.reapingEra === undefined ||
@@ -28,24 +32,28 @@ export function mayHaveReapedSince(file: Moment, members: readonly Moment[]): bo
 }
 
 export class RangeChoice {
-  /** `skippedInDoubt` is a part of `skipped`. An undecided range is not chosen, but may be later. */
+  /**
+   * `skipped` counts the keys that were left out, and `skippedInDoubt` those of them in ranges in
+   * doubt. `undecidedRanges` counts the ranges that may yet turn out to be lost or in doubt.
+   */
   readonly counts = { skipped: 0, skippedInDoubt: 0, undecidedRanges: 0 };
   private readonly chosen: ReadonlySet<Position>;
   private readonly doubtful: ReadonlySet<Position>;
 
-  /** `isOutdated`: the cluster may have forgotten deletes that are newer than the file. */
+  /** `isOutdated` is true if the cluster may have reaped deletes that are newer than the file. */
   constructor(private readonly view: ClusterView, asker: Asker, isOutdated: boolean) {
     const it = new Situation(view, asker);
     this.doubtful = new Set(it.losses.doubtful.starts);
     this.chosen = new Set([...it.losses.lost.starts, ...isOutdated ? [] : this.doubtful]);
-    // A doubt needs at least two missing disks, and a loss needs those of all owners.
+    // A range can come into doubt only if at least two owners' disks may be missing, and can be
+    // lost only if all its owners' disks may be.
     const mayBeChosen = (range: RangeView): boolean =>
       it.unsureOf(range).length >= Math.min(isOutdated ? Infinity : W_MIN, range.primaries.length);
     this.counts.undecidedRanges =
       view.ranges.filter((range) => !this.chosen.has(range.start) && mayBeChosen(range)).length;
   }
 
-  /** Whether the key is chosen. Counts it if it is not. */
+  /** True if the key lies in a selected range. Any other key is counted as skipped. */
   takes(key: string): boolean {
     const [{ ranges }, position] = [this.view, positionOf(key)];
     // What lies before the first start belongs to the last range.
@@ -57,7 +65,7 @@ export class RangeChoice {
     return false;
   }
 
-  /** What was left out, and the way to get it. */
+  /** The notes for the report that say which keys were skipped, and how to import them anyway. */
   get notes(): string[] {
     const { skipped, skippedInDoubt, undecidedRanges } = this.counts;
     const wayOn =

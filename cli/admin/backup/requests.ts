@@ -9,10 +9,13 @@ import { type HeldVersions, withDigests } from "../../../nodes/backup/messages.t
 
 const KEYS_AT_ONCE = 16;
 
-/** What export and import need of a client. */
+/** The part of a cluster client that export and import use. */
 export type Asker = Pick<ClusterClient, "ask" | "timeoutMs">;
 
-/** The member's answer, or why there is none. Throws if the secret is wrong. */
+/**
+ * Sends a request to a member's `/backup` route, and returns the answer or the error. Throws only
+ * if the secret is wrong.
+ */
 export async function askMember<R extends Extract<keyof NodeApi, `${string} /backup/${string}`>>(
   access: Asker,
   { id, url }: NodeAddress,
@@ -31,7 +34,7 @@ export async function askMember<R extends Extract<keyof NodeApi, `${string} /bac
     : answer;
 }
 
-/** The member's versions of the keys, or why it has not told them. */
+/** Returns the versions that the member holds of each key, or the error if the request fails. */
 export async function askVersions(
   access: Asker,
   member: NodeAddress,
@@ -42,7 +45,7 @@ export async function askVersions(
   const answer = await askMember(access, member, "POST /backup/lookup", question);
   if (!(answer instanceof ClusterError)) return answer.versions;
   if (answer.code !== "not-found") return answer;
-  // A node of release 0.2.0 lacks that route, and is asked key by key.
+  // A node of release 0.2.0 lacks `POST /backup/lookup`, so it is asked key by key.
   const versions: (Siblings | null)[] = [];
   try {
     for (let at = 0; at < keys.length; at += KEYS_AT_ONCE) {

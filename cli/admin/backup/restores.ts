@@ -1,24 +1,35 @@
-/** Where an export stands among a cluster's restores from snapshots. */
+/** Works out whether an export was made before or after a cluster's restores from snapshots. */
 import { isChecked, type RestoreReport } from "../../../lib/health/restores.ts";
 import type { NodeStatus } from "../../../lib/node_api/routes.ts";
 import type { Head } from "./file_format.ts";
 
-/** A restore skips at least this many eras (`lib/dynamo/recovery/restore.ts`). */
+/** A restore raises the era by at least this much (`lib/dynamo/recovery/restore.ts`). */
 const RESTORE_SKIPS_MIN = 1_000_000;
-/** Reaping alone never gets this far. The era of a restore is a time in microseconds, and does. */
+/**
+ * An era this high proves a restore. A restore sets the era to a time in microseconds, and reaping
+ * alone never counts this far.
+ */
 const RESTORED_ERA_MIN = 1e12;
 
-/** What a member, or a store, tells of its cluster's past. */
+/**
+ * What a member or a store reports about its cluster's past: the id, the era and the last restore.
+ */
 export interface MemberHistory extends Pick<NodeStatus, "clusterId" | "reapingEra"> {
   readonly restore?: RestoreReport | undefined;
 }
 
-/** The field `restore` of an export's head. Release 0.5.0 did not date its restores, so they get none. */
+/**
+ * Returns the field `restore` for an export's head. A restore by release 0.5.0 has no date, and
+ * gets no such field.
+ */
 export function restoreMark(restore: RestoreReport | undefined): Head["restore"] {
   return restore?.at === undefined ? undefined : { name: restore.name, at: restore.at };
 }
 
-/** Releases without `reapingEra` had no restores, so their files are from before every restore. */
+/**
+ * True if the cluster was restored after an export that was made in `era`. An export without an era
+ * comes from a release that had no restores, so it predates every restore.
+ */
 export function wasRestoredSince(
   era: number | undefined,
   members: readonly MemberHistory[],
@@ -26,12 +37,15 @@ export function wasRestoredSince(
   return members.some(({ restore, reapingEra = 0 }) =>
     restore !== undefined
       ? restore.era > (era ?? 0)
-      // A node of release 0.5.0 does not name its restores, but its era shows them.
+      // A node of release 0.5.0 does not report its restores, but the jump of its era shows them.
       : reapingEra >= Math.max(RESTORED_ERA_MIN, (era ?? 0) + RESTORE_SKIPS_MIN)
   );
 }
 
-/** When the oldest snapshot of the last restore was taken. Undefined unless each had a time. */
+/**
+ * Returns the time of the oldest snapshot in the last restore, or undefined unless every snapshot
+ * had a time.
+ */
 export function snapshotsTimeOf(members: readonly MemberHistory[]): string | undefined {
   return members.flatMap(({ restore }) => restore && isChecked(restore) ? restore.disks ?? [] : [])
     .flatMap(({ lastRanAt }) => lastRanAt ?? []).sort()[0];
@@ -41,20 +55,23 @@ export interface AbandonedRestore {
   readonly name: string;
   readonly at: string;
   /**
-   * The time from which the file's versions are news: that of the present snapshots, as the file may
-   * have been rolled forward from them. It is `at` if that time is unknown or later.
+   * The time to give to `--since`: only the file's versions from then on are worth importing. It is
+   * the time of the snapshots that the cluster now runs on, as the abandoned restore may have been
+   * rolled forward from there. It equals `at` if the snapshots' time is unknown or later.
    */
   readonly since: string;
 }
 
 /**
- * The restore that the file comes from, if the cluster has given it up for another. For example:
+ * Returns the restore that an export comes from, if the cluster has since abandoned that restore
+ * for another. For example:
  *
  * 1. An operator restores Monday's snapshots by mistake, and an export runs.
  * 2. The operator restores Tuesday's snapshots.
  *
- * That file is later than Tuesday, but does not continue it. It lacks Tuesday's writes, and has the keys
- * that were deleted then. Only its versions from after Tuesday's snapshots are news.
+ * The export is newer than Tuesday's snapshots, but does not descend from them. It lacks Tuesday's
+ * writes, and still has the keys that were deleted on Tuesday. Only its versions from after
+ * Tuesday's snapshots are worth importing.
  */
 export function abandonedRestoreOf(
   { restore: mark, reapingEra = 0 }: Head,

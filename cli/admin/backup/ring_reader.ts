@@ -1,12 +1,18 @@
 /**
- * Reads a whole cluster while it serves, one window of the ring at a time.
+ * Reads all keys of a cluster while it serves clients, one *window* (an interval of the ring) at a
+ * time. In each *round*, every member is asked for its *page* of records in the window.
  *
- * All members are asked for the same window, but answer at different moments. A copy could move from a
- * member that answers late to one that has answered. So each answer carries a mark, and the next request
- * asks whether the member has removed a record in its window since that mark. All marks are older than
- * all reads of the round. If nobody has removed anything, every copy that existed between the two rounds
- * was read. Otherwise the round is thrown away whole, because a value in it may have lost its tombstone,
- * and a smaller window is read. The same holds when a member comes, goes or fails.
+ * Members answer at different moments, so a copy that moves could be missed:
+ *
+ * 1. n1 answers, and does not have the key.
+ * 2. The stand-in n4 hands its copy to n1, and removes its own.
+ * 3. n4 answers, and does not have the key either.
+ *
+ * So each answer carries a *mark*, and the next request asks whether the member has removed a
+ * record in the window since that mark. All marks are older than all reads of the round. If no
+ * member has removed anything, every copy that existed between the two rounds was read. Otherwise
+ * the entire round is discarded, because a value in it may have lost its tombstone, and a smaller
+ * window is read. A round is also discarded when a member joins, leaves or fails.
  */
 import { setTimeout as delay } from "node:timers/promises";
 import { ClusterError } from "../../../cluster/client/cluster_error.ts";
@@ -19,12 +25,12 @@ import type { KeyVersions, KnownMember, RecordPage } from "../../../nodes/backup
 import { type Asker, askMember } from "./requests.ts";
 
 const RING = 1n << 128n;
-/** The export fails if no window can be read for so long. */
+/** The export fails if no window can be read for this many milliseconds. */
 const STALL_MS = 120_000;
 const PAUSE_MS = 250;
 export const PARTIAL_ADVICE = "--partial saves the rest";
 
-/** A member at the start. `failure` is set if it did not answer. */
+/** A member as it was found when the export began. `failure` is set if it did not answer then. */
 type FirstMember = Pick<KnownMember, "id" | "url"> & { readonly failure?: ClusterError };
 
 interface Failure {
@@ -34,11 +40,16 @@ interface Failure {
 }
 
 export class RingReader {
-  /** The members that could not be read completely in some window, and why. */
+  /** The members that could not be read completely in some window, each with the reason. */
   readonly missed = new Map<NodeId, string>();
-  /** In a partial read: the parts of the ring for which no complete owner was read. */
+  /**
+   * The parts of the ring for which no owner with complete data was read. Only `--partial` allows
+   * any.
+   */
   readonly gaps: Interval[] = [];
-  /** In a partial read: the damaged records for which no owner could stand in. */
+  /**
+   * The damaged records of which no other owner has a readable copy. Only `--partial` allows any.
+   */
   readonly damaged: RecordPage["damaged"][number][] = [];
   private readonly members = new Map<NodeId, KnownMember>();
   private readonly marks = new Map<NodeId, string>();
@@ -58,7 +69,9 @@ export class RingReader {
     }
   }
 
-  /** The keys in ring order, with the share of the ring that is done. */
+  /**
+   * Yields the records of each window in ring order, with the share of the ring that has been read.
+   */
   async *windows(): AsyncGenerator<{ records: KeyVersions[]; done: number }> {
     let width = RING;
     let progressAtMs = performance.now();
@@ -74,9 +87,11 @@ export class RingReader {
       const end = pages.map(({ end }) => end === null ? RING : pointOf(end)).reduce(min, to);
       const gaps = gapsIn(pages, from, end);
       const [gap] = gaps;
-      // A partial read waits only at its first gap, or a large cluster would take hours.
+      // With `--partial`, only the first gap is waited for. Waiting at each gap would take hours in
+      // a large cluster.
       if (gap !== undefined && (this.gaps.length === 0 || pages.length === 0)) {
-        // A range has no complete owner for a moment while it moves or a member restarts.
+        // A gap may close by itself: a range briefly has no complete owner while it moves or a
+        // member restarts.
         gapSinceMs ??= performance.now();
         if (performance.now() - gapSinceMs <= this.access.timeoutMs) {
           await delay(PAUSE_MS);
@@ -92,7 +107,8 @@ export class RingReader {
       this.gaps.push(...gaps);
       yield { records: this.merged(pages, end), done: Number(end) / Number(RING) };
       progressAtMs = performance.now();
-      // What one member sends beyond the end of another's page is wasted, so pages are kept just short of full.
+      // The window is sized so that pages stay just short of full. A full page ends the window
+      // early, and wastes what other members have sent beyond that point.
       width = end < to ? (end - from) * 3n / 4n + 1n : width * 9n / 8n + 1n;
       from = end;
     }
@@ -103,7 +119,10 @@ export class RingReader {
       .filter(({ memberStatus }) => memberStatus === "member" || memberStatus === "leaving");
   }
 
-  /** The pages of the members that answer; null if the members have changed, or one has just failed. */
+  /**
+   * Asks the members for their pages of one window. Returns null if the round must be repeated,
+   * because the membership has changed or a member has just failed.
+   */
   private async round(from: bigint, to: bigint, asksAll: boolean): Promise<RecordPage[] | null> {
     const before = this.active;
     const marked = [...this.marks.keys()];
@@ -129,14 +148,17 @@ export class RingReader {
       ...to < RING && { to: toPosition(to) },
       ...since !== undefined && { since },
     };
-    // The address at which the member first answered may be the only one that works from here.
+    // The URL at which the member first answered is preferred, as it may be the only one that works
+    // from this machine.
     const known = this.failures.has(member.id)
       ? undefined
       : this.first.find(({ id }) => id === member.id);
     const startedAtMs = performance.now();
     const answer = await askMember(this.access, known ?? member, "GET /backup/records", { query });
     if (!(answer instanceof ClusterError)) return answer;
-    // A silent member must not take most of the time, and one that fails again and again must not end every round.
+    // The pause grows with the time that the request took, so that a silent member does not slow
+    // the export much. It also grows with each failure, so that a flapping member does not spoil
+    // every round.
     const count = this.failures.get(member.id)?.count ?? 0;
     const now = performance.now();
     const retryAtMs = now + count * Math.max(PAUSE_MS, 10 * (now - startedAtMs));
@@ -144,7 +166,10 @@ export class RingReader {
     return null;
   }
 
-  /** A removed node is not read, as its disk may hold keys that were deleted since. */
+  /**
+   * Keeps the newest entry that any page has reported for a member. "removed" wins a tie: a removed
+   * node must not be read, as its disk may hold keys that were deleted since.
+   */
   private learn(member: KnownMember): void {
     const known = this.members.get(member.id);
     const isNewer = known === undefined || member.version > known.version ||
@@ -152,7 +177,10 @@ export class RingReader {
     if (isNewer) this.members.set(member.id, member);
   }
 
-  /** Merges the pages up to `end`, and notes whose data may be missing from them. */
+  /**
+   * Merges the members' pages up to the position `end`, and records the members whose data may be
+   * missing.
+   */
   private merged(pages: readonly RecordPage[], end: bigint): KeyVersions[] {
     const isInside = (position: Position) => end === RING || position < last;
     const last = toPosition(end);
@@ -203,7 +231,9 @@ export class RingReader {
 const pointOf = (position: Position) => BigInt(`0x${position}`);
 const min = (a: bigint, b: bigint) => a < b ? a : b;
 
-/** The parts of the window that no member owns completely. */
+/**
+ * Returns the parts of the window for which no member that answered is an owner with complete data.
+ */
 function gapsIn(pages: readonly RecordPage[], from: bigint, end: bigint): Interval[] {
   const ranges = pages.flatMap(({ complete }) => complete);
   const gaps: Interval[] = [];
@@ -218,7 +248,10 @@ function gapsIn(pages: readonly RecordPage[], from: bigint, end: bigint): Interv
   return gaps;
 }
 
-/** Whether a member has the record, and a complete owner can tell whether that copy is stale. */
+/**
+ * True if a damaged record can be exported from other members: one of them has a readable copy, and
+ * a complete owner has answered, which shows whether that copy is stale.
+ */
 function hasOtherCopy(pages: readonly RecordPage[], at: Position, key: string | null): boolean {
   const sound = pages.filter(({ damaged }) => damaged.every(({ position }) => position !== at));
   return sound.some(({ complete }) =>

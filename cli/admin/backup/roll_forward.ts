@@ -1,4 +1,7 @@
-/** The import that brings back what a restore has undone, and when an operator should run it. */
+/**
+ * Builds the `admin import` command that *rolls forward*, which means that it brings back the
+ * writes that a restore has undone, and the advice on when to run that command.
+ */
 import { resolve } from "node:path";
 import { commandLine } from "../../../lib/text/command.ts";
 import { operatingSystem } from "../../../nodes/system/operating_system.ts";
@@ -13,7 +16,10 @@ import {
 
 export interface ImportTarget {
   readonly members: readonly MemberHistory[];
-  /** How an import reaches the cluster: its URLs, and pairs of a flag and a file. */
+  /**
+   * The URLs at which an import reaches the cluster. `flags` holds its other flags, each followed
+   * by a file.
+   */
   readonly urls: readonly string[];
   readonly flags: readonly string[];
 }
@@ -23,7 +29,10 @@ export interface Importable {
   readonly madeAt: string;
 }
 
-/** The `advice` contains the `command`, and continues "that file". */
+/**
+ * Returns the command that imports `file`, and advice on when to run it. The advice contains the
+ * command, and completes a sentence that begins "that file".
+ */
 export function rollForward(
   file: string,
   { head, madeAt }: Importable,
@@ -31,7 +40,8 @@ export function rollForward(
 ): { command: string; advice: string } {
   const abandoned = abandonedRestoreOf(head, members);
   const since = abandoned === undefined ? [] : ["--since", abandoned.since];
-  // The command may be read in a mail from cron, and run in another directory.
+  // Paths are made absolute, as the operator may read the command in a mail from cron and run it in
+  // another directory.
   const paths = flags.map((word, i) => i % 2 === 0 ? word : resolve(word));
   const words = [
     "admin",
@@ -63,15 +73,16 @@ function adviceAfter({ name, at, since }: AbandonedRestore, command: string): st
 }
 
 /**
- * After a second restore, a file that was kept at the first may still have the only copy of some writes.
- * Names each such file beside `path`, unless it is known to be older than the snapshots.
+ * Returns a warning for each file that earlier exports have kept beside `path`, unless the file is
+ * known to be older than the snapshots. After a second restore, a file that was kept at the first
+ * may still have the only copy of some writes.
  */
 export async function adviceOnKeptFiles(path: string, target: ImportTarget): Promise<string[]> {
   const snapshotsAt = snapshotsTimeOf(target.members) ?? "";
   const warnings: string[] = [];
   for (const file of await keptFilesOf(path)) {
     const head = await headAt(file);
-    // The head of a store's export does not tell the age of its data.
+    // The export of a single store is skipped, as its head does not show the age of its data.
     if (head === undefined || head.source !== undefined || head.startedAt <= snapshotsAt) continue;
     if (!target.members.some(({ clusterId }) => (head.clusterId ?? clusterId) === clusterId)) {
       continue;
