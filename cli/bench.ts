@@ -1,11 +1,13 @@
 /**
- * `deno task bench`: throughput, latency and resource usage of the store, compared with etcd if
- * that is installed, and the speed of the simulator and of the model.
+ * `deno task bench`: measures the throughput, latency and resource usage of the store, compared
+ * with etcd if that is installed. It also measures the speed of the simulator and of the WARS
+ * model.
  *
- * Three nodes, N=3 R=W=2, values of 100 bytes, every acknowledged write on disk. Puts write new
- * keys, overwrites replace the version that they know, gets read keys drawn uniformly. The load
- * comes from this process over keep-alive connections, for etcd by gRPC. The table also shows the
- * CPU time of the load, which on few cores the store lacks.
+ * The store has three nodes with N=3 and R=W=2, values have 100 bytes, and every acknowledged write
+ * is on disk. Puts write new keys, overwrites replace the last version of a key, and gets read keys
+ * drawn uniformly. This process generates the load over keep-alive connections, for etcd by gRPC.
+ * The table also shows the generator's CPU time, because on a machine with few cores the store has
+ * to do without that time.
  */
 import { InvalidArgumentError, Option } from "commander";
 import { type ClusterConfig, READ_FANOUTS } from "../lib/dynamo/types/config.ts";
@@ -145,7 +147,8 @@ function readFlags(): Flags {
   const given = command.opts<Omit<Flags, "durationMs">>();
   const flags = { ...given, durationMs: given.seconds * 1_000 };
   if (flags.sweep !== true) return flags;
-  // A sweep has many more points, so it has defaults of its own.
+  // A sweep measures many more points than a plain run, so flags that the user did not give get
+  // other defaults.
   const defaults = Object.entries(SWEEP_DEFAULTS).filter(([name]) =>
     command.getOptionValueSource(name === "durationMs" ? "seconds" : name) === "default"
   );
@@ -164,7 +167,8 @@ function operationsIn(text: string): BenchOperation[] {
 async function benchStore(flags: Flags, etcd: string | null): Promise<BenchRow[]> {
   const { r, w, readFanout, situation, profile } = flags;
   const systems: BenchedSystem[] = [];
-  // Closing makes the load fail. That failure must wait for the same closing, or data would stay.
+  // After Ctrl-C, closing the systems makes the load fail. That failure must wait for the same
+  // promise, or the process would exit before the temporary data is deleted.
   let closing: Promise<unknown> | undefined;
   const close = () => closing ??= Promise.all(systems.map((system) => system.close()));
   using _ = onStopSignal(() => void close().finally(() => Deno.exit(130)));
@@ -172,7 +176,8 @@ async function benchStore(flags: Flags, etcd: string | null): Promise<BenchRow[]
     showProgress("starting three nodes");
     const profileDir = profile === undefined ? {} : { profileDir: profile };
     const setup = { r, w, readFanout, situation };
-    // Only one cluster is profiled, because the sum of both ways would describe neither.
+    // With `--multiplex` only the second cluster is profiled, because a profile that mixes batches
+    // and single requests would describe neither.
     if (flags.multiplex === true) systems.push(await startDynamo(setup));
     const dialect = flags.multiplex === true ? "multiplex" : "dynamo";
     systems.push(await startDynamo({ ...setup, dialect, ...profileDir }));
@@ -201,7 +206,7 @@ function tell(error: unknown): never {
   throw error;
 }
 
-/** Says why operations failed. If any did, the command will end with 1. */
+/** Prints why operations failed, and sets the exit code to 1 if any did. */
 function reportFailures(rows: readonly BenchRow[]): void {
   for (const { system, operation, failure } of rows) {
     if (failure === null) continue;

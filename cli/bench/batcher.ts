@@ -1,13 +1,16 @@
 /**
- * Sends the calls that wait at the same time together, much as the client library does with `multiplex`.
- * The nodes take turns, a batch at a time.
+ * Combines the benchmark's concurrent calls into batches, much as the client library does with
+ * `multiplex`. The batches go to the nodes in turn.
  */
 import { CALL_BYTES_MAX } from "../../lib/client/batch_lines.ts";
 import { RUNNING_LINES_MAX } from "../../lib/node_api/batch_limits.ts";
 import type { HttpConnection } from "./http_connection.ts";
 import { callAlone, type CallData, callTogether } from "./node_calls.ts";
 
-/** With so many requests under way to a node, its next batch gathers until one ends, or for a millisecond. */
+/**
+ * A node with this many requests in flight is busy. Its next batch keeps collecting calls until one
+ * of those requests ends, or for a millisecond at most.
+ */
 const BUSY_REQUESTS = 2;
 
 interface Call extends PromiseWithResolvers<string | null> {
@@ -21,7 +24,7 @@ interface Target {
 }
 
 export class Batcher {
-  /** The first one gets the next batch. */
+  /** The nodes as a queue: the first gets the next batch, and then moves to the end. */
   private readonly targets: Target[];
   private readonly waiting: Call[] = [];
   private timer: ReturnType<typeof setTimeout> | undefined;
@@ -34,7 +37,10 @@ export class Batcher {
     this.targets = hosts.map((host) => ({ host, idle: [], requests: 0 }));
   }
 
-  /** Resolves with the failure, or with null. Rejects if the connection breaks. */
+  /**
+   * Adds a call for `key` to the next batch. Resolves with the failure's text, or with null on
+   * success. Rejects if the connection breaks.
+   */
   call(key: string): Promise<string | null> {
     const { promise, resolve, reject } = Promise.withResolvers<string | null>();
     const count = this.waiting.push({ key, promise, resolve, reject });
@@ -63,7 +69,8 @@ export class Batcher {
       let status = 200;
       if (keys.length > 1) status = await callTogether(connection, keys, this.data, answer);
       else answer(0, await callAlone(connection, keys[0] as string, this.data));
-      // A node that refuses a batch without reading it closes the connection.
+      // The connection is reused only after a success: a node that refuses a batch without reading
+      // it closes the connection.
       if (status === 200) target.idle.push(connection);
       else connection.close();
     } catch (error) {

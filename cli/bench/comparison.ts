@@ -4,12 +4,15 @@ import type { BenchRow, LoadKind, RoundFigures } from "./rounds.ts";
 
 /** The throughput of one system divided by another's under the same load. */
 export interface Ratio extends LoadKind {
-  /** The median of the rounds. */
+  /** The median of the rounds' throughput ratios. */
   readonly opsPerSecond: number;
   readonly rounds: Quartiles;
 }
 
-/** Each round is compared with the other system's turn in it, when the machine was about as busy. */
+/**
+ * Returns the throughput of `system` divided by that of `other`, for each load. Each round is
+ * compared with the other system's turn in the same round, when the machine was about equally busy.
+ */
 export function compareSystems(rows: readonly BenchRow[], system: string, other: string): Ratio[] {
   return rows.filter((row) => row.system === system).flatMap((ours) => {
     const theirs = rows.find((row) => isSameLoad(row, { ...ours, system: other }));
@@ -24,15 +27,18 @@ export function compareSystems(rows: readonly BenchRow[], system: string, other:
   });
 }
 
-/** How many times the earlier figures. */
+/** The figures of one system under one load, divided by the same figures of an earlier run. */
 export interface Comparison extends LoadKind {
   readonly system: string;
   readonly opsPerSecond: Quartiles;
-  /** Null when it is not known. */
+  /** The ratio of CPU time per operation, or null if either run could not measure it. */
   readonly cpuMsPerOperation: Quartiles | null;
 }
 
-/** One for each row that both runs have. Every round of one is compared with every round of the other. */
+/**
+ * Returns a comparison for each system and load that both runs have measured. Every round of one
+ * run is compared with every round of the other.
+ */
 export function compareRows(rows: readonly BenchRow[], earlier: readonly BenchRow[]): Comparison[] {
   return rows.flatMap((row) => {
     const before = earlier.find((each) => isSameLoad(each, row));
@@ -64,8 +70,9 @@ function ratioOf(
 }
 
 /**
- * Reads the rows of a run that was saved with `--json`. Throws an Error that says what is wrong.
- * Older versions asked etcd through its slower JSON gateway: those rows are left out, with a warning.
+ * Parses the rows of a run that was saved with `--json`, or throws an Error that says what is
+ * wrong. Older releases asked etcd through its slower JSON gateway, so their etcd rows are left
+ * out, with a warning.
  */
 export function parseEarlierRun(text: string, warn: (text: string) => void): readonly BenchRow[] {
   let run: { readonly store?: unknown; readonly environment?: { etcdApi?: unknown } } | null;

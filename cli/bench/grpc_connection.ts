@@ -2,7 +2,8 @@
  * A minimal gRPC connection over cleartext HTTP/2 (RFC 9113), with many unary calls at a time.
  *
  * The load generator should cost little compared with the server, and `node:http2` takes several
- * times the CPU time for a call. This reads only the status and the beginning of an answer.
+ * times the CPU time for a call. This client reads only the status and the first bytes of each
+ * answer.
  */
 import { Buffer } from "node:buffer";
 import { INITIAL_WINDOW_BYTES } from "../../nodes/rpc/http2/frame_writer.ts";
@@ -21,35 +22,44 @@ import {
 import { decodeHeaders, encodeHeaders } from "../../nodes/rpc/http2/hpack.ts";
 
 interface Answer {
-  /** Null if the status is OK. */
+  /** The gRPC error as text, or null if the status is OK. */
   readonly failure: string | null;
-  /** The first {@link KEPT_BYTES} of the message. */
+  /** The first {@link KEPT_BYTES} bytes of the response message. */
   readonly beginning: Uint8Array;
 }
 
 interface Call extends Omit<PromiseWithResolvers<Answer>, "promise"> {
   readonly stream: number;
   unsent: Uint8Array;
-  /** The stream's window less the initial one, which the server may change at any time. */
+  /**
+   * The stream's flow-control window minus the initial window. It is kept as a difference because
+   * the server may change the initial window at any time.
+   */
   credit: number;
-  /** The first bytes of the answer, and the number of all its bytes. */
+  /** The first bytes of the response. `receivedBytes` counts all its bytes. */
   received: Uint8Array;
   receivedBytes: number;
 }
 
 const PREFACE = Buffer.from("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
 const INITIAL_WINDOW_SETTING = 4;
-/** No dynamic table, which `decodeHeaders` lacks, and stream windows that no answer fills. */
+/**
+ * The payload of our SETTINGS frame. It turns off the dynamic header table, which `decodeHeaders`
+ * does not support, and makes stream windows so large that no answer fills them.
+ */
 const SETTINGS = Uint8Array.of(0, 1, 0, 0, 0, 0, 0, INITIAL_WINDOW_SETTING, 64, 0, 0, 0);
 const WINDOW_BYTES = 16 * 1_048_576;
-/** Before each message: whether it is compressed, and its length. */
+/**
+ * The size of the prefix of each gRPC message: one byte for the compression flag, and four for the
+ * length.
+ */
 const PREFIX_BYTES = 5;
 const KEPT_BYTES = 59;
 const NOTHING = new Uint8Array(0);
 
 export class GrpcConnection {
   private readonly calls = new Map<number, Call>();
-  /** The calls that wait for room in a window. */
+  /** The calls whose request body waits for room in a flow-control window. */
   private readonly blocked = new Set<Call>();
   private readonly outbox: Frame[] = [];
   private nextStream = 1;
@@ -64,7 +74,10 @@ export class GrpcConnection {
     this.read().catch((error) => this.end(error));
   }
 
-  /** Every call goes to `path`, which is `/package.Service/Method`. */
+  /**
+   * Opens a connection on which every call goes to `path`, which has the form
+   * `/package.Service/Method`.
+   */
   static async open(hostname: string, port: number, path: string): Promise<GrpcConnection> {
     const socket = await Deno.connect({ hostname, port });
     socket.setNoDelay(true);
@@ -80,7 +93,10 @@ export class GrpcConnection {
     return new GrpcConnection(socket, encodeHeaders(new Map(headers)));
   }
 
-  /** Sends a message that consists of `pieces`. Rejects when the connection ends. */
+  /**
+   * Makes a call whose request message is `pieces` joined together. Rejects if the connection ends
+   * first.
+   */
   call(pieces: readonly Uint8Array[]): Promise<Answer> {
     if (this.error !== null) return Promise.reject(this.error);
     const unsent = Buffer.concat([new Uint8Array(PREFIX_BYTES), ...pieces]);
@@ -174,7 +190,10 @@ export class GrpcConnection {
     for (const call of this.calls.values()) call.reject(this.error);
   }
 
-  /** Sends as much as both windows allow. True if that was all. */
+  /**
+   * Sends as much of the request body as the connection's and the stream's windows allow. Returns
+   * true if nothing is left to send.
+   */
   private sendBody(call: Call): boolean {
     while (call.unsent.length > 0) {
       const room = Math.min(this.sendWindow, this.initialWindow + call.credit, PAYLOAD_BYTES_MAX);
@@ -189,7 +208,10 @@ export class GrpcConnection {
     return true;
   }
 
-  /** The write comes later, so that the calls of many clients share one system call. */
+  /**
+   * Queues a frame. The write to the socket is deferred, so that the calls of many clients share
+   * one system call.
+   */
   private send(type: number, flags: number, stream: number, payload: Uint8Array): void {
     if (this.outbox.push({ type, flags, stream, payload }) > 1) return;
     this.written = this.written.then(() => this.write()).catch((error) => this.end(error));
@@ -204,7 +226,10 @@ export class GrpcConnection {
   }
 }
 
-/** Null if the call has succeeded. */
+/**
+ * Returns why a finished call has failed, from its trailers and the length of its response; null if
+ * it has succeeded.
+ */
 function failureOf({ received, receivedBytes }: Call, trailers: Uint8Array): string | null {
   const headers = decodeHeaders(trailers);
   const status = headers.get("grpc-status") ?? "missing";

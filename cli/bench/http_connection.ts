@@ -1,9 +1,9 @@
 /**
  * A minimal keep-alive HTTP/1.1 connection with one request at a time.
  *
- * The load generator should cost little compared with the server. `fetch` takes 70 µs of CPU
- * time per request and this takes 10, so half a core is enough to load a fast server. It reads only
- * the status and the length of an answer, or its lines.
+ * The load generator should cost little compared with the server. `fetch` takes 70 µs of CPU time
+ * per request and this client takes 10 µs, so half a core is enough to load a fast server. It reads
+ * only the status and the length of an answer, or the lines of its body.
  */
 import { Buffer } from "node:buffer";
 import { LineSplitter } from "../../nodes/rpc/line_splitter.ts";
@@ -11,20 +11,23 @@ import { LineSplitter } from "../../nodes/rpc/line_splitter.ts";
 const BUFFER_BYTES = 16_384;
 const CR = 13;
 const CHUNKED = /\r\ntransfer-encoding:/i;
-/** The size of a chunk, after the end of the one before it. An empty line follows the last one. */
+/**
+ * Matches the line with a chunk's size, and the line break that ends the previous chunk. The last
+ * chunk has size 0 and is followed by an empty line.
+ */
 const CHUNK_HEAD = /^(?:\r\n)?(0+\r\n|0*[1-9a-f][0-9a-f]*)\r\n/i;
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
 interface Answer {
   readonly status: number;
-  /** Bytes of the body. */
+  /** The length of the response body, in bytes. */
   readonly length: number;
 }
 
 export class HttpConnection {
   private readonly buffer = new Uint8Array(BUFFER_BYTES);
-  /** Bytes of the last answer in the buffer. */
+  /** The number of bytes of the latest response that are in the buffer. */
   private filled = 0;
   private bodyFrom = 0;
   private head = "";
@@ -50,12 +53,16 @@ export class HttpConnection {
     return { status, length };
   }
 
-  /** Likewise, but hands over each line of the body as it comes. Returns the status. */
+  /**
+   * Sends a request, and calls `onLine` with each line of the response body as it arrives. Returns
+   * the HTTP status.
+   */
   async exchangeLines(request: Uint8Array, onLine: (line: string) => void): Promise<number> {
     const status = await this.begin(request);
     const isChunked = CHUNKED.test(this.head);
     const lines = new LineSplitter(Infinity);
-    // In Latin-1 a character is a byte, which is what lengths count.
+    // The body is decoded as Latin-1, so that one character is one byte and chunk sizes can be
+    // applied to the text.
     const bytes = Buffer.from(this.buffer.buffer);
     let text = bytes.toString("latin1", this.bodyFrom, this.filled);
     let left = isChunked ? 0 : contentLength(this.head);
@@ -81,17 +88,23 @@ export class HttpConnection {
     return status;
   }
 
-  /** A header of the last answer by its lower-case name; undefined if it has none. */
+  /**
+   * Returns a header of the latest response by its lower-case name, or undefined if the header is
+   * absent.
+   */
   header(name: string): string | undefined {
     return new RegExp(`\\r\\n${name}: *([^\\r]*)`, "i").exec(this.head)?.[1];
   }
 
-  /** The body of the last answer; empty if it had no room in the buffer. */
+  /**
+   * Returns the body of the latest response, or an empty string if the body did not fit into the
+   * buffer.
+   */
   body(): string {
     return decoder.decode(this.buffer.subarray(this.bodyFrom, this.filled));
   }
 
-  /** It may be called again. */
+  /** Closes the connection. Calling this twice is harmless. */
   close(): void {
     this.connection[Symbol.dispose]();
   }
@@ -129,7 +142,7 @@ export class HttpConnection {
   }
 }
 
-/** Formats a request. */
+/** Returns the bytes of an HTTP/1.1 request. */
 export function httpRequest(
   method: string,
   path: string,
@@ -161,7 +174,10 @@ function digits(bytes: Uint8Array, from: number): number {
   return value;
 }
 
-/** A node sends a value or an error in one piece, so it always knows the length. */
+/**
+ * Returns the Content-Length in a response's head. Throws for a chunked response, which is
+ * unexpected here: a node sends a value or an error in one piece.
+ */
 function contentLength(head: string): number {
   const length = /\r\ncontent-length: *(\d+)/i.exec(head)?.[1];
   if (length !== undefined) return Number(length);

@@ -1,9 +1,10 @@
 /**
- * The benchmark's load on one store: keep-alive connections, and the store's own dialect. Runs in a
- * Web Worker (`load_worker.ts`).
+ * Generates the benchmark's load on one store, over keep-alive connections and in that store's own
+ * API. This code runs in a Web Worker (`load_worker.ts`).
  *
- * What is sent next and how it is counted is `wall_clock_load.ts`, as everywhere. Measured against
- * a server that does nothing, a request takes the generator 9 µs of CPU time either way.
+ * `wall_clock_load.ts` chooses the next operation and counts the results, as it does for every load
+ * on real processes. That costs nothing measurable: with or without it, a request takes the
+ * generator 9 µs of CPU time.
  */
 import { Buffer } from "node:buffer";
 import type { RecorderSnapshot } from "../../lib/stats/histogram.ts";
@@ -17,9 +18,15 @@ import { GrpcConnection } from "./grpc_connection.ts";
 import { HttpConnection } from "./http_connection.ts";
 import { callAlone } from "./node_calls.ts";
 
-/** Puts write new keys. Overwrites replace the version that the last put of the key has written. */
+/**
+ * The kinds of operation to measure. A `put` writes a new key. An `overwrite` replaces the version
+ * that the key's last put has written.
+ */
 export type BenchOperation = "put" | "overwrite" | "get";
-/** The API of a store. `multiplex` is ours, with waiting calls sent together. */
+/**
+ * The API through which the load reaches a store. `multiplex` is this store's API with concurrent
+ * calls sent in batches.
+ */
 export type Dialect = "dynamo" | "multiplex" | "etcd";
 
 export interface BenchLoad {
@@ -29,19 +36,24 @@ export interface BenchLoad {
   readonly hosts: readonly string[];
   readonly clients: number;
   /**
-   * Keys are this prefix and a number. Gets read the first `keys` of them, and overwrites replace them in
-   * turn.
+   * Each key is this prefix followed by a number. Gets read the first `keys` such keys, and
+   * overwrites replace them in turn.
    */
   readonly prefix: string;
   readonly keys: number;
-  /** The number of this worker's first new key, and the distance to its next one. */
+  /**
+   * The number of this worker's first key to write. Each further key's number is `stride` higher.
+   */
   readonly firstKey: number;
   readonly stride: number;
   readonly valueBytes: number;
   readonly durationMs: number;
-  /** Ends the load after this many operations. */
+  /** If set, the load ends after this many operations. */
   readonly countMost?: number;
-  /** The contexts that earlier puts returned, by key: overwrites need them. Left out: none are kept. */
+  /**
+   * The contexts that earlier puts returned, by key, which overwrites need. If absent, no contexts
+   * are recorded.
+   */
   readonly contexts?: Contexts;
   readonly seed: string;
 }
@@ -53,13 +65,16 @@ export interface LoadOutcome {
   readonly failed: number;
   readonly elapsedMs: number;
   readonly latencies: RecorderSnapshot;
-  /** The first failure. */
+  /** The text of the first failure, or null if every operation has succeeded. */
   readonly failure: string | null;
-  /** Those of the load, and of its own puts. */
+  /** The contexts by key: those that the load was given, updated by its own puts. */
   readonly contexts: Contexts;
 }
 
-/** Carries out the load's operation on a key. Resolves with the failure, or with null. */
+/**
+ * Carries out the load's operation on one key. Resolves with the failure's text, or with null on
+ * success.
+ */
 type Client = (key: string) => Promise<string | null>;
 
 export async function runBenchLoad(load: BenchLoad): Promise<LoadOutcome> {
@@ -82,7 +97,7 @@ export async function runBenchLoad(load: BenchLoad): Promise<LoadOutcome> {
       stride,
       ...(load.operation === "put" ? {} : { end: load.keys }),
     }),
-    // The client makes the value.
+    // `runLoad` need not generate values, as each `Client` sends its own fixed value.
     valueBytes: 0,
     random: SeededRandom.from(load.seed),
     send: async (_, key) => {
@@ -97,7 +112,10 @@ export async function runBenchLoad(load: BenchLoad): Promise<LoadOutcome> {
   return { ok, failed, elapsedMs, latencies: latency.snapshot(), failure, contexts };
 }
 
-/** Each client has a connection of its own, unless they share batches. */
+/**
+ * Opens the load's clients for this store. Each has its own connection, except with `multiplex`,
+ * where all share one batcher.
+ */
 async function dynamoClients(
   load: BenchLoad,
   connections: DisposableStack,
@@ -110,7 +128,8 @@ async function dynamoClients(
   const open = async (host: string) =>
     connections.adopt(await HttpConnection.open(...addressOf(host)), (each) => each.close());
   if (load.dialect === "multiplex") {
-    // Few clients ask the same nodes as they do without batches.
+    // With fewer clients than nodes, the batches go only to the nodes that those clients would use
+    // without batching.
     const batcher = new Batcher(load.hosts.slice(0, load.clients), data, open);
     return spread([(key: string) => batcher.call(key)], load.clients);
   }
@@ -119,8 +138,9 @@ async function dynamoClients(
 }
 
 /**
- * The clients of a member share one connection, as they do in etcd's own client. The messages are
- * those of etcd's `rpc.proto`: field 1 of a request is the key, and field 2 of a put is the value.
+ * Opens the load's clients for etcd. The clients of one member share a connection, as they do in
+ * etcd's own client. The messages follow etcd's `rpc.proto`: field 1 of a request is the key, and
+ * field 2 of a put is the value.
  */
 async function etcdClients(load: BenchLoad, connections: DisposableStack): Promise<Client[]> {
   const isPut = load.operation !== "get";
@@ -132,14 +152,15 @@ async function etcdClients(load: BenchLoad, connections: DisposableStack): Promi
     return async (key) => {
       const { failure, beginning } = await connection.call([...protobufField(1, key), ...value]);
       if (failure !== null || isPut) return failure;
-      // All requested keys exist, so field 2 with what was found must follow the short header.
+      // Every requested key exists, so the response must have field 2 (the found keys) right after
+      // its short header field.
       return beginning[2 + (beginning[1] ?? 0)] === tagOf(2) ? null : `'${key}' was not found`;
     };
   }));
   return spread(members, load.clients);
 }
 
-/** The first byte of a protobuf field that has a length. */
+/** Returns the tag byte of a length-delimited protobuf field. */
 const tagOf = (field: number): number => field << 3 | 2;
 
 function protobufField(field: number, text: string): Uint8Array[] {
@@ -149,7 +170,7 @@ function protobufField(field: number, text: string): Uint8Array[] {
   return [Uint8Array.of(...head, length), Buffer.from(text, "latin1")];
 }
 
-/** `length` items that take turns. */
+/** Returns a list of `length` elements that repeats `items` round-robin. */
 function spread<T>(items: readonly T[], length: number): T[] {
   return Array.from({ length }, (_, i) => items[i % items.length] as T);
 }

@@ -1,7 +1,7 @@
-/** Runs loads (`load.ts`) in its own thread, and answers each with one message. */
+/** A Web Worker that runs each load it is sent (`load.ts`), and replies with one message. */
 import { type BenchLoad, type LoadOutcome, runBenchLoad } from "./load.ts";
 
-/** The message that is sent back. */
+/** The worker's reply: the outcome of the load, or the error that ended it. */
 export type LoadMessage = { readonly outcome: LoadOutcome } | { readonly error: string };
 
 interface Scope {

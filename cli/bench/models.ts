@@ -1,4 +1,7 @@
-/** The speed of the WARS model on one core, with N=3 and one quorum, as in `deno task pbs`. */
+/**
+ * Measures the speed of the WARS model on one core, with N=3 and one pair of R and W, as `deno task
+ * pbs` runs it.
+ */
 import process from "node:process";
 import { parseLegs } from "../../lib/random/latency.ts";
 import { SeededRandom } from "../../lib/random/seeded.ts";
@@ -8,7 +11,7 @@ export interface ModelRow {
   readonly legs: string;
   readonly trials: number;
   readonly trialsPerSecond: number;
-  /** Per second of CPU time, as on an otherwise idle core. */
+  /** Trials per second of CPU time: the rate that an otherwise idle core would reach. */
   readonly trialsPerCpuSecond: number;
 }
 

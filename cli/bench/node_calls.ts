@@ -1,19 +1,31 @@
-/** The benchmark's calls to a node: one in a request to `/kv/{key}`, or many in one to `POST /kv`. */
+/**
+ * The benchmark's calls to a node: either a single call as a request to `/kv/{key}`, or a batch of
+ * calls as one `POST /kv`.
+ */
 import { BATCH_PATH, BATCH_TYPE } from "../../lib/node_api/batch_limits.ts";
 import { type HttpConnection, httpRequest } from "./http_connection.ts";
 
-/** Keys and values must need no escapes, in a URL or in JSON. */
+/**
+ * The data that all calls of a load share. Nothing is escaped, so keys and values must be safe both
+ * in a URL and in JSON.
+ */
 export interface CallData {
-  /** What each call puts; null if the calls are gets. */
+  /** The value that each call writes, or null if the calls are gets. */
   readonly value: string | null;
-  /** Puts send their key's context, and leave the new one here. Null: they have none. */
+  /**
+   * The latest context of each key: a put sends it, and stores the new one here. Null if puts go
+   * without a context.
+   */
   readonly contexts: Map<string, string> | null;
 }
 
 const CONTENT_TYPE = "application/octet-stream";
 const FAILURE_CHARACTERS = 300;
 
-/** Resolves with the failure, or with null. */
+/**
+ * Makes one get or put in a request of its own. Resolves with the failure's text, or with null on
+ * success.
+ */
 export async function callAlone(
   connection: HttpConnection,
   key: string,
@@ -29,7 +41,10 @@ export async function callAlone(
   return status === 200 ? null : `${status} ${connection.body().slice(0, FAILURE_CHARACTERS)}`;
 }
 
-/** Calls `onAnswer` once for the index of each key, as soon as its line has come. Returns the status. */
+/**
+ * Sends the calls for `keys` as one batch. Calls `onAnswer` once with the index of each key, as
+ * soon as its line of the response arrives. Returns the HTTP status.
+ */
 export async function callTogether(
   connection: HttpConnection,
   keys: readonly string[],

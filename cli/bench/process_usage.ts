@@ -1,13 +1,13 @@
 /**
- * CPU time and memory of other processes, from /proc on Linux. On other systems they are null
- * and the table shows a dash.
+ * Reads the CPU time and memory of other processes from /proc on Linux. On other systems the
+ * results are null, and the benchmark's table shows a dash.
  */
 
 export interface ProcessUsage {
-  /** CPU time since the start of the process, user and system, ms. */
+  /** User and system CPU time since the process started, in milliseconds. */
   readonly cpuMs: number;
   readonly residentBytes: number;
-  /** The most that was resident since the start. */
+  /** The highest resident memory since the process started. */
   readonly peakBytes: number;
 }
 
@@ -29,7 +29,8 @@ export async function usageOf(pid: number): Promise<ProcessUsage | null> {
 }
 
 /**
- * Busy CPU time of the whole machine since it started, without idle time and I/O wait, ms.
+ * Returns the CPU time that the whole machine has used since it booted, in milliseconds, without
+ * idle time and I/O wait. Null without /proc.
  */
 export async function busyMs(): Promise<number | null> {
   try {
@@ -40,7 +41,10 @@ export async function busyMs(): Promise<number | null> {
   }
 }
 
-/** The first line has user, nice, system, idle, iowait, irq, softirq and steal. */
+/**
+ * Returns the busy CPU time in the text of /proc/stat, whose first line lists the ticks for user,
+ * nice, system, idle, iowait, irq, softirq and steal.
+ */
 export function busyMsIn(stat: string): number {
   const [user, nice, system, , , irq, softirq, steal] = stat.slice(0, stat.indexOf("\n")).split(
     /\s+/,
@@ -50,7 +54,10 @@ export function busyMsIn(stat: string): number {
   return ticks / TICKS_PER_SECOND * 1_000;
 }
 
-/** Fields 14 and 15. They are counted after the name in parentheses, which may contain spaces. */
+/**
+ * Returns user plus system CPU time from fields 14 and 15 of /proc/PID/stat. Fields are counted
+ * from the end of the process's name in parentheses, as that name may contain spaces.
+ */
 export function cpuMsIn(stat: string): number {
   const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
   return (Number(fields[11]) + Number(fields[12])) / TICKS_PER_SECOND * 1_000;

@@ -1,36 +1,36 @@
 /**
- * Where the CPU time of the nodes went: V8's profiles of all processes in a directory, summed up
- * by function and by file. Only JavaScript's threads are in them, so not what Deno does in Rust.
+ * Shows where the nodes' CPU time went, by summing up V8's profiles of all processes in a directory
+ * by function and by file. The profiles cover only JavaScript threads, not what Deno does in Rust.
  */
 import { join } from "node:path";
 
 interface CallFrame {
   readonly functionName: string;
   readonly url: string;
-  /** From 0. */
+  /** The function's line in its file, counted from 0. */
   readonly lineNumber: number;
 }
 
 /** The parts of V8's `.cpuprofile` that are used here. */
 interface CpuProfile {
   readonly nodes: readonly { readonly id: number; readonly callFrame: CallFrame }[];
-  /** The node that ran at each sample, by id. */
+  /** For each sample, the id of the call-tree node that was running. */
   readonly samples: readonly number[];
-  /** µs before each sample. */
+  /** For each sample, the microseconds since the previous sample. */
   readonly timeDeltas: readonly number[];
 }
 
 export interface ProfileLine {
   readonly name: string;
-  /** Without that of the functions it called, ms. */
+  /** CPU time in milliseconds, without the time of the functions that were called from here. */
   readonly selfMs: number;
-  /** Of all busy time, 0 … 1. */
+  /** This line's fraction of all busy time, from 0 to 1. */
   readonly share: number;
 }
 
 export interface ProfileSummary {
   readonly busyMs: number;
-  /** The most expensive first. */
+  /** The CPU time of each function, the most expensive first. */
   readonly functions: readonly ProfileLine[];
   readonly files: readonly ProfileLine[];
 }
@@ -72,7 +72,10 @@ export function summarise(profiles: readonly CpuProfile[]): ProfileSummary {
   return { busyMs, functions: lines(functions), files: lines(files) };
 }
 
-/** A path in this project, a package with its version, or a part of V8 or Deno. */
+/**
+ * Returns the label under which a frame's time is summed by file: a path in this project, a package
+ * with its version, or a part of V8 or Deno.
+ */
 function fileOf({ url, functionName }: CallFrame): string {
   if (url === "") return functionName.startsWith("(") ? functionName : "V8";
   if (url.startsWith(ROOT)) return url.slice(ROOT.length);

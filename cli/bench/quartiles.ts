@@ -1,14 +1,20 @@
-/** Figures of rounds differ widely on a shared machine, so they are summed up by their quartiles. */
+/**
+ * Summarises the rounds of a benchmark by their quartiles, as single rounds differ widely on a
+ * shared machine.
+ */
 
 export interface Quartiles {
   /** The median. */
   readonly middle: number;
-  /** Half of the values are from `low` to `high`. */
+  /** The first quartile. Half of the values lie between `low` and `high`. */
   readonly low: number;
   readonly high: number;
 }
 
-/** Of the values that are known and finite; null if there is none. By the nearest-rank method. */
+/**
+ * Returns the quartiles of the finite values by the nearest-rank method, or null if no value is
+ * finite.
+ */
 export function quartilesOf(values: readonly (number | null)[]): Quartiles | null {
   const sorted = values.filter((value): value is number => Number.isFinite(value)).sort((a, b) =>
     a - b
@@ -18,7 +24,7 @@ export function quartilesOf(values: readonly (number | null)[]): Quartiles | nul
   return { low: at(0.25), middle: at(0.5), high: at(0.75) };
 }
 
-/** For example `1.25 (1.20 to 1.31)`. */
+/** Formats quartiles as the median followed by the range, such as `1.25 (1.20 to 1.31)`. */
 export function formatQuartiles(quartiles: Quartiles | null): string {
   if (quartiles === null) return "-";
   const { middle, low, high } = quartiles;

@@ -1,6 +1,6 @@
 /**
- * Measures in rounds. In each round, every system gets every load in turn, so that other activity
- * on the machine affects all of them equally.
+ * Measures systems in rounds. In each round, every system gets every load in turn, so that other
+ * activity on the machine affects all systems equally.
  */
 import { LatencyRecorder } from "../../lib/stats/histogram.ts";
 import { childUrl } from "../../nodes/system/installation.ts";
@@ -15,22 +15,36 @@ export const OPERATIONS: readonly BenchOperation[] = ["put", "overwrite", "get"]
 export interface BenchOptions {
   readonly operations: readonly BenchOperation[];
   readonly clients: readonly number[];
-  /** Sizes of a value. */
+  /** The value sizes to measure, in bytes. */
   readonly valueBytes: readonly number[];
   /** Duration of each load, ms. */
   readonly durationMs: number;
   readonly rounds: number;
-  /** The number of keys that are written first, and that are read and overwritten. */
+  /** The number of keys that are written before the rounds, for the gets and overwrites to use. */
   readonly keys: number;
-  /** Operations on each system before the first round: half of them puts, half gets. */
+  /**
+   * The number of operations on each system before the first round: half of them puts, half gets.
+   */
   readonly warmUp: number;
-  /** Clients that write the first keys and warm up. Default: {@link FILL_CLIENTS}. */
+  /**
+   * The number of clients that write the initial keys and run the warm-up. Default: {@link
+   * FILL_CLIENTS}.
+   */
   readonly fillClients?: number;
-  /** The most bytes of each size that are written first. Default: {@link FILL_BYTES_MAX}. */
+  /**
+   * The maximum total bytes of the initial keys, for each value size. Default: {@link
+   * FILL_BYTES_MAX}.
+   */
   readonly fillBytesMax?: number;
-  /** The loads, in the order of their turns. Default: each operation, number of clients and size. */
+  /**
+   * The loads to measure, in order. Default: every combination of operation, number of clients and
+   * value size.
+   */
   readonly loads?: readonly LoadKind[];
-  /** Begins every key, so that a second measurement of a system has keys of its own. */
+  /**
+   * A prefix for every key, so that a second measurement of the same system does not touch the
+   * first one's keys.
+   */
   readonly prefix?: string;
   readonly workers: number;
 }
@@ -39,16 +53,19 @@ interface Turn {
   readonly prefix: string;
   readonly durationMs: number;
   readonly countMost?: number;
-  /** Each call has its own request, also where the system is measured with batches. */
+  /** True to send each call in its own request, even to a system that is measured with batches. */
   readonly isSingle?: boolean;
 }
 
-/** A system failed before the rounds, so they could not be compared. */
+/**
+ * Thrown if an operation fails during the initial writes or the warm-up, after which the systems
+ * would not be comparable.
+ */
 export class FillError extends Error {
   override name = "FillError";
 }
 
-/** A kind of load. The table has a row for each, of each system. */
+/** One kind of load. The result table has a row for each kind of load on each system. */
 export interface LoadKind {
   readonly operation: BenchOperation;
   readonly clients: number;
@@ -57,29 +74,35 @@ export interface LoadKind {
 
 export interface RoundFigures {
   readonly opsPerSecond: number;
-  /** CPU time of all nodes for an operation; null when it is not known. */
+  /** The CPU time of all nodes together per operation, or null if it could not be measured. */
   readonly cpuMsPerOperation: number | null;
 }
 
-/** One row of the table: a system under a load, over all rounds. {@link RoundFigures} are their medians. */
+/**
+ * One row of the result table: a system under one load, over all rounds. The fields from {@link
+ * RoundFigures} hold the medians of the rounds.
+ */
 export interface BenchRow extends LoadKind, RoundFigures {
   readonly system: string;
   readonly ok: number;
   readonly failed: number;
-  /** Null without a successful operation. */
+  /** The median latency. Like the other percentiles, it is null if no operation has succeeded. */
   readonly p50Ms: number | null;
   readonly p99Ms: number | null;
   readonly p999Ms: number | null;
-  /** The share of one core that each node used, 0 … cores; null when it is not known. */
+  /** The CPU use of each node, in cores, or null if it could not be measured. */
   readonly nodeCpu: readonly number[] | null;
-  /** Memory of each node at the end. */
+  /** The resident memory of each node after the last round. */
   readonly nodeMemoryBytes: readonly number[] | null;
-  /** The share of one core that the load generator used. */
+  /** The CPU use of the load generator, in cores. */
   readonly generatorCpu: number;
-  /** Cores used by other processes. Above about 0.1, the throughput is too low. */
+  /**
+   * The CPU use of unrelated processes, in cores. Above about 0.1, they have lowered the measured
+   * throughput.
+   */
   readonly othersCpu: number | null;
   readonly failure: string | null;
-  /** Each round by itself. */
+  /** The figures of each individual round. */
   readonly rounds: readonly RoundFigures[];
 }
 
@@ -95,24 +118,33 @@ interface Cell {
   memory: readonly number[] | null;
 }
 
-/** With large values, fewer keys are written first. */
+/**
+ * The limit on the total size of the initial keys. With large values, fewer keys are written than
+ * `--keys` says.
+ */
 const FILL_BYTES_MAX = 256 * 1_048_576;
 const FILL_CLIENTS = 64;
-/** More values at once would take longer than a request may. */
+/**
+ * The initial writes have at most this many bytes in flight. With more, requests would time out.
+ */
 const FILL_BYTES_IN_FLIGHT = 4 * 1_048_576;
 const WARM_UP_TURN = 10_000;
 const FILL_MS_MAX = 1_200_000;
 
-/** A system that may have another number of keys than the options say. */
+/** A system to measure. Its `keys`, if set, overrides the number of initial keys in the options. */
 type SystemToMeasure = BenchedSystem & Partial<Pick<BenchOptions, "keys">>;
 
-/** Fills the systems with keys and measures them. */
+/**
+ * Writes the initial keys to each system, warms it up and measures it. Returns the rows of the
+ * result table.
+ */
 export async function runRounds(
   systems: readonly SystemToMeasure[],
   options: BenchOptions,
   onStep: (text: string) => void,
 ): Promise<BenchRow[]> {
-  // The same for all rounds: new ones would compile their code on the cores that the systems need.
+  // All rounds use the same workers. New workers would compile their code again, on the cores that
+  // the systems need.
   const workers = Array.from(
     { length: options.workers },
     () => new Worker(childUrl("cli/bench/load_worker.ts"), { type: "module" }),
@@ -136,11 +168,13 @@ async function measureInTurns(
     onStep(`${store.system.name}: writing keys`);
     await store.fill();
   }
-  // In turns: a node that waits for the whole warm-up of another system is cold again afterwards.
+  // The systems warm up in short turns, because a node that idles through another system's entire
+  // warm-up goes cold again.
   for (let done = 0; done < options.warmUp; done += WARM_UP_TURN) {
     onStep(`warming up: ${done} of ${options.warmUp} operations`);
     const count = Math.min(WARM_UP_TURN, options.warmUp - done);
-    // A lone caller sends no batches, so every third turn warms up the route of single requests.
+    // Every third turn sends single requests to warm up that route too, which a load with one
+    // client uses even with batching on.
     const isSingle = done / WARM_UP_TURN % 3 === 1;
     for (const store of stores) await store.warmUp(`warm-up-${done}-`, count, isSingle);
   }
@@ -155,7 +189,8 @@ async function measureInTurns(
     stores.map((store) => ({ store, cell: newCell(store, kind) }))
   );
   for (let round = 1; round <= options.rounds; round++) {
-    // The order changes, because a system may still be busy when the next one has its turn.
+    // Every other round runs in reverse order, because a system may still be busy when the next one
+    // has its turn.
     for (const { store, cell } of round % 2 === 1 ? cells : cells.toReversed()) {
       const { operation, clients, valueBytes } = cell.kind;
       onStep(
@@ -169,7 +204,7 @@ async function measureInTurns(
 }
 
 class StoreUnderLoad {
-  /** What the puts of this load have seen. Overwrites continue from there. */
+  /** The latest context of each initial key, which the next overwrite of that key sends. */
   private contexts: Contexts = new Map();
 
   constructor(
@@ -185,7 +220,10 @@ class StoreUnderLoad {
     }
   }
 
-  /** Half of the operations put new keys with this prefix, and half get the first keys. */
+  /**
+   * Runs one turn of the warm-up: half of the operations put new keys with `prefix`, and half get
+   * the initial keys.
+   */
   async warmUp(prefix: string, count: number, isSingle: boolean): Promise<void> {
     const [valueBytes = 0] = this.options.valueBytes;
     const countMost = Math.ceil(count / 2);
@@ -200,7 +238,7 @@ class StoreUnderLoad {
     return { operation, clients: Math.max(1, Math.min(fillClients, fitting)), valueBytes };
   }
 
-  /** Throws {@link FillError} if an operation fails. */
+  /** Runs a load that is not measured. Throws {@link FillError} if an operation fails. */
   private async run(
     kind: LoadKind,
     how: Omit<Turn, "durationMs">,
@@ -254,7 +292,10 @@ class StoreUnderLoad {
     return Math.min(keys, Math.floor(fillBytesMax / valueBytes));
   }
 
-  /** Divides a load among workers. With `countMost`, it makes that many operations. */
+  /**
+   * Divides a load among the workers, and returns the outcome of each. With `countMax`, they make
+   * that many operations in total.
+   */
   private async onWorkers(
     { operation, clients, valueBytes }: LoadKind,
     how: Turn,
@@ -268,8 +309,8 @@ class StoreUnderLoad {
       return inWorker(this.workers[i] as Worker, {
         dialect: dialect === "multiplex" && how.isSingle ? "dynamo" : dialect,
         operation,
-        // Each worker begins with another node. Else, with one client each, the last nodes get no
-        // load.
+        // Each worker starts at a different node. Otherwise, with one client per worker, the last
+        // nodes would get no load.
         hosts: hosts.map((_, at) => hosts[(at + i) % hosts.length] as string),
         clients: share(clients),
         prefix: `${this.options.prefix ?? ""}${how.prefix}`,
@@ -283,7 +324,8 @@ class StoreUnderLoad {
         seed: `${how.prefix}${i}`,
       });
     }));
-    // A worker has changed the contexts of its own keys only.
+    // Each worker has changed the contexts of its own keys only, so the changes can be merged
+    // without conflicts.
     if (keepsContexts) {
       const before = this.contexts;
       const changed = outcomes.flatMap(({ contexts }) =>
@@ -295,7 +337,7 @@ class StoreUnderLoad {
   }
 }
 
-/** Of the keys that are written first. */
+/** Returns the prefix of the initial keys for one value size. */
 function prefixOf({ valueBytes }: Pick<LoadKind, "valueBytes">): string {
   return `k-${valueBytes}-`;
 }

@@ -1,4 +1,7 @@
-/** How cost grows with the number of keys and of nodes. */
+/**
+ * `bench --scale`: measures how the cost of an operation grows with the number of keys and the
+ * number of nodes.
+ */
 import type { Row } from "../../lib/experiments/experiment.ts";
 import { paddedCells } from "../../lib/text/table.ts";
 import { usageOf } from "./process_usage.ts";
@@ -6,16 +9,16 @@ import { type BenchOptions, type BenchRow, runRounds } from "./rounds.ts";
 import { type BenchedSystem, startDynamo } from "./systems.ts";
 
 interface ScaleOptions {
-  /** Keys that the store has before the load. */
+  /** The numbers of stored keys to compare. Each gets a cluster of its own. */
   readonly keys: readonly number[];
-  /** Numbers of node processes. */
+  /** The cluster sizes to compare, in node processes. */
   readonly nodes: readonly number[];
   /** Duration of each load in a round, ms. */
   readonly durationMs: number;
   readonly rounds: number;
-  /** Operations on each cluster before the first round. */
+  /** The number of warm-up operations on each cluster before the first round. */
   readonly warmUp: number;
-  /** Gets the rows of each measurement in full, with the reasons of failures. */
+  /** Called with the full rows of each measurement, which include the reasons for failures. */
   readonly onRows: (rows: readonly BenchRow[]) => void;
 }
 
@@ -26,11 +29,14 @@ export interface ScaleRows {
 
 const CLIENTS = 64;
 const CLIENTS_PER_NODE = 20;
-/** More nodes share the cores so that they never warm up, and requests of many clients run out of time. */
+/**
+ * Up to this cluster size, every node gets the same load. Larger clusters get a light load: their
+ * nodes compete for the cores and never warm up, and the requests of many clients would time out.
+ */
 const EQUAL_LOAD_NODES_MAX = 10;
 const LARGE_CLUSTER = { clients: 10, warmUpMax: 20_000 };
 const KEYS = 2_000;
-/** How long idle nodes are watched, in durations of a load. */
+/** Idle nodes are observed for this many times the duration of one load. */
 const IDLE_DURATIONS = 5;
 const QUORUM = { r: 2, w: 2, situation: "calm" } as const;
 
@@ -44,7 +50,10 @@ export async function measureScale(
   return { keys, nodes };
 }
 
-/** The clusters take turns: the machine's speed changes more over the minutes than they differ. */
+/**
+ * Measures one cluster for each number of keys. The clusters take turns in each round, because the
+ * machine's speed drifts by more than the clusters differ.
+ */
 async function rowsByKeys(options: ScaleOptions, onStep: (text: string) => void): Promise<Row[]> {
   await using running = new AsyncDisposableStack();
   const systems = [];
@@ -98,7 +107,10 @@ async function rowsOfNodes(
   }
 }
 
-/** Each node gets the same number of clients, and the warm-up of one of three nodes. */
+/**
+ * Returns the load for a cluster of this size. Up to `EQUAL_LOAD_NODES_MAX` nodes, clients and
+ * warm-up grow with the size, so that each node gets as much warm-up as in a cluster of three.
+ */
 function loadOfNodes(nodes: number, warmUp: number): Partial<BenchOptions> {
   if (nodes <= EQUAL_LOAD_NODES_MAX) {
     return { clients: [CLIENTS_PER_NODE * nodes], warmUp: Math.round(warmUp * nodes / 3) };
@@ -121,7 +133,8 @@ function loadOf({ rounds, durationMs, warmUp }: ScaleOptions): BenchOptions {
 }
 
 async function idleUsage({ pids }: BenchedSystem, idleMs: number) {
-  // On a busy machine it takes seconds to read of a hundred processes, so the reads are timed too.
+  // Each process has its own clock here, because on a busy machine it takes seconds to read the
+  // usage of a hundred processes.
   const usages = await Promise.all(pids.map(async (pid) => {
     const startedMs = performance.now();
     const before = await usageOf(pid);
@@ -136,12 +149,12 @@ async function idleUsage({ pids }: BenchedSystem, idleMs: number) {
   };
 }
 
-/** Of the largest node. */
+/** Returns the memory of the node that uses the most, in mebibytes. */
 function megabytesOf(bytes: readonly number[] | null): number | null {
   return bytes === null ? null : Math.round(Math.max(...bytes) / 1_048_576);
 }
 
-/** Null where the system does not say how much CPU time was used. */
+/** Rounds to three significant digits. Returns null for a figure that could not be measured. */
 function rounded(value: number | null): number | null {
   return value === null || Number.isNaN(value) ? null : Number(value.toPrecision(3));
 }
@@ -155,7 +168,7 @@ const TITLES: Readonly<Record<string, string>> = {
   idleMegabytesPerNode: "MB a node when idle",
 };
 
-/** As `deno fmt` formats it. */
+/** Formats the rows as a Markdown table, padded as `deno fmt` would pad it. */
 export function markdownTable(rows: readonly Row[]): string {
   const columns = Object.keys(rows[0] ?? {});
   const [header = [], ...body] = paddedCells([

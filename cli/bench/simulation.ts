@@ -1,5 +1,5 @@
 /**
- * The speed of the simulator: protocol events per second on one core, without faults and without
+ * Measures the speed of the simulator in protocol events per second on one core, without faults or
  * checkers, and whether its memory stays constant.
  */
 import process from "node:process";
@@ -10,15 +10,15 @@ import { SimulationLoad } from "./simulation_load.ts";
 
 export interface SimulationRow extends Setting {
   readonly failed: number;
-  /** The number of steps of all replicas. */
+  /** The number of events that all replicas together have handled. */
   readonly events: number;
-  /** Setup and run of the cluster. */
+  /** The wall-clock time taken to set up and run the simulated cluster. */
   readonly elapsedMs: number;
   readonly eventsPerSecond: number;
-  /** Per second of CPU time, as on an otherwise idle core. */
+  /** Events per second of CPU time: the rate that an otherwise idle core would reach. */
   readonly eventsPerCpuSecond: number;
   readonly virtualMs: number;
-  /** Growth of the heap from a quarter of the run to its end, bytes per operation. */
+  /** The growth of the heap during the last three quarters of the run, in bytes per operation. */
   readonly heapBytesPerOperation: number;
   readonly traceHash: string;
 }
@@ -27,14 +27,17 @@ interface Setting {
   readonly name: string;
   readonly nodes: number;
   readonly operations: number;
-  /** Whether each message and record is copied, as in `simulate`. The trace hash is the same. */
+  /**
+   * True if each message and record is copied through JSON, as `simulate` does. That does not
+   * change the trace hash.
+   */
   readonly hasWireCheck: boolean;
 }
 
 /** Each measured run follows a warm-up of this many operations, so that the code is compiled. */
 const WARM_UP_OPERATIONS = 100_000;
 
-/** The settings for which the design sets a target speed. */
+/** Returns the cluster settings to measure, which are those with a target speed in the design. */
 function settingsFor(operations: number): Setting[] {
   const few = Math.ceil(operations / 20);
   return [
@@ -44,14 +47,14 @@ function settingsFor(operations: number): Setting[] {
   ];
 }
 
-/** Size of a value, as in the benchmarks of the store. */
+/** The size of a value, the same as in the benchmarks of the store. */
 const VALUE_BYTES = 100;
 const CLIENTS = 16;
 const KEYS = 1_000;
 
 /**
- * Runs the settings in this process, one by one, each after a warm-up. Memory is measured afterwards, in runs
- * of its own: a forced garbage collection makes V8 throw compiled code away.
+ * Runs the settings in this process, one by one, each after a warm-up. Memory is measured
+ * afterwards in separate runs, because a forced garbage collection makes V8 discard compiled code.
  */
 export function benchSimulation(operations: number): SimulationRow[] {
   const rows = settingsFor(operations).map((setting) => {
@@ -101,7 +104,10 @@ function heapGrowth(setting: Setting): number {
   return Math.round((heapAfter(operations) - atQuarter) / (operations * 3 / 4));
 }
 
-/** The heap in use, after a garbage collection if V8 was started with `--expose-gc`. */
+/**
+ * Returns the bytes of heap in use, after a garbage collection if V8 was started with
+ * `--expose-gc`.
+ */
 function heapInUse(): number {
   (globalThis as { readonly gc?: () => void }).gc?.();
   return Deno.memoryUsage().heapUsed;

@@ -1,10 +1,10 @@
 /**
- * The load for measuring the simulator itself: a closed loop of clients that each read a key and then
- * write it with the context of that read.
+ * The load for measuring the simulator itself: a closed loop of clients that each read a key and
+ * then write it with the context of that read.
  *
- * It is separate from `simulated_load.ts` because it is cheaper. With generators, latencies and values
- * made for each write, the same run took 1.4 times the CPU time, so the benchmark would have
- * measured its clients as well.
+ * This load is separate from `simulated_load.ts` because it is cheaper. That general load draws
+ * keys, latencies and values for each write, and takes 1.4 times the CPU time, so the benchmark
+ * would measure its clients as well.
  */
 import type { CausalContext } from "../../lib/dynamo/versions/versions.ts";
 import { SeededRandom } from "../../lib/random/seeded.ts";
@@ -16,7 +16,7 @@ interface SimulationLoadPlan {
   readonly clients: number;
   readonly operations: number;
   readonly keys: number;
-  /** Base64. */
+  /** The value that every put writes, in base64. */
   readonly value: string;
 }
 

@@ -1,16 +1,19 @@
 /**
- * Measures the simulator in its own process. The process has a young generation that is large enough
- * for a run; with V8's default, half of the time is garbage collection.
+ * Runs the simulator's benchmark in a child process, to give V8 a larger young generation. With
+ * V8's default size, half of the time goes to garbage collection.
  */
 import { fileURLToPath } from "node:url";
 import { CACHED_ONLY, childUrl } from "../../nodes/system/installation.ts";
 import type { SimulationRow } from "./simulation.ts";
 
 const PROGRAM = fileURLToPath(childUrl("cli/bench/simulation_program.ts"));
-/** The same as for the tasks `simulate` and `fuzz`, plus access to the garbage collector. */
+/** The V8 flags of the tasks `simulate` and `fuzz`, plus access to the garbage collector. */
 const V8_FLAGS = "--v8-flags=--max-semi-space-size=64,--expose-gc";
 
-/** The rows for `deno task bench`. `operations`: of a run with five nodes. */
+/**
+ * Runs the simulator's benchmark, and returns its rows. `operations` is the length of a run with
+ * five nodes.
+ */
 export async function runSimulationBench(operations: number): Promise<SimulationRow[]> {
   const { code, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
     args: ["run", "-A", ...CACHED_ONLY, V8_FLAGS, PROGRAM, String(operations)],

@@ -1,7 +1,8 @@
 /**
- * Looks for steps in the curves of throughput: over the size of a value, over the number of clients,
- * and with a node down. Neighbouring points take turns in one running cluster, and each round of a
- * point is compared with the same round of its neighbours.
+ * `bench --sweep`: looks for *steps*, which are sudden drops in the curves of throughput: over the
+ * size of a value, over the number of clients, and with a node down. Neighbouring points of a curve
+ * take turns in one running cluster, and each round of a point is compared with the same round of
+ * its neighbours.
  */
 import type { BenchOperation } from "./load.ts";
 import { type Quartiles, quartilesOf } from "./quartiles.ts";
@@ -10,7 +11,7 @@ import { startDynamo } from "./systems.ts";
 
 interface SweepOptions {
   readonly operations: readonly BenchOperation[];
-  /** The curves over clients use the smallest size. */
+  /** The value sizes to measure. The curves over the number of clients use the smallest size. */
   readonly valueBytes: readonly number[];
   readonly clients: readonly number[];
   /** Duration of each point in a round, ms. */
@@ -24,24 +25,30 @@ interface SweepOptions {
 }
 
 export interface SweepPoint extends BenchRow {
-  /** The throughput divided by the least that its neighbours imply; null without a neighbour. */
+  /**
+   * This point's throughput divided by the minimum that its neighbours on the curve let one expect.
+   * Null if it has no neighbour.
+   */
   readonly ofImplied: Quartiles | null;
   readonly isStep: boolean;
 }
 
 export type Sweep = Readonly<Record<"sizes" | "clients" | "nodeDown", readonly SweepPoint[]>>;
 
-/** The sizes of a value at which a node changes its way. The sweep measures on both sides of each. */
+/**
+ * The value sizes at which a node switches to another code path. The sweep measures on both sides
+ * of each.
+ */
 const THRESHOLD_BYTES = [
-  768, // Parsed records are cached up to here.
-  3_072, // Gets ask for brief answers.
-  12_286, // Values travel beside the JSON.
-  16_384, // A page of the log, and a frame of HTTP/2.
-  40_960, // A record no longer fits into one frame.
-  65_536, // A body is read as a stream, and a value of Deno KV is full.
-  98_304, // The text of a value is kept outside of V8's heap.
-  409_600, // A write no longer shares a commit.
-  716_800, // A write needs several commits.
+  768, // Parsed records are cached up to this size.
+  3_072, // Above this size, gets ask the replicas for brief answers.
+  12_286, // Above this size, values are sent outside the JSON.
+  16_384, // The size of a page of the log, and of an HTTP/2 frame.
+  40_960, // Above this size, a record needs several frames.
+  65_536, // Larger bodies are streamed, and exceed one value of Deno KV.
+  98_304, // Above this size, a value's text lives outside V8's heap.
+  409_600, // Above this size, a write gets a commit of its own.
+  716_800, // Above this size, a write needs several commits.
 ];
 
 export const SWEEP_DEFAULTS = {
@@ -58,11 +65,19 @@ export const SWEEP_DEFAULTS = {
   warmUp: 20_000,
 } as const;
 
-/** Enough clients to share commits, and few enough to store a mebibyte each in time. */
+/**
+ * The number of clients for the curve over value sizes: enough to share commits, and few enough
+ * that puts of a mebibyte do not time out.
+ */
 const SIZES_CLIENTS = 32;
-/** The keys of each size that gets read take at most this much, so that a run starts soon. */
+/**
+ * The limit on the total bytes of the initial keys of each value size, so that a sweep starts soon.
+ */
 const FILL_BYTES_MAX = 8 * 1_048_576;
-/** A step is this far below its neighbours in the median, and clearly below them in most rounds. */
+/**
+ * A point counts as a sudden drop if its throughput, as a share of what a neighbour implies, has a
+ * median below `middle` and a third quartile below `high`.
+ */
 const STEP = { middle: 0.8, high: 0.9 } as const;
 
 export async function measureSweep(
@@ -105,8 +120,8 @@ export async function measureSweep(
 }
 
 /**
- * Compares each point of a curve with the points beside it. With a node down, the same point of the
- * `calm` curve is a neighbour too.
+ * Marks the points of a curve whose throughput is far below that of the points beside them. For the
+ * curve with a node down, the same point of the `calm` curve counts as a neighbour too.
  */
 export function markSteps(
   curve: readonly BenchRow[],
@@ -131,8 +146,8 @@ export function markSteps(
 }
 
 /**
- * The share of a neighbour's throughput that a point should reach. Twice the bytes, or half the
- * clients, may halve it. Fewer bytes or more clients should cost nothing.
+ * Returns the share of a neighbour's throughput that a point should reach. Twice the bytes, or half
+ * the clients, may halve the throughput. Fewer bytes or more clients should cost nothing.
  */
 function impliedShare(point: LoadKind, neighbour: LoadKind): number {
   return Math.min(1, neighbour.valueBytes / point.valueBytes, point.clients / neighbour.clients);

@@ -7,7 +7,10 @@ import { launchCluster } from "../../cluster/launcher/launcher.ts";
 import { freePorts } from "../../nodes/system/ports.ts";
 import type { Dialect } from "./load.ts";
 
-/** What the systems are measured in. `anti-entropy`: replicas are compared all the time. */
+/**
+ * The conditions under which the systems are measured. With `anti-entropy`, replicas are compared
+ * continuously.
+ */
 export type Situation = "calm" | "node-down" | "anti-entropy";
 export const SITUATIONS: readonly Situation[] = ["calm", "node-down", "anti-entropy"];
 
@@ -17,32 +20,39 @@ export interface BenchedSystem {
   /** `host:port` of each node that gets the load. */
   readonly hosts: readonly string[];
   readonly pids: readonly number[];
-  /** Brings about the situation, once the first keys are written. */
+  /**
+   * Sets up the chosen situation, such as killing a node. Called once the initial keys are written.
+   */
   afterFill(): Promise<void>;
   close(): Promise<void>;
 }
 
 interface DynamoSetup {
-  /** It is also the system's name. Default: `dynamo`. */
+  /**
+   * The API that the load uses, which is also the system's name in the results. Default: `dynamo`.
+   */
   readonly dialect?: Exclude<Dialect, "etcd">;
-  /** Default: 3. */
+  /** The number of nodes. Default: 3. */
   readonly nodes?: number;
   readonly r: number;
   readonly w: number;
-  /** Default: `all`. */
+  /** How many replicas a get asks. Default: `all`. */
   readonly readFanout?: ClusterConfig["readFanout"];
   readonly situation: Situation;
-  /** Where each node writes a CPU profile when it ends. */
+  /** The directory to which each node writes a CPU profile when it ends. */
   readonly profileDir?: string;
 }
 
 const HOST = "127.0.0.1";
 const NODES = 3;
 const READY_MS = 20_000;
-/** Between two comparisons of a range, while they never pause. */
+/**
+ * The interval between anti-entropy comparisons in the situation `anti-entropy`, so short that they
+ * hardly pause.
+ */
 const BUSY_INTERVAL_MS = 100;
 
-/** N=3, every acknowledged write on disk. */
+/** Starts a cluster of this store with N=3, in which every acknowledged write is on disk. */
 export async function startDynamo(setup: DynamoSetup): Promise<BenchedSystem> {
   const { dialect = "dynamo", nodes = NODES, r, w, readFanout = "all", situation, profileDir } =
     setup;
@@ -70,7 +80,7 @@ export async function startDynamo(setup: DynamoSetup): Promise<BenchedSystem> {
   };
 }
 
-/** The version that `etcd --version` prints; null when there is no etcd on PATH. */
+/** Returns the version that `etcd --version` prints, or null if there is no etcd on PATH. */
 export async function etcdVersion(): Promise<string | null> {
   try {
     const { stdout } = await new Deno.Command("etcd", { args: ["--version"] }).output();
@@ -81,7 +91,10 @@ export async function etcdVersion(): Promise<string | null> {
   }
 }
 
-/** Linearizable reads, and writes on two of three disks: etcd's defaults, comparable to R=W=2. */
+/**
+ * Starts three etcd members with their defaults: linearizable reads, and writes on two of three
+ * disks. That is comparable to R=W=2.
+ */
 export async function startEtcd(situation: Situation): Promise<BenchedSystem> {
   const directory = await Deno.makeTempDir({ prefix: "dynamo-bench-etcd-" });
   const ports = freePorts(HOST, 2 * NODES);
@@ -151,7 +164,8 @@ export async function startEtcd(situation: Situation): Promise<BenchedSystem> {
         hosts.pop();
         pids.pop();
       }
-      // Followers forward to the leader, so members that share cores are fastest if it is asked.
+      // All load goes to the leader. Followers would forward to it anyway, which costs throughput
+      // when the members share cores.
       const leader = await firstWith(hosts, "/metrics", "\netcd_server_is_leader 1");
       hosts.splice(0, Infinity, leader);
     },
@@ -159,12 +173,12 @@ export async function startEtcd(situation: Situation): Promise<BenchedSystem> {
   };
 }
 
-/** Waits until the page at `path` of one of the members includes `text`. Returns that member. */
+/** Polls `path` on all hosts until one of the pages includes `text`, and returns that host. */
 async function firstWith(hosts: readonly string[], path: string, text: string): Promise<string> {
   const startedMs = performance.now();
   for (;;) {
     for (const host of hosts) {
-      // A member that has just started does not listen yet.
+      // Errors are ignored, as a member that has just started does not listen yet.
       const body = await fetch(`http://${host}${path}`).then((page) => page.text()).catch(() => "");
       if (body.includes(text)) return host;
     }

@@ -50,7 +50,10 @@ export function storeTable(rows: readonly BenchRow[]): string {
   );
 }
 
-/** `other` names what the ratios are divided by, and `prefix` begins each line. */
+/**
+ * Returns a line for each throughput ratio. `other` names the system in the denominator, and
+ * `prefix` begins each line.
+ */
 export function ratioLines(ratios: readonly Ratio[], other: string, prefix = ""): string {
   return ratios.map(({ operation, clients, valueBytes, rounds }) =>
     `${prefix}${operation}, ${clients} clients, ${valueBytes} bytes: ` +
