@@ -1,8 +1,10 @@
 /**
- * `deno task exercise`: a ladder of four functions that a student writes. Each takes the place of a
- * part of the store or of its client, under the checks that the store itself must pass. For a failure
- * it says which guarantee is broken and by which call, and writes the smallest run that shows it.
- * `--replay` repeats such a run with the student's function.
+ * `deno task exercise`: checks one of the four functions that a student writes. Each function is a
+ * *step* of the *ladder*, and replaces a part of the store or of its client. Simulated clusters run
+ * with that function, under the checks that the store itself must pass.
+ *
+ * After a failure, the command says which guarantee is broken and by which call, and saves the
+ * smallest run that shows it. `--replay` repeats such a run with the student's function.
  */
 import { dirname, join } from "node:path";
 import { Option } from "commander";
@@ -82,7 +84,7 @@ async function main(): Promise<void> {
     ? firstFailure(exercise, flags.seeds, flags.out)
     : failureOf(await readScenarioFile("replay", flags.replay, flags), exercise)?.text ?? null;
   writeAll(Deno.stdout, failure ?? success(exercise, flags));
-  // The student's thread never ends by itself.
+  // The exit must be explicit, as the worker thread with the student's code never ends by itself.
   Deno.exit(failure === null ? 0 : 1);
 }
 

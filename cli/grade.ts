@@ -1,6 +1,11 @@
 /**
- * `deno task grade`: judges what a class has handed in, and writes one CSV file. Each file is graded, or
- * has a row that names it.
+ * `deno task grade`: grades the work that a class has handed in, and writes the marks as one CSV
+ * file. No file is silently skipped: each is either graded, or named in a row that says why not.
+ *
+ * The parts are in `cli/grade`. `students.ts` splits the class's directory into *uploads*, each by
+ * one student. `walk.ts` finds out what each file is: *saved work* from the lessons' page, or code
+ * for an exercise. `hand_ins.ts` picks the file that counts for each task, and `checks.ts` grades
+ * it.
  */
 import { existsSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
@@ -52,7 +57,10 @@ async function orRefuse<T>(what: string, act: () => T | Promise<T>): Promise<T> 
   }
 }
 
-/** Throws if the marks could not be written, and leaves the file as it is. */
+/**
+ * Throws if the CSV file cannot be written, or would overwrite a student's saved work. The test
+ * leaves the file unchanged.
+ */
 async function requireWritable(out: string): Promise<void> {
   const isSaved = await Promise.try(readSavedWork, out).then(() => true, () => false);
   if (isSaved) throw new Error("it is a student's saved file");
@@ -62,10 +70,13 @@ async function requireWritable(out: string): Promise<void> {
   if (isNew) Deno.removeSync(Deno.realPathSync(out));
 }
 
-/** A file has the old marks or the new ones, however the process ends. */
+/**
+ * Writes the CSV file atomically, so that it has either the old marks or the new ones, however the
+ * process ends.
+ */
 function writeMarks(out: string, text: string): void {
   const old = existsSync(out) ? Deno.lstatSync(out) : undefined;
-  // Renaming would replace a link or a device, such as /dev/stdout.
+  // A link or a device, such as /dev/stdout, is written in place, as renaming would replace it.
   if (old?.isFile === false) return Deno.writeTextFileSync(out, text);
   Deno.writeTextFileSync(`${out}.new`, text, old?.mode ? { mode: old.mode } : {});
   Deno.renameSync(`${out}.new`, out);
@@ -100,7 +111,8 @@ async function grade(dir: string, flags: Flags, checks: Checks): Promise<void> {
   const { jobs, ambiguities } = jobsFor(uploads, files.flat(), lessons);
   const problems = jobs.filter(({ tasks }) => tasks[0] === FILE_TASK);
   for (const { file } of problems) log(`warning: ${(file as Grade).detail}`);
-  // Most likely the directory is the wrong one, and earlier marks should stay.
+  // With nothing to grade, the directory is most likely the wrong one. The command fails here so
+  // that earlier marks are not overwritten.
   if (
     jobs.length === problems.length &&
     !files.flat().some(({ entry }) => /\.zip\b/i.test(entry.path))
@@ -119,7 +131,8 @@ async function grade(dir: string, flags: Flags, checks: Checks): Promise<void> {
   if (!excel && students.some((name) => /\P{ASCII}/u.test(name))) {
     log("Some names have letters outside ASCII. Add --excel if you open the file in Excel.");
   }
-  // The marks are written all the same, so that one untidy hand-in does not hold up the class.
+  // Unclear authorship is reported only after the marks are written, so that one untidy hand-in
+  // does not hold up the whole class.
   if (ambiguities.length > 0) failAsAmbiguous(ambiguities);
 }
 

@@ -99,7 +99,9 @@ function mergeCarts(calls: Calls, a: Cart, b: Cart): Cart {
   });
 }
 
-/** The cart after the client has removed and added what the operation names. */
+/**
+ * Returns the cart after the client `by` has applied the operation, which removes or adds an item.
+ */
 function changed(cart: Cart, by: string, { item, removes }: Operation): Cart {
   const items = cart.items.filter((each) => each.item !== removes);
   if (item === undefined) return { items, seen: cart.seen };
@@ -128,10 +130,12 @@ export const cart: Step = {
     return troubledCluster(seed, {}, { kind: "script", clients: CLIENTS, operations });
   },
   attempt(solution) {
-    // No check of the store looks into carts, so the first wrong one always ends the run.
+    // The calls are always strict, so the first wrong cart ends the run. No check of the store
+    // looks into carts and would notice it later.
     const calls = new Calls(solution, true);
     const written = new Map<number, Cart>();
-    // A client that forgot its last cart could give two additions one name.
+    // Each client remembers the last cart that it wrote. Otherwise it could give two additions the
+    // same name.
     const last = new Map<string, Cart>();
     const story: string[] = [];
     const started = (put: Operation) => {

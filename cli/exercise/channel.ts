@@ -1,6 +1,6 @@
 /**
- * Carries one value at a time between the checker's thread and the student's. It is shared memory,
- * because the simulator cannot wait for a promise.
+ * Carries one value at a time between the checker's thread and the student's thread. The channel
+ * uses shared memory and blocks, because the simulator cannot wait for a promise.
  */
 import { deserialize, serialize } from "node:v8";
 
@@ -30,7 +30,10 @@ export class Channel {
     Atomics.notify(this.head, TURN);
   }
 
-  /** Blocks for at most `ms`. Returns whether a value has arrived. */
+  /**
+   * Blocks until a value arrives from the other thread, for at most `ms`. Returns true if one has
+   * arrived.
+   */
   wait(ms: number): boolean {
     const turn = Atomics.load(this.head, TURN);
     if (turn !== this.own) Atomics.wait(this.head, TURN, turn, ms);

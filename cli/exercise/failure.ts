@@ -1,4 +1,4 @@
-/** Runs clusters with a student's function, and tells the first failure in words. */
+/** Runs simulated clusters with a student's function, and explains the first failure. */
 import { join } from "node:path";
 import { runScenario } from "../../lib/simulation/run.ts";
 import { formatScenario, type Scenario } from "../../lib/simulation/scenario/scenario.ts";
@@ -13,16 +13,22 @@ export interface Exercise {
 }
 
 interface Failure {
-  /** The check that fails; undefined if a call was wrong and no check has noticed. */
+  /**
+   * The name of the check that failed. Undefined if a call returned a wrong result that no check
+   * has noticed.
+   */
   readonly checker: string | undefined;
   readonly text: string;
 }
 
 const SHRINK_TRIES_MAX = 300;
-/** The check that fails when a call ends the run. */
+/** The name of the check that fails when an exception from the student's function ends the run. */
 const THROWN = "no-exceptions";
 
-/** What fails in the run, preferably that check, and a call that shows why; null if all is well. */
+/**
+ * Runs the scenario with the student's function. Returns the failed check with a call that shows
+ * the cause, or null if nothing fails. If several checks fail, `checker` is preferred.
+ */
 export function failureOf(
   scenario: Scenario,
   exercise: Exercise,
@@ -40,18 +46,21 @@ export function failureOf(
     const found = isOwn ? [] : [`The run fails ${violation.checker}:\n  ${violation.message}\n`];
     return { checker: violation.checker, text: found.concat(witness ?? []).join("\n") };
   } catch (error) {
-    // The checks call the function too, outside the run.
+    // The checks also call the student's function after the run, where nothing else catches its
+    // errors.
     if (!(error instanceof CallError)) throw error;
     return { checker: THROWN, text: error.message };
   }
 }
 
-/** The command that checks a file. Its paths are quoted for a shell. */
+/** Returns the `exercise` command with these arguments, quoted for a shell. */
 export function commandFor(...words: string[]): string {
   return commandLine(`exercise ${words.map(quoted).join(" ")}`);
 }
 
-/** Describes the smallest form found of a failing run, and writes its files. */
+/**
+ * Shrinks a failing run, writes its files to `out`, and returns the explanation for the student.
+ */
 function explained(whole: Scenario, failure: Failure, exercise: Exercise, out: string): string {
   const { file, step, solution } = exercise;
   const name = `${step.name === "merge" ? "" : `${step.name} `}seed ${whole.seed}`;
@@ -75,7 +84,8 @@ function explained(whole: Scenario, failure: Failure, exercise: Exercise, out: s
     ].join("\n");
   } catch (error) {
     if (!(error instanceof CallError)) throw error;
-    // A run whose checks cannot finish cannot be shrunk.
+    // The student's function has thrown during the checks. Such a run cannot be shrunk, so it is
+    // saved as it is.
     const path = join(out, `${name.replaceAll(" ", "-")}.json`);
     Deno.mkdirSync(out, { recursive: true });
     Deno.writeTextFileSync(path, formatScenario(whole));
@@ -85,7 +95,10 @@ function explained(whole: Scenario, failure: Failure, exercise: Exercise, out: s
   }
 }
 
-/** Runs random clusters until one fails, and describes it; null if all pass. */
+/**
+ * Runs random clusters until one fails, and returns the explanation of that failure. Returns null
+ * if all pass.
+ */
 export function firstFailure(exercise: Exercise, seeds: number, out: string): string | null {
   for (let seed = 1; seed <= seeds; seed++) {
     const whole = exercise.step.scenario(seed);

@@ -1,4 +1,7 @@
-/** The steps in their order: writes their starter files, and finds the step that a file solves. */
+/**
+ * The four steps of the exercise, in order. This file writes their starter files, and finds out
+ * which step a student's file solves.
+ */
 import { basename, extname, join } from "node:path";
 import { tableLines } from "../../lib/text/table.ts";
 import { EXIT_REFUSED, fail } from "../options.ts";
@@ -14,7 +17,7 @@ export const LADDER: readonly Step[] = [clocks, merge, quorum, cart];
 const signatureOf = ({ exported, parameters }: Step) => `${exported}(${parameters})`;
 const reasonOf = (error: unknown) => error instanceof Error ? error.message : `${error}`;
 
-/** The steps as a table, for the help. */
+/** Returns a table of the exercise's steps, for the command's help. */
 export function describeLadder(): string {
   const rows = LADDER.map((step) => [step.title, `${step.name}.ts`, signatureOf(step)]);
   return tableLines(rows).map((line, i) => `  ${i + 1}. ${line}\n`).join("");
@@ -42,8 +45,9 @@ export function writeStarters(dir: string): string {
 }
 
 /**
- * Loads the file in a sandbox, and finds its step. A file with the name of a step must solve that step.
- * Any other solves the step whose function it exports, and of several, `merge`.
+ * Loads a student's file in a sandbox, and finds out which step it solves. A file that is named
+ * after a step must solve that step. Any other file solves the step whose function it exports; if
+ * it exports several, `merge` comes first.
  */
 export function loadSolution(path: string, limits: Limits): { step: Step; solution: Solution } {
   const named = LADDER.filter(({ name }) => name === basename(path, extname(path)));

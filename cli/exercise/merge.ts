@@ -35,14 +35,16 @@ export const merge: Step = {
   starter: STARTER,
   praise: "your merge loses nothing",
   showsMessages: true,
-  // With small knobs reaping shortens clocks, which the exercise does not ask a merge to handle.
+  // The knobs are reset to their defaults. The fuzzer's small ones would let reaping shorten
+  // clocks, which a student's merge need not handle.
   scenario: (seed) => ({ ...swarmScenario(seed, { mode: "dvv", style: "scattered" }), knobs: {} }),
   attempt(solution) {
     const calls = new MergeCalls(checked(solution as Merge));
     const rules = { ...versioning("dvv"), isExact: false, merge: calls.merge };
     return {
       options: { json: false, hook: stateless({ rules: () => rules }) },
-      // More than one result can be right here, so only a failed check makes a call wrong.
+      // More than one result of a merge can be right, so a call is blamed only if a check has
+      // failed.
       witness(violation) {
         const witness = violation === undefined ? undefined : calls.witnessOf(violation);
         return witness === undefined ? undefined : describeWitness(witness);

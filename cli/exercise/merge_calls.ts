@@ -1,6 +1,7 @@
 /**
- * Watches the calls of a student's merge function during a run, and finds one that shows what is
- * wrong with it. A failed check speaks of replicas; the student needs inputs and a result.
+ * Records the calls of a student's merge function during a run, and finds a call that shows what is
+ * wrong with the function. A failed check describes replicas, but the student needs inputs and a
+ * result.
  */
 import { compareDots } from "../../lib/dynamo/versions/clock.ts";
 import {
@@ -12,7 +13,9 @@ import {
 import { describeSiblings } from "../../lib/simulation/report/describe.ts";
 import { CallError, describeCall } from "./step.ts";
 
-/** Given the versions that two replicas hold, the ones to keep. */
+/**
+ * A merge function: takes the versions that two replicas hold, and returns the versions to keep.
+ */
 export type Merge = (a: Siblings, b: Siblings) => Siblings;
 
 interface Call {
@@ -21,13 +24,15 @@ interface Call {
   readonly result: Siblings;
 }
 
-/** What is wrong, and the lists that show it, each with its name. */
+/**
+ * A counterexample for the student: what is wrong, and the named lists of versions that show it.
+ */
 interface Witness {
   readonly text: string;
   readonly lists: Readonly<Record<string, Siblings>>;
 }
 
-/** The function threw, or returned no list of versions. */
+/** Thrown if the student's merge function throws, or does not return a list of versions. */
 class MergeError extends CallError {
   override name = "MergeError";
   constructor(readonly witness: Witness) {
@@ -35,13 +40,16 @@ class MergeError extends CallError {
   }
 }
 
-/** The function as the store needs it: what it returns is checked, and sorted by dot. */
+/**
+ * Wraps the student's merge function for the store: the result's shape is checked, and its versions
+ * are sorted by dot.
+ */
 export function checked(merge: Merge): Merge {
   return (a, b) => {
     const refuse = (how: string) => new MergeError({ text: `merge(a, b) ${how}`, lists: { a, b } });
     let result: Siblings;
     try {
-      // Copies, so that a function that sorts or extends its input changes no replica.
+      // The function gets copies, so that it changes no replica if it sorts or extends its input.
       result = merge([...a], [...b]);
     } catch (error) {
       throw refuse(`threw ${error}`);
@@ -74,7 +82,10 @@ export class MergeCalls {
     }
   };
 
-  /** A call that breaks the law that the check's message names, or else the first wrong result. */
+  /**
+   * Returns a counterexample for a failed check. That is a call that threw, or else a call that
+   * breaks the algebraic law named in `message`, or else the first call with a wrong result.
+   */
   witnessOf(message: string): Witness | undefined {
     const { calls, watched } = this;
     const first = (find: (call: Call) => Witness | undefined) =>
@@ -86,7 +97,10 @@ export class MergeCalls {
   }
 }
 
-/** `earlier` is the call whose result is this call's `a`. */
+/**
+ * Tests one algebraic law on a recorded call, and returns a counterexample if the law is broken.
+ * `earlier` is the call whose result became this call's `a`.
+ */
 type Law = (merge: Merge, call: Call, earlier: Call | undefined) => Witness | undefined;
 
 const LAWS: Readonly<Record<string, Law>> = {

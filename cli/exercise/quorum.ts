@@ -31,7 +31,10 @@ const REASONS = {
 type Decision = keyof typeof REASONS;
 const DECISIONS = oneOf(Object.keys(REASONS) as Decision[]);
 
-/** N, R and W, by turns. Reads and writes overlap in each, so a read must see what was acknowledged. */
+/**
+ * The settings of N, R and W that the seeds use in turn. R + W > N in each, so a read must see
+ * every acknowledged write.
+ */
 const QUORUMS = [[3, 2, 2], [3, 1, 3], [5, 2, 4], [3, 3, 1], [5, 3, 3], [4, 3, 2]] as const;
 
 function takeOver(coordinator: GetCoordinator | PutCoordinator, calls: Calls): void {
@@ -45,7 +48,8 @@ function takeOver(coordinator: GetCoordinator | PutCoordinator, calls: Calls): v
     const failed = responses.missing().length - pending;
     const expected = answered >= needed ? "succeed" : answered + pending < needed ? "fail" : "wait";
     const n = answered + failed + pending;
-    // A run that is shrunk to fewer nodes than its quorum would show the student a senseless call.
+    // The student's function is skipped if shrinking has left fewer nodes than the quorum, as such
+    // a call would make no sense to the student.
     if (n < needed) return expected;
     const decision = calls.make<Decision>({
       name: "decide(n, needed, answered, failed)",
@@ -54,7 +58,8 @@ function takeOver(coordinator: GetCoordinator | PutCoordinator, calls: Calls): v
       ...DECISIONS,
       mistake: (said) => said === expected ? null : `said "${said}", but ${REASONS[expected]}`,
     });
-    // The store asserts its quorum. With a lower one the run goes on, and shows what a client gets.
+    // The store asserts that a success has its quorum. So the quorum is lowered to match a
+    // premature "succeed", and the run goes on to show what the client gets.
     if (decision === "succeed" && answered < needed) {
       Object.assign(coordinator, { options: { ...options, [quorum]: answered } });
     }

@@ -1,6 +1,6 @@
 /**
- * Runs a student's file in a worker without permissions. The worker has its own globals and modules,
- * so the file can reach neither the simulator, nor the checks, nor the exit code.
+ * Runs a student's file in a worker without permissions. The worker has its own globals and
+ * modules, so the file cannot reach the simulator, the checks or the exit code.
  */
 import { resolve } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -10,9 +10,14 @@ import { Channel } from "./channel.ts";
 import { describeCall, shown, type Step } from "./step.ts";
 
 export interface Limits {
-  /** The folders from which the file may import. With "inherit", it may import anything. */
+  /**
+   * The folders from which the student's file may import. With "inherit", it may import anything.
+   */
   readonly imports: string[] | "inherit";
-  /** Ends the process with this message and exit code. Nothing less stops a running function. */
+  /**
+   * Ends the process with this message and exit code. There is no other way to stop a student's
+   * function that is still running.
+   */
   stop(text: string, code: number): never;
 }
 
@@ -27,13 +32,19 @@ const GIB_MAX = 1;
 
 export class Sandbox {
   private readonly channel = new Channel("checker");
-  /** Most calls repeat the arguments of a recent one, and a change of threads costs more than the call. */
+  /**
+   * A cache of replies by arguments. Most calls repeat the arguments of a recent call, and
+   * switching threads costs more than the call itself.
+   */
   private readonly replies = new LRUCache<string, Reply>({ max: 1_000 });
   private measuredAtMs = 0;
 
   constructor(private readonly limits: Limits) {}
 
-  /** The result is the names of the functions that the file exports. */
+  /**
+   * Starts the worker and loads the student's file. The reply's `result` lists the names of the
+   * exported functions.
+   */
   load(path: string): Reply {
     const read = this.limits.imports;
     // A permission that is not named is denied.
@@ -44,7 +55,10 @@ export class Sandbox {
     return this.reply((how) => `Your file '${path}' ${how} while it was loaded.\n`);
   }
 
-  /** Calls the step's function. What it throws is thrown here as text. */
+  /**
+   * Calls the student's function for this step. An exception in the worker is rethrown here as a
+   * string.
+   */
   call({ exported, parameters }: Step, args: readonly unknown[]): unknown {
     const json = JSON.stringify(args);
     let reply = this.replies.get(json);
@@ -62,7 +76,8 @@ export class Sandbox {
 
   private reply(describe: (how: string) => string): Reply {
     const stop = (how: string) => this.limits.stop(describe(`${how}, and was stopped`), 1);
-    // Waits are counted, not timed, so that a suspended process can go on.
+    // The limit counts polls instead of reading the clock, so that a process that was suspended is
+    // not stopped when it resumes.
     for (let waitedMs = 0; waitedMs < SECONDS_MAX * 1_000; waitedMs += POLL_MS) {
       const hasArrived = this.channel.wait(POLL_MS);
       if (this.usesTooMuch()) stop(`used more than ${GIB_MAX} GiB of memory`);
@@ -71,7 +86,10 @@ export class Sandbox {
     return stop(`ran for ${SECONDS_MAX} seconds without an end`);
   }
 
-  /** V8's own limit would crash the process, and does not count typed arrays. */
+  /**
+   * True if the process uses more memory than `GIB_MAX`. V8's own heap limit is no substitute: it
+   * would crash the process, and does not count typed arrays.
+   */
   private usesTooMuch(): boolean {
     if (performance.now() - this.measuredAtMs < POLL_MS) return false;
     this.measuredAtMs = performance.now();

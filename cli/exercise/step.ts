@@ -1,41 +1,56 @@
-/** What the steps of the ladder share: their shape, their clusters, and how a call is judged. */
+/**
+ * The parts that all steps of the exercise share: the `Step` interface, the judging of calls to the
+ * student's function, and the clusters to run.
+ */
 import type { RunOptions } from "../../lib/simulation/run.ts";
 import { parseScenario, type Scenario } from "../../lib/simulation/scenario/scenario.ts";
 import { faultsFor } from "../../lib/simulation/scenario/swarm.ts";
 
-/** The student's function. Nothing about it can be trusted. */
+/** The student's function. It may throw, or return anything. */
 export type Solution = (...args: unknown[]) => unknown;
 
 export interface Step {
-  /** The starter file is `NAME.ts`. */
+  /** The step's name. Its starter file is called `NAME.ts`. */
   readonly name: string;
   readonly title: string;
-  /** The function that the file exports. */
+  /** The name of the function that the student's file must export. */
   readonly exported: string;
   readonly parameters: string;
-  /** The text of the starter file, whose function `starterOf` exports. */
+  /** The text of the starter file. `starterOf` adds the `export` keyword to its function. */
   readonly starter: string;
-  /** What is true of a function that passes. */
+  /** The end of the success message: what a function that passes has achieved. */
   readonly praise: string;
-  /** Whether the messages between the nodes help to understand a failure. */
+  /** True if the report of a failure should list the messages between the nodes. */
   readonly showsMessages: boolean;
   scenario(seed: number): Scenario;
-  /** Prepares one run. If `isStrict`, a wrong result ends it, so that it can be shrunk. */
+  /**
+   * Prepares one simulated run with the student's function. If `isStrict` is set, a wrong result
+   * ends the run with an exception, so that the run fails and can be shrunk.
+   */
   attempt(solution: Solution, isStrict: boolean): Attempt;
 }
 
 interface Attempt {
   readonly options: RunOptions;
-  /** After the run: a call that went wrong, in words. `violation` is what a check has found. */
+  /**
+   * Called after the run. Returns a description of a call that went wrong, or undefined if there is
+   * none. `violation` is the message of the failed check, if any.
+   */
   witness(violation: string | undefined): string | undefined;
 }
 
-/** A call after which the run cannot go on. The message is for the student. */
+/**
+ * Thrown when a call of the student's function ends the run. The message is written for the
+ * student.
+ */
 export class CallError extends Error {
   override name = "CallError";
 }
 
-/** A sentence, and below it the values that show it, each with its name. */
+/**
+ * Formats a message about a wrong call: the sentence "Your TEXT:", and below it a line for each
+ * named value.
+ */
 export function describeCall(text: string, values: Readonly<Record<string, string>>): string {
   const width = Math.max(...Object.keys(values).map((name) => name.length));
   const lines = Object.entries(values).map(([name, text]) => `  ${name.padEnd(width)} = ${text}\n`);
@@ -43,18 +58,24 @@ export function describeCall(text: string, values: Readonly<Record<string, strin
 }
 
 interface Call<Result> {
-  /** Such as `compare(a, b)`. */
+  /** The call as messages show it, such as `compare(a, b)`. */
   readonly name: string;
   readonly inputs: Readonly<Record<string, unknown>>;
   readonly expected: Result;
-  /** What any result must be, in words. */
+  /** The required type of the result, in words that follow "must return". */
   readonly shape: string;
   hasShape(result: unknown): result is Result;
-  /** What is wrong with a result, in words that follow the call's name; null if it is right. */
+  /**
+   * Returns what is wrong with a result, in words that follow the call's name, or null if the
+   * result is right.
+   */
   mistake(result: Result): string | null;
 }
 
-/** Makes the calls of one run, and keeps the one that tells most about a failure. */
+/**
+ * Calls the student's function during one run, and keeps the call that best explains a failure: the
+ * first that ended the run, or else the first with a wrong result.
+ */
 export class Calls {
   witness: string | undefined;
   private hasThrown = false;
@@ -69,7 +90,7 @@ export class Calls {
       );
     let result: unknown;
     try {
-      // Copies, so that a function that changes its input changes nothing else.
+      // The function gets copies, so that changing its input has no effect on the run.
       result = this.solution(...structuredClone(Object.values(inputs)));
     } catch (error) {
       this.stop(told(`threw ${error}`));
@@ -92,7 +113,7 @@ export function shown(value: unknown): string {
   return Deno.inspect(value, { depth: 5, breakLength: Infinity, compact: true });
 }
 
-/** The shape of a result that is one of a few words. */
+/** Returns the shape check for a result that must be one of these words. */
 export function oneOf<Word extends string>(
   words: readonly Word[],
 ): Pick<Call<Word>, "shape" | "hasShape"> {
@@ -102,7 +123,10 @@ export function oneOf<Word extends string>(
   };
 }
 
-/** Five nodes whose clients compete for two keys, while nodes crash and the network splits. */
+/**
+ * Returns a scenario of five nodes whose clients compete for two keys, while nodes crash and the
+ * network splits.
+ */
 export function troubledCluster(seed: number, config: object, workload?: object): Scenario {
   const calm = parseScenario({
     name: `exercise ${seed}`,

@@ -1,17 +1,24 @@
-/** The thread in which a student's file runs. It gets arguments and returns results, and no more. */
+/**
+ * The worker thread in which a student's file runs. It only receives arguments and sends back
+ * results.
+ */
 import { Channel } from "./channel.ts";
 
 function reply(channel: Channel, compute: () => unknown): void {
   try {
     const result = compute();
-    // An iterator, such as `map.values()`, cannot be copied to another thread.
+    // An iterator, such as `map.values()`, becomes an array, as it cannot be copied to another
+    // thread.
     channel.send({ result: result instanceof Iterator ? [...result] : result });
   } catch (error) {
     channel.send({ thrown: `${error}` });
   }
 }
 
-/** In the store, two replicas' lists share the object of a version, so a `Set` can unite them. */
+/**
+ * Parses the arguments of a call, so that equal versions in two lists are the same object. That is
+ * so in the store too, and lets a student unite the lists with a `Set`.
+ */
 function argumentsIn(json: string): unknown[] {
   const objects = new Map<string, unknown>();
   const shared = (each: unknown) => objects.getOrInsert(JSON.stringify(each), each);
@@ -20,7 +27,11 @@ function argumentsIn(json: string): unknown[] {
 
 const moduleOf = (source: string) => `data:text/javascript,${encodeURIComponent(source)}`;
 
-/** Deno reads all imported files before it runs the first, which gives up the permissions for that. */
+/**
+ * Imports the student's file behind a module that revokes the permissions to read and import. Deno
+ * reads all imported files before it runs any, so the file's own imports work, but its code runs
+ * without permissions.
+ */
 async function load(url: string): Promise<Record<string, unknown>> {
   const revoke = moduleOf(
     'for (const name of ["read", "import"]) Deno.permissions.revokeSync({ name });',
@@ -34,7 +45,8 @@ self.onmessage = async ({ data }: MessageEvent<SharedArrayBuffer>) => {
   Deno.exit = () => {
     throw new Error("an exercise must not call exit");
   };
-  // These write to Deno's own folders without a permission.
+  // `Deno.openKv` and `caches` are removed, as they write to Deno's own folders without needing a
+  // permission.
   Reflect.deleteProperty(Deno, "openKv");
   Reflect.deleteProperty(self, "caches");
   let file: Record<string, unknown>;

@@ -1,12 +1,18 @@
-/** Finds work whose author the layout does not tell. Its marks may stand under a wrong name. */
+/**
+ * Finds handed-in files whose author is unclear from the layout of the folders. Their marks might
+ * be listed under the wrong name.
+ */
 import { dirname, parse, sep } from "node:path";
 import { COPY_NUMBER, type HandedFile, SAVED_BY_PAGE } from "./walk.ts";
 
-/** Whether the file lies in the other file's folder, or below that folder. */
+/** True if `file` lies in the folder of `other`, or in a subfolder of it. */
 export const isBeside = (file: HandedFile, other: HandedFile) =>
   file.entry.path.startsWith(dirname(other.entry.path) + sep);
 
-/** A loose file is listed under its own name, which tells no student if it tells the task. */
+/**
+ * True if a file outside any student's folder is named after its task, or has the page's default
+ * name. Such a file is listed under its own name, which then identifies no student.
+ */
 function isNameless({ upload, entry, work, isUnclaimed, solves = [] }: HandedFile): boolean {
   if (upload.student !== "" || work?.name) return false;
   const stem = parse(entry.name).name.toLowerCase().replace(COPY_NUMBER, "");
@@ -15,8 +21,9 @@ function isNameless({ upload, entry, work, isUnclaimed, solves = [] }: HandedFil
 }
 
 /**
- * A class of one is most likely a download of the whole class. That shows in solutions that are labelled
- * apart, by their folders or by what stands before the task in their names.
+ * Warns if all work belongs to one "student" that is probably a download of the whole class. The
+ * sign is two solutions with different labels: different folders, or different text before the task
+ * in their file names.
  */
 export function ambiguitiesAboutOnlyStudent(files: readonly HandedFile[]): string[] {
   const worked = files.filter(({ solves, work }) => solves?.length || work);
@@ -38,14 +45,18 @@ export function ambiguitiesAboutOnlyStudent(files: readonly HandedFile[]): strin
   return [];
 }
 
-/** `own` are the files of one student, and `rivals` has those of them that compete for each task. */
+/**
+ * Returns warnings if one student's files may have several authors, or no recognisable one. `own`
+ * is all that student's files, and `rivals` lists for each task the files that compete for it.
+ */
 export function ambiguitiesAbout(
   student: string,
   own: readonly HandedFile[],
   rivals: readonly (readonly HandedFile[])[],
 ): string[] {
   const hasOneName = new Set(own.flatMap(({ work }) => work?.name || [])).size === 1;
-  // A folder with a file such as `quorum.ts` is one student's, so the rivals in it are drafts.
+  // Some files, such as a plain `quorum.ts`, show that their folder belongs to one student.
+  // Competing files in such a folder are drafts.
   const signs = own.filter(({ named, work, entry }) =>
     named || (work?.name ? hasOneName : work && SAVED_BY_PAGE.test(entry.name))
   );

@@ -1,6 +1,7 @@
 /**
- * The process that judges one file. It appends a line of JSON to a file for each task of its order. A
- * student's code runs in the sandbox: it can print, but it cannot write a file.
+ * The child process that grades one file. For each requested task, it appends the grade as a line
+ * of JSON to the file `gradesPath`. A student's code runs in the sandbox, where it can print but
+ * cannot write files, so it cannot forge a grade.
  */
 import { resolve } from "node:path";
 import { ownPath } from "../../nodes/system/installation.ts";
@@ -23,9 +24,13 @@ function stop(text: string): never {
   Deno.exit();
 }
 
-/** Without a step, it tells which steps the file solves. */
+/**
+ * Grades the student's code for one step of the exercise. Without a step, it only lists in `detail`
+ * the steps whose functions the file exports.
+ */
 function gradeCode(step: Step | undefined): Grade {
-  // Another student's folder is out of reach.
+  // The file may import only from its own folder and from `lib`, so it cannot use another student's
+  // solution.
   const sandbox = new Sandbox({ imports: [resolve(folder), ownPath("lib")], stop });
   const { result, thrown } = sandbox.load(file);
   const solved = LADDER.filter(({ exported }) =>
@@ -46,7 +51,8 @@ function gradeCode(step: Step | undefined): Grade {
   for (let seed = 1; seed <= seeds; seed++) {
     const failure = failureOf(step.scenario(seed), exercise);
     if (failure === null) continue;
-    // The call that went wrong comes last, and says most.
+    // Only the last part of the explanation is kept: it shows the call that went wrong, which helps
+    // most.
     return failed(`Cluster ${seed}: ${failure.text.replace(/^.*?\n(?=Your )/s, "")}`);
   }
   return { result: "pass", detail: `All ${seeds} clusters passed every check.` };
@@ -62,5 +68,5 @@ for (const task of tasks) {
     stop(`The check ended with ${error}`);
   }
 }
-// The student's thread never ends by itself.
+// The exit must be explicit, as the worker thread with the student's code never ends by itself.
 Deno.exit();

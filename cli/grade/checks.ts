@@ -1,4 +1,7 @@
-/** Judges each file in a process of its own, so that no hand-in can end or hold up the others. */
+/**
+ * Grades each file in a process of its own, so that no hand-in can crash or hold up the grading of
+ * the others.
+ */
 import { join, sep } from "node:path";
 import { plural, shorten } from "../../lib/text/format.ts";
 import { CACHED_ONLY, programPath } from "../../nodes/system/installation.ts";
@@ -12,23 +15,32 @@ export interface CheckFlags {
 
 export interface Source {
   readonly file: string;
-  /** The file may import from this folder. */
+  /** The folder from which the student's file may import. */
   readonly folder: string;
 }
 
-/** The argument of `checker.ts`, as JSON. */
+/** The request to grade one file, which `checker.ts` gets as its argument in JSON. */
 export interface Order extends CheckFlags, Source {
   readonly gradesPath: string;
-  /** As in the CSV file, or `exports`: that passes with the names of the steps that the file solves. */
+  /**
+   * The tasks to grade, by their names in the CSV file. The special task `exports` only asks which
+   * steps the file solves.
+   */
   readonly tasks: readonly string[];
 }
 
 const DETAIL_MAX = 400;
-/** A replay needs much less. A run that grows beyond this ends its process. */
+/**
+ * The heap limit of a checker process. Replaying a lesson needs much less, so only a runaway check
+ * reaches the limit and crashes.
+ */
 const HEAP_MAX = "--v8-flags=--max-old-space-size=1024";
 
 export class Checks {
-  /** The only folder that `grade` writes to, besides that of the marks. */
+  /**
+   * A temporary folder for unpacked files and grades. Apart from the CSV file, `grade` writes
+   * nowhere else.
+   */
   readonly scratch: string = Deno.makeTempDirSync({ prefix: "dynamo-grade-" });
   private readonly closing = new AbortController();
   private started = 0;
@@ -36,8 +48,9 @@ export class Checks {
   constructor(private readonly flags: CheckFlags) {}
 
   /**
-   * A grade for each task, in which the file is called `path`. A new process does what one has left, and
-   * a task fails if it ends one alone.
+   * Returns a grade for each task. Messages call the file by `path`. If a checker process crashes
+   * or times out, a new one takes over the remaining tasks. A task fails for that reason only if it
+   * was the first of its process.
    */
   async grades(source: Source, path: string, tasks: readonly string[]): Promise<Grade[]> {
     if (tasks.length === 0) return [];
@@ -69,7 +82,7 @@ export class Checks {
     return [...grades, ...await this.grades(source, path, tasks.slice(grades.length))];
   }
 
-  /** Ends the running checks, and removes what was unpacked. */
+  /** Kills the running checker processes, and removes the temporary folder. */
   close(): void {
     this.closing.abort();
     Deno.removeSync(this.scratch, { recursive: true });

@@ -1,35 +1,42 @@
-/** Folders and zip files as one kind of tree. Nothing is unpacked until it is read. */
+/** Presents folders and zip files as one kind of tree. Nothing is unpacked until it is read. */
 import { basename, dirname, join, resolve, sep } from "node:path";
 import * as zip from "@zip.js/zip.js/lib/zip-core-custom.js";
 
 export interface Entry {
   readonly name: string;
-  /** As the teacher finds it, such as `class/ada/lab.zip/quorum.ts`. */
+  /** The path by which the teacher can find the entry, such as `class/ada/lab.zip/quorum.ts`. */
   readonly path: string;
   readonly isOnDisk: boolean;
   readonly timeMs: number;
   readonly size: number;
-  /** Only a folder has it. */
+  /** Lists a folder's entries. Absent if this entry is not a folder. */
   readonly list?: () => Promise<Entry[]>;
   read(): Promise<Uint8Array>;
 }
 
 interface Member {
-  /** The rest of its path. That of a folder ends with an empty name. */
+  /**
+   * The parts of a zip member's path below the current folder. For a folder, the last part is
+   * empty.
+   */
   readonly names: readonly string[];
   readonly packed: zip.Entry;
 }
 
-/** Hidden files, and what systems and tools add to a folder. */
+/**
+ * Matches the names to ignore: hidden files, and files that operating systems and tools add to a
+ * folder.
+ */
 const NOBODYS_WORK =
   /^(\.(?!\.)|(__MACOSX|node_modules|Thumbs\.db|desktop\.ini|deno\.(jsonc?|lock))$)/i;
-/** The first name of a path that is absolute, or that climbs. */
+/** Matches the first part of a path that is absolute, or that climbs out with `..`. */
 const OUTSIDE = /^(|\.\.|[a-z]:)$/i;
 const ZIP_MIB_MAX = { onDisk: 1_024, packed: 128 };
 const ZIP_MEMBERS_MAX = 10_000;
 const ZIP_OPTIONS = { checkCrc32: true, filenameValidation: "tolerant" } as const;
 
-// The library stops a member that outgrows its declared size, but only after a whole chunk.
+// Chunks are small to limit zip bombs: the library stops a member that outgrows its declared size,
+// but only after a whole chunk.
 zip.configure({ useWebWorkers: false, chunkSize: 4_096 });
 
 export const isZip = ({ name, list }: Entry) => list === undefined && /\.zip$/i.test(name);
@@ -47,14 +54,18 @@ export async function bytesOf(entry: Entry, mibMax: number): Promise<Uint8Array>
   return await entry.read();
 }
 
-/** `depth` is 0 for the class's directory. The paths in `skipped` are the teacher's own, and absolute. */
+/**
+ * Returns the entry for a file or folder on disk. `depth` is 0 for the class's directory. `skipped`
+ * has the absolute paths of the teacher's own files, which are left out.
+ */
 export async function onDisk(path: string, skipped: readonly string[], depth = 0): Promise<Entry> {
   const name = basename(path).normalize();
   try {
     const { isFile, isDirectory, size, mtime } = await Deno.stat(path);
     if (depth > 0 && (await Deno.lstat(path)).isSymlink) {
       const [target, folder] = [await Deno.realPath(path), await Deno.realPath(dirname(path))];
-      // The links at the top are the teacher's. One of a student could lead to another's work.
+      // A link at the top level is the teacher's, and only must not form a cycle. A student's link
+      // must stay in its folder, or it could lead to another student's work.
       const isFine = depth === 1 ? !isWithin(folder, target) : isFile && isWithin(target, folder);
       if (!isFine) throw new Error("It is a link, and not to a file in its own folder");
     }
@@ -75,7 +86,9 @@ export async function onDisk(path: string, skipped: readonly string[], depth = 0
   }
 }
 
-/** What a folder or a zip file holds. Throws an error that says why it cannot be opened. */
+/**
+ * Returns the entries of a folder or a zip file. Throws an error that says why it cannot be opened.
+ */
 export async function entriesIn(entry: Entry): Promise<Entry[]> {
   if (entry.list !== undefined) return await entry.list();
   const bytes = await bytesOf(entry, ZIP_MIB_MAX[entry.isOnDisk ? "onDisk" : "packed"]);
@@ -112,6 +125,7 @@ function packedIn(folder: string, members: readonly Member[]): Entry[] {
     const list = () => Promise.resolve(packedIn(path, inner));
     entries.push({ ...unreadable(name, path, "It is a folder"), list });
   }
-  // Of two members with one name, the later one counts.
+  // The list is reversed before the stable sort, so that of two zip members with one name, the
+  // later comes first and is graded.
   return entries.reverse().sort((a, b) => a.name.localeCompare(b.name, "en"));
 }

@@ -1,4 +1,7 @@
-/** Decides which file of a student counts for each task, and leaves no file without a row. */
+/**
+ * Decides which of a student's files is graded for each task, and reports the files that are not
+ * understood or may have been wrongly passed over.
+ */
 import { dirname, parse } from "node:path";
 import type { Lesson } from "../../islands/lesson/lesson.ts";
 import { listed, shorten } from "../../lib/text/format.ts";
@@ -9,19 +12,25 @@ import { failed, type Grade, lessonChecks, MISSING, unknownLessons } from "./les
 import type { Upload } from "./students.ts";
 import { COPY_NUMBER, type HandedFile } from "./walk.ts";
 
-/** The tasks that one file of a student must solve. */
+/** A unit of grading: one student's tasks that are graded from the same file. */
 export interface Job {
   readonly student: string;
   readonly tasks: readonly string[];
-  /** The file, or the grade of all tasks if there is nothing to run. */
+  /** The file to check, or else a ready grade for all the tasks if there is nothing to run. */
   readonly file: { readonly source: Source; readonly path: string } | Grade;
-  /** Follows each detail. */
+  /** Text that is appended to the column `detail` in each of the job's rows. */
   readonly note?: string;
 }
 
-/** The task of a row that names a file which is not understood or not graded. */
+/**
+ * The value of the column `task` in a CSV row that reports a file which was not understood or not
+ * graded.
+ */
 export const FILE_TASK = "file";
-/** Copying and unpacking give files times that differ by less than this, in no useful order. */
+/**
+ * Modification times closer than this count as equal, as copying and unpacking give files such
+ * times in no useful order.
+ */
 const SAME_TIME_MS = 60_000;
 
 const copyNumber = ({ names }: HandedFile) =>
@@ -30,10 +39,14 @@ const copyNumber = ({ names }: HandedFile) =>
     return Number(dashed ?? bracketed ?? 0);
   }));
 
-/** The files in the order in which they count: the latest first. `step` is absent for saved work. */
+/**
+ * Sorts competing files so that the one to grade, usually the latest, comes first. `step` is the
+ * exercise's step, and is absent for saved lessons.
+ */
 function latestFirst(files: readonly HandedFile[], step?: string): HandedFile[] {
   const ranks = (file: HandedFile) => [
-    // Last come answers without tasks, a file that lacks the function, and one for another step.
+    // These files rank last: a CSV file, which has answers but no tasks; code that lacks the step's
+    // function; and code named after another step.
     step === undefined
       ? !/\.csv$/i.test(file.entry.name)
       : file.solves?.includes(step) === true && (file.named ?? step) === step,
@@ -60,7 +73,10 @@ function jobFor(student: string, tasks: string[], [file, ...others]: HandedFile[
   return { student, tasks, note, file: source === undefined ? failed(problem) : { source, path } };
 }
 
-/** Names each file that does not count and may be another student's: a "student" can be a class. */
+/**
+ * Returns a warning for each ungraded file that may be by another student, as what looks like one
+ * student may be a whole class.
+ */
 function passedOver(what: string, [graded, ...others]: HandedFile[]): string[] {
   if (graded === undefined) return [];
   const isVersion = ({ upload, entry, named, work }: HandedFile) =>
@@ -73,7 +89,10 @@ function passedOver(what: string, [graded, ...others]: HandedFile[]): string[] {
   );
 }
 
-/** Each student's files, by the name for the CSV file. Those of nobody have the empty name. */
+/**
+ * Groups the files by the student's name as it appears in the CSV file, sorted by that name. Files
+ * without a known author are under the empty name.
+ */
 function byStudent(uploads: readonly Upload[], files: readonly HandedFile[]) {
   const namesakes = Map.groupBy(uploads, ({ student }) => student);
   const nameOf = ({ student, id }: Upload) =>
@@ -89,13 +108,17 @@ function byStudent(uploads: readonly Upload[], files: readonly HandedFile[]) {
     .map((student) => [student, found.get(student) ?? []] as const);
 }
 
-/** Every student gets the same rows: those of the lessons, of the exercises, or of both. */
+/**
+ * Returns the grading jobs for the class, and warnings about unclear authorship. Every student gets
+ * the same rows: those of the lessons, of the exercises, or of both.
+ */
 export function jobsFor(
   uploads: readonly Upload[],
   files: readonly HandedFile[],
   given: readonly Lesson[],
 ): { jobs: Job[]; ambiguities: string[] } {
-  // The teacher's changed copy, left among the hand-ins, shows that the given lesson is the wrong judge.
+  // A lesson is left out if the teacher's changed copy of it lies among the hand-ins, as the
+  // original would judge the students' work wrongly.
   const lessons = given.filter((each) =>
     !files.some(({ upload, lesson }) =>
       upload.student === "" && lesson?.id === each.id &&
@@ -111,7 +134,8 @@ export function jobsFor(
   const ambiguities: string[] = [];
   const jobs = byStudent(uploads, files).flatMap(([student, own]) => {
     const saved = latestFirst(own.filter(({ isSaved }) => isSaved));
-    // Anybody can type any name, so only a folder or a platform shows that two files have one author.
+    // Saved files may be by different authors, and are then graded apart. Anybody can type any
+    // name, so only a folder or a learning platform proves a common author.
     const typed = new Set(
       saved.map(({ upload, work }) => upload.id === "" && work?.name).filter(Boolean),
     );
@@ -121,7 +145,8 @@ export function jobsFor(
       ? saved.map((file) => [`${student} (${file.entry.path})`, [file]])
       : [[student, saved]];
     const choices = authors.sort(([a], [b]) => a < b ? -1 : 1).flatMap(([name, works]) => {
-      // Code that lies only with another author's saved work is that author's.
+      // Code that lies only beside another author's saved work belongs to that author, and is left
+      // out here.
       const code = own.filter((file) =>
         works.some((work) => isBeside(file, work)) || !saved.some((work) => isBeside(file, work))
       );

@@ -1,4 +1,7 @@
-/** Judges saved work by the built-in lessons and the teacher's own, as their pages do. */
+/**
+ * Grades a student's saved work against the built-in lessons and the teacher's own, with the same
+ * verdicts as the lessons' pages.
+ */
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { type Lesson, readLesson } from "../../islands/lesson/lesson.ts";
@@ -22,7 +25,10 @@ const COPY = failed("It was done in a copy of the lesson: give that with --lesso
 export const lessonIn = (text: string): Lesson =>
   readLesson(parseJsonText(text, "the lesson file"));
 
-/** The built-in lessons, and those in the teacher's directory, which replace any with their id. */
+/**
+ * Returns the built-in lessons and the teacher's lessons in `dir`. A teacher's lesson replaces a
+ * built-in one with the same id.
+ */
 export function lessonsWith(dir: string | undefined): Lesson[] {
   const own = new Map<string, Lesson>();
   for (const name of dir === undefined ? [] : readdirSync(dir).sort()) {
@@ -42,20 +48,25 @@ export function lessonsWith(dir: string | undefined): Lesson[] {
 
 type Check = (work: SavedWork) => Grade | Promise<Grade>;
 
-/** By their names in the CSV. The prefix tells the lessons `clocks` and `cart` from the exercises. */
+/**
+ * Returns the check for each lesson's question and task, keyed by its name in the CSV file. The
+ * prefixes `question:` and `task:` distinguish the lessons `clocks` and `cart` from the exercises
+ * of those names.
+ */
 export function lessonChecks(lessons: readonly Lesson[]): Map<string, Check> {
   return new Map(lessons.flatMap((lesson) => {
     const { id, question, task } = lesson;
     const isBuiltIn = [...LESSONS, ...EXERCISES].includes(lesson);
-    // Only without work that is marked for this lesson does other work with its id count.
+    // A built-in lesson and a teacher's copy can share an id. Entries whose `own` flag matches this
+    // lesson are preferred, and the others count only if there are none.
     const meant = (entries: readonly Entry[]) => {
       const all = entries.filter((entry) => entry.lesson === id);
       const marked = all.filter(({ own }) => (own === true) !== isBuiltIn);
       return marked.length > 0 ? marked : all;
     };
     const isForCopy = (entry: Entry | undefined) => isBuiltIn && entry?.own === true;
-    // The first answer counts: later ones were given after the run was seen. An answer that the
-    // question does not offer was given to another lesson with this id.
+    // The student's first answer counts, as later ones were given after seeing the run. An answer
+    // that the question does not offer is skipped: it was given to another lesson with this id.
     const fits = (entry: Entry) => indexOfAnswer(question, entry.answer) >= 0;
     const first = ({ answers }: SavedWork) => meant(answers).find(fits) ?? meant(answers)[0];
     const checks: [string, Check][] = [
@@ -76,7 +87,7 @@ export function lessonChecks(lessons: readonly Lesson[]): Map<string, Check> {
   }));
 }
 
-/** The ids in the work that none of the lessons has. */
+/** Returns the lesson ids in the saved work that belong to none of the known lessons. */
 export function unknownLessons(
   { answers, tasks }: SavedWork,
   lessons: readonly Lesson[],

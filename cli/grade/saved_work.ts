@@ -5,10 +5,16 @@ import { fileText } from "../../lib/file_text.ts";
 import { parseJsonText } from "../../lib/simulation/scenario/json_text.ts";
 import { readCsv } from "../../lib/tables/csv.ts";
 
-/** An answer, or an attempt at a task. The fields besides `lesson` are checked when it is judged. */
+/**
+ * A student's answer to a question, or attempt at a task. Only `lesson` is validated on reading;
+ * the other fields are validated when the entry is graded.
+ */
 export interface Entry {
   readonly lesson: string;
-  /** True if it was done in a lesson from a file or a link. */
+  /**
+   * True if the entry was made in a lesson that was loaded from a file or a link, and not in a
+   * built-in one.
+   */
   readonly own?: unknown;
   readonly answer?: unknown;
   readonly faults?: unknown;
@@ -16,9 +22,9 @@ export interface Entry {
 }
 
 export interface SavedWork {
-  /** Empty if the file names nobody. */
+  /** The name that the student typed, or an empty string. */
   readonly name: string;
-  /** The oldest first. */
+  /** The student's answers to the lessons' questions, oldest first. */
   readonly answers: readonly Entry[];
   readonly tasks: readonly Entry[];
 }
@@ -26,10 +32,16 @@ export interface SavedWork {
 export const FILE_MIB_MAX = 2;
 const ENTRIES_MAX = 1_000;
 
-/** The file is no damaged work but something else, such as a list of the class. */
+/**
+ * Thrown if a file is not saved work at all, such as a list of the class, as opposed to damaged
+ * work.
+ */
 export class ForeignFileError extends Error {}
 
-/** Throws an error that says what is wrong with the file. */
+/**
+ * Reads a student's saved work from a JSON or CSV file. Throws an error that says what is wrong
+ * with the file.
+ */
 export function readSavedWork(path: string): SavedWork {
   const { isFile, size } = Deno.statSync(path);
   if (!isFile || size > FILE_MIB_MAX * 2 ** 20) {
@@ -56,7 +68,10 @@ export function readSavedWork(path: string): SavedWork {
   return { name, answers: entries("answers"), tasks: entries("tasks") };
 }
 
-/** A spreadsheet may have changed the delimiter, the order of the columns, or the lines above them. */
+/**
+ * Converts a CSV file of answers to the JSON form of saved work. A spreadsheet may have changed the
+ * delimiter, reordered the columns, or added lines above the header.
+ */
 function workInCsv(text: string): unknown {
   const [delimiter = ","] = /(?<=\b(?:lesson|answer)"? *)[,;\t|]/i.exec(text) ?? [];
   const rows = readCsv(text, delimiter).map(({ cells }) => cells);
@@ -66,7 +81,8 @@ function workInCsv(text: string): unknown {
   if (first < 0) throw new ForeignFileError("It must have the columns 'lesson' and 'answer'");
   const answers = rows.slice(first + 1).map((row) => ({
     lesson: row[column(rows[first], "lesson")],
-    // The apostrophe kept a spreadsheet from taking the text for a formula.
+    // The page puts an apostrophe before an answer that a spreadsheet would take for a formula. It
+    // is removed here.
     answer: row[column(rows[first], "answer")]?.replace(/^'(?=[=+\-@])/, "").replace(/\s/g, " "),
   })).filter(({ lesson, answer }) => lesson && answer);
   return { format: WORK_FORMAT, version: 1, answers };

@@ -1,22 +1,39 @@
-/** Tells from names whose work each entry of a class is: a folder's own name, or that of a platform. */
+/**
+ * Works out which student each entry in the class's directory belongs to: from the name of a folder
+ * or zip file, or from the names that Moodle and Canvas give to uploads.
+ */
 import { parse } from "node:path";
 import { LADDER } from "../exercise/ladder.ts";
 import { entriesIn, type Entry, holdsFiles, isZip } from "./entries.ts";
 
-/** A folder, zip file or file of one student. Its name is the one that the student gave it. */
+/**
+ * A folder, zip file or file that one student has handed in. `entry.name` is the student's own name
+ * for it, without a platform's prefix.
+ */
 export interface Upload {
-  /** Empty for a loose file, which only its content can assign. */
+  /**
+   * The student's name. Empty for a file outside any student's folder, whose author only its
+   * content can reveal.
+   */
   readonly student: string;
-  /** The student's number on the platform, or empty. */
+  /** The student's id on the learning platform, or an empty string. */
   readonly id: string;
-  /** Canvas numbers all uploads in their order. Elsewhere it is 0. */
+  /**
+   * The upload's number on Canvas, which is higher for later uploads. It is 0 for other sources.
+   */
   readonly serial: number;
   readonly entry: Entry;
 }
 
-/** `Ada Byron_501_assignsubmission_file`, a folder or the beginning of a file's name. */
+/**
+ * Matches Moodle's names, such as `Ada Byron_501_assignsubmission_file`: a folder, or the beginning
+ * of a file's name.
+ */
 const MOODLE = /^(?<student>[^/]+)_(?<id>\d+)_assignsubmission_[a-z]+_?(?<name>.*)$/s;
-/** `byronada_LATE_401_8801_quorum.ts`, always a file. Its numbers are long, and no part of a date. */
+/**
+ * Matches Canvas's file names, such as `byronada_LATE_401_8801_quorum.ts`. The numbers must have at
+ * least three digits and not be a year, so that a date in a name does not match.
+ */
 const CANVAS =
   /^(?<student>[^_/]+(_[^\d_/]+)*?)(_LATE|[_-]late)?_(?<id>\d{3,})_((?!20\d\d_)(?<serial>\d{3,})_|(?=(text|link)\.html))(?<name>.+)$/s;
 const WRAPPERS_MAX = 4;
@@ -29,17 +46,19 @@ function fromPlatform(entry: Entry): Upload | undefined {
 }
 
 /**
- * The entries of a whole class that this entry wraps; undefined if it is one student's. Without a
- * platform's names, only a zip file that stands alone can be told from a student with several folders.
+ * If this folder or zip file wraps a whole class, returns the class's entries. Returns undefined if
+ * it belongs to one student. Without a platform's names, a class is recognised only in a zip file
+ * that is the sole entry, as it otherwise looks like a student with several folders.
  */
 async function classIn(entry: Entry, isAlone: boolean, depth = 1): Promise<Entry[] | undefined> {
   if (!holdsFiles(entry) || depth > WRAPPERS_MAX) return undefined;
-  // The walk names what cannot be opened.
+  // An error is ignored here, as `Walk` later reports each entry that cannot be opened.
   const inner = await entriesIn(entry).catch((): Entry[] => []);
   if (LADDER.some((step) => inner.some(({ name }) => name === `${step.name}.ts`))) return undefined;
   const named = (pattern: RegExp) => inner.filter(({ name }) => pattern.test(name)).length;
   const students = inner.flatMap((each) => fromPlatform(each)?.student ?? []);
-  // A student's own files may look like those of one student in Canvas's `submissions.zip`.
+  // Canvas-like names of a single student do not prove a class download, as a student's own files
+  // may look like that. Further evidence is needed.
   const isDownload = new Set(students).size > 1 || named(MOODLE) > 0 || isAlone ||
     /^submissions/i.test(entry.name);
   if (isDownload && students.length * 2 > inner.length) return inner;
@@ -49,7 +68,10 @@ async function classIn(entry: Entry, isAlone: boolean, depth = 1): Promise<Entry
   return isAlone && isPacked && isMany && named(/\.[jt]s$/) === 0 ? inner : undefined;
 }
 
-/** A class inside a class may wrap a platform's download, and no more. */
+/**
+ * Returns the students' uploads among the entries, unwrapping any download of a whole class. Such
+ * downloads may be nested at most two deep.
+ */
 export async function uploadsIn(entries: readonly Entry[], depth = 0): Promise<Upload[]> {
   const uploads: Upload[][] = [];
   for (const entry of entries) {

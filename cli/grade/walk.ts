@@ -1,4 +1,7 @@
-/** Walks all that one student has handed in, and finds out what each file is. */
+/**
+ * Walks through everything that one student has handed in, and classifies each file: saved work,
+ * code for an exercise, a lesson, or not understood.
+ */
 import { existsSync } from "node:fs";
 import { dirname, join, parse } from "node:path";
 import type { Lesson } from "../../islands/lesson/lesson.ts";
@@ -14,39 +17,54 @@ import type { Upload } from "./students.ts";
 interface Place {
   readonly upload: Upload;
   readonly entry: Entry;
-  /** Its path below the student's folder. */
+  /** The parts of the entry's path below the student's folder. */
   readonly names: readonly string[];
 }
 
 export interface HandedFile extends Place {
-  /** Where a check finds it. */
+  /** The place on disk from which a checker process can read the file. */
   readonly source?: Source;
-  /** It is saved work, even if it is damaged. */
+  /** True if the file is work saved from the lessons' page, even if it is damaged. */
   readonly isSaved?: boolean;
   readonly work?: SavedWork;
   readonly lesson?: Lesson;
-  /** The step that it is named after. */
+  /** The step of the exercise that the file is named after, such as `quorum` for `quorum.ts`. */
   readonly named?: string | undefined;
-  /** The steps whose functions it exports. Code that cannot be loaded counts for its named step. */
+  /**
+   * The steps whose functions the file exports. Code that cannot be loaded counts for the step that
+   * it is named after.
+   */
   readonly solves?: readonly string[];
-  /** It is named after a step, and lies in no student's folder. */
+  /** True if the file is named after a step, but lies in no student's folder. */
   readonly isUnclaimed?: boolean;
-  /** Why it is not understood. */
+  /** The message for the teacher if the file could not be read or understood. */
   readonly problem?: string;
 }
 
-/** For each student, so that nobody's files use up the share of another. */
+/**
+ * The limits on what one student may hand in. They apply per student, so that nobody can use up
+ * another's allowance.
+ */
 const MAX = { "files": 1_000, "MiB": 256, "files of code": 40 };
 const DEPTH_MAX = 12;
 
 const CODE = /\.(m?[jt]s|[jt]sx)$/;
 const SAVED = /\.(json|csv)$/i;
-/** How the names of saved files begin. A student's folder may hold other JSON and CSV files. */
+/**
+ * Matches the default names of the files that the lessons' page saves. A student's folder may also
+ * hold unrelated JSON and CSV files.
+ */
 export const SAVED_BY_PAGE = /^(dynamo-work|answers)/i;
-/** What Canvas and browsers add to a name that is taken: `quorum-1.ts`, `quorum (1).ts`. */
+/**
+ * Matches the suffix that Canvas and browsers add to a file name that is taken: `quorum-1.ts`,
+ * `quorum (1).ts`.
+ */
 export const COPY_NUMBER = /(?:-(\d{1,2})| ?\((\d+)\))+$/;
 const FUNCTIONS = LADDER.map(({ exported }) => exported);
-/** Only such a text is worth a process that loads it. */
+/**
+ * Matches source text that may export a step's function. Other files are not worth starting a
+ * process to load them.
+ */
 const MAY_SOLVE = new RegExp(
   `^(?=.*\\bexport\\b).*(\\b(${FUNCTIONS.join("|")})\\b|export *\\*)`,
   "s",
@@ -57,10 +75,13 @@ export class Walk {
   private readonly used = { "files": 0, "MiB": 0, "files of code": 0 };
   private renamed = 0;
 
-  /** `copies` is the path of a new folder for this student alone. */
+  /** `copies` is the path of a new folder for copies of this student's files. */
   constructor(private readonly checks: Checks, private readonly copies: string) {}
 
-  /** It goes level by level and the latest upload first, so a limit cuts off what counts least. */
+  /**
+   * Returns all files in the student's uploads, classified. The walk is breadth-first with the
+   * latest upload first, so that a limit cuts off the least important files.
+   */
   async filesIn(uploads: readonly Upload[]): Promise<HandedFile[]> {
     const files: HandedFile[] = [];
     const places = uploads.toSorted((a, b) => b.serial - a.serial).map((upload): Place => {
@@ -80,7 +101,7 @@ export class Walk {
         files.push({ ...place, isSaved, problem });
       }
     }
-    // A file can be loaded only when all that it may import is in its place.
+    // Code is loaded only now, when all files that it may import have been copied.
     for (const [i, file] of files.entries()) files[i] = await this.loaded(file);
     return files;
   }
@@ -116,7 +137,7 @@ export class Walk {
       return { source, isSaved: true, work: readSavedWork(source.file) };
     }
     if (!isCode && !MAY_SOLVE.test(text)) return unknown(NO_SOLUTION);
-    // Also code that solves nothing is copied, because a solution may import it.
+    // Code that solves no step is copied too, because a solution may import it.
     const source = this.sourceOf(place, text, CODE.test(name) ? name : `${name}.ts`);
     const stem = parse(name).name.toLowerCase().replace(COPY_NUMBER, "");
     const named = LADDER.find((step) => isCode && step.name === stem)?.name;
@@ -129,8 +150,9 @@ export class Walk {
   }
 
   /**
-   * Code in the student's own folder runs there. Anything else is copied, so that it cannot import
-   * another student's file. The copy takes the student's own name for it, unless a later upload has.
+   * Returns the place from which a checker loads the file. A file in the student's own folder on
+   * disk is loaded from there. Anything else is copied, so that it cannot import another student's
+   * file. The copy keeps the student's file name, unless a later upload has taken that name.
    */
   private sourceOf(place: Place, text: string, name: string): Source {
     const { upload, entry, names } = place;
