@@ -1,9 +1,10 @@
 /**
- * `deno task start`: the dashboard and a demo cluster.
+ * `deno task start`: serves the dashboard, and starts a demo cluster.
  *
- * The dashboard is available at once, while the cluster starts. When this process ends, every node ends
- * too. On a signal the nodes are asked to stop. If the process is killed, each node sees that its
- * standard input closes. With `--attach` it shows a cluster that runs elsewhere, and leaves it running.
+ * The dashboard is available at once, while the cluster starts. When this process ends, every node
+ * ends too. On a signal the nodes are asked to stop. If the process is killed, each node sees its
+ * standard input close. With `--attach`, the dashboard shows a cluster that runs elsewhere, and
+ * leaves it running.
  */
 import { Option } from "commander";
 import { addAttachOptions, attachedBy, type AttachOptions } from "./cli/attach_options.ts";
@@ -141,11 +142,12 @@ async function main(): Promise<void> {
   if (options.cluster && attached === null) void printDemoHelp(startDemo(registry));
   await ending;
   await Promise.all([registry.close(), loaded?.then(({ runs }) => runs.close())]);
-  // The event streams have ended with their clusters; nothing else must finish.
+  // The process can exit without waiting for the server, as its event streams have ended with their
+  // clusters.
   await exitAfterOutput(0);
 }
 
-/** Resolves at the first signal to end; later ones are ignored. */
+/** Resolves at the first SIGINT, SIGTERM or SIGHUP. Later signals are ignored. */
 function endOnSignals(): Promise<void> {
   const signals = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
   const { promise, resolve } = Promise.withResolvers<void>();

@@ -1,4 +1,6 @@
-/** The flags of `start --attach`, and the cluster that they name. */
+/**
+ * The flags of `start --attach`, which make the dashboard show a cluster that is already running.
+ */
 import { type Command, Option } from "commander";
 import { asFailure } from "../cluster/client/cluster_error.ts";
 import { readCredential, requireSecret } from "../cluster/client/credentials.ts";
@@ -26,7 +28,10 @@ export function addAttachOptions(command: Command): void {
     .option("--ca <file>", CA_HELP);
 }
 
-/** Null without `--attach`. Ends the process if it cannot attach. */
+/**
+ * Connects to the cluster that `--attach` names, or returns null if that flag is absent. Ends the
+ * process if the cluster cannot be attached.
+ */
 export async function attachedBy(
   { attach: nodes, secretFile, kvTokenFile, ca }: AttachOptions,
   log: (text: string) => void,

@@ -1,4 +1,7 @@
-/** The flags of `cluster --autoscale`, and the lines that tell what the autoscaler does. */
+/**
+ * The flags of `cluster --autoscale`, and the log lines that report the autoscaler's settings and
+ * decisions.
+ */
 import { type Command, InvalidArgumentError, Option } from "commander";
 import {
   AUTOSCALE_DEFAULTS,
@@ -17,7 +20,7 @@ import type { LaunchOptions } from "../cluster/launcher/launcher.ts";
 import { NODES_MAX } from "../nodes/config/cluster_config_file.ts";
 import { decimal, EXIT_REFUSED, fail, timed } from "./options.ts";
 
-/** The flags that need `--autoscale`, by the setting that each gives. */
+/** The flags that are valid only with `--autoscale`, keyed by the setting that each one sets. */
 const OPTIONS = new Map<keyof AutoscaleSettings, Option>([
   ["dryRun", new Option("--dry-run", "prints the decisions, and changes nothing")],
   [
@@ -53,8 +56,8 @@ function bounds(text: string): Pick<AutoscaleSettings, "nodesMin" | "nodesMax"> 
 }
 
 /**
- * The autoscaler's settings, null without `--autoscale`, and the launch options that go with them: a new
- * cluster begins at the lower bound. Exits with 2 for flags that do not fit together.
+ * Returns the autoscaler's settings (null without `--autoscale`) and the launch options adjusted to
+ * them: a new cluster starts at the minimum size. Exits with 2 if the flags contradict each other.
  */
 export function withAutoscale(
   launch: LaunchOptions,
@@ -72,7 +75,8 @@ export function withAutoscale(
     ...Object.fromEntries(given.map(([name, option]) => [name, flags[option.attributeName()]])),
     ...flags.autoscale as ReturnType<typeof bounds>,
   };
-  // The N of a stored cluster is checked when the cluster runs.
+  // The N of a cluster that restarts from `--data` is not known yet, so it is checked once the
+  // cluster runs.
   const isStored = launch.dataDir !== undefined && holdsCluster(launch.dataDir);
   const n = launch.config?.n ?? (isStored ? 1 : clusterConfig({}).n);
   const problem = policyProblem({ ...autoscale, n });

@@ -1,4 +1,7 @@
-/** `deno task choose`: the smallest cluster that meets some targets, and a test of that advice. */
+/**
+ * `deno task choose`: finds the smallest cluster that meets the user's targets, and tests that
+ * advice in a run.
+ */
 import { existsSync } from "node:fs";
 import { dirname } from "node:path";
 import { environmentOf } from "../cluster/experiments/environment.ts";
@@ -45,7 +48,7 @@ type Flags = SampleOptions & Partial<Record<Exclude<keyof Question, "p99Ms"> | "
   readonly json?: boolean;
 };
 
-/** No cluster fits, or a run contradicts the advice. */
+/** The exit code if no cluster meets the targets, or a test run contradicts the advice. */
 const EXIT_UNMET = 1;
 
 const NAMES = Object.keys(FLAGS) as (keyof Question)[];
@@ -78,7 +81,10 @@ function readFlags(): Flags {
   return command.opts<Flags>();
 }
 
-/** The parameters of the question, with a spec in place of each file. */
+/**
+ * Returns the question's parameters from the flags. A file of measured latencies is read, and
+ * replaced with a latency spec.
+ */
 function givenBy(flags: Flags): Record<string, string> {
   const given: Record<string, string> = {};
   let hasFile = false;
@@ -86,7 +92,8 @@ function givenBy(flags: Flags): Record<string, string> {
     const text = flags[name === "p99Ms" ? "p99" : name];
     if (text === undefined) continue;
     given[name] = text;
-    // A number is a spec even if a file has that name. No spec has a slash or such an ending.
+    // A number is a latency spec even if a file has that name. Text with a slash or a file
+    // extension is always a file, as no spec looks like that.
     const isFile = /\/|\.[a-z]{3,5}$/.test(text) || (!isQuantity(text) && existsSync(text));
     if (!/atency/.test(name) || !isFile) continue;
     const { legs, summary } = readSamplesFile(flagOf(name), text, flags);
@@ -98,7 +105,10 @@ function givenBy(flags: Flags): Record<string, string> {
   return withZones(given);
 }
 
-/** Tries the advice, and prints the outcome. */
+/**
+ * Runs the advised cluster on the simulator or on real processes, and prints whether the run
+ * confirms the advice.
+ */
 async function tryOn(engine: Engine, signal: AbortSignal): Promise<Result> {
   const { seed } = flags;
   const plan = { experiment: CHOOSE.name, engine, seed, given };

@@ -1,8 +1,8 @@
 /**
- * `deno task cluster`: a cluster of real processes on this machine, until Ctrl-C.
+ * `deno task cluster`: runs a cluster of real processes on this machine, until Ctrl-C.
  *
- * It prints the nodes' addresses on stdout, as text or as one JSON line, and events on stderr. The nodes
- * go on serving when nobody reads these streams.
+ * The command prints the nodes' addresses on stdout, as text or as one JSON line, and events on
+ * stderr. The nodes keep serving even if nobody reads these streams.
  */
 import { Option } from "commander";
 import { jsonLine } from "../lib/text/json_text.ts";
@@ -106,11 +106,15 @@ function readOptions(): Options {
   return { ...withAutoscale(launch, flags), json: flags.json === true };
 }
 
-/** Resolves with the first signal that asks the launcher to end. Later signals are ignored. */
+/**
+ * Listens for the signals that end the launcher. The first one resolves `asked` and aborts
+ * `signal`. Later signals are ignored.
+ */
 function untilAskedToEnd(): { readonly asked: Promise<Deno.Signal>; readonly signal: AbortSignal } {
   const aborter = new AbortController();
   const { promise, resolve } = Promise.withResolvers<Deno.Signal>();
-  // A terminal sends SIGINT to npx, deno and all children at once, and some of them forward it too.
+  // Signals may arrive more than once: a terminal sends SIGINT to npx, deno and all children, and
+  // some of them forward it too.
   for (const name of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
     Deno.addSignalListener(name, () => {
       resolve(name);
@@ -120,19 +124,26 @@ function untilAskedToEnd(): { readonly asked: Promise<Deno.Signal>; readonly sig
   return { asked: promise, signal: aborter.signal };
 }
 
-/** What the user does to restart the nodes that are down. */
+/** Returns the command or key with which the user restarts the nodes that are down. */
 function howToRestart(): string {
   return operatingSystem().hasUnixSignals ? `kill -USR2 ${Deno.pid}` : "the Enter key";
 }
 
-/** Not the Enter key everywhere: a Unix shell stops a job that reads the terminal in the background. */
+/**
+ * Calls `listener` when the user asks to restart nodes: on SIGUSR2, or on the Enter key where there
+ * are no Unix signals. Unix cannot use the Enter key, as a shell stops a background job that reads
+ * the terminal.
+ */
 function onAskedToRestart(listener: () => void): void {
   if (operatingSystem().hasUnixSignals) Deno.addSignalListener("SIGUSR2", listener);
-  // The cluster also runs without a standard input.
+  // Errors are ignored, as the cluster must also run without a standard input.
   else readLines(Deno.stdin.readable, listener).catch(() => {});
 }
 
-/** `known` has the ids of the nodes that the user has been told of. */
+/**
+ * Logs that a node has left, crashed, joined or restarted. `known` holds the ids of the nodes that
+ * the user already knows about.
+ */
 function report(cluster: RunningCluster, known: Set<string>, { node, before }: NodeChange): void {
   if (!cluster.nodes.some(({ id }) => id === node.id)) {
     say(`node ${node.id} is no longer a member: it has ended and will not be restarted`);

@@ -1,4 +1,7 @@
-/** Load curves in CSV files. A command reads the file once, and passes on its points. */
+/**
+ * Reads load curves from CSV files. A command reads such a file once, and passes on the curve's
+ * points instead of the path.
+ */
 import { type Command, Option } from "commander";
 import { existsSync } from "node:fs";
 import { dirname, isAbsolute, join, resolve } from "node:path";
@@ -16,7 +19,10 @@ export function addCurveFlags(command: Command): Command {
   return addTableFlags(command, "a table").addOption(dates.choices(DATE_ORDERS));
 }
 
-/** A file may have any name, but `day` is a curve even if a file has that name. */
+/**
+ * True if `text` is the name of a curve file. Text that parses as a curve, such as `day`, is a
+ * curve even if a file has that name.
+ */
 export function namesCurveFile(text: string, dir: string = "."): boolean {
   try {
     parseCurve(text);
@@ -26,7 +32,10 @@ export function namesCurveFile(text: string, dir: string = "."): boolean {
   }
 }
 
-/** The points of the file that the text names, or else the text. Exits with 2 for a bad file. */
+/**
+ * If `text` names a curve file, returns that file's points as a curve spec. Otherwise returns
+ * `text`. Exits with 2 for a bad file.
+ */
 export async function curveText(text: string, options: CurveOptions, dir = "."): Promise<string> {
   const { curve, doubtful } = await readCurve(text, options, dir);
   warnOfFiles(doubtful);
@@ -37,7 +46,10 @@ export function warnOfFiles(files: Files): void {
   for (const warning of fileWarnings(files)) writeAll(Deno.stderr, `warning: ${warning}\n`);
 }
 
-/** `doubtful` has the file if its reader warns, so that an experiment can carry the warning. */
+/**
+ * Reads the curve file that `text` names, if it names one. `doubtful` lists the file if reading it
+ * raised warnings, so that an experiment can include them in its report.
+ */
 async function readCurve(
   text: string,
   options: CurveOptions,
@@ -45,7 +57,8 @@ async function readCurve(
 ): Promise<{ curve: string; doubtful: Files }> {
   if (!namesCurveFile(text, dir)) return { curve: text, doubtful: new Map() };
   const path = isAbsolute(text) ? text : join(dir, text);
-  // Its library of dates is slow to load, and most runs have no such file.
+  // The CSV reader is imported on demand, as its date library is slow to load and most runs have no
+  // curve file.
   const { readCurveCsv } = await import("../lib/readers/curve_csv.ts");
   try {
     const { curve, about } = readCurveCsv(readUserFile(path, "table"), path, options);
@@ -59,7 +72,10 @@ async function readCurve(
   }
 }
 
-/** The scenario or experiment of the file at `path`, with the points of its workload's curve. */
+/**
+ * Takes the scenario or experiment that was read from `path`, and replaces the name of a curve file
+ * in its workload with the curve's points.
+ */
 export async function withCurvePoints(
   input: unknown,
   path: string,

@@ -1,6 +1,7 @@
 /**
- * `dynamo <command>`, the program that the npm package installs. Node.js runs it, and it starts the
- * command's own program with Deno. So only that command is loaded, with the runtime flags that it needs.
+ * `dynamo <command>`, the program that the npm package installs. It runs under Node.js, and starts
+ * the command's own program with Deno. That way only one command is loaded, with the runtime flags
+ * that it needs.
  */
 import process from "node:process";
 import { suggestion } from "../lib/text/suggestion.ts";

@@ -1,6 +1,7 @@
 /**
- * `deno task experiment`: the catalogue on the command line. `list` shows the experiments, `run`
- * runs one and writes its report, `merge` combines the shards of a grid.
+ * `deno task experiment`: the catalogue of experiments on the command line. `list` shows the
+ * experiments, `run` runs one and writes its report, and `merge` combines the results of a run that
+ * was split into shards.
  */
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { ConfigError } from "../lib/dynamo/types/config.ts";
@@ -53,7 +54,7 @@ import { SEED_DEFAULT } from "../lib/experiments/questions/plan_file.ts";
 import { sourceOf } from "./experiment/own_file.ts";
 import { partText } from "./experiment/summary_text.ts";
 
-/** A check of the experiment or one of its points has failed. */
+/** The exit code if a check of the experiment fails, or one of its points cannot be computed. */
 const EXIT_CHECKS = 1;
 
 interface Flags extends Omit<RunFlags, "seed">, CurveOptions {
@@ -196,12 +197,12 @@ async function run(name: string | undefined, flags: Flags): Promise<void> {
   }
 }
 
-/** The directory of `--out`, or a new one below `out`. */
+/** Returns the directory for a run's files: that of `--out`, or else a new one below `out/`. */
 function directoryFor(name: string, { out, resume, shard }: Flags): string {
   if (out !== undefined) return out;
   if (resume === true) fail("--resume needs --out, the directory of the run", EXIT_REFUSED);
   const time = new Date().toISOString().slice(0, 19).replaceAll(/[-:]/g, "").replace("T", "-");
-  // The tasks of an array start within the same second.
+  // The name includes the shard, because the tasks of a job array start within the same second.
   return `out/${name}-${time}${shard === undefined ? "" : `-shard-${shard.i}`}`;
 }
 
@@ -259,7 +260,7 @@ async function merge(dirs: readonly string[], out: string): Promise<void> {
   if (result.checks.some((check) => !check.passed)) Deno.exit(EXIT_CHECKS);
 }
 
-// Telling -----------------------------------------------------------------------------------------
+// Output ------------------------------------------------------------------------------------------
 
 function tell(
   out: string,

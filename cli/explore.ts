@@ -1,6 +1,7 @@
 /**
- * `deno task explore`: every order of events in small clusters, as far as a bound allows. A violation
- * is shrunk, drawn and written to files, together with the command that replays it.
+ * `deno task explore`: runs small clusters through every order of events, up to a bound on the
+ * deviations from the default order. A violation is shrunk, drawn and written to files, together
+ * with the command that replays it.
  */
 import { Option } from "commander";
 import type { Scope } from "../lib/simulation/explore/scope.ts";
@@ -20,18 +21,18 @@ interface Flags {
   readonly json?: boolean;
 }
 
-/** What became of one scope. */
+/** The result of exploring one scope. */
 interface Explored extends Progress {
   readonly scope: string;
   readonly seconds: number;
-  /** Whether all runs within the bound were explored. */
+  /** True if all runs within the bound on deviations were explored. */
   readonly toTheEnd: boolean;
   readonly violation: string | null;
   readonly replay: string | null;
 }
 
 const SHRINK_TRIES_MAX = 300;
-/** States between two looks at the clock. */
+/** The limits on time and states are checked once in this many states. */
 const STATES_AT_ONCE = 256;
 
 function readFlags(): { readonly flags: Flags; readonly scopes: readonly Scope[] } {

@@ -4,7 +4,10 @@ import { FAULT_KINDS, type FaultKind } from "../lib/faults/faults.ts";
 import { suggestion } from "../lib/text/suggestion.ts";
 import { EXIT_REFUSED, fail, items } from "./options.ts";
 
-/** The kinds in a list of kinds and aliases. Exits with 2 for an unknown name. */
+/**
+ * Returns the kinds of fault that a comma-separated list of kinds and aliases names. Exits with 2
+ * for an unknown name.
+ */
 export function kindsOf(list: string): readonly FaultKind[] {
   if (list === "none") return [];
   if (list === "all") return FAULT_KINDS;

@@ -1,26 +1,29 @@
 /**
- * `deno task fetch`: downloads everything that the tasks need, so that they work without network.
+ * `deno task fetch`: downloads everything that the tasks need, so that they work without a network.
  *
- * Two things come from the network: the npm packages in `deno.lock`, and the program behind Deno's
- * bundler. Deno downloads all packages when a program imports one of them, and the bundler's
- * program when something is bundled. This program imports no package statically, so that it can
+ * Two things come from the network: the npm packages in `deno.lock`, and the executable behind
+ * Deno's bundler. Deno downloads all packages when a program imports any one of them, and the
+ * bundler when something is bundled. This program imports no package statically, so that it can
  * explain a failed download.
  */
 import { explain, quoted, withoutColours } from "../cluster/launcher/start_failures.ts";
 
-/** A small package: importing it makes Deno download all of them. */
+/** A small npm package. Importing it makes Deno download all packages in `deno.lock`. */
 const PROBE = "tinyqueue";
 const ASSETS = new URL("../server/assets.ts", import.meta.url).href;
 type Assets = typeof import("../server/assets.ts");
 
 const say = (text: string) => console.error(text);
 
-/** An import that Deno does not resolve in advance. */
+/**
+ * Imports a module through a variable, so that Deno cannot resolve and download it before this
+ * program starts.
+ */
 function importLate(specifier: string): Promise<unknown> {
   return import(specifier);
 }
 
-/** Throws Deno's own error. */
+/** Downloads the packages and the bundler. A failure throws Deno's own error. */
 async function fetchEverything(): Promise<void> {
   await importLate(PROBE);
   const { bundleIslands } = await importLate(ASSETS) as Assets;

@@ -1,7 +1,7 @@
 /**
- * `deno task fuzz`: many seeds, each with its own cluster, workload and faults. A seed that fails a
- * check is shrunk, drawn and written to files, together with the command that replays it.
- * `fuzz merge` adds up the shards of a run, and reports them as one.
+ * `deno task fuzz`: simulates many seeds, each with its own random cluster, workload and faults. A
+ * seed that fails a check is shrunk, drawn and written to files, together with the command that
+ * replays it. `fuzz merge` adds up the shards of a run, and reports them as one run.
  */
 import { Option } from "commander";
 import { withDeprecatedFields } from "../lib/deprecated_names.ts";
@@ -33,13 +33,16 @@ interface Flags extends Sweep, ShardFlags {
   readonly shrinkTries: number;
   readonly failFast?: boolean;
   readonly json?: boolean;
-  /** The arguments of `fuzz merge`. */
+  /** The directories or files given to `fuzz merge`. Absent in a normal run. */
   readonly merge?: readonly string[];
 }
 
 /** The number of failing seeds that are shrunk and drawn. The others are only listed. */
 const SHRUNK_MAX = 3;
-/** By then there are enough seeds to estimate the time. */
+/**
+ * The first progress report comes after this long at most. By then, enough seeds have run to
+ * estimate the remaining time.
+ */
 const FIRST_REPORT_MS = 3_000;
 const SEEDS_MAX = 100_000_000;
 const MERGE_FLAGS = ["out", "shrinkTries", "json"];
@@ -70,7 +73,7 @@ function readFlags(): Flags {
     .option("--out <dir>", "directory for failing scenarios", "out/fuzz")
     .addOption(number("--shrink-tries <count>", "most runs for shrinking", 1, 100_000, 600))
     .option("--json", "one JSON object on stdout");
-  // Without an action of its own, a command that has subcommands would demand one.
+  // The empty action lets `fuzz` run without a subcommand, which commander would otherwise demand.
   addShardFlags(command).action(() => {});
   const merge = command.command("merge")
     .description("add up the shards of a run; takes --out, --shrink-tries and --json")
@@ -98,7 +101,8 @@ async function fuzz(flags: Flags, limits: SwarmLimits): Promise<FuzzSummary> {
   const stop = new AbortController();
   const onInterrupt = () => stop.abort();
   Deno.addSignalListener("SIGINT", onInterrupt);
-  // A terminal shows one line that is updated often. A log gets a new line now and then.
+  // On a terminal, one progress line is updated often. In a log, a new line is added every 30
+  // seconds.
   const everyMs = SHOWS_PROGRESS ? 200 : 30_000;
   let summary = emptySummary();
   const begunMs = performance.now();
@@ -168,7 +172,8 @@ async function run(flags: Flags): Promise<void> {
     const ended = hasFailed && flags.failFast ? "Ended at the first failing seed," : "Stopped";
     fail(`${ended} after ${summary.seeds} of ${part.seeds} seeds`, hasFailed ? 1 : 130);
   }
-  // A shard may have few seeds or none, so only the merge can tell that nothing was examined.
+  // Only an unsharded run or a merge requires successful operations, as a single shard may have few
+  // seeds or none.
   if (shard === undefined) requireOperations(summary);
   Deno.exit(summary.failures.length === 0 ? 0 : 1);
 }
@@ -204,7 +209,8 @@ function requireOperations({ operations }: FuzzSummary): void {
 /** Shrinks the first failing seeds, and prints the summary. */
 function report({ sweep, summary, realMs }: FuzzRun, flags: Flags): void {
   const explanations = summary.failures.slice(0, SHRUNK_MAX).flatMap(({ seed, violations }) => {
-    // Shards may come from another release, or from code that was changed since.
+    // The seed is run again before shrinking, as its shard may come from another release, or from
+    // code that has changed since.
     if (fuzzSeed(seed, limitsOf(sweep)).violations[0]?.checker !== violations[0]?.checker) {
       log(`warning: seed ${seed} does not fail here as it did in its shard`);
       return [];

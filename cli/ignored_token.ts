@@ -1,6 +1,9 @@
 import { commandLine } from "../lib/text/command.ts";
 
-/** The launcher's nodes take no token. A user who has set one must not believe that it protects them. */
+/**
+ * Warns if a client token is set in the environment. Nodes that the launcher starts ignore the
+ * token, and the user must not believe that it protects them.
+ */
 export function warnOfIgnoredToken(say: (text: string) => void): void {
   const variable = ["DYNAMO_KV_TOKEN", "DYNAMO_KV_TOKEN_FILE"].find((name) => Deno.env.get(name));
   if (variable === undefined) return;

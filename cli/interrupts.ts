@@ -1,8 +1,11 @@
-/** Ctrl-C for commands that first finish their work, and exit at once when they are asked again. */
+/**
+ * Handles Ctrl-C for commands that wind down gracefully at the first interrupt, and exit at once at
+ * the second.
+ */
 
 /**
- * A terminal sends its signal to every process of the command, and `dynamo` also forwards it. A signal
- * that follows the first one within this time is such a copy.
+ * A signal within this time of the first is a duplicate, not a second Ctrl-C. A terminal sends its
+ * signal to every process of the command, and `dynamo` also forwards it.
  */
 const COPY_MS_MAX = 500;
 export const EXIT_INTERRUPTED = 130;

@@ -1,4 +1,4 @@
-/** Writes what a run reports as JSON lines: its trace, or the clients' history. */
+/** Writes a run's trace or its clients' history to a file, as one JSON object per line. */
 import { jsonLine } from "../lib/text/json_text.ts";
 import { EXIT_REFUSED, fail, writeAll } from "./options.ts";
 
@@ -9,7 +9,10 @@ interface LinesFile {
   close(): void;
 }
 
-/** Exits with 2 if the file of that flag cannot be written. */
+/**
+ * Opens the file at `path` for lines of JSON. If that fails, exits with 2 and an error that names
+ * `flag`.
+ */
 export function openLines(flag: string, path: string): LinesFile {
   let file: Deno.FsFile;
   try {
@@ -17,7 +20,7 @@ export function openLines(flag: string, path: string): LinesFile {
   } catch (error) {
     return cannotWrite(flag, path, error);
   }
-  // In large blocks, because a long run has millions of lines.
+  // Lines are buffered and written in large blocks, because a long run has millions of them.
   let lines: string[] = [];
   const flush = () => {
     if (lines.length > 0) writeAll(file, lines.join("\n") + "\n");

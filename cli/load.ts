@@ -1,6 +1,6 @@
 /**
- * `deno task load`: a load on running nodes, on a cluster of the dashboard, or on any HTTP server
- * that takes PUT and GET. Exits with 1 when a threshold fails, or nothing succeeds.
+ * `deno task load`: puts load on running nodes, on a cluster of the dashboard, or on any HTTP
+ * server that takes PUT and GET. Exits with 1 if a threshold is missed, or no operation succeeds.
  */
 import process from "node:process";
 import { InvalidArgumentError, Option } from "commander";
@@ -34,7 +34,7 @@ import { showProgress } from "./progress.ts";
 const EXIT_THRESHOLD = 1;
 const SECONDS_DEFAULT = 30;
 const CLIENTS_DEFAULT = 10;
-/** Most operations in flight in an open loop. */
+/** The default limit on operations in flight, with `--rate`. */
 const IN_FLIGHT_DEFAULT = 500;
 const BUSY_SHARE = 0.9;
 
@@ -155,7 +155,8 @@ async function readCommandLine(): Promise<{ urls: readonly string[]; flags: Flag
   readArguments(addCurveFlags(command));
   const flags = command.opts<Flags>();
   if (flags.curve === undefined) return { urls: command.args, flags };
-  // --column may follow --curve, so the file is read after all flags.
+  // The curve's file is read only after all flags are parsed, as `--column` may come after
+  // `--curve`.
   return { urls: command.args, flags: { ...flags, curve: await curveText(flags.curve, flags) } };
 }
 
@@ -168,7 +169,10 @@ function addThreshold(text: string, before: readonly Threshold[]): readonly Thre
   return [...before, allowed(() => parseThreshold(text))];
 }
 
-/** What a flag's value means, or the error of the flag. */
+/**
+ * Returns the result of parsing a flag's value, and turns a `RangeError` into commander's error for
+ * an invalid argument.
+ */
 function allowed<T>(read: () => T): T {
   try {
     return read();
@@ -199,7 +203,10 @@ function settingsOf(flags: Flags): LoadSettings {
   };
 }
 
-/** The first Ctrl-C ends the load, the second one the command. */
+/**
+ * Returns a signal that the first Ctrl-C aborts, which ends the load. A second Ctrl-C ends the
+ * command.
+ */
 function untilInterrupted(): AbortSignal {
   const stop = new AbortController();
   onInterrupt(() => stop.abort());
@@ -236,7 +243,10 @@ async function measure(
   return { findings, isComplete };
 }
 
-/** A load generator that is short of CPU time measures itself. */
+/**
+ * Warns if this process used nearly a full core. The latencies may then be the load generator's
+ * own, not the store's.
+ */
 function warnOfBusyGenerator(
   { user, system }: ReturnType<typeof process.cpuUsage>,
   elapsedMs: number,
@@ -269,7 +279,8 @@ async function main(): Promise<void> {
     multiplex: flags.multiplex === true,
     token,
     isTokenForAnyServer: flags.kvTokenFile !== undefined,
-    // Deno's own `fetch` refuses a self-signed certificate, and would hand the token to a proxy.
+    // With a token or a CA, the project's own `fetch` is used: Deno's refuses a self-signed
+    // certificate, and would hand the token to a proxy.
     fetch: token !== undefined || needsCa
       ? trustingFetch(trust)
       : hasTls

@@ -1,4 +1,7 @@
-/** Reads the files that a scenario or an experiment names, and says what was taken from each. */
+/**
+ * Reads the data files that a scenario or an experiment refers to, such as a trace, and prints a
+ * summary of each.
+ */
 import { dirname, resolve } from "node:path";
 import { Fields } from "../lib/config/fields.ts";
 import type { CurveOptions } from "../lib/readers/curve_csv.ts";
@@ -11,8 +14,9 @@ import { EXIT_REFUSED, fail, writeAll } from "./options.ts";
 import { refuseTable } from "./table_flags.ts";
 
 /**
- * `from` is the path of the file that holds `input`. Files that it carries already are not read. Exits
- * with 2 for a bad file. The caller shows the files' warnings.
+ * Reads the files that `input` names, except those whose data it already embeds. Paths are relative
+ * to `from`, the file that holds `input`. Exits with 2 for a bad file. The caller shows the files'
+ * warnings.
  */
 export async function readNamedFiles(
   input: unknown,
@@ -45,14 +49,20 @@ export async function readNamedFiles(
   return files;
 }
 
-/** Exits with 2 if a text that could not be read is another kind of file. */
+/**
+ * Exits with 2 if `text` is recognisably another kind of file than `wanted`. Called after a parse
+ * error, to give a better message.
+ */
 export async function refuseWrongKind(what: string, text: string, wanted: Kind): Promise<void> {
   const { kindOfFile, wrongKind } = await import("../lib/readers/file_kind.ts");
   const why = wrongKind(kindOfFile(text), wanted);
   if (why !== null) fail(`Cannot read ${what}: ${why}`, EXIT_REFUSED);
 }
 
-/** The readers are slow to load, and most runs have no such file. */
+/**
+ * Returns the parser for one kind of data file. Parsers are imported on demand, as they are slow to
+ * load and most runs have no such file.
+ */
 async function readerOf(
   name: FileField,
   section: Fields,

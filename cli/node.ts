@@ -1,22 +1,24 @@
 /**
- * One node as a process: `deno task node --id n1 --port 9101`. Its flags are in
+ * Runs one node as a process: `deno task node --id n1 --port 9101`. The flags are in
  * `nodes/config/flag_table.ts`.
  *
- * It prints one line of JSON on standard output when it is ready, and everything else on standard
- * error. It exits with 0 when told to stop, with 2 when it cannot start as requested, and with 70
- * after an internal error.
+ * The node prints one line of JSON on standard output when it is ready, and everything else on
+ * standard error. It exits with 0 when told to stop, with 2 when it cannot start as requested, and
+ * with 70 after an internal error.
  *
- * SIGHUP ends a process that does not listen for it. So this file listens first, and only then loads
- * the node's modules, which takes most of a start.
+ * SIGHUP ends a process that does not listen for it. So this file listens first, and only then
+ * loads the node's modules, which takes most of the start-up time.
  */
 import type { NodeControls } from "./node/run.ts";
 
 async function main(): Promise<void> {
   const hadTerminal = Deno.stdin.isTerminal();
-  // A node that is still loading has nothing to reload: it reads its files afterwards.
+  // While `node` is null, SIGHUP needs no reload: a node that is still loading has yet to read its
+  // files.
   let node: NodeControls | null = null;
   Deno.addSignalListener("SIGHUP", () => {
-    // A terminal that closes sends SIGHUP too, and the node must not outlive it.
+    // A closing terminal also sends SIGHUP. The node then stops instead of reloading, as it must
+    // not outlive its terminal.
     if (!hadTerminal || Deno.stdin.isTerminal()) node?.reload();
     else if (node === null) Deno.exit(0);
     else node.stop();

@@ -49,7 +49,10 @@ export { items };
 
 // A cluster's flags -------------------------------------------------------------------------------
 
-/** The flags of {@link clusterFlags}, as commander returns them; also those of the configuration. */
+/**
+ * The parsed flags of {@link clusterFlags}. The object also holds the flags of the cluster's
+ * settings, which this type does not list.
+ */
 interface ClusterFlags {
   readonly nodes?: number;
   readonly name?: string;
@@ -89,7 +92,10 @@ export function clusterFlags(
   return command;
 }
 
-/** The options from the flags of {@link clusterFlags}. Only flags that were given are set. */
+/**
+ * Converts the flags of {@link clusterFlags} to options for a new cluster. Only flags that were
+ * given are set.
+ */
 export function initialConfigOptions(flags: ClusterFlags): InitialConfigOptions {
   const { nodes, name, weights, zones, seed } = flags;
   const values = flags as Readonly<Record<string, unknown>>;
@@ -108,13 +114,16 @@ export function initialConfigOptions(flags: ClusterFlags): InitialConfigOptions 
   });
 }
 
-/** The object without the fields that are undefined. */
+/** Returns a copy of the object without its undefined fields. */
 export function given<T extends object>(fields: T): { [K in keyof T]: Exclude<T[K], undefined> } {
   const entries = Object.entries(fields).filter(([, value]) => value !== undefined);
   return Object.fromEntries(entries) as { [K in keyof T]: Exclude<T[K], undefined> };
 }
 
-/** The message of a `ConfigError`, with the flag instead of the field at its start. */
+/**
+ * Returns the message of a `ConfigError`, with the setting's name at its start replaced by the flag
+ * that sets it.
+ */
 export function flagged(error: ConfigError): string {
   return error.message.replace(
     /^(\w+)(?= must )/,
@@ -124,7 +133,7 @@ export function flagged(error: ConfigError): string {
 
 // Running -----------------------------------------------------------------------------------------
 
-/** A command with help. */
+/** Creates a command-line parser with the help format that all commands share. */
 export function newCommand(name: string, description: string): Command {
   return new Command(name)
     .description(description)
@@ -133,9 +142,9 @@ export function newCommand(name: string, description: string): Command {
 }
 
 /**
- * Parses the command line. For invalid input it prints an error and exits with 2. From then on, an
- * error of the system, such as a full disk, ends the command with one line and not with a stack trace.
- * And no request to this machine goes to a proxy.
+ * Parses the command line, and exits with 2 for invalid input. It also sets up two things for the
+ * rest of the command: a system error, such as a full disk, prints one line instead of a stack
+ * trace, and requests to this machine bypass any proxy.
  */
 export function readArguments(command: Command): void {
   bypassProxyForLoopback();

@@ -1,6 +1,6 @@
 /**
- * `deno task pbs`: the latency of reads and writes and the staleness of reads, for any latencies
- * and quorums, by the WARS model of "Probabilistically Bounded Staleness" (VLDB 2012).
+ * `deno task pbs`: predicts the latency of reads and writes and the staleness of reads, for any
+ * latencies and quorums, by the WARS model of "Probabilistically Bounded Staleness" (VLDB 2012).
  */
 import { Option } from "commander";
 import { type Legs, parseLegs, PROFILES, SpecError } from "../lib/random/latency.ts";
@@ -113,7 +113,10 @@ function count(flags: string, description: string, most: number): Option {
   return new Option(flags, description).argParser(integer(1, most));
 }
 
-/** The legs from the flags, with their name. Exits with 2 for invalid flags. */
+/**
+ * Returns the latency distributions of the four WARS legs that the flags specify, with a name for
+ * the output. Exits with 2 for invalid flags.
+ */
 function readLegs(
   flags: Flags,
 ): { readonly name: string; readonly legs: Legs; readonly summary?: SamplesSummary } {
@@ -251,7 +254,7 @@ requireWithinN(flags);
 const { name, legs, summary } = readLegs(flags);
 const target = targetOf(flags);
 if (summary !== undefined) {
-  // With --json, stdout holds the result alone, which is the same for the same measurements.
+  // With `--json` the summary of the samples goes to stderr, so that stdout holds only the result.
   writeAll(flags.json === true ? Deno.stderr : Deno.stdout, `${describeSamples(summary)}\n\n`);
 }
 const { n, r, w, seed } = flags;
@@ -264,7 +267,8 @@ async function predict(coordinator: WarsCoordinator) {
   return { coordinator, report, quorums: target === null ? null : rankQuorums(tally, target) };
 }
 
-// Unless the user names a coordinator, the figures of the paper stand beside those of this store.
+// Without `--coordinator`, two predictions are shown: one for the paper's proxy coordinator, and
+// one for this store's.
 const first = await predict(flags.coordinator ?? "proxy");
 const advised = flags.coordinator === undefined && first.report.trials === flags.trials
   ? await predict(OWN_COORDINATOR)

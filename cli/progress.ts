@@ -1,4 +1,7 @@
-/** A command shows its progress in one line on a terminal. Logs and pipes do not get that line. */
+/**
+ * Shows a command's progress in one line on a terminal. Nothing is shown if stderr is a file or a
+ * pipe.
+ */
 import { writeAll } from "./options.ts";
 
 const CLEAR_LINE = "\r\x1b[K";

@@ -1,4 +1,4 @@
-/** Files of measured latencies, and the flags that say how to read them. */
+/** Reads files of measured latencies, and declares the flags that say how to interpret them. */
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { TIME_UNITS, type TimeUnit, timeUnitNamed } from "../lib/random/duration.ts";
 import { readSamples, SamplesError } from "../lib/readers/latencies/samples.ts";
@@ -14,7 +14,10 @@ export function addSampleFlags(command: Command): Command {
     .option("--unit <unit>", "of the samples: ns, us, ms, s (default: the file's, else ms)", unit);
 }
 
-/** For a command line without a file: exits with 2 if it describes one. */
+/**
+ * Exits with 2 if any flag that describes a file of samples was given. Called when the command line
+ * names no such file.
+ */
 export function refuseSampleFlags(flags: SampleOptions, needed: string): void {
   for (const option of ["unit", "column", "decimal", "times"] as const) {
     if (flags[option] === undefined) continue;
@@ -22,7 +25,7 @@ export function refuseSampleFlags(flags: SampleOptions, needed: string): void {
   }
 }
 
-/** Exits with 2 for a bad file. */
+/** Reads a file of measured latencies. Exits with 2 if the file cannot be read or understood. */
 export function readSamplesFile(
   flag: string,
   path: string,

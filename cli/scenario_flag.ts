@@ -1,4 +1,7 @@
-/** A flag that names a scenario file. Such a file determines a whole run. */
+/**
+ * Handles `--replay` and `--scenario`, the flags that name a scenario file. Such a file determines
+ * a whole run.
+ */
 import type { Command, Option } from "commander";
 import { ConfigError } from "../lib/dynamo/types/config.ts";
 import type { CurveOptions } from "../lib/readers/curve_csv.ts";
@@ -15,8 +18,9 @@ import { withFiles } from "../lib/readers/named_files.ts";
 import { readNamedFiles, refuseWrongKind } from "./named_files.ts";
 
 /**
- * Reads the file of a flag such as `replay`. Exits with 2, naming the file or field, if it is
- * invalid, and warns of settings without effect, and of a replay of another release's run.
+ * Reads the scenario file that `flag` names. Exits with 2 if the file is invalid, naming the file
+ * or the field. Warns of settings that have no effect, and of a replay of a run from another
+ * release.
  */
 export async function readScenarioFile(
   flag: string,
@@ -36,7 +40,8 @@ export async function readScenarioFile(
     const files = await readNamedFiles(input, path, curve);
     warnOfFiles(new Map([...doubtful, ...files]));
     const scenario = parseScenario(withFiles(input as Record<string, unknown>, files));
-    // `--scenario` runs on real processes, where no trace repeats.
+    // Only `--replay` warns about another release. `--scenario` runs on real processes, where a run
+    // never repeats exactly anyway.
     const note = flag === "replay" ? releaseNote(file) : null;
     if (note !== null) writeAll(Deno.stderr, `warning: ${note}\n`);
     if (flag === "scenario" && scenario.knobs !== undefined) {
@@ -60,7 +65,10 @@ export function warnOfUnused(scenario: Scenario, only?: string): void {
   }
 }
 
-/** Exits with 2 when any flag is given that is not in `beside`: the file determines the rest. */
+/**
+ * Exits with 2 if a scenario file's flag comes with any flag that is not listed in `beside`, as the
+ * file determines all other settings.
+ */
 export function requireAlone(command: Command, flag: string, beside: readonly string[]): void {
   const isAllowed = (option: Option) => beside.includes(option.attributeName());
   const given = command.options.filter((option) =>

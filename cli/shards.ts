@@ -1,6 +1,7 @@
 /**
- * The flags `--shard` and `--shards`, which split a sweep among the tasks of a batch system, and
- * what a merge says about shards that are absent.
+ * The flags `--shard` and `--shards`, which split a *sweep* (all seeds of a fuzz run, or all points
+ * of an experiment) among the tasks of a batch system. Also the messages of a merge about missing
+ * or mismatched shards.
  */
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { type Shard, SHARDS_MAX } from "../lib/experiments/runner.ts";
@@ -13,7 +14,7 @@ export interface ShardFlags {
   readonly shards?: number;
 }
 
-/** A shard cannot be determined or used. The message says why. */
+/** Thrown if this process's shard cannot be determined, or a shard cannot be merged. */
 export class ShardError extends Error {
   override name = "ShardError";
 }
@@ -45,19 +46,23 @@ function readShard(text: string): Shard | "auto" {
   );
 }
 
-/** Reads `i/n`; undefined for anything else. */
+/** Parses a shard of the form `i/n`. Returns undefined for any other text. */
 export function parseShard(text: string): Shard | undefined {
   const [i = 0, n = 0] = /^\d{1,6}\/\d{1,6}$/.test(text) ? text.split("/").map(Number) : [];
   return i >= 1 && i <= n && n <= SHARDS_MAX ? { i, n } : undefined;
 }
 
-/** The shard of this process; undefined for the whole sweep. Throws {@link ShardError}. */
+/**
+ * Returns the shard that this process should run, or undefined if it runs everything. Throws {@link
+ * ShardError}.
+ */
 export function shardOf({ shard, shards }: ShardFlags, env: Variables): Shard | undefined {
   if (shard !== "auto") {
     if (shards !== undefined) throw new ShardError("--shards needs --shard auto");
     return shard;
   }
-  // Slurm comes first, because it may itself run in the pods of a Job.
+  // Slurm's variables take precedence, because Slurm may itself run in the pods of a Kubernetes
+  // Job.
   if (env.SLURM_ARRAY_TASK_ID) return slurmShard(env, shards);
   if (!env.JOB_COMPLETION_INDEX) {
     throw new ShardError(
@@ -87,7 +92,8 @@ function slurmShard(env: Variables, shards: number | undefined): Shard {
   const evenLast = first + (n - 1) * step;
   const last = env.SLURM_ARRAY_TASK_MAX ? variable(env, "SLURM_ARRAY_TASK_MAX", first) : evenLast;
   const before = (variable(env, "SLURM_ARRAY_TASK_ID", first, last) - first) / step;
-  // Slurm does not tell a task which other indexes exist, so gaps hide its position.
+  // An array with gaps is refused. Slurm does not tell a task which other indexes exist, so the
+  // task cannot work out its position.
   if (last !== evenLast || !Number.isInteger(before)) {
     throw new ShardError(
       "--shard auto needs a Slurm array that is one range, such as 1-8 or 0-14:2: this one has " +
@@ -109,8 +115,8 @@ function variable(env: Variables, name: string, least: number, most = 2 ** 32): 
 }
 
 /**
- * Says which of the paths belong to another split of the sweep than most do; null if all have the same
- * number of shards.
+ * Returns an error message that names the paths whose total number of shards differs from the
+ * majority's. Returns null if all agree.
  */
 export function describeStrays(parts: readonly { path: string; n: number }[]): string | null {
   const [main, ...others] = [...Map.groupBy(parts, ({ n }) => n)]

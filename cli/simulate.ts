@@ -1,6 +1,7 @@
 /**
- * `deno task simulate`: one deterministic run of a simulated cluster, its checks and its trace
- * hash. The same flags or the same file give the same run, event for event, on any machine.
+ * `deno task simulate`: runs one simulated cluster deterministically, and prints its checks and its
+ * trace hash. The same flags or the same file produce the same run, event for event, on any
+ * machine.
  */
 import { Option } from "commander";
 import { withDeprecatedFields } from "../lib/deprecated_names.ts";
@@ -65,7 +66,7 @@ interface Flags extends CurveOptions {
   readonly json?: boolean;
 }
 
-/** Steps between two reports of progress. */
+/** The number of simulation steps between two updates of the progress line. */
 const STEPS_AT_ONCE = 200_000;
 
 async function readFlags(): Promise<{ readonly flags: Flags; readonly scenario: Scenario }> {
@@ -123,7 +124,7 @@ const BESIDE_REPLAY: readonly string[] = [
   "json",
 ];
 
-/** The scenario from the flags. Exits with 2 for an invalid one. */
+/** Builds the scenario from the flags. Exits with 2 if it is invalid. */
 function readScenario(flags: Flags, all: Parameters<typeof initialConfigOptions>[0]): Scenario {
   try {
     return fromFlags(flags, all);
@@ -137,7 +138,10 @@ function readScenario(flags: Flags, all: Parameters<typeof initialConfigOptions>
   }
 }
 
-/** A run from flags uses the whole protocol, like `cluster`. A scenario file sets what it needs. */
+/**
+ * The settings that turn on sloppy quorums and all background work, as in `cluster`. They apply to
+ * a run from flags; a scenario file must turn on what it needs.
+ */
 const BACKGROUND: Partial<ClusterConfig> = (() => {
   const { sloppy, hintedHandoff, gossipIntervalMs, antiEntropyIntervalMs, reapIntervalMs } =
     clusterConfig();
@@ -192,10 +196,13 @@ function seedOf(text: string): number {
   );
 }
 
-/** Other formats need the whole trace at once. */
+/**
+ * The limit on trace entries for the formats `chrome` and `shiviz`, which need the whole trace in
+ * memory.
+ */
 const ENTRIES_MAX = 2_000_000;
 
-/** The tracer that writes the file of --trace; null without one. */
+/** Returns the tracer that writes the file of `--trace`, or null if that flag is absent. */
 function traceFile(
   { trace, traceFormat }: Flags,
 ): { readonly tracer: TraceWriter; readonly close: () => void } | null {
@@ -232,7 +239,10 @@ function run(
 
 const PRINTED = ["operations", "throughput", "mean", "p50", "p99", "p999", TOO_FEW];
 
-/** Latency and throughput, for each kind of operation that was measured. Warns if they mislead. */
+/**
+ * Returns latency and throughput for each kind of operation in the run, and prints a warning if
+ * these figures may mislead.
+ */
 function figuresOfRun({ scenario, driver: { history, healedAt: healedAtUs } }: Run): Row[] {
   const untimed = { convergence: NOT_TIMED.unasked, recovery: NOT_TIMED.unasked };
   const outcome = { scenario, history, healedAtUs, checks: [], work: [], ...untimed };
@@ -248,7 +258,10 @@ function figuresOfRun({ scenario, driver: { history, healedAt: healedAtUs } }: R
   });
 }
 
-/** Writes the file of a flag. Exits with an error that names the flag. */
+/**
+ * Writes `text` to the file that a flag names. If that fails, exits with an error that names the
+ * flag.
+ */
 function writeTo(flag: string, path: string, text: string): void {
   try {
     Deno.writeTextFileSync(path, text);

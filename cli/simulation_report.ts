@@ -8,7 +8,7 @@ import { formatSeconds, plural } from "../lib/text/format.ts";
 import type { Row } from "../lib/experiments/experiment.ts";
 import { readable, TOO_FEW_NOTE } from "../lib/experiments/report/estimates.ts";
 
-/** The results of a run and of its checks. */
+/** Formats the results of one simulated run and of its checks. */
 export function describeRun(
   scenario: Scenario,
   result: RunResult,
@@ -56,7 +56,7 @@ function describeFigures(figures: readonly Row[]): string[] {
   return lines.join().includes("†") ? [...lines, `  ${TOO_FEW_NOTE}`] : lines;
 }
 
-/** One line for each check, and its first few violations. */
+/** Returns a line for each check, followed by its first few violations. */
 export function describeChecks(checks: readonly CheckResult[]): string[] {
   return checks.flatMap((check) => [
     `${verdict(check)} ${check.name.padEnd(22)} ${check.about} ` +
@@ -75,10 +75,13 @@ function describeExcused({ excused, excusedOperations = [], storedLost = 0 }: Ch
   return count === 0 ? "" : `, ${count} ${excused > 0 ? "lost and " : ""}excused`;
 }
 
-/** No line without a successful operation, or for the shards of a release that did not count. */
+/**
+ * Returns the line on how many successful operations ran within the fault budget. There is no line
+ * if none was counted, as in shards from an older release.
+ */
 function describeBudget({ budget }: Pick<RunResult, "budget">): string[] {
   const { within, beyond, excusedReads, excusedWrites } = budget;
-  // Rounded down, so that 100% means all.
+  // The percentage is rounded down, so that 100% really means all operations.
   const percent = Math.floor(1_000 * within / (within + beyond)) / 10;
   return within + beyond === 0 ? [] : [
     `fault budget: ${within} of ${
@@ -88,7 +91,7 @@ function describeBudget({ budget }: Pick<RunResult, "budget">): string[] {
   ];
 }
 
-/** A line if the run shows nothing. */
+/** Returns a FAILED line if the run proves nothing, as when no operation has succeeded. */
 export function describeUnproven({ unproven }: Pick<RunResult, "unproven">): string[] {
   return unproven === null ? [] : [`FAILED ${unproven}`];
 }
@@ -99,12 +102,12 @@ function verdict(check: CheckResult): string {
   return isUnused(check) ? "unused" : "ok    ";
 }
 
-/** A check that examined nothing shows nothing. */
+/** True if a check had nothing to examine, so its passing proves nothing. */
 function isUnused({ found, examined }: CheckResult): boolean {
   return found === 0 && examined === 0;
 }
 
-/** The results of many runs. */
+/** Formats the summary of a fuzz run over many seeds. */
 export function describeFuzz(summary: FuzzSummary, realMs: number): string {
   const { ok, failed, indeterminate } = summary.operations;
   const seconds = realMs / 1_000;

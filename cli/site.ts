@@ -1,10 +1,10 @@
 /**
- * `deno task site`: the pages that need no server, as static files: the stage, lessons,
- * exercises, staleness, experiments that run in the browser, and reports. Any file host can serve them, also below a path, so
- * that a class needs no installation.
+ * `deno task site`: writes the pages that need no server as static files: the stage, lessons,
+ * exercises, staleness, experiments that run in the browser, and reports. Any file host can serve
+ * them, even below a path, so a class needs no installation.
  *
- * The pages come from the dashboard itself. Their links are made relative, and what needs a server is
- * left out.
+ * The dashboard itself renders the pages. Their links are made relative, and whatever needs a
+ * server is left out.
  */
 import { basename, dirname, join } from "node:path";
 import { CATALOGUE } from "../lib/experiments/catalogue/catalogue.ts";
@@ -57,7 +57,10 @@ function readFlags(): Flags {
   return command.opts<Flags>();
 }
 
-/** The dashboard, without a cluster and without a socket. */
+/**
+ * Creates the dashboard in this process, without a cluster or a socket. The returned `read` renders
+ * the page at a path.
+ */
 async function pageSource() {
   const assets = await buildAssets(fetchPackages);
   if (assets.warning !== null) fail(assets.warning, 1);
@@ -87,7 +90,10 @@ async function pageSource() {
   return { assets, read, close: () => laboratory.runs.close() };
 }
 
-/** Reports by the name of their folder. */
+/**
+ * Returns the HTML of each `report.html` below `folder`, keyed by the name of the folder that holds
+ * it.
+ */
 async function reportsBelow(folder: string): Promise<ReadonlyMap<string, string>> {
   const found = new Map<string, string>();
   for await (const { name, isDirectory, isFile } of Deno.readDir(folder)) {

@@ -1,7 +1,9 @@
 /**
- * `deno task soak`: does a cluster of real processes keep acknowledged writes while its nodes are
- * killed, paused and cut off from each other? Exits with 1 when a write was lost or the cluster did
- * not converge. It also does to hand-started nodes what operators do, and checks each such act.
+ * `deno task soak`: tests whether a cluster of real processes keeps acknowledged writes while its
+ * nodes are killed, paused and cut off from each other. It also rehearses operators' procedures on
+ * nodes that are started without the launcher, and checks each one. Each such fault or procedure is
+ * called an *act*, as in `--acts`. Exits with 1 if a write was lost or the cluster did not
+ * converge.
  *
  * With `--scenario`, the faults are not random but come from a file, which `simulate --replay` can
  * also run in virtual time.
@@ -58,7 +60,7 @@ interface Options {
   readonly scenario: Scenario | null;
   readonly skipUnsupported: boolean;
   readonly soak: SoakOptions;
-  /** The file that gets the clients' operations. */
+  /** The path of `--history`, to which the clients' operations are written. */
   readonly history: string | undefined;
 }
 
@@ -170,15 +172,22 @@ function sayFor(id: string, line: string): void {
   log(`${id} | ${line}`);
 }
 
-/** The first Ctrl-C aborts the signal: the load ends and is verified. The second one exits. */
+/**
+ * Returns a signal that the first Ctrl-C aborts: the load then ends, and is still verified. A
+ * second Ctrl-C exits at once.
+ */
 function untilAskedToEnd(): AbortSignal {
   const aborter = new AbortController();
-  // After an exit, the nodes end because their pipes close.
+  // An exit at the second Ctrl-C leaves no nodes behind: they end when their pipes to this process
+  // close.
   onInterrupt(() => aborter.abort(new LaunchError("failed", "Ended before all nodes were ready")));
   return aborter.signal;
 }
 
-/** The command that repeats the run: the same acts on the same nodes, if not at the same instants. */
+/**
+ * Returns the command that repeats this soak: the same faults on the same nodes, though not at the
+ * same instants.
+ */
 function commandAgain(seed: string): string {
   const given = Deno.args.filter((arg, i) =>
     arg !== "--seed" && !arg.startsWith("--seed=") && Deno.args[i - 1] !== "--seed"
@@ -187,7 +196,7 @@ function commandAgain(seed: string): string {
   return commandLine(`soak ${words.join(" ")}`);
 }
 
-/** The text to print, and whether the run succeeded. */
+/** Runs the soak or the scenario. Returns the text to print, and whether all checks have passed. */
 async function carryOut(
   options: Options,
 ): Promise<{ readonly text: string; readonly ok: boolean }> {

@@ -1,15 +1,21 @@
-/** Tells errors of the system, such as a full disk, from defects of the program. */
+/** Distinguishes errors of the operating system, such as a full disk, from bugs in the program. */
 
-/** As a shell reports a program that was ended by SIGPIPE. */
+/**
+ * The exit code after a broken pipe, which a shell also reports for a program killed by SIGPIPE.
+ */
 const EXIT_PIPE = 141;
 
 export function isSystemError(error: unknown): error is Error {
   return error instanceof Error && "code" in error && /^E[A-Z0-9]+$/.test(String(error.code));
 }
 
-/** Does nothing for defects of the program: Deno shows where they happened. */
+/**
+ * Ends the process if `error` is a system error. Any other error is a bug, and is left to Deno,
+ * which prints its stack trace.
+ */
 export function endForSystemError(error: unknown, fail: (message: string) => never): void {
-  // Who reads the output has seen enough, like `head`.
+  // A broken pipe ends the command silently: the reader of the output, such as `head`, has seen
+  // enough.
   if (error instanceof Deno.errors.BrokenPipe) Deno.exit(EXIT_PIPE);
   if (isSystemError(error)) fail(error.message);
 }

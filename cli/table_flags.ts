@@ -1,9 +1,11 @@
-/** The flags that say how to read an ambiguous table, of latencies or of loads. */
+/** The flags that say how to read an ambiguous table of latencies or loads. */
 import { type Command, Option } from "commander";
 import { DECIMAL_MARKS, type LineError } from "../lib/tables/measurements.ts";
 import { EXIT_REFUSED, fail } from "./options.ts";
 
-/** Each flag, with the advice to give it. */
+/**
+ * For each table flag, the advice that an error gives when that flag would resolve the ambiguity.
+ */
 export const TABLE_FLAGS = {
   unit: "Give the unit with --unit",
   column: "Choose one with --column",
@@ -18,7 +20,10 @@ export function addTableFlags(command: Command, file: string): Command {
     .addOption(decimal.choices(DECIMAL_MARKS));
 }
 
-/** Exits with 2, and names the flag that resolves the ambiguity, if there is one. */
+/**
+ * Prints why a table cannot be read, with the flag that would help if there is one, and exits with
+ * 2.
+ */
 export function refuseTable(why: string, option: LineError["option"]): never {
   fail(option === undefined ? why : `${why}. ${TABLE_FLAGS[option]}.`, EXIT_REFUSED);
 }

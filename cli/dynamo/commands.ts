@@ -2,11 +2,11 @@
 import { commandLine } from "../../lib/text/command.ts";
 
 interface UserCommand {
-  /** The source of its program. */
+  /** The path of the command's source file, from the project's root. */
   readonly program: string;
-  /** One line for the overview. */
+  /** The command's line in the overview of `dynamo --help`. */
   readonly summary: string;
-  /** Arguments, each with what they do. */
+  /** The examples in the command's help, each as a description and the arguments. */
   readonly examples: readonly (readonly [about: string, args: string])[];
 }
 
@@ -153,7 +153,7 @@ export const COMMANDS = {
 
 export type CommandName = keyof typeof COMMANDS;
 
-/** The last section of a command's help. */
+/** Returns the section "Examples" that ends a command's help. */
 export function examplesOf(name: CommandName): string {
   const examples = COMMANDS[name].examples
     .map(([about, args]) => `  # ${about}\n  ${commandLine(name)} ${args}`.trimEnd());

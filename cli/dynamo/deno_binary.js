@@ -7,9 +7,9 @@ import { dirname, join } from "node:path";
 import process from "node:process";
 
 /**
- * Throws an error that says what to do if Deno is missing.
+ * Finds the Deno executable, or throws an error that says how to install it.
  *
- * @returns {string} The path of the program.
+ * @returns {string} The path of the executable.
  */
 export function denoBinary() {
   const { platform, arch } = process;

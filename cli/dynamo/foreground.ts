@@ -1,4 +1,7 @@
-/** Runs a program in place of this process, as far as Node.js 20 allows: it has no `exec`. */
+/**
+ * Runs a child program as if it had replaced this process: with the same terminal, signals and exit
+ * code. Node.js 20 has no `exec` that would really do so.
+ */
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync } from "node:fs";
@@ -8,11 +11,17 @@ import { isatty } from "node:tty";
 
 const FORWARDED = ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT", "SIGUSR2"] as const;
 const SHELL = "/bin/sh";
-/** Runs its arguments with SIGHUP ignored, which lasts until the program listens for that signal. */
+/**
+ * Arguments for a shell that runs a program with SIGHUP ignored. The signal stays ignored until the
+ * program installs its own listener.
+ */
 const IGNORE_HANGUP = ["-c", 'trap "" HUP; exec "$@"', "dynamo"];
 
 interface ForegroundOptions {
-  /** SIGHUP tells the program to read its files again, and so must not end it while it loads. */
+  /**
+   * True if the program reloads its files on SIGHUP. That signal must then not kill the program
+   * while it is still starting.
+   */
   readonly reloadsOnHangup: boolean;
 }
 
@@ -32,12 +41,14 @@ export async function runInForeground(
   let isAskedToEnd = false;
   const forward = (name: NodeJS.Signals) => {
     const isReload = reloadsOnHangup && name === "SIGHUP";
-    // A terminal that closes sends SIGHUP too, and the program must not outlive it.
+    // A closing terminal also sends SIGHUP. That one is forwarded as SIGINT, as the program must
+    // not outlive its terminal.
     const sent = isReload && hadTerminal && !isatty(0) ? "SIGINT" : name;
     isAskedToEnd ||= sent !== "SIGHUP";
     signalTo(child, sent);
   };
-  // Windows sends Ctrl-C to the child too, and `kill` would end the child without its clean-up.
+  // On Windows nothing is forwarded. The child gets Ctrl-C by itself, and `kill` would end it
+  // without its cleanup.
   if (isWindows) process.on("SIGINT", () => {});
   else for (const name of FORWARDED) process.on(name, () => forward(name));
   let code: number, signal: NodeJS.Signals | null;
@@ -45,22 +56,28 @@ export async function runInForeground(
     child = reloadsOnHangup && !isWindows && existsSync(SHELL)
       ? spawn(SHELL, [...IGNORE_HANGUP, program, ...args], { env, stdio: "inherit" })
       : spawn(program, args, { env, stdio: "inherit" });
-    // On Windows, Node.js puts its children in a job that ends with it.
+    // Windows needs no watcher: there, Node.js puts its children in a job object that ends with the
+    // parent.
     const stopWatching = isWindows || child.pid === undefined
       ? null
       : endWithThisProcess(child.pid);
     [code, signal] = await once(child, "exit");
     await stopWatching?.();
-    // SIGHUP can still come before the shell ignores it. The program has then done nothing yet.
+    // A SIGHUP can kill the shell before the shell has begun to ignore it. The program has done
+    // nothing by then, so it is simply started again.
   } while (reloadsOnHangup && signal === "SIGHUP" && !isAskedToEnd);
   if (signal === null) return code;
   process.removeAllListeners(signal);
   process.kill(process.pid, signal);
-  // Node.js ignores some signals, such as SIGPIPE. A shell reports them with this code.
+  // This line is reached if Node.js ignores the signal, as it does SIGPIPE. The exit code is the
+  // one that a shell reports for that signal.
   return 128 + constants.signals[signal];
 }
 
-/** Deno runs this file in a clone, and its `child.kill` sends only the first signal. */
+/**
+ * Sends a signal to the child if it still runs. `child.kill` is not used, because under Deno, which
+ * runs this file in a clone, it sends only the first signal.
+ */
 function signalTo({ pid, exitCode, signalCode }: ChildProcess, signal: NodeJS.Signals): void {
   try {
     if (pid !== undefined && exitCode === null && signalCode === null) process.kill(pid, signal);
@@ -70,13 +87,15 @@ function signalTo({ pid, exitCode, signalCode }: ChildProcess, signal: NodeJS.Si
 }
 
 /**
- * SIGKILL cannot be forwarded. A shell waits on a pipe from this process, and asks the child to end if
- * the pipe closes without a line. Returns a function that sends the line.
+ * Makes sure that the child ends even if this process gets SIGKILL, which cannot be forwarded. A
+ * watcher shell reads a pipe from this process, and sends SIGTERM to the child if the pipe closes
+ * without a line. Returns a function that sends that line, and so dismisses the watcher.
  */
 function endWithThisProcess(pid: number): () => Promise<unknown> {
   const script = `trap "" HUP INT QUIT TERM USR2; read -r _ || kill -TERM ${pid}`;
   const shell = spawn(SHELL, ["-c", script], { stdio: ["pipe", "ignore", "ignore"] });
-  // The command also works on a system without a shell.
+  // A failure to start the watcher is ignored, so that the command also works on a system without a
+  // shell.
   const ended = once(shell, "exit").catch(() => {});
   shell.stdin.on("error", () => {});
   return () => {

@@ -2,24 +2,33 @@
 import { NODE_V8_FLAGS } from "../../cluster/launcher/node_runtime.ts";
 import type { CommandName } from "./commands.ts";
 
-/** With V8's usual young generation, a simulation spends half of its time collecting garbage. */
+/**
+ * The flags for commands that simulate. With V8's default young generation, a simulation spends
+ * half of its time collecting garbage.
+ */
 const SIMULATOR = ["--v8-flags=--max-semi-space-size=64"];
-/** A trace of a million rows can need more than the 4 GB at which V8 gives up. */
+/** Raises V8's heap limit, as a trace of a million rows can need more than the default of 4 GB. */
 const LARGE_HEAP = "--max-old-space-size=12288";
-/** A run keeps its history, so collecting the old generation while it is small frees little. */
+/**
+ * The flags for a single simulated run. The old generation starts large, because a run keeps its
+ * whole history and early collections would free little.
+ */
 const ONE_RUN = [`${SIMULATOR},${LARGE_HEAP},--initial-old-space-size=256`];
-/** Each worker has a heap of its own, which V8 would let grow to four times what is alive. */
+/**
+ * The flags for a command with workers. Heap growth is limited, because each worker has its own
+ * heap, which V8 would let grow to four times its live data.
+ */
 const WORKERS = [`--v8-flags=--max-semi-space-size=32,${LARGE_HEAP},--heap-growing-percent=50`];
 
 const FLAGS: Partial<Record<CommandName, readonly string[]>> = {
   node: [NODE_V8_FLAGS],
-  // Otherwise garbage lets the memory of a long export or import grow.
+  // Without these flags, uncollected garbage makes the memory of a long export or import grow.
   admin: [NODE_V8_FLAGS],
   simulate: ONE_RUN,
   experiment: WORKERS,
   fuzz: SIMULATOR,
   explore: SIMULATOR,
-  // Otherwise a student's code could ask for a permission on the terminal.
+  // Without this flag, a student's code could prompt for a permission on the terminal.
   exercise: ["--no-prompt"],
 };
 

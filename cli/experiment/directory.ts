@@ -1,6 +1,7 @@
 /**
- * The directory of a run. Each finished point is appended to `points.jsonl` at once, so that a
- * stopped run can continue. All other files are made from it and from the catalogue:
+ * Reads and writes the directory of an experiment's run. Each finished point is appended to
+ * `points.jsonl` at once, so that a stopped run can continue. All other files are made from that
+ * file and from the catalogue:
  *
  *     points.jsonl  result.json  rows.csv  <series>.csv  <plot>.svg  report.html  <own name>.json
  */
@@ -24,18 +25,21 @@ import { VERSION } from "../../nodes/system/version.ts";
 import { describeStrays, namedShards, parseShard } from "../shards.ts";
 import { writeOwnFile } from "./own_file.ts";
 
-/** Identifies a run. A directory contains one run, and only the same run may continue in it. */
+/**
+ * The first line of `points.jsonl`, which identifies a run. A directory contains one run, and only
+ * the same run may continue in it.
+ */
 const runHeader = z.object({
   experiment: z.string(),
   engine: z.enum(ENGINES),
   seed: z.string(),
-  /** The parameters, as given. */
+  /** The parameters that the user has set, as unparsed text. */
   given: z.record(z.string(), z.string()),
-  /** The experiment as JSON if it is not in the catalogue. */
+  /** The user's own experiment as JSON. Absent for an experiment of the catalogue. */
   definition: z.string().optional(),
   points: z.int().min(0),
   shard: z.string().nullable(),
-  /** The release that began the run. Files of 0.1.0 have none. */
+  /** The release that began the run. Files of release 0.1.0 lack this field. */
   version: z.string().default("0.1.0"),
   startedAt: z.string(),
 });
@@ -46,7 +50,7 @@ interface StoredRun {
   readonly points: readonly PointResult[];
 }
 
-/** A directory cannot be used. The message says which one and why. */
+/** Thrown if a run's directory cannot be used. The message names the directory and the reason. */
 export class DirectoryError extends Error {
   override name = "DirectoryError";
 }
@@ -83,7 +87,8 @@ export async function readRun(dir: string): Promise<StoredRun | null> {
 }
 
 /**
- * The points of a run, each once. Throws {@link DirectoryError} with the line of an invalid one.
+ * Parses the lines of a run's points, and keeps one point for each index. Throws {@link
+ * DirectoryError} with the line number of an invalid point.
  */
 function readPoints(dir: string, header: RunHeader, lines: readonly unknown[]): PointResult[] {
   const points = new Map<number, PointResult>();
@@ -104,7 +109,10 @@ function readPoints(dir: string, header: RunHeader, lines: readonly unknown[]): 
   return [...points.values()];
 }
 
-/** The difference between the stored run and the requested one; null when they are the same. */
+/**
+ * Describes how the stored run differs from the requested run, or returns null if they are the same
+ * run.
+ */
 export function difference(stored: RunHeader, asked: RunHeader): string | null {
   for (const field of ["experiment", "engine", "seed", "shard", "points"] as const) {
     if (stored[field] !== asked[field]) {
@@ -119,11 +127,11 @@ export function difference(stored: RunHeader, asked: RunHeader): string | null {
   return sets(stored) === sets(asked) ? null : "the parameters differ";
 }
 
-/** The file of a run, open for appending points. */
+/** A run's `points.jsonl`, open for appending points. */
 export class RunFile {
   private constructor(private readonly file: Deno.FsFile) {}
 
-  /** Writes the header and the `kept` points, and opens the file. */
+  /** Rewrites `points.jsonl` with the header and the `kept` points, and opens it for appending. */
   static async open(
     dir: string,
     header: RunHeader,
@@ -150,8 +158,9 @@ export class RunFile {
 }
 
 /**
- * The result of a run in `dir`. If another release has left one for the same points there, it stays:
- * this release cannot make its checks again.
+ * Computes the result of the run in `dir` from its points. If another release has already written a
+ * result for the same points, that result is returned instead, as this release cannot repeat the
+ * other's checks.
  */
 export async function resultIn(
   dir: string,
@@ -183,9 +192,9 @@ export async function writeReports(
 }
 
 /**
- * Combines the shards of a grid. `missing` says what the grid lacks; null when it is complete.
- * Throws {@link DirectoryError} when a directory contains no run, when the runs differ in more than
- * their shard, or when a shard is repeated.
+ * Combines the points of a run's shards. `missing` describes the points that no shard has, or is
+ * null if the grid is complete. Throws {@link DirectoryError} if a directory contains no run, if
+ * the runs differ in more than their shard, or if a shard is repeated.
  */
 export async function mergeRuns(
   dirs: readonly string[],
@@ -222,7 +231,10 @@ export async function mergeRuns(
   };
 }
 
-/** A repeated shard usually stands in for another one, or means that two tasks had one index. */
+/**
+ * Throws if two directories hold the same shard or point. That usually means that one shard was
+ * given in place of another, or that two tasks had the same index.
+ */
 function requireDisjoint(runs: readonly (StoredRun & { readonly dir: string })[]): void {
   const places = new Map<string, string>();
   for (const { dir, header: { shard }, points } of runs) {
@@ -252,7 +264,10 @@ function describeMissing(runs: readonly StoredRun[], missing: readonly number[])
   return `${said}. Missing or incomplete: ${namedShards(numbers, n)}`;
 }
 
-/** Throws instead of overwriting another run, or points that are not among the merged ones. */
+/**
+ * Throws if writing the merged run to `out` would overwrite a different run, or points that are not
+ * among the merged ones.
+ */
 export async function requireOwn(
   out: string,
   header: RunHeader,

@@ -1,4 +1,7 @@
-/** Tells what a large question will cost, before it begins. */
+/**
+ * Estimates the time and memory that a user's own experiment will take, so that a large run can
+ * announce them before it begins.
+ */
 import { roomFor } from "../../cluster/experiments/room.ts";
 import { ParameterError } from "../../lib/config/parameters.ts";
 import { estimateMs } from "../../lib/experiments/estimate.ts";
@@ -7,7 +10,10 @@ import { formatAbout, formatBytes, plural } from "../../lib/text/format.ts";
 
 const LONG_MS = 10_000;
 
-/** The lines to print for the points that are `left`. Throws `ParameterError` if one of them cannot fit. */
+/**
+ * Returns the lines with the estimate for the points that are `left`; none for a short, small run.
+ * Throws `ParameterError` if a point cannot fit into memory.
+ */
 export function outlookOf(prepared: Prepared, left: readonly number[], cores: number): string[] {
   if (prepared.definition === undefined || left.length === 0) return [];
   const { workers, bytes, isLarge, warning, refusal } = roomFor(prepared, left, cores);

@@ -1,4 +1,7 @@
-/** The file of an own experiment: the one that a user gives, and the one that repeats a run. */
+/**
+ * Reads the JSON file in which a user defines an experiment, and writes the copy of it that repeats
+ * a run.
+ */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { definitionWarnings, readDefinition } from "../../lib/experiments/questions/definition.ts";
@@ -16,7 +19,10 @@ import { withCurvePoints } from "../curve_file.ts";
 import { readNamedFiles } from "../named_files.ts";
 import { log } from "../options.ts";
 
-/** `name` is one of the catalogue, or the path of a question or a scenario. */
+/**
+ * Returns the experiment and the seed that `name` refers to. `name` is an experiment of the
+ * catalogue, or the path of a file with a question or a scenario.
+ */
 export async function sourceOf(
   name: string,
   curve: CurveOptions,
@@ -37,7 +43,10 @@ export async function sourceOf(
   };
 }
 
-/** An experiment of the catalogue wins over a file of its name. */
+/**
+ * True if `name` refers to a file. The name of an experiment in the catalogue never does, even if
+ * such a file exists.
+ */
 function isPath(name: string): boolean {
   if (CATALOGUE.some((each) => each.name === name)) return false;
   return /\.json$/i.test(name) || existsSync(name) && !Deno.statSync(name).isDirectory;
@@ -52,8 +61,9 @@ function questionIn(text: string, name: string): unknown {
 }
 
 /**
- * Writes the file that repeats the run. It replaces only the file of the `earlier` run in that
- * directory: any other of that name is the user's own.
+ * Writes the experiment's JSON file into `dir`, so that the run can be repeated. An existing file
+ * is replaced only if the `earlier` run in that directory wrote it. Any other file of that name
+ * belongs to the user.
  */
 export async function writeOwnFile(
   dir: string,

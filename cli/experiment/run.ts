@@ -1,6 +1,6 @@
 /**
- * Runs experiments: one in its own directory, or all of them side by side, each with a report, and
- * with an index page.
+ * Runs one experiment into its directory, or all experiments into a directory each, with reports
+ * and an index page.
  */
 import { join } from "node:path";
 import type { Engine, Prepared } from "../../lib/experiments/experiment.ts";
@@ -29,27 +29,31 @@ import {
 } from "./directory.ts";
 import { outlookOf } from "./outlook.ts";
 
-/** The flags of a run. */
+/** The flags of `experiment run`. */
 export interface RunFlags {
   readonly seed: string;
   readonly set: Readonly<Record<string, string>>;
   readonly shard?: Shard | undefined;
-  /** Start again, whatever the directory contains. */
+  /** True to start from scratch, whatever the directory contains. */
   readonly fresh?: boolean;
-  /** Only continue an existing run. */
+  /** True to fail unless the directory has a run to continue. */
   readonly resume?: boolean;
   readonly workers: number;
 }
 
-/** The outcome of a run. */
+/** The outcome of one experiment's run, which may have been stopped early. */
 export interface Ended {
   readonly result: Result;
-  /** The names of the files written. */
+  /** The names of the files that were written to the run's directory. */
   readonly files: readonly string[];
-  /** Points done and requested, of the shard. */
+  /**
+   * The number of finished points. `wanted` is the number of points in the run, or in its shard.
+   */
   readonly done: number;
   readonly wanted: number;
-  /** Why a point failed; null when none did. Other points are kept. */
+  /**
+   * The error of a point that failed, or null if none did. The finished points are kept either way.
+   */
   readonly failure: string | null;
 }
 
@@ -65,7 +69,8 @@ export async function runInto(
   signal: AbortSignal,
 ): Promise<Ended> {
   const { header, points } = await beginOrGoOn(out, prepared, flags);
-  // A finished run of another release may have had another grid.
+  // The stored count of points wins, as a finished run of another release may have had a different
+  // grid.
   prepared = { ...prepared, pointCount: header.points };
   const done = new Set(points.map(({ index }) => index));
   const wanted = pointsOf(prepared.pointCount, flags.shard);
@@ -144,9 +149,9 @@ async function beginOrGoOn(
   return { header, points: [...points] };
 }
 
-// All of them -------------------------------------------------------------------------------------
+// Running all experiments -------------------------------------------------------------------------
 
-/** An entry of the index page. */
+/** One experiment with its outcome, as the index page lists it. */
 export interface Listed {
   readonly prepared: Prepared;
   readonly ended: Ended;
@@ -172,7 +177,7 @@ export async function runAllInto(
       path: `${prepared.experiment.name}/report.html`,
     }));
     await Deno.writeTextFile(join(out, "index.html"), listHtml(reports));
-    // The dashboard shows these as the pictures of the catalogue: `lib/experiments/data`.
+    // The dashboard's catalogue shows these pictures, from a copy in `lib/experiments/data`.
     const pictures = reports.map(({ experiment, result }) => [
       experiment.name,
       pictureOf(experiment.plots, result),
@@ -185,13 +190,16 @@ export async function runAllInto(
   return listed;
 }
 
-/** The engine for `--all`: the requested one, or null without it; by default the first. */
+/**
+ * Returns the engine on which `--all` runs an experiment: the requested engine, or by default the
+ * experiment's first. Null if the experiment lacks the requested engine.
+ */
 export function engineFor(engines: readonly Engine[], asked: Engine | undefined): Engine | null {
   if (asked === undefined) return engines[0] ?? null;
   return engines.includes(asked) ? asked : null;
 }
 
-// Telling -----------------------------------------------------------------------------------------
+// Progress ----------------------------------------------------------------------------------------
 
 const SAY_EVERY_MS = 200;
 

@@ -1,4 +1,4 @@
-/** A table of an experiment's summary, for a terminal. */
+/** Formats one table of an experiment's summary for a terminal. */
 import type { SummaryPart } from "../../lib/experiments/experiment.ts";
 import { columnsOf } from "../../lib/tables/csv.ts";
 import { tableLines } from "../../lib/text/table.ts";

@@ -17,15 +17,18 @@ interface ExplainOptions {
   readonly checker: string;
   /** The directory in which a folder for the scenario is created. */
   readonly out: string;
-  /** What people call the scenario; default: by its seed. */
+  /** The scenario's name in messages and in the name of its folder. Default: "seed N". */
   readonly name?: string;
   readonly triesMax: number;
-  /** The options of every run. Tests add a mutant here. */
+  /**
+   * Returns the options for each run of the scenario. Tests and exercises use it to replace a part
+   * of the store.
+   */
   readonly run?: () => RunOptions;
 }
 
 interface Explanation {
-  /** The explanation for users. */
+  /** The report to print: what failed, how to replay it, and the diagram. */
   readonly text: string;
   readonly scenario: Scenario;
   readonly files: {
@@ -38,12 +41,14 @@ interface Explanation {
 
 const TRACE_ENTRIES_MAX = 20_000;
 /**
- * After the last operation and fault, a run only waits and checks: only this much of it is drawn.
+ * The diagram ends this long after the last operation or fault. From then on, a run only waits and
+ * checks.
  */
 const TAIL_US = 50_000;
 
 /**
- * Shrinks and draws a failing scenario and writes the files. Throws when the check does not fail.
+ * Shrinks and draws a failing scenario, and writes the files. Throws if the scenario does not fail
+ * the check.
  */
 export function explain(whole: Scenario, options: ExplainOptions): Explanation {
   const { checker, triesMax, run = () => ({}), name = `seed ${whole.seed}` } = options;
@@ -87,20 +92,24 @@ export function explain(whole: Scenario, options: ExplainOptions): Explanation {
   return { text, scenario, files };
 }
 
-/** The founders, and the spares that take part. */
+/** Returns the ids of the nodes to draw: the founding nodes, and the spares that a fault names. */
 function nodesOf({ nodes, spares, faults, order = [] }: Scenario): string[] {
   const named = [...faults, ...order.flatMap((each) => "fault" in each ? each.fault : [])]
     .flatMap((fault) => "by" in fault ? fault.by : "node" in fault ? fault.node : []);
   return [...nodes, ...spares.filter(({ id }) => named.includes(id))].map(({ id }) => id);
 }
 
-/** The virtual time of the last operation or end of a fault, µs; Infinity when it is not known. */
+/**
+ * Returns the virtual time, in microseconds, by which all operations have begun and all faults have
+ * ended. Infinity for a generated workload, whose times are not known in advance.
+ */
 function endOfActs({ workload, faults, durationMs }: Scenario): number {
   if (workload.kind !== "script") return Infinity;
   return Math.max(
     0,
     ...workload.operations.map((operation) => operation.atUs),
-    // A fault can do its harm as it ends: it releases a message, or brings a disk back.
+    // The end of a fault counts too, as it can cause the failure: it may release a held message, or
+    // bring an old disk back.
     ...faults.map((fault) => Math.min(endOf(fault), durationMs) * 1_000),
   );
 }

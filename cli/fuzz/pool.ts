@@ -11,19 +11,26 @@ interface PoolOptions {
   readonly seeds: number;
   readonly workers: number;
   readonly limits: SwarmLimits;
-  /** Ends at the lowest failing seed. `onOutcome` gets the seeds up to that one, in order. */
+  /**
+   * True to stop at the lowest failing seed. `onOutcome` then gets the seeds up to that one, in
+   * order.
+   */
   readonly failFast?: boolean;
   readonly signal?: AbortSignal;
   readonly onOutcome: (outcome: SeedOutcome) => void;
 }
 
-/** Runs every seed, or only those begun before the signal is aborted. */
+/**
+ * Runs all seeds on worker threads. After `signal` is aborted, only the seeds already begun are
+ * finished.
+ */
 export async function fuzzOnWorkers(options: PoolOptions): Promise<void> {
   let end = options.from + options.seeds;
   let next = options.from;
   const take = () => next < end && options.signal?.aborted !== true ? next++ : null;
   const count = Math.min(options.workers, options.seeds);
-  // An outcome waits for all lower seeds, because one of them may still fail on a slower worker.
+  // With `failFast`, an outcome is held back until all lower seeds are done, because one of them
+  // may still fail on a slower worker.
   const waiting = new Map<number, SeedOutcome>();
   let due = options.from;
   const untilFailure = (outcome: SeedOutcome): void => {

@@ -1,6 +1,6 @@
 /**
- * The file that each shard of a fuzz run leaves, `shard-I-of-N.json`, and the merge of these files.
- * Its name holds the shard, so all shards may share one directory.
+ * Writes the result file of each shard of a fuzz run, `shard-I-of-N.json`, and merges these files.
+ * The name includes the shard's number, so all shards may share one directory.
  */
 import { join } from "node:path";
 import { z } from "zod";
@@ -19,7 +19,7 @@ import { describeStrays, ShardError } from "../shards.ts";
 
 const count = z.int().min(0);
 
-/** The flags that decide the result. All shards of a run have the same. */
+/** The flags that determine the result of a fuzz run. They must be equal in all its shards. */
 const sweepSchema = z.object({
   from: count,
   seeds: count,
@@ -41,7 +41,8 @@ const fileSchema = z.object({
     events: count,
     virtualUs: z.number().min(0),
     faults: z.partialRecord(z.enum(FAULT_KINDS), count),
-    // A file of an earlier release lacks the situations that it did not count, and so does its merge.
+    // The record is partial, because a file of an earlier release lacks the situations that this
+    // release has added. The merge of such files lacks them too.
     sometimes: z.partialRecord(z.enum(SOMETIMES_NAMES), count)
       .transform((counts) => counts as FuzzSummary["sometimes"]),
     never: z.array(z.string()),
@@ -60,7 +61,7 @@ const fileSchema = z.object({
 export interface FuzzRun {
   readonly sweep: Sweep;
   readonly summary: FuzzSummary;
-  /** For a merged run, the sum over its shards. */
+  /** The wall-clock time of the run. For a merged run, it is the sum over the shards. */
   readonly realMs: number;
 }
 
@@ -72,7 +73,9 @@ interface StoredShard extends FuzzRun {
 
 const FILE_NAME = /^shard-\d+-of-\d+\.json$/;
 
-/** The seeds of a shard: consecutive ones, and the same number in each shard, give or take one. */
+/**
+ * Returns the consecutive seeds that one shard runs. The shards' sizes differ by at most one seed.
+ */
 export function seedsOf({ from, seeds }: Sweep, { i, n }: Shard): { from: number; seeds: number } {
   const before = (shards: number) => Math.ceil(seeds * shards / n);
   return { from: from + before(i - 1), seeds: before(i) - before(i - 1) };
@@ -81,24 +84,26 @@ export function seedsOf({ from, seeds }: Sweep, { i, n }: Shard): { from: number
 export function writeShard(dir: string, shard: Shard, { sweep, summary, realMs }: FuzzRun): void {
   const path = join(dir, `shard-${shard.i}-of-${shard.n}.json`);
   const stored = { version: VERSION, sweep: sweepSchema.parse(sweep), shard, realMs, summary };
-  // The file is renamed into place, so that a kill leaves no half of it.
+  // The file is renamed into place, so that a killed process leaves no half-written file.
   Deno.writeTextFileSync(`${path}.new`, `${JSON.stringify(stored)}\n`);
   Deno.renameSync(`${path}.new`, path);
 }
 
 interface MergedRun extends FuzzRun {
-  /** The version that made all shards. */
+  /** The release that wrote the shards, which is the same for all. */
   readonly version: string;
   readonly n: number;
-  /** The numbers of the shards that are absent or were stopped. */
+  /** The numbers of the shards that are missing or were stopped early. */
   readonly unfinished: readonly number[];
-  /** Those of them that ended with a failing seed, as under `--fail-fast`. */
+  /**
+   * The numbers of the unfinished shards whose last seed failed, as happens under `--fail-fast`.
+   */
   readonly failed: readonly number[];
 }
 
 /**
- * Adds up the shards in these directories or files. Throws {@link ShardError} for a damaged,
- * repeated or foreign shard.
+ * Adds up the shards in these directories or files. Throws {@link ShardError} for a shard that is
+ * damaged, repeated or from another run.
  */
 export function mergeShards(paths: readonly string[]): MergedRun {
   const all = paths.flatMap(filesIn).map(readShard);
@@ -164,7 +169,8 @@ function filesIn(path: string): string[] {
 
 function readShard(path: string): StoredShard {
   const read = fileSchema.safeParse(
-    // A shard holds all its failures, so no limit of size may refuse it.
+    // The file is read without the usual size limit, as a shard lists all its failures and may be
+    // large.
     reading(path, () => JSON.parse(fileText(Deno.readFileSync(path)))),
   );
   if (read.success) return { ...read.data, path };

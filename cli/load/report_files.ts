@@ -1,16 +1,18 @@
-/** Writes the report of a load test: all its files into a directory, or one file. */
+/**
+ * Writes the report of a load test, either as a directory with all its files or as a single file.
+ */
 import { dirname, join } from "node:path";
 import type { LoadReport } from "../../lib/load/report.ts";
 import { LOAD_FILES } from "../../lib/load/report_files.ts";
 
-/** What a single file has, by its ending. */
+/** Maps the extension of `--out` to the file of the report that is written there. */
 const SINGLE: Readonly<Record<string, string>> = {
   html: "report.html",
   json: "result.json",
   csv: "seconds.csv",
 };
 
-/** Says what to open. */
+/** Writes the report to `path`, and returns a line that tells the user which file to open. */
 export async function writeLoadReport(path: string, report: LoadReport): Promise<string> {
   const single = SINGLE[/\.([a-z]+)$/i.exec(path)?.[1]?.toLowerCase() ?? ""];
   if (single !== undefined) {

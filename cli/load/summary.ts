@@ -1,6 +1,6 @@
 /**
- * The summary of a load test for the terminal: thresholds first, then one line for each figure, with
- * the values below each other.
+ * Formats the summary of a load test for the terminal: thresholds first, then one line for each
+ * figure, with the values aligned.
  */
 import type { LoadReport } from "../../lib/load/report.ts";
 import type { LoadFindings } from "../../lib/load/load_run.ts";
@@ -10,7 +10,7 @@ import { latencyTexts, measuredText, msText, percentText } from "../../lib/load/
 import type { LoadFigures } from "../../lib/experiments/workload/tally.ts";
 import { formatCount, formatSeconds } from "../../lib/text/format.ts";
 
-/** How wide names and dots are together. */
+/** The width of a figure's name plus the dots that pad it, in characters. */
 const NAME_WIDTH = 26;
 const EXAMPLE_MAX = 90;
 
@@ -47,7 +47,7 @@ export function summaryOf(report: LoadReport): string {
   return lines.join("\n");
 }
 
-/** "errors ....................: 12  0.1%" */
+/** Formats one line of the summary, such as "errors ....................: 12  0.1%". */
 function line(name: string, value: string): string {
   return `  ${name} ${".".repeat(Math.max(2, NAME_WIDTH - name.length))}: ${value}`;
 }
@@ -63,7 +63,7 @@ function shortened(text: string): string {
   return text.length <= EXAMPLE_MAX ? text : `${text.slice(0, EXAMPLE_MAX - 1)}…`;
 }
 
-/** One line while the load runs: the figures of the last second. */
+/** Returns the progress line of a running load, with the figures of the last second. */
 export function progressLine(
   { all, points }: LoadFindings,
   { seconds, operations, rampUpSeconds }: LoadSettings,

@@ -1,4 +1,7 @@
-/** Runs the node of `cli/node.ts`: from the command line to the line that says that it is ready. */
+/**
+ * The body of `cli/node.ts`: parses the command line, starts the node, and prints the line that
+ * says that the node is ready.
+ */
 import process from "node:process";
 import { ConfigError } from "../../lib/dynamo/types/config.ts";
 import { parseLegs } from "../../lib/random/latency.ts";
@@ -38,21 +41,30 @@ import { ZoneLatency } from "../../lib/random/zone_latency.ts";
 const EXIT_USAGE = 2;
 const EXIT_DEFECT = 70;
 
-/** Errors call a setting by the flag or variable that gave it. */
+/**
+ * The flags and environment variables that were given, so that an error can name the one that set a
+ * value.
+ */
 let given: GivenFlags = new Map();
-/** A start may fail because of a misspelt variable. */
+/**
+ * Warnings about environment variables. They are added to the error of a failed start, which a
+ * misspelt variable may have caused.
+ */
 let variables: VariableReport = { summary: null, warnings: [] };
-/** For a failed start that is worth repeating. */
+/** The exit code after a failed start that may succeed if it is repeated. */
 let retryExitCode = EXIT_USAGE;
 
 export interface NodeControls {
-  /** Reads the credentials again. */
+  /** Reads the node's credentials from their files again. */
   reload(): void;
   /** Stops the node, and ends the process. */
   stop(): void;
 }
 
-/** Null if no node starts. The process then ends by itself. */
+/**
+ * Starts the node, and returns its controls. Returns null after `--help` or an error, in which case
+ * the process ends by itself.
+ */
 export function runNode(): NodeControls | null {
   try {
     return start();
@@ -73,7 +85,7 @@ function start(): NodeControls | null {
   const flags = parseFlags(given);
   retryExitCode = flags.retryExitCode ?? EXIT_USAGE;
   configureLog({ level: flags.logLevel ?? "info", format: flags.logFormat ?? "text" });
-  // Deno would print these in a form of its own.
+  // Uncaught errors go to the node's log. Deno would print them in its own format.
   addEventListener("error", (event) => failInstead(event, event.error));
   addEventListener("unhandledrejection", (event) => failInstead(event, event.reason));
   bypassProxyForLoopback();
@@ -85,7 +97,8 @@ function start(): NodeControls | null {
     : parseInitialConfigFile(readFlagFile("--initial-config", path), path);
   let isAnnounced = false;
   const onStarted = async (node: RunningNode, log: NodeLog) => {
-    // A launcher starts many nodes, and most of them never get a request that needs a schema.
+    // A launcher's node does not preload the API's schemas: a launcher starts many nodes, and most
+    // never get a request that needs one.
     await Promise.all([node.settled, flags.child || preloadSchemas()]);
     await findPart(node, flags, log);
     const { url, service: { boot: { self: id }, self: { url: advertisedUrl } } } = node;
@@ -104,17 +117,22 @@ function start(): NodeControls | null {
   });
   const exitAfter = (stopping: Promise<void>) => void stopping.then(() => exitAfterOutput(0), fail);
   const stop = () => exitAfter(runner.stop("prompt"));
-  // A launcher polls `/ready` too, but is no load balancer.
+  // A launcher's node stops without draining: the launcher polls `/ready` too, but is no load
+  // balancer that needs time to react.
   const drainMs = flags.drainMs ?? (flags.child ? 0 : undefined);
   Deno.addSignalListener("SIGTERM", () => exitAfter(runner.drainAndStop(drainMs)));
-  // Ctrl-C reaches every process on the terminal. A child leaves the reaction to its parent.
+  // A launcher's node ignores Ctrl-C, which reaches every process on the terminal, and waits for
+  // the launcher to stop it.
   Deno.addSignalListener("SIGINT", flags.child ? () => {} : stop);
   if (flags.child) obeyParent().then(stop);
   runner.start();
   return { reload: () => runner.reload(), stop };
 }
 
-/** Joins the cluster if the node was started for that. A member stays one. */
+/**
+ * Joins the cluster if the flags ask for that and the node is not a member yet. Otherwise logs how
+ * the node can be added. Also logs when the node later leaves or is removed.
+ */
 async function findPart(node: RunningNode, flags: NodeFlags, log: NodeLog): Promise<void> {
   const { service } = node;
   const id = service.boot.self;
@@ -164,14 +182,18 @@ function optionsOf(flags: NodeFlags): NodeOptions {
     seed,
     restored: flags.restored,
     onDefect: (error) => {
-      // The state may be wrong. Everything that was acknowledged is on disk.
+      // After an internal error the node exits, as its state in memory may be wrong. Every
+      // acknowledged write is already on disk.
       logDefect("Internal error, the node stops", error);
       exitAfterOutput(EXIT_DEFECT);
     },
   };
 }
 
-/** Reads this one flag ahead of the others, as an error in them is a line of the log too. */
+/**
+ * True if the log format is JSON. This flag is read before the others, as an error in them must be
+ * logged in that format too.
+ */
 function asksForJson(): boolean {
   const flag = Deno.args.join(" ").match(/.*--log-format[ =](\S*)/s)?.[1];
   return (flag ?? environment("DYNAMO_LOG_FORMAT")?.trim()) === "json";

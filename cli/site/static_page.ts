@@ -3,11 +3,17 @@
  * links become relative. A page `/learn/siblings` becomes `learn/siblings/index.html`.
  */
 
-/** Like the dashboard's policy. `frame-ancestors` does not work in a `meta` element. */
+/**
+ * The Content Security Policy of the static site. It is like the dashboard's, but without
+ * `frame-ancestors`, which does not work in a `meta` element.
+ */
 const POLICY = "default-src 'none'; script-src 'self'; style-src 'self'; font-src 'self'; " +
   "img-src 'self' data:; base-uri 'none'; form-action 'none'";
 
-/** An absolute link: its path without the first slash, and its query and fragment. */
+/**
+ * Matches a link that begins with a slash. The first group is the path after that slash, and the
+ * second is the query and fragment.
+ */
 const LINK = /^\/(?!\/)([^?#]*)(.*)$/s;
 const FILE_OR_ROOT = /^$|\.\w+$/;
 
@@ -17,8 +23,9 @@ const FROM_FILE =
   "npx --yes serve .";
 
 /**
- * Links that scripts make later are absolute. This script rewrites them as they appear, so that they
- * also work in a new tab. It is no module, because browsers load no modules from files.
+ * The script that makes links relative in the browser. Links that other scripts add later are
+ * absolute, so it rewrites them as they appear, and they also work in a new tab. It is a classic
+ * script, because browsers load no modules from `file:` URLs.
  */
 const SCRIPT = `{
   const root = new URL(document.documentElement.dataset.root, location.href);
@@ -41,7 +48,10 @@ const SCRIPT = `{
 }
 `;
 
-/** What starts processes has no place on a static site, nor has what only a server can answer. */
+/**
+ * Styles that hide the forms which need a server: the one that starts a cluster, and without
+ * JavaScript those that run an experiment.
+ */
 const STYLES = `form[action="/clusters"] {
   display: none !important;
 }
@@ -53,8 +63,8 @@ const STYLES = `form[action="/clusters"] {
 `;
 
 /**
- * The page at `path`, with relative links. Entries of the navigation that lead to no page of the site
- * are left out.
+ * Returns the HTML of the page at `path` with relative links, and without the navigation entries
+ * whose pages the site lacks.
  */
 export function relativePage(html: string, path: string, pages: readonly string[]): string {
   const depth = path.split("/").filter((part) => part !== "").length;
@@ -80,15 +90,21 @@ export function relativePage(html: string, path: string, pages: readonly string[
     .replaceAll('"/assets/', `"${root}assets/`);
 }
 
-/** A browser asks for `/favicon.ico` if a page names no icon, and that lies outside the site. */
+/**
+ * Returns the link to the site's icon. Without it a browser would ask for `/favicon.ico`, which may
+ * lie outside the site.
+ */
 const iconLink = (root: string) => `<link rel="icon" href="${root}icon.svg" type="image/svg+xml">`;
 
-/** A report as the page `reports/NAME/index.html`. */
+/** Adapts an experiment's report for its place in the site, `reports/NAME/index.html`. */
 export function reportInSite(html: string): string {
   return html.replace("</title>", `</title>${iconLink("../../")}`);
 }
 
-/** The site's own files, and the list of its reports if there are any. */
+/**
+ * Returns the site's extra files by path: its script, its styles, and an index of the reports if
+ * there are any.
+ */
 export function siteFiles(reports: readonly string[]): Readonly<Record<string, string>> {
   const list = reports.toSorted().map((name) => `<li><a href="${name}/">${name}</a></li>`).join(
     "\n",

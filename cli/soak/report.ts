@@ -1,4 +1,7 @@
-/** Describes the result of a soak to a person: what happened, sums that add up, and each check. */
+/**
+ * Formats the result of a soak for the terminal: the faults, the counts of requests, and the
+ * verdict of each check.
+ */
 import type { Convergence } from "../../cluster/client/convergence.ts";
 import type { Availability, Share } from "../../cluster/soak/availability.ts";
 import { ACT_NAMES, ACTS, isOperatorAct } from "../../cluster/soak/acts.ts";
@@ -44,7 +47,7 @@ export function describe(report: SoakReport): string {
   ].join("\n");
 }
 
-/** The ranges whose loss was accepted, such as "3 ranges in doubt". */
+/** Describes the ranges whose loss was accepted, in phrases such as "3 ranges in doubt". */
 export function acceptedOf(
   counts: Pick<SoakReport, "lostRangesAccepted" | "doubtfulRangesAccepted">,
 ): string[] {

@@ -17,7 +17,9 @@ import { EXIT_REFUSED, fail } from "../options.ts";
 import { describeChecks, describeUnproven } from "../simulation_report.ts";
 import { acceptedOf } from "./report.ts";
 
-/** Exits with 2 when real processes cannot run the scenario. */
+/**
+ * Runs the scenario on real processes. Exits with 2 if they do not support its faults or settings.
+ */
 export async function runScenarioFile(
   scenario: Scenario,
   options: LiveRunOptions,
@@ -33,7 +35,7 @@ export async function runScenarioFile(
   }
 }
 
-/** The beginning or the end of a fault, in one line. */
+/** Returns the log line for the beginning or the end of a fault. */
 export function describeFaultMoment(fault: Fault, begins: boolean): string {
   const { kind } = fault;
   if (!begins) return `${kind}${"node" in fault ? ` of ${fault.node}` : ""} ends`;

@@ -1,6 +1,7 @@
 /**
- * The launcher behind `startCluster`. Only the test's process holds the other end of its standard
- * input, so the input ends however that process ends. The launcher then removes the cluster.
+ * The launcher process behind `startCluster`. Only the test's process holds the other end of the
+ * launcher's standard input, so the input closes however the test ends. The launcher then stops the
+ * nodes and deletes their data.
  */
 import { setTimeout as delay } from "node:timers/promises";
 import { jsonLine } from "../../lib/text/json_text.ts";
@@ -18,16 +19,21 @@ const POLL_MS = 20;
 async function launch(options: TestClusterOptions, signal: AbortSignal): Promise<RunningCluster> {
   const { nodes = NODES_DEFAULT, n = Math.min(clusterConfig().n, nodes), ...quorums } = options;
   requireNodes(nodes);
-  // Other clusters may start with fewer nodes than replicas, because they can grow.
+  // The general launcher allows fewer nodes than replicas, because its clusters can grow. A test
+  // cluster cannot, so it is checked here.
   if (n > nodes) throw new Error(`n must be at most nodes (${nodes}): current value is ${n}`);
   return await launchCluster({ nodes, config: { n, ...quorums }, port: 0, listKeys: true, signal });
 }
 
-/** Why a request could still fail although its quorum is running; null if it cannot. */
+/**
+ * Returns why a request could still fail although enough nodes run for its quorum, or null if the
+ * cluster is ready.
+ */
 async function whyNotServing({ nodes, client }: RunningCluster): Promise<string | null> {
   const running = nodes.filter(({ state }) => state === "running");
   for (const node of running) {
-    // With nodes down there may be no quorum, and the test may want just that.
+    // A quorum is demanded only if all nodes run. With nodes down, the lack of a quorum may be just
+    // what the test wants.
     await client.ask(node, "GET /ready", { query: { quorum: running.length === nodes.length } });
   }
   return await client.suspicionAmong(running);
@@ -73,6 +79,6 @@ readLines(Deno.stdin.readable, (line) => {
   reply(order.number, launched.then((cluster) => obey(cluster, order)));
 }).catch(() => {}).then(() => ending.abort());
 await ended;
-// A launch that failed has left nothing.
+// A failed launch needs no cleanup, as it leaves nothing behind.
 await launched.then((cluster) => cluster.close(), () => {});
 await exitAfterOutput(0);

@@ -1,6 +1,6 @@
 /**
  * `dynamo-simulator/testing`: a throw-away cluster of processes for a test in Node.js or Deno.
- * Everything that is exported here is a promise to users.
+ * Everything that this file exports is public API.
  */
 import { spawn } from "node:child_process";
 import type { Socket } from "node:net";
@@ -12,13 +12,13 @@ import { denoBinary } from "../dynamo/deno_binary.js";
 import { type Order, type Reply, START } from "./orders.ts";
 
 export interface TestClusterOptions {
-  /** How many nodes. Their ids are `n1`, `n2`, and so on. Default: 5. */
+  /** The number of nodes. Their ids are `n1`, `n2`, and so on. Default: 5. */
   readonly nodes?: number;
-  /** The replicas of a key. Default: 3, or `nodes` if that is less. */
+  /** The number of replicas of each key. Default: 3, or `nodes` if that is less. */
   readonly n?: number;
-  /** The replies that a read needs. Default: 2, or `n` if that is less. */
+  /** The number of replies that a read needs. Default: 2, or `n` if that is less. */
   readonly r?: number;
-  /** The acknowledgements that a write needs. Default: 2, or `n` if that is less. */
+  /** The number of acknowledgements that a write needs. Default: 2, or `n` if that is less. */
   readonly w?: number;
 }
 
@@ -27,17 +27,24 @@ export interface TestCluster {
   readonly urls: string[];
   /** Ends the node with SIGKILL. Resolves when its process has ended. */
   kill(id: string): Promise<void>;
-  /** Starts the node again with its data, after stopping it if it runs. Resolves when it serves. */
+  /**
+   * Starts the node again with its data, after stopping it if it is running. Resolves when the node
+   * serves requests.
+   */
   restart(id: string): Promise<void>;
-  /** Resolves when all processes have ended and the data is deleted. It may be called again. */
+  /**
+   * Stops the cluster. Resolves when all processes have ended and the data is deleted. Calling it
+   * again is harmless.
+   */
   stop(): Promise<void>;
 }
 
 const OPTIONS = ["nodes", "n", "r", "w"];
 
 /**
- * Starts node processes on free ports and a temporary directory, and resolves when they serve. The
- * cluster keeps this process from ending only during a call, and ends with it.
+ * Starts node processes on free ports with a temporary directory, and resolves when they serve
+ * requests. The cluster keeps this process alive only while a call is pending, and ends when this
+ * process ends.
  */
 export async function startCluster(options: TestClusterOptions = {}): Promise<TestCluster> {
   requireOptions(options);
@@ -56,7 +63,10 @@ export async function startCluster(options: TestClusterOptions = {}): Promise<Te
   }
 }
 
-/** The launcher checks the ranges. These mistakes would not reach it as JSON. */
+/**
+ * Throws a `TypeError` for an unknown option or a value that is no integer, as JSON could hide such
+ * mistakes from the launcher. The launcher checks the values' ranges.
+ */
 function requireOptions(options: unknown): void {
   if (typeof options !== "object" || options === null) {
     throw new TypeError(`options must be an object: current value is ${inspect(options)}`);
@@ -76,22 +86,28 @@ class LauncherChild {
   private readonly waiting = new Map<number, (reply: Reply) => void>();
   private readonly closed: Promise<void>;
   private orders = START;
-  /** Why orders fail; null while the launcher takes them. */
+  /**
+   * The error message for further orders once the launcher has stopped or ended; null while it
+   * runs.
+   */
   private end: string | null = null;
 
   constructor(options: TestClusterOptions) {
     const program = programPath("cli/test_cluster/launcher_process.ts");
     const args = ["run", "-A", ...CACHED_ONLY, program, JSON.stringify(options)];
     const child = this.child = spawn(IS_PACKAGE ? denoBinary() : process.execPath, args, {
-      // Deno obeys NODE_OPTIONS too, and would load the test runner's hooks into every node.
+      // NODE_OPTIONS is cleared, as Deno obeys it too and would load the test runner's hooks into
+      // every node.
       env: { ...process.env, NODE_OPTIONS: "", DENO_NO_UPDATE_CHECK: "1", NO_COLOR: "1" },
-      // A SIGKILL to the test's process group must spare the launcher, which deletes the data.
+      // The launcher gets its own process group, so that it survives a SIGKILL to the test's group
+      // and can delete the data.
       detached: process.platform !== "win32",
     });
     let errors = "";
     child.stderr.on("data", (text) => errors += text);
     child.on("error", ({ message }) => errors += message);
-    // A launcher that has ended is reported by `close`.
+    // A failed write to the launcher is ignored, as the `close` event reports that the launcher has
+    // ended.
     child.stdin.on("error", () => {});
     createInterface({ input: child.stdout }).on("line", (line) => {
       const reply: Reply = JSON.parse(line);

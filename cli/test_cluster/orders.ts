@@ -1,9 +1,12 @@
 /**
- * What a test's process and its launcher send each other, as lines of JSON. The launcher gets the
- * cluster's options as its argument, and the end of its standard input is the order to stop.
+ * The messages between a test's process and its launcher, which are lines of JSON. The launcher
+ * gets the cluster's options as its argument, and stops when its standard input closes.
  */
 
-/** The number of the reply that ends the start. Orders are numbered from 1. */
+/**
+ * The number of the launcher's first reply, which reports that the cluster has started. Later
+ * orders and their replies are numbered from 1.
+ */
 export const START = 0;
 
 export interface Order {
