@@ -1,14 +1,14 @@
 /**
- * The directory of a cluster of local processes. It has the initial configuration and the secret that
- * the nodes share, and a subdirectory for each node. A lock lets one launcher use it at a time. The
- * system releases the lock however the launcher ends.
+ * The data directory of a cluster of local processes. It holds the initial configuration and the
+ * secret that the nodes share, and a subdirectory for each node. A lock lets only one launcher use
+ * the directory at a time, and the system releases that lock however the launcher ends.
  *
  *     DIR/cluster.json   DIR/secret (0600)   DIR/launcher.lock   DIR/n1/node.sqlite3   DIR/n2/…
  *     DIR/n1/identity.json, until the node's first start: see `assigned_identity.ts`
  *     DIR/members.json, once a node has joined or is gone
  *
- * The files of store format 1 have other names: see `migration/format1_cluster.ts`.
- * A temporary directory also contains a mark: see `temporary_directories.ts`.
+ * The files of store format 1 have other names: see `migration/format1_cluster.ts`. A temporary
+ * directory also contains a marker file: see `temporary_directories.ts`.
  */
 import { randomBytes } from "node:crypto";
 import { existsSync } from "node:fs";
@@ -54,19 +54,24 @@ const SECRET_BYTES = 32;
 const LOOK_AGAIN_MS = 1_000;
 
 export class ClusterDirectory {
-  /** Members of a stored cluster whose data is missing: their disks were replaced or removed. */
+  /**
+   * The members of a reopened cluster whose data is missing, because their disks were replaced or
+   * removed.
+   */
   withoutData: readonly NodeId[] = [];
-  /** The content of the secret's file when it was last seen. */
+  /**
+   * The last content read from the secret's file, kept so that a deleted file can be written again.
+   */
   private secret: Uint8Array | null = null;
   private readonly timer = setInterval(() => this.keepSecret(), LOOK_AGAIN_MS);
 
   private constructor(
     readonly path: string,
-    /** Created for this run, and removed at its end. */
+    /** True if the directory was created for this run, and is removed at its end. */
     readonly temporary: boolean,
-    /** The initial configuration that was found; null in a new directory. */
+    /** The initial configuration that an earlier launch stored here; null in a new directory. */
     readonly stored: InitialClusterConfig | null,
-    /** The member list that was found. */
+    /** The member list that an earlier launch stored here. */
     readonly storedMemberList: MemberList,
     private readonly lock: Deno.FsFile,
   ) {
@@ -74,10 +79,11 @@ export class ClusterDirectory {
   }
 
   /**
-   * Opens and locks the directory, and creates it if it is missing. Without a path it creates a
-   * temporary one, and removes those that dead launchers left.
-   * Throws {@link LaunchError} if the directory cannot be used, is in use, or is neither empty nor a
-   * cluster's; `ConfigError` if its initial configuration cannot be read.
+   * Opens and locks the directory, and creates it if it is missing. Without a path, creates a
+   * temporary directory, and removes those that dead launchers have left behind.
+   *
+   * Throws {@link LaunchError} if the directory cannot be used, is in use, or is neither empty nor
+   * a cluster's. Throws `ConfigError` if its initial configuration cannot be read.
    */
   static async open(path?: string): Promise<ClusterDirectory> {
     return await explainingErrors(path, () => ClusterDirectory.openLocked(path));
@@ -137,7 +143,8 @@ export class ClusterDirectory {
           continue;
         }
         withoutData.push(id);
-        // If this fails, the node says why, and the others start.
+        // An error is ignored here: the node reports it when it fails to start, and the other nodes
+        // still start.
         await makeDirectory(directory).catch(() => {});
         continue;
       }
@@ -147,7 +154,8 @@ export class ClusterDirectory {
       await writeAssignedIdentity(directory, { cluster, node: id, dataId });
     }
     this.withoutData = withoutData;
-    // Written last and atomically: a directory that has this file is complete.
+    // The initial configuration is written last and atomically, so a directory that has this file
+    // has all the others.
     await writeAtomically(
       this.initialConfigFile,
       join(this.path, INITIAL_CONFIG_DRAFT),
@@ -155,7 +163,10 @@ export class ClusterDirectory {
     );
   }
 
-  /** Puts back a secret that was deleted with the directory. Without it nobody could save the nodes' keys. */
+  /**
+   * Writes the secret's file again if somebody has deleted it, such as with the whole directory.
+   * Without the secret, nobody could export the data of the running nodes.
+   */
   private keepSecret(): void {
     try {
       if (this.secret !== null && !existsSync(this.secretFile)) {
@@ -164,11 +175,11 @@ export class ClusterDirectory {
       }
       this.secret = Deno.readFileSync(this.secretFile);
     } catch {
-      // There is no secret yet, or the disk fails. The next look tries again.
+      // There is no secret yet, or the disk fails. The timer tries again in a second.
     }
   }
 
-  /** Stores which nodes to start. */
+  /** Stores the member list, which tells a later launcher which nodes to start. */
   async writeMemberList(memberList: MemberList): Promise<void> {
     const [path, draft] = [join(this.path, MEMBER_LIST), join(this.path, MEMBER_LIST_DRAFT)];
     await writeAtomically(path, draft, memberList);
@@ -180,7 +191,7 @@ export class ClusterDirectory {
     await makeDirectory(this.nodeDirectory(id));
   }
 
-  /** Removes a node's directory. */
+  /** Removes a node's directory with all its data. */
   async removeNodeDirectory(id: NodeId): Promise<void> {
     await removeAll(this.nodeDirectory(id));
   }
@@ -197,7 +208,8 @@ export class ClusterDirectory {
   /** Releases the lock, and removes a temporary directory. */
   async close(): Promise<void> {
     clearInterval(this.timer);
-    // Before the lock is free, so that no other launcher removes the directory at the same time.
+    // The marker file goes before the lock is released, so that no other launcher removes the
+    // directory at the same time.
     if (this.temporary) await unmark(this.path);
     // The lock file stays. If it were removed, two launchers could each lock a file of that name.
     this.lock.truncateSync(0);
@@ -206,7 +218,7 @@ export class ClusterDirectory {
   }
 }
 
-/** What an interrupted first start may have left beside its members' directories. */
+/** The files that an interrupted first start may have left beside the members' directories. */
 const UNFINISHED: readonly string[] = [LOCK, MARK, SECRET, INITIAL_CONFIG_DRAFT];
 
 async function readStored(directory: string): Promise<InitialClusterConfig | null> {
@@ -227,7 +239,10 @@ async function readStored(directory: string): Promise<InitialClusterConfig | nul
   );
 }
 
-/** Whether an interrupted first start may have left this entry. The next start overwrites it. */
+/**
+ * True if an interrupted first start may have left this entry, so that the next start may overwrite
+ * it.
+ */
 function isUnfinished(directory: string, { name, isDirectory }: Deno.DirEntry): boolean {
   if (!isDirectory) return UNFINISHED.includes(name);
   return [...Deno.readDirSync(join(directory, name))].every((held) => held.name === IDENTITY_FILE);
@@ -243,8 +258,8 @@ async function readMemberList(directory: string): Promise<MemberList> {
 }
 
 /**
- * A reader, even after a crash, sees either the old file or the new one. A file that would stay the same
- * is not written, so that a cluster starts from its data on a full disk.
+ * Writes a JSON file so that a reader, even after a crash, sees either the old content or the new.
+ * Unchanged content is not written, so that a stored cluster can start on a full disk.
  */
 async function writeAtomically(path: string, draft: string, document: unknown): Promise<void> {
   const text = `${JSON.stringify(document, null, 1)}\n`;
@@ -263,7 +278,7 @@ async function readIfThere(path: string): Promise<string | null> {
   }
 }
 
-/** Turns known errors of the system into {@link LaunchError}s that say what to do. */
+/** Runs `work`, and turns known system errors into {@link LaunchError}s that say what to do. */
 async function explainingErrors<T>(path: string | undefined, work: () => Promise<T>): Promise<T> {
   try {
     return await work();
@@ -285,7 +300,7 @@ async function explainingErrors<T>(path: string | undefined, work: () => Promise
 async function makeDirectory(path: string): Promise<string> {
   try {
     await Deno.mkdir(path, { recursive: true, mode: 0o700 });
-    // The directory above it need not be readable.
+    // Syncing the parent directory may fail harmlessly, as that directory need not be readable.
     await syncFile(dirname(path)).catch(() => {});
     return path;
   } catch (error) {
@@ -312,12 +327,16 @@ function lockDirectory(directory: string): Deno.FsFile {
   try {
     file.writeSync(new TextEncoder().encode(`${Deno.pid}\n`));
   } catch {
-    // On a full disk the lock holds all the same; the process id is there for people.
+    // On a full disk the pid cannot be written, but the lock still holds. The pid is only for error
+    // messages.
   }
   return file;
 }
 
-/** The process id in a lock file; empty if it cannot be read, as on Windows while it is locked. */
+/**
+ * Returns the process id in a lock file, or an empty string if the file cannot be read, as on
+ * Windows while it is locked.
+ */
 function holderIn(path: string): string {
   try {
     return Deno.readTextFileSync(path).trim();
@@ -340,7 +359,7 @@ function removeAll(path: string): Promise<void> {
   return Deno.remove(path, { recursive: true }).catch(ignoreMissing);
 }
 
-/** Whether a launcher has created a cluster in this directory. */
+/** True if a launcher has created a cluster in this directory. */
 export function holdsCluster(path: string): boolean {
   return existsSync(join(path, INITIAL_CONFIG));
 }

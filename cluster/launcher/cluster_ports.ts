@@ -11,12 +11,18 @@ export const HOST = "127.0.0.1";
 export const PORT_DEFAULT = 9_100;
 
 interface WantedPorts {
-  /** 0: any free ports; left out: those that the cluster used last. */
+  /**
+   * The first node's port, or 0 for any free ports. If absent, a stored cluster uses its previous
+   * ports.
+   */
   readonly port?: number;
   readonly nodes?: number;
 }
 
-/** The ports of the initial members. Throws {@link ConfigError} for a port that is not allowed. */
+/**
+ * Returns the ports of the initial members. Throws {@link ConfigError} if the requested port is not
+ * allowed.
+ */
 export function portsFor(
   stored: InitialClusterConfig | null,
   { joined, leaving, gone }: MemberList,
@@ -41,7 +47,10 @@ export function portsFor(
   return Array.from({ length: count }, (_, i) => port + i);
 }
 
-/** Spare nodes, on free ports other than those of the members. */
+/**
+ * Returns a member entry for each spare node, on free ports that differ from the ports in
+ * `members`.
+ */
 export function sparesAt(ids: readonly NodeId[], members: readonly number[]): Member[] {
   const ports = freePorts(HOST, ids.length, members);
   return ids.map((id, i) => ({ id, url: `http://${HOST}:${ports[i]}`, weight: 1 }));
@@ -51,7 +60,7 @@ export function portsOf(members: readonly Pick<Member, "url">[]): number[] {
   return members.map(({ url }) => Number(new URL(url).port));
 }
 
-/** Throws {@link LaunchError} that names the processes that use the ports. */
+/** Throws a {@link LaunchError} if any of the ports is taken, naming the process that uses it. */
 export async function requireFree(ports: readonly number[]): Promise<void> {
   const taken = await takenPorts(HOST, ports);
   if (taken.length === 0) return;

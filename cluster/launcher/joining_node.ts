@@ -1,7 +1,7 @@
 /**
- * The process of a node that may join. It runs before a plan can include it, because the member that
- * plans calls it first. Until its plan is committed it is not a member and stores nothing. If no plan is
- * committed in time, it is discarded.
+ * Manages the process of a node that is about to join. The node must run before its join can be
+ * planned, because the planning member calls it. Until the plan is committed, the node is not a
+ * member and stores nothing. If no plan is committed in time, the node is discarded.
  */
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { SupervisedNode } from "./supervised_node.ts";
@@ -9,7 +9,7 @@ import type { SupervisedNode } from "./supervised_node.ts";
 /** How long a joining node waits for the commit of its plan. */
 const PLAN_LIFETIME_MS = 120_000;
 
-/** Makes and removes the process: part of a `ChangingCluster`. */
+/** The part of a `ChangingCluster` that creates and removes a joining node's process. */
 interface JoiningNodeFactory {
   createJoiningNode(taken: readonly NodeId[]): Promise<SupervisedNode>;
   discardJoiningNode(node: SupervisedNode): Promise<void>;
@@ -22,13 +22,16 @@ export class JoiningNode {
   constructor(
     private readonly factory: JoiningNodeFactory,
     private readonly closing: AbortSignal,
-    /** No plan was committed in time. */
+    /** Called if no plan is committed within `PLAN_LIFETIME_MS`. */
     private readonly onExpired: () => void,
   ) {
     closing.addEventListener("abort", () => clearTimeout(this.expiry), { once: true });
   }
 
-  /** Starts the node, or reuses one that runs already and whose id is not `taken`. */
+  /**
+   * Starts a node that can join, and returns it. A waiting node is reused if it still runs and its
+   * id is not `taken`.
+   */
   async start(taken: readonly NodeId[]): Promise<SupervisedNode> {
     clearTimeout(this.expiry);
     this.closing.throwIfAborted();
@@ -50,13 +53,13 @@ export class JoiningNode {
     return node;
   }
 
-  /** The node has joined: it is no longer discarded from here. */
+  /** Hands the node over after it has joined, so that `discard` does not end it. */
   release(node: SupervisedNode): SupervisedNode {
     this.node = null;
     return node;
   }
 
-  /** Ends the node and removes its disk. Does nothing if there is none. */
+  /** Ends the waiting node and removes its data. Does nothing if no node is waiting. */
   async discard(): Promise<void> {
     clearTimeout(this.expiry);
     await this.end();

@@ -1,38 +1,45 @@
-/** How a cluster of local node processes is launched. */
+/** The options for launching a cluster of local node processes. */
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { InitialConfigOptions } from "../../nodes/config/cluster_config_file.ts";
 import type { ZoneSpecs } from "../../lib/random/zone_latency.ts";
 
 export interface LaunchOptions extends InitialConfigOptions {
   /**
-   * The first port; the nodes use consecutive ones. 0: any free ports. Left out: the ports that the
-   * cluster used last, or for a new cluster `PORT_DEFAULT` and the following ones.
+   * The first node's port; the others use the following ports. 0 picks any free ports. If absent, a
+   * stored cluster uses its previous ports, and a new cluster starts at `PORT_DEFAULT`.
    */
   readonly port?: number;
-  /** A directory that is kept, and from which the cluster can start again. Left out: a temporary one. */
+  /**
+   * A directory that keeps the cluster's data, and from which the cluster can start again. If
+   * absent, a temporary directory is used.
+   */
   readonly dataDir?: string;
-  /** Says that the nodes' directories in it are snapshots, and names that backup. */
+  /**
+   * The name of a restore: set it if all nodes' directories in `dataDir` were put back from
+   * snapshots.
+   */
   readonly restored?: string;
-  /** The share of messages between nodes that are lost, 0 to `LOSS_MAX`; default: none. */
+  /** The share of messages between nodes that are lost, from 0 to `LOSS_MAX`. Default: none. */
   readonly loss?: number;
-  /** In place of `latency`, between the zones that it names. */
+  /** Latencies between pairs of zones. For the zones that it names, it replaces `latency`. */
   readonly zoneMatrix?: ZoneSpecs | undefined;
-  /** Whether the nodes accept faults at `/faults`. */
+  /** True if the nodes accept fault injection at `/faults`. */
   readonly allowFaults?: boolean;
   /** Lets clients list keys without the cluster's secret. */
   readonly listKeys?: boolean;
   /** Web origins whose pages may read the nodes' answers. */
   readonly allowOrigins?: readonly string[];
-  /** A directory in which each process leaves a profile of its CPU time when it ends (V8's format). */
+  /** A directory to which each node writes a CPU profile in V8's format when it ends. */
   readonly profileDir?: string;
   /**
-   * Ids of spare nodes: they are not members and not started. `restart` starts one, and the caller lets
-   * it join. Spares are not stored for a later start. Passing `spares`, even an empty list, makes the
-   * caller responsible for the membership: the launcher keeps nodes that have left or were removed.
+   * The ids of spare nodes, which are neither members nor started. `restart` starts a spare, and
+   * the caller lets it join. Spares are not stored for a later start. Passing `spares`, even an
+   * empty list, makes the caller responsible for the membership: the launcher then keeps nodes that
+   * have left or were removed.
    */
   readonly spares?: readonly NodeId[];
   /** Called with each line that a node writes to stderr. */
   readonly onOutput?: (id: NodeId, line: string) => void;
-  /** Aborting ends a start in progress. */
+  /** Aborting this signal cancels a launch that is in progress. */
   readonly signal?: AbortSignal;
 }

@@ -31,13 +31,16 @@ export type { NodeExit } from "./node_process.ts";
 export type { NodeChange, RunningCluster } from "./running_cluster.ts";
 export type { NodeProcess, NodeState } from "./supervised_node.ts";
 
-/** How many times to choose free ports, because another program can take one before a node listens. */
+/**
+ * With `port: 0`, free ports are chosen up to this many times, because another program can take a
+ * port before the node listens on it.
+ */
 const PORT_CHOICES_MAX = 3;
 
 /**
- * Starts a cluster and resolves when every node serves. Throws `ConfigError` or `SpecError` for invalid
- * options, and {@link LaunchError} if the directory or the ports are in use or a node does not start.
- * Then no process and no new initial configuration is left.
+ * Starts a cluster and resolves when every node serves. Throws `ConfigError` or `SpecError` for
+ * invalid options, and {@link LaunchError} if the directory or the ports are in use or a node does
+ * not start. A failed launch leaves no process and no new initial configuration behind.
  */
 export async function launchCluster(options: LaunchOptions): Promise<RunningCluster> {
   bypassProxyForLoopback();
@@ -59,7 +62,8 @@ async function launchIn(
   directory: ClusterDirectory,
   options: LaunchOptions,
 ): Promise<RunningCluster> {
-  // A profile names the files of functions.
+  // Profiled nodes run from source instead of the bundle, so that the profile names each function's
+  // own file.
   const program = options.profileDir === undefined ? await nodeProgram() : NODE_SOURCE;
   let hasFetched = false;
   for (let choices = 1;; choices++) {
@@ -83,7 +87,8 @@ async function launchIn(
       const reason = error instanceof LaunchError ? error.reason : null;
       if (reason === "package-missing" && !hasFetched) {
         hasFetched = await fetchPackages().then(() => true, () => false);
-        // Without a network, the node's error is more useful than the fetch's.
+        // If the download failed too, as without a network, the node's error is thrown, since it is
+        // the more useful one.
         if (hasFetched) continue;
       }
       const mayRetry = options.port === 0 && choices < PORT_CHOICES_MAX && reason === "port-taken";

@@ -1,40 +1,50 @@
 /**
- * Which nodes a launcher starts: the initial members and the nodes that joined later, without those that
- * are gone. This is not the membership itself, on which the nodes agree. It is the launcher's own list
- * of processes, stored as `members.json` beside the initial configuration, which never changes.
+ * The list of nodes that a launcher starts: the initial members and the nodes that joined later,
+ * without those that are gone. This is not the membership itself, on which the nodes agree. It is
+ * the launcher's own list of processes, stored as `members.json` beside the initial configuration,
+ * which never changes.
  */
 import type { ActName } from "../../lib/client/node_requests.ts";
 import { ConfigError } from "../../lib/dynamo/types/config.ts";
 import type { Member, NodeId } from "../../lib/dynamo/types/ids.ts";
 
 export interface MemberList {
-  /** In the order in which they joined, including nodes that are gone. */
+  /**
+   * The nodes that joined after the cluster was created, in that order, including any that are gone
+   * again.
+   */
   readonly joined: readonly Member[];
-  /** Were asked to leave, and may not have finished. */
+  /** The nodes that were asked to leave, and may still be handing their data over. */
   readonly leaving: readonly NodeId[];
-  /** Left or removed: their processes are not started, and their ids are not used again. */
+  /**
+   * The nodes that have left or were removed. They are not started, and their ids are not used
+   * again.
+   */
   readonly gone: readonly NodeId[];
 }
 
-/** What a planned change does to the list. */
+/** The effect of a planned membership change on the member list. */
 interface PlannedChange {
   readonly act: ActName;
   /** The node that leaves, is removed or is replaced. */
   readonly goes: NodeId | null;
-  /** The new node. */
+  /** The node that joins, or null if none does. */
   readonly member: Member | null;
 }
 
 export const INITIAL_MEMBER_LIST: MemberList = { joined: [], leaving: [], gone: [] };
 
-/** The members whose processes run: initial and joined ones, without those that are gone. */
+/**
+ * Returns the members that the launcher runs: the initial and the joined ones, without those that
+ * are gone.
+ */
 export function currentMembers(initial: readonly Member[], memberList: MemberList): Member[] {
   return [...initial, ...memberList.joined].filter(({ id }) => !memberList.gone.includes(id));
 }
 
 /**
- * The next id that no node of the cluster ever had: n6 after n5. `others` are ids of nodes that this
- * launcher did not start.
+ * Returns the next id that no node of the cluster ever had, such as n6 after n5. `others` are the
+ * ids of nodes that this launcher did not start.
  */
 export function nextId(
   initial: readonly Member[],
@@ -49,7 +59,7 @@ export function nextId(
   return `n${Math.max(0, ...numbers) + 1}`;
 }
 
-/** The list once the change is committed. */
+/** Returns the member list as it is once the change is committed. */
 export function withChange(
   memberList: MemberList,
   { act, goes, member }: PlannedChange,
@@ -60,7 +70,7 @@ export function withChange(
   return act === "leave" ? withLeaving(changed, goes) : withGone(changed, goes);
 }
 
-/** Undoes {@link withChange}, because the commit was refused. */
+/** Undoes {@link withChange}, for a change whose commit was refused. */
 export function withoutChange(
   memberList: MemberList,
   { goes, member }: PlannedChange,
@@ -84,7 +94,10 @@ export function withGone(memberList: MemberList, id: NodeId): MemberList {
   return { ...memberList, leaving, gone };
 }
 
-/** Throws {@link ConfigError} if the file is damaged or was not written by this program. */
+/**
+ * Parses `members.json`. Throws {@link ConfigError} if the file is damaged or was not written by
+ * this program.
+ */
 export function parseMemberList(text: string, path: string): MemberList {
   const refuse = (why: string): never => {
     throw new ConfigError(`${path} is not a launcher's member list: ${why}`);
@@ -111,7 +124,10 @@ function isIds(value: unknown): value is NodeId[] {
   return Array.isArray(value) && value.every((id) => typeof id === "string");
 }
 
-/** The list and its file. A leave can end during a commit, so updates wait for each other. */
+/**
+ * Keeps the member list and its file in step. Updates are queued, because a node can finish leaving
+ * while another change is being committed.
+ */
 export class StoredMemberList {
   private last: Promise<void> = Promise.resolve();
 
@@ -120,7 +136,10 @@ export class StoredMemberList {
     private readonly write: (list: MemberList) => Promise<void>,
   ) {}
 
-  /** Resolves when the changed list is stored. If that fails, the list stays as it was. */
+  /**
+   * Applies `change` to the member list, and resolves when the result is stored. If storing fails,
+   * the list stays as it was.
+   */
   update(change: (list: MemberList) => MemberList): Promise<void> {
     const apply = async () => {
       const changed = change(this.current);

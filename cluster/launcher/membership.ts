@@ -1,10 +1,12 @@
 /**
- * Membership changes of a running cluster, made by its launcher in two steps: a plan shows what would
- * move, and a commit carries out that plan (SOSP 2007, section 4.8.1: joins and leaves are explicit).
+ * The launcher's changes to the membership of its running cluster. Each has two steps: a plan shows
+ * what would move, and a commit carries out that plan (SOSP 2007, section 4.8.1: joins and leaves
+ * are explicit).
  *
- * A new node runs before a plan can include it (`joining_node.ts`). A leaving node first hands over its
- * data; its process ends when the others know that it has left (`decommissions.ts`). Changes that were
- * requested at a node directly are learnt from the members.
+ * A new node must run before a plan can include it (`joining_node.ts`). A leaving node first hands
+ * over its data, and its process ends when the others know that it has left (`decommissions.ts`).
+ * The launcher also polls the members, to learn of changes that somebody requested directly at a
+ * node.
  */
 import type { ActName, PlanFields } from "../../lib/client/node_requests.ts";
 import type { TransfersState } from "../../lib/dynamo/types/admin.ts";
@@ -36,7 +38,10 @@ export type ChangeRequest =
     readonly weight?: number | undefined;
     readonly zone?: string | undefined;
   }
-  /** The node leaves if it is running, and is removed if it is dead; with `force` even as a last owner. */
+  /**
+   * A running node leaves, and a dead node is removed. `force` removes it even if it is the last
+   * owner of a range.
+   */
   | { readonly kind: "remove"; readonly node: NodeId; readonly force?: boolean | undefined }
   /** A new node takes the place of a dead one. */
   | { readonly kind: "replace"; readonly node: NodeId };
@@ -44,40 +49,46 @@ export type ChangeRequest =
 export interface ChangePlan
   extends Pick<Shape<"Plan">, "planId" | "moves" | "bytes" | "balance" | "lost"> {
   readonly act: ActName;
-  /** The id of the new node; null if there is none. */
+  /** The id of the node that joins, or null if none does. */
   readonly comes: NodeId | null;
   /** The node that leaves, is removed or is replaced; null if there is none. */
   readonly goes: NodeId | null;
 }
 
-/** What membership changes need from the cluster. */
+/** The operations on a running cluster that its membership changes need. */
 export interface ChangingCluster {
-  /** Members' processes. */
+  /** Returns the processes of the members. */
   nodes(): readonly NodeProcess[];
-  /** The nodes to run, for this launcher and for a later one. */
+  /** The stored list of the nodes to run, which a later launcher reads too. */
   readonly memberList: StoredMemberList;
   readonly client: ClusterClient;
-  /** A new process, not started, with an id that is not `taken`, a free port and an empty disk. */
+  /**
+   * Creates a node with a free port, an empty disk and an id that is not `taken`, but does not
+   * start it.
+   */
   createJoiningNode(taken: readonly NodeId[]): Promise<SupervisedNode>;
-  /** Whether to follow changes requested at the nodes, and end the processes of nodes that are gone. */
+  /**
+   * True if the launcher follows changes that were requested at the nodes, and ends the processes
+   * of nodes that are gone.
+   */
   readonly followsMembers: boolean;
-  /** The joining node is now one of the nodes. */
+  /** Adds a node that has joined to the cluster's list of nodes. */
   addJoined(node: SupervisedNode): void;
-  /** Ends a node's process for good. The node is then unknown. */
+  /** Ends a node's process for good, and removes the node from the cluster's list. */
   removeNode(id: NodeId): Promise<void>;
-  /** Ends a joining node and removes its disk. */
+  /** Ends a node that has not joined, and removes its data. */
   discardJoiningNode(node: SupervisedNode): Promise<void>;
 }
 
 interface PendingPlan {
   readonly plan: ChangePlan;
-  /** The member that made the plan. */
+  /** The member that made the plan, which is the only one that can commit it. */
   readonly via: NodeAddress;
   readonly joiningNode: SupervisedNode | null;
   readonly member: Member | null;
 }
 
-/** The time between two polls of the membership: one small request to one node. */
+/** The time between two polls of the membership. Each poll is one small request to one node. */
 const WATCH_MS = 1_000;
 
 export class MembershipChanges {
@@ -87,13 +98,16 @@ export class MembershipChanges {
   private readonly decommissions: Decommissions;
   private watching: Promise<void> = Promise.resolve();
   private readonly joiningNode: JoiningNode;
-  /** One change at a time, because each one changes the membership that the next is planned for. */
+  /**
+   * The end of the queue of operations. They run one at a time, because each changes the membership
+   * that the next is planned for.
+   */
   private last: Promise<unknown> = Promise.resolve();
 
   constructor(private readonly cluster: ChangingCluster) {
     this.client = cluster.client;
     this.joiningNode = new JoiningNode(cluster, this.closing.signal, () => {
-      // If the cluster closes first, closing ends the node.
+      // This fails only if the cluster is closing, which ends the waiting node anyway.
       this.inTurn(() => this.expirePlans()).catch(() => {});
     });
     this.decommissions = new Decommissions(
@@ -110,9 +124,9 @@ export class MembershipChanges {
   }
 
   /**
-   * Commits a plan. Resolves when the cluster has accepted it and a new node knows that it is a member;
-   * data may still be moving. Throws {@link ClusterError}, also when the membership has changed since
-   * the plan was made.
+   * Commits a plan. Resolves when the cluster has accepted it and any new node knows that it is a
+   * member; data may still be moving. Throws {@link ClusterError}, for example if the membership
+   * has changed since the plan was made.
    */
   commit(planId: string): Promise<ChangePlan> {
     return this.inTurn(async () => {
@@ -139,13 +153,18 @@ export class MembershipChanges {
     });
   }
 
-  /** Continues what an earlier launcher began, and follows changes that others request. */
+  /**
+   * Resumes watching the nodes that were leaving under an earlier launcher, and starts following
+   * changes that others request.
+   */
   resume(): void {
     for (const id of this.cluster.memberList.current.leaving) this.decommissions.watch(id);
     if (this.cluster.followsMembers) this.watching = this.watch();
   }
 
-  /** Stops making changes and waiting for them. */
+  /**
+   * Cancels the pending operations and the polling, and discards a node that is waiting to join.
+   */
   async close(): Promise<void> {
     this.closing.abort(new LaunchError("failed", "The cluster is closed"));
     await this.watching;
@@ -171,7 +190,8 @@ export class MembershipChanges {
         const via = this.memberToAsk(node);
         const plan = (fields: PlanFields) =>
           this.requestPlan(via, act, fields, { joiningNode: null, goes: node });
-        // Force is used only if it is needed, so a plan that shows no loss can cause none.
+        // The plan is first tried without force, and with force only if that is refused. So a plan
+        // that shows no loss cannot cause one.
         return plan({ node }).catch((error: unknown) => {
           if (act === "leave" || request.force !== true || !asFailure(error).isRefusal) {
             throw error;
@@ -205,7 +225,10 @@ export class MembershipChanges {
     return plan;
   }
 
-  /** If the node that goes is dead, the step waits until the member has noticed that. */
+  /**
+   * Runs a plan or commit step. If the departing node is dead, the step is retried until the asked
+   * member has noticed that.
+   */
   private onceNoticed<T>(goes: NodeId | null, step: () => Promise<T>): Promise<T> {
     const isDead = () => goes !== null && DEAD.includes(this.process(goes).state);
     return onceBelievedDown(step, isDead, this.closing.signal);
@@ -243,7 +266,10 @@ export class MembershipChanges {
     return this.cluster.nodes().filter(({ state }) => state === "running");
   }
 
-  /** A running member to send requests to. The one that goes may stop before the change is complete. */
+  /**
+   * Returns a running member to plan and commit the change. Departing nodes are avoided, as they
+   * may stop before the change is complete.
+   */
   private memberToAsk(goes: NodeId | null): NodeAddress {
     const { leaving } = this.cluster.memberList.current;
     const running = this.running().filter(({ id }) => id !== goes);
@@ -255,9 +281,13 @@ export class MembershipChanges {
     );
   }
 
-  /** Starts a node under an id that the member `via` has never seen, or reuses the one that waits. */
+  /**
+   * Starts a node under an id that the member `via` has never seen, or reuses the node that is
+   * already waiting to join.
+   */
   private async startJoiningNode(via: NodeAddress): Promise<SupervisedNode> {
-    // A node that was not started by this launcher has an id too.
+    // The member is asked for the ids in use, as nodes that this launcher did not start have ids
+    // too.
     const { members } = await this.client.transfers(via);
     return await this.joiningNode.start(members.map(({ id }) => id));
   }
@@ -278,7 +308,8 @@ export class MembershipChanges {
     }
     const { cluster } = this;
     const change = { act, goes, member };
-    // Saved before the commit: if this launcher dies in between, the next one starts every member.
+    // The member list is saved before the commit, so that if this launcher dies in between, the
+    // next one starts every member.
     await cluster.memberList.update((list) => withChange(list, change));
     try {
       await this.onceNoticed(goes, () => this.client.commit(via, act, planId));
@@ -295,7 +326,10 @@ export class MembershipChanges {
     if (joiningNode !== null) await this.untilAdmitted(joiningNode);
   }
 
-  /** Asks the running nodes in turn, so that a silent one does not hide what the others know. */
+  /**
+   * Polls the membership until the cluster closes. The running nodes are asked in turn, so that one
+   * silent node does not hide what the others know.
+   */
   private async watch(): Promise<void> {
     const { signal } = this.closing;
     for (let turn = 0; !signal.aborted; turn++) {
@@ -305,7 +339,8 @@ export class MembershipChanges {
         const node = running[turn % running.length];
         if (node === undefined) continue;
         const view = await this.client.transfers(node, signal);
-        // In turn, because a commit under way already handles the nodes that it changes.
+        // The update waits in the queue, because a commit in progress already handles the nodes
+        // that it changes.
         await this.inTurn(() => this.learn(view));
       } catch {
         // A node did not answer, or the launcher's disk failed: the next poll tries again.
@@ -342,7 +377,10 @@ export class MembershipChanges {
     if (cluster.nodes().some((node) => node.id === id)) await cluster.removeNode(id);
   }
 
-  /** If the member failed after it had committed, gossip may have told the others of the change. */
+  /**
+   * True if a commit took effect although its request failed. The asked member may have failed
+   * after committing, and gossip may have told the others of the change.
+   */
   private async wasCommitted(error: unknown, { act, comes, goes }: ChangePlan): Promise<boolean> {
     if (!(error instanceof ClusterError) || error.isRefusal) return false;
     const changed = comes ?? goes as NodeId;

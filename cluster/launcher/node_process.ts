@@ -1,10 +1,10 @@
 /**
- * One node as a child process of the launcher. It starts with the fewest permissions possible, reports
- * when it serves, and ends when the launcher ends.
+ * Runs one node as a child process of the launcher. The child starts with the fewest permissions
+ * possible, reports when it serves, and ends when the launcher ends.
  *
- * A child's stdin is a pipe that only the launcher holds. However the launcher ends, even by SIGKILL,
- * the system closes the pipe and the child ends. A child that is stopped by SIGSTOP does not notice
- * that, so {@link PauseWatchdog} continues it. See `parent_pipe.ts` for the child's side.
+ * A child's stdin is a pipe that only the launcher holds. However the launcher ends, even by
+ * SIGKILL, the system closes the pipe and the child ends. A child that is stopped by SIGSTOP cannot
+ * notice that, so {@link PauseWatchdog} resumes it. See `parent_pipe.ts` for the child's side.
  */
 import { dirname, join, relative, resolve } from "node:path";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
@@ -18,19 +18,22 @@ import { startTimeoutMs } from "./start_timeout.ts";
 import { readLines } from "./text_lines.ts";
 import type { ZoneSpecs } from "../../lib/random/zone_latency.ts";
 
-/** How to start a node: with the launcher's command line, or with other arguments of Deno. */
+/**
+ * How to start a node: from the launcher's settings, or with a ready-made list of arguments for
+ * Deno.
+ */
 export type NodeStart = LaunchedStart | NodePlace & { readonly args: string[] };
 
 interface NodePlace {
   readonly id: NodeId;
-  /** Where it listens: `http://host:port`. */
+  /** The address at which the node listens, as `http://host:port`. */
   readonly url: string;
-  /** Its own directory, the only one that a launched node may write to. */
+  /** The node's data directory, which is the only place that a launched node may write to. */
   readonly directory: string;
 }
 
 interface LaunchedStart extends NodePlace {
-  /** The path of the program: see `node_program.ts`. */
+  /** The path of the node's program: see `node_program.ts`. */
   readonly program: string;
   readonly initialConfigFile: string;
   readonly secretFile: string;
@@ -47,23 +50,32 @@ interface LaunchedStart extends NodePlace {
 /** How a process ended. */
 export interface NodeExit {
   readonly pid: number;
-  /** The exit code, or as in a shell 128 + signal if a signal ended it. */
+  /**
+   * The exit code. If a signal ended the process, it is 128 plus the signal's number, as in a
+   * shell.
+   */
   readonly code: number;
   readonly signal: string | null;
-  /** The end of what it wrote on stderr. */
+  /** The last lines that the process wrote to stderr. */
   readonly stderrTail: string;
 }
 
 const STDERR_LINES_MAX = 30;
-/** In a node's own directory. */
+/** The name of a node's database file inside its data directory. */
 export const NODE_DATABASE = "node.sqlite3";
 
-/** A node stops promptly when its pipe closes. After the signal it also waits for clients that pause. */
+/**
+ * The two ways to ask a node to stop. Closing its stdin pipe stops it promptly. After SIGTERM it
+ * first drains, and also waits for clients that pause between requests.
+ */
 export type StopRequest = "pipe" | "signal";
 
 export class NodeChild {
   readonly pid: number;
-  /** Resolves when the node serves. Rejects with {@link LaunchError} if it ends first or takes too long. */
+  /**
+   * Resolves when the node serves. Rejects with {@link LaunchError} if the process ends first or
+   * takes too long.
+   */
   readonly ready: Promise<void>;
   /** Resolves when the process is gone and its pipes are closed. */
   readonly exited: Promise<NodeExit>;
@@ -77,8 +89,8 @@ export class NodeChild {
   private readonly stdin: WritableStreamDefaultWriter<Uint8Array>;
 
   /**
-   * Starts the process. `onOutput` gets each line that it writes to stderr. `others` is how many nodes
-   * start at the same time.
+   * Starts the process. `onOutput` gets each line that it writes to stderr. `others` is the number
+   * of other nodes that start at the same time, which extends the timeout.
    */
   constructor(start: NodeStart, onOutput: (line: string) => void, others = 0) {
     this.child = new Deno.Command(Deno.execPath(), {
@@ -92,26 +104,30 @@ export class NodeChild {
     const readyLine = new Promise<void>((resolve) => this.onReadyLine = resolve);
     this.exited = this.watch(onOutput);
     this.ready = this.untilReady(start, readyLine, startTimeoutMs(databaseOf(start), others));
-    // If nobody waits for `ready`, `exited` reports the failure.
+    // A rejection of `ready` may go unhandled, as `exited` reports the same failure.
     this.ready.catch(() => {});
   }
 
   /** Ends the process at once. Does nothing if it is gone already. */
   kill(): void {
     this.isEndedByLauncher = true;
-    // Before the signal, so that the watchdog cannot signal a process id that is free again.
+    // The watchdog is stopped before the kill, so that it cannot signal a process id that has been
+    // reused.
     this.stopWatchdog();
     sendSignal(this.child, "SIGKILL");
   }
 
-  /** Asks the node to complete its requests and end. On Windows, SIGTERM would kill it instead. */
+  /**
+   * Asks the node to complete its requests and end. Windows always uses the pipe, as SIGTERM would
+   * kill the node there.
+   */
   stop(by: StopRequest): void {
     this.isEndedByLauncher = true;
     if (by === "signal" && operatingSystem().hasUnixSignals) sendSignal(this.child, "SIGTERM");
     else this.closeStdin();
   }
 
-  /** Resolves when the node answers nothing any more, or is gone. */
+  /** Suspends the node. Resolves when it answers nothing any more, or is gone. */
   pause(): Promise<unknown> {
     if (operatingSystem().hasUnixSignals) {
       this.watchdog = new PauseWatchdog(this.pid);
@@ -128,12 +144,18 @@ export class NodeChild {
     await this.stopWatchdog();
   }
 
-  /** The pipe fails only if the process has ended, which `exited` reports. */
+  /**
+   * Sends the node a one-byte command on its stdin. Errors are ignored: the pipe fails only if the
+   * process has ended, which `exited` reports.
+   */
   private order(name: keyof typeof ORDERS): Promise<void> {
     return this.stdin.write(Uint8Array.of(ORDERS[name])).catch(() => {});
   }
 
-  /** The pipe may be closed already, or its process may have ended. Neither does harm. */
+  /**
+   * Closes the node's stdin. Errors are ignored, as they only mean that the pipe is already closed
+   * or the process has ended.
+   */
   private closeStdin(): Promise<void> {
     return this.stdin.close().catch(() => {});
   }
@@ -182,7 +204,10 @@ export class NodeChild {
   }
 }
 
-/** Why a node did not start, and what to do about it. `end` is how it ended, or after how many ms it was late. */
+/**
+ * Returns an error that says why a node did not start, and what to do about it. `end` is the
+ * process's exit, or else the timeout in milliseconds that it exceeded.
+ */
 function failureOf(start: NodeStart, end: NodeExit | number, output: string): LaunchError {
   const explained = (why: string, rest: string) =>
     `Node ${start.id} could not start: ${why}.\n${rest}`;
@@ -218,9 +243,9 @@ function commandOf(start: NodeStart): Deno.CommandOptions {
   const env: Record<string, string> = { ...Deno.env.toObject(), NO_COLOR: "1" };
   if ("args" in start) return { args: start.args, env };
   if (!start.directory.includes(",")) return { args: argumentsOf(start, (path) => path), env };
-  // Commas separate the paths of a permission, and Deno has no escape for them. So the node runs in
-  // the cluster's directory, and its permissions are relative. Deno compares them with the real path
-  // of that directory, without symbolic links.
+  // The directory's path has a comma. Commas separate the paths of a Deno permission, and cannot be
+  // escaped. So the node runs inside the cluster's directory with relative permissions. Deno
+  // compares those with the real path of that directory, so symbolic links are resolved here.
   const base = dirname(start.directory);
   const cwd = Deno.realPathSync(base);
   const real = (path: string) => join(cwd, relative(base, path));
@@ -235,18 +260,23 @@ function commandOf(start: NodeStart): Deno.CommandOptions {
   return { args: argumentsOf(moved, (path) => relative(cwd, path)), env, cwd };
 }
 
-/** `permitted` gives a path as it is written in a permission. */
+/**
+ * Returns Deno's arguments for a launched node. `permitted` converts a path to the form in which a
+ * permission flag names it.
+ */
 function argumentsOf(start: LaunchedStart, permitted: (path: string) => string): string[] {
   const pathList = (...paths: string[]) => paths.map(permitted).join(",");
   const { hostname, port } = new URL(start.url);
   return [
     ...RUN_NODE,
     ...(start.profileDir === undefined ? [] : ["--cpu-prof", `--cpu-prof-dir=${start.profileDir}`]),
-    // Every port of its host, because the ports of nodes that join later are not known yet.
+    // All ports of the host are allowed, because the ports of nodes that join later are not known
+    // yet.
     `--allow-net=${hostname}`,
     `--allow-read=${pathList(start.directory, start.initialConfigFile, start.secretFile)}`,
     `--allow-write=${pathList(start.directory)}`,
-    // The size of the disk and its free space, for the store's reserve; the memory, for the limit of keys.
+    // The node reads the disk's size and free space for the store's reserve, and the memory size
+    // for its limit of keys.
     "--allow-sys=statfs,systemMemoryInfo",
     start.program,
     "--child",
@@ -283,21 +313,23 @@ function isReadyLine(line: string): boolean {
   }
 }
 
-/** "SIGKILL" or "exit code 2". */
+/** Describes how a process ended, such as "SIGKILL" or "exit code 2". */
 export function describeExit(exit: NodeExit): string {
   return exit.signal ?? `exit code ${exit.code}`;
 }
 
 /**
- * Continues a paused node when the launcher is gone. A stopped process cannot notice that its stdin
- * closes. This shell waits on a pipe of its own and can. It continues the node, which then ends.
+ * Resumes a paused node if the launcher dies, so that the node can end. A process stopped by
+ * SIGSTOP cannot notice that its stdin closes. So a shell waits on a pipe of its own from the
+ * launcher, and sends SIGCONT when that pipe closes.
  */
 class PauseWatchdog {
   private readonly shell: Deno.ChildProcess;
 
   constructor(pid: number) {
     this.shell = new Deno.Command("sh", {
-      // Ctrl-C in a terminal is sent to the shell too, which has to survive it.
+      // The shell ignores signals, because Ctrl-C in a terminal reaches it too and it must outlive
+      // the launcher.
       args: ["-c", `trap "" HUP INT TERM; read -r _; kill -CONT ${pid} 2>/dev/null`],
       stdin: "piped",
       stdout: "null",
@@ -305,7 +337,10 @@ class PauseWatchdog {
     }).spawn();
   }
 
-  /** Ends the shell without any effect, because the node is continued or ended by the launcher. */
+  /**
+   * Kills the shell before it can signal the node. Called when the launcher itself resumes or ends
+   * the node.
+   */
   async stop(): Promise<void> {
     sendSignal(this.shell, "SIGKILL");
     await this.shell.status;

@@ -1,9 +1,10 @@
 /**
- * The program that the launcher starts nodes with: the 200 modules of `cli/node.ts` in one file, and
- * what a node loads late in a few others. A node then takes three quarters of the CPU time to start
- * and 6 MB less memory, because Deno keeps the text and the source map of each TypeScript module.
+ * Builds the program with which the launcher starts nodes: a bundle with the 200 modules of
+ * `cli/node.ts` in one file, and the modules that a node loads on demand in a few others. A bundled
+ * node starts in three quarters of the CPU time and uses 6 MB less memory, because Deno keeps the
+ * text and the source map of each TypeScript module.
  *
- * Deno's bundler writes the files if a source has changed since, which takes less than a second.
+ * Deno's bundler rebuilds the files whenever a source has changed, which takes less than a second.
  */
 import { join, relative, resolve } from "node:path";
 import { IS_PACKAGE, ownPath, programPath } from "../../nodes/system/installation.ts";
@@ -12,18 +13,29 @@ import { RUN_NODE } from "./node_runtime.ts";
 
 const PROJECT = ownPath(".");
 const SOURCE = "cli/node.ts";
-/** The source of the program. The npm package has only its bundle. */
+/**
+ * The path of the node's unbundled program. In the npm package, which has no sources, it is the
+ * prebuilt bundle.
+ */
 export const NODE_SOURCE = programPath(SOURCE);
-/** In the project, and not in the repository. */
+/** The bundle's path below the project's root. Git ignores it. */
 const BUNDLE = join("tmp", "node", "node.js");
-/** They say which packages the bundle contains. */
+/**
+ * The files that pin the packages' versions. A change to one of them makes the bundle outdated too.
+ */
 const CONFIG_FILES = ["deno.json", "deno.lock"];
 const FIRST_RUN_MS_MAX = 10_000;
 
-/** The files in a bundle by their path in the project, each with the time of its last change in ms. */
+/**
+ * The source files of a bundle: each one's path in the project, and its modification time in
+ * milliseconds.
+ */
 type Sources = readonly (readonly [path: string, changedAtMs: number])[];
 
-/** The path of the bundle. Where it cannot be made, that of the source, which works as well. */
+/**
+ * Returns the path of an up-to-date bundle. If no bundle can be built, returns the path of the
+ * source, which works too.
+ */
 export async function nodeProgram(project = PROJECT): Promise<string> {
   if (IS_PACKAGE) return NODE_SOURCE;
   try {
@@ -40,12 +52,15 @@ async function isCurrent(project: string): Promise<boolean> {
     const sources: Sources = JSON.parse(header.slice("// ".length));
     return sources.every(([path, changedAtMs]) => changeOf(join(project, path)) === changedAtMs);
   } catch {
-    // There is no bundle, or a source is gone.
+    // The bundle is missing, or one of its sources is gone, so it must be rebuilt.
     return false;
   }
 }
 
-/** Throws if the bundler is missing or fails, or if the files cannot be written or run. */
+/**
+ * Builds the bundle. Throws if the bundler is missing or fails, or if the files cannot be written
+ * or run.
+ */
 async function bundle(project: string): Promise<void> {
   const begunAtMs = Date.now();
   const program = join(project, BUNDLE);
@@ -56,7 +71,8 @@ async function bundle(project: string): Promise<void> {
     platform: "deno",
     format: "esm",
     codeSplitting: true,
-    // Only to learn the sources. Nodes get no map, since Deno would load it at every start.
+    // The source map serves only to list the source files. It is not written, since Deno would load
+    // it at every start of a node.
     sourcemap: "external",
     write: false,
   });
@@ -68,10 +84,12 @@ async function bundle(project: string): Promise<void> {
     .filter((path) => !path.startsWith(".."));
   const sources: Sources = [...CONFIG_FILES, ...new Set(files)].map((path) => {
     const changedAtMs = changeOf(join(project, path));
-    // The bundle may contain an older version of a file that changed meanwhile.
+    // A file that changed during bundling gets the time 0, which forces a rebuild, as the bundle
+    // may contain its older version.
     return [path, changedAtMs <= begunAtMs ? changedAtMs : 0];
   });
-  // The program comes last, as it needs the others. Older files stay: running nodes may still load them.
+  // The main file is written last, as it imports the others. Files of older bundles stay, as
+  // running nodes may still load them.
   const scripts = outputFiles.filter((file) => !isMap(file))
     .toSorted((a, b) => Number(a.path === program) - Number(b.path === program));
   for (const script of scripts) {
@@ -82,8 +100,9 @@ async function bundle(project: string): Promise<void> {
 }
 
 /**
- * Deno analyses and compiles a new program at its first run. Nodes that start together would each do that,
- * and keep up to 10 MB more memory. If this run fails, so will theirs, and they say why.
+ * Runs the new bundle once, so that Deno caches its analysis and compiled code. Otherwise nodes
+ * that start together would each do that work, and keep up to 10 MB more memory. If this run fails,
+ * the nodes fail too and report why.
  */
 async function fillCaches(program: string): Promise<void> {
   const args = [...RUN_NODE, program, "--help"];

@@ -1,7 +1,7 @@
 /**
- * The packages that nodes need. Deno fetches every package of `deno.lock` before it starts a task that
- * runs a launcher. If a package is still missing, `cli/fetch.ts` gets it in a separate process. Nodes
- * only read the cache.
+ * Makes sure that Deno's cache has the packages that nodes need, as nodes only read that cache.
+ * Deno fetches every package of `deno.lock` before it starts a task that runs a launcher. If a
+ * package is still missing, `cli/fetch.ts` downloads it in a separate process.
  */
 import { ownPath } from "../../nodes/system/installation.ts";
 import { LaunchError } from "./launch_error.ts";

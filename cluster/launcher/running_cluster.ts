@@ -28,7 +28,10 @@ export interface NodeChange {
   readonly before: NodeState;
 }
 
-/** Reasons that concern all nodes, and that another attempt may remove. */
+/**
+ * The causes of a node's failure that abort the start of a stored cluster. They concern all nodes,
+ * and another attempt may succeed.
+ */
 const ENDS_A_START: readonly LaunchError["reason"][] = ["package-missing", "port-taken"];
 
 const ACQUAINTANCE_MS_MAX = 3_000;
@@ -38,15 +41,15 @@ export class RunningCluster {
   readonly client: ClusterClient;
   private readonly supervised: Map<NodeId, SupervisedNode>;
   private readonly listeners = new Set<(change: NodeChange) => void>();
-  /** Processes that are not members yet. Listeners are not told about them. */
+  /** The ids of started nodes that are not members yet. Listeners are not told about them. */
   private readonly joiningNodes = new Set<NodeId>();
   private readonly changes: MembershipChanges;
   private readonly memberList: StoredMemberList;
   private closing: Promise<void> | null = null;
-  /** Why some nodes of a cluster that started from its data are down. */
+  /** The error message of each node that failed to start when a stored cluster was reopened. */
   readonly failures: string[] = [];
 
-  /** Use `launchCluster`. */
+  /** Do not call this constructor directly: use `launchCluster`. */
   constructor(
     readonly options: LaunchOptions,
     readonly initialConfig: InitialClusterConfig,
@@ -79,7 +82,7 @@ export class RunningCluster {
     return this.directory.path;
   }
 
-  /** Whether {@link close} removes the data. */
+  /** True if {@link close} deletes the cluster's data. */
   get temporary(): boolean {
     return this.directory.temporary;
   }
@@ -93,54 +96,64 @@ export class RunningCluster {
     });
   }
 
-  /** What will surprise somebody who uses the cluster, as sentences. */
+  /** Warnings about settings of this cluster that may surprise its user, as sentences. */
   get warnings(): string[] {
     const { config } = this.initialConfig;
     const cluster = { config, nodes: this.nodes.length, latency: this.options.latency };
-    // A cluster that exists may get more nodes from elsewhere, so it is not refused.
+    // A stored cluster with too few nodes gets a warning and not an error, as it may have more
+    // nodes elsewhere.
     const impossible = this.reopened ? whyImpossible(cluster) : null;
     const warnings = warningsOf(cluster, availableMemory());
     return impossible === null ? warnings : [`No request can succeed: ${impossible}.`, ...warnings];
   }
 
-  /** Members whose data is missing in the directory of a cluster that an earlier run created. */
+  /** The members of a reopened cluster whose data is missing from its directory. */
   get withoutData(): readonly NodeId[] {
     return this.directory.withoutData;
   }
 
-  /** Whether an earlier run created the cluster. */
+  /** True if the cluster was started from the data of an earlier run. */
   get reopened(): boolean {
     return this.directory.stored !== null;
   }
 
-  /** All nodes, without those that are gone: initial members, spares, then those that joined. */
+  /** All nodes that are not gone, in this order: initial members, spares, and nodes that joined. */
   get nodes(): NodeProcess[] {
     return [...this.supervised.values()].map((node) => node.process);
   }
 
-  /** Throws {@link LaunchError} if there is no such node. */
+  /**
+   * Returns the current state of the node's process. Throws {@link LaunchError} if there is no such
+   * node.
+   */
   node(id: NodeId): NodeProcess {
     return this.find(id).process;
   }
 
   // Actions on a node. Each throws LaunchError if the node's state does not allow it.
 
-  /** SIGKILL, like a crash or a power failure. Resolves when the process is gone. */
+  /**
+   * Kills the node with SIGKILL, like a crash or a power failure. Resolves when the process is
+   * gone.
+   */
   async kill(id: NodeId): Promise<void> {
     await this.find(id).kill();
   }
 
-  /** The node completes its requests first. Resolves when the process is gone. */
+  /** Stops the node after it has completed its requests. Resolves when the process is gone. */
   async stop(id: NodeId): Promise<void> {
     await this.find(id).stop();
   }
 
-  /** Connections stay open but nothing is answered, like a long pause of the machine. */
+  /**
+   * Suspends the node, like a long pause of its machine: connections stay open, but nothing is
+   * answered.
+   */
   async pause(id: NodeId): Promise<void> {
     await this.find(id).pause();
   }
 
-  /** Ends a pause. */
+  /** Resumes a paused node. */
   async resume(id: NodeId): Promise<void> {
     await this.find(id).resume();
   }
@@ -162,7 +175,10 @@ export class RunningCluster {
 
   // Membership changes: see `membership.ts`.
 
-  /** Plans a change; nothing moves. Throws `ClusterError` that says why it is not possible. */
+  /**
+   * Plans a membership change, without moving any data. Throws a `ClusterError` that says why if
+   * the change is not possible.
+   */
   planChange(request: ChangeRequest): Promise<ChangePlan> {
     return this.changes.plan(request);
   }
@@ -175,7 +191,7 @@ export class RunningCluster {
     return this.changes.commit(planId);
   }
 
-  /** Discards a plan. */
+  /** Discards an uncommitted plan, and ends any node that was started only for it. */
   discardChange(planId: string): Promise<void> {
     return this.changes.discard(planId);
   }
@@ -185,23 +201,32 @@ export class RunningCluster {
     return this.change({ kind: "add", ...options });
   }
 
-  /** A running node hands its data over and leaves, then its process ends. A dead node is removed. */
+  /**
+   * Takes a node out of the cluster. A running node hands its data over and leaves, and then its
+   * process ends. A dead node is removed.
+   */
   removeNode(id: NodeId): Promise<ChangePlan> {
     return this.change({ kind: "remove", node: id });
   }
 
-  /** A new node replaces a dead one. */
+  /** Starts a new node that takes the place of the dead node `id`. */
   replaceNode(id: NodeId): Promise<ChangePlan> {
     return this.change({ kind: "replace", node: id });
   }
 
-  /** An id that no node of the cluster ever had, whoever started it. Throws `ClusterError`. */
+  /**
+   * Returns an id that no node of the cluster ever had, including nodes that this launcher did not
+   * start. Throws `ClusterError`.
+   */
   async unusedId(): Promise<NodeId> {
     const { members } = await this.transfers();
     return this.nextId(members.map(({ id }) => id));
   }
 
-  /** Members that this launcher did not start, by hand or on other machines. Throws `ClusterError`. */
+  /**
+   * Returns the members that were started by hand or on other machines, and not by this launcher.
+   * Throws `ClusterError`.
+   */
   async otherMembers(): Promise<readonly Member[]> {
     const { members } = await this.transfers();
     return members.filter(({ id, memberStatus }) =>
@@ -214,7 +239,9 @@ export class RunningCluster {
     return nextId(this.initialConfig.members, this.memberList.current, others);
   }
 
-  /** The progress of the changes. `left` is 0 once every range has its new owners. */
+  /**
+   * Returns the progress of membership changes. `left` is 0 once every range has its new owners.
+   */
   transfers(): Promise<ClusterTransfers> {
     return this.client.slowestTransfers(this.nodes.filter(({ state }) => state === "running"));
   }
@@ -240,12 +267,12 @@ export class RunningCluster {
   }
 
   /**
-   * Starts all nodes. For `launchCluster` only. Throws {@link LaunchError} if one does not start. A
-   * cluster that starts from its data only needs one that does: the others may have a full or a failing
-   * disk, which is what the replicas are for.
+   * Starts all nodes; only `launchCluster` calls this. For a new cluster, throws {@link
+   * LaunchError} if any node does not start. A reopened cluster needs only one node to start: the
+   * others may have a full or failing disk, which is what the replicas are for.
    *
-   * All start at once. In groups, a hundred nodes take twice as long, because those that serve already
-   * take CPU time from those that start.
+   * All nodes start at once. Started in groups, a hundred nodes take twice as long, because the
+   * nodes that already serve take CPU time from those that are starting.
    */
   async begin(): Promise<void> {
     const { signal } = this.options;
@@ -269,9 +296,9 @@ export class RunningCluster {
   }
 
   /**
-   * A node that called a peer before that one listened believes it to be down until it hears from
-   * it, and would hand the first puts to stand-ins. A large cluster on few cores may take longer than
-   * is waited here, and serves meanwhile.
+   * Waits briefly until every node believes all others to be up. A node that called a peer before
+   * the peer was listening believes it to be down, and would hand the first puts to stand-ins. A
+   * large cluster on few cores may need longer than this wait, and serves meanwhile.
    */
   private async untilAcquainted(): Promise<void> {
     const running = this.nodes.filter(({ state }) => state === "running");
@@ -294,7 +321,10 @@ export class RunningCluster {
     this.failures.push(...failures.map((error) => (error as LaunchError).message));
   }
 
-  /** Ends every process. For `launchCluster` only. */
+  /**
+   * Ends every node's process. Outside this class, only `launchCluster` calls it, after a failed
+   * start.
+   */
   async endAll(how: "SIGTERM" | "SIGKILL"): Promise<void> {
     await Promise.all([...this.supervised.values()].map((node) => node.close(how)));
   }
@@ -324,7 +354,8 @@ export class RunningCluster {
         const { state: before, pid } = node.process;
         supervised.delete(id);
         await node.close("SIGTERM");
-        // If the node had a process, its end has notified the listeners already.
+        // Listeners are notified here only for a node without a process. Otherwise the process's
+        // exit has already notified them.
         if (pid === null) this.notify({ node: node.process, before });
       },
       discardJoiningNode: async (node) => {

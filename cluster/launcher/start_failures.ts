@@ -8,7 +8,7 @@
 import { stripVTControlCharacters } from "node:util";
 import { operatingSystem } from "../../nodes/system/operating_system.ts";
 
-/** Fetches everything that the tasks need. */
+/** The command that downloads everything that the tasks need. */
 const FETCH_COMMAND = "npx --yes deno@2.9 task fetch";
 
 export type FailureCause =
@@ -21,13 +21,16 @@ export type FailureCause =
 
 interface Explanation {
   readonly cause: FailureCause;
-  /** Continues a sentence after "could not start: ". */
+  /** The cause in words, as the rest of a sentence that ends in "could not start: ". */
   readonly why: string;
-  /** What to do, as sentences. */
+  /** What the user can do about the failure, in whole sentences. */
   readonly advice: string;
 }
 
-/** What the output may be about, if it is known. */
+/**
+ * The port and the directory of the process that failed, if known, so that an explanation can name
+ * them.
+ */
 interface Subject {
   readonly port?: string;
   readonly directory?: string;
@@ -40,13 +43,13 @@ interface Pattern {
   why(subject: Subject, output: string): string;
 }
 
-/** How to choose another directory. */
+/** The end of a sentence of advice that says how to choose another directory. */
 export const ELSEWHERE =
   `with --data, or with ${operatingSystem().temporaryVariable} where the data is temporary.`;
 const PACKAGE =
   /(?:not found in cache: "|for package "|npm package ')((?:@[^/"']+\/)?[^@"']+)(?:@[^"']*)?["']/;
 
-/** The first match counts. */
+/** The known causes of a failed start, each with a pattern for its output. The first match wins. */
 const PATTERNS: readonly Pattern[] = [
   {
     cause: "package-missing",
@@ -92,7 +95,10 @@ const PATTERNS: readonly Pattern[] = [
   },
 ];
 
-/** Explains a process's output or an error message; null if the cause is unknown. */
+/**
+ * Looks for a known cause in a process's output or an error message, and returns its explanation,
+ * or null if none matches.
+ */
 export function explain(output: string, subject: Subject = {}): Explanation | null {
   const plain = withoutColours(output);
   const found = PATTERNS.find((pattern) => pattern.output.test(plain));
@@ -105,7 +111,7 @@ export function withoutColours(output: string): string {
   return stripVTControlCharacters(output);
 }
 
-/** A process's output, quoted in an error message. */
+/** Formats a process's output for quoting in an error message. */
 export function quoted(output: string): string {
   const text = withoutColours(output).trim();
   return text === "" ? "It printed nothing." : `It printed:\n${text}`;

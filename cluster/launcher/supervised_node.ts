@@ -19,23 +19,26 @@ import {
 
 export type NodeState = "starting" | "running" | "paused" | "stopped" | "killed" | "crashed";
 
-/** States without a process. The node stays in such a state until somebody starts it. */
+/** The states in which a node has no process. It stays in such a state until somebody starts it. */
 export const DEAD: readonly NodeState[] = ["stopped", "killed", "crashed"];
 
 /** A snapshot of a node's process, as plain data. */
 export interface NodeProcess {
   readonly id: NodeId;
   readonly url: string;
-  /** Null while it has no process. */
+  /** The process id, or null while the node has no process. */
   readonly pid: number | null;
-  /** Its data directory. */
+  /** The path of the node's data directory. */
   readonly data: string;
   readonly state: NodeState;
-  /** How its last process ended; null if none has ended. */
+  /** How the node's last process ended, or null if none has ended yet. */
   readonly exit: NodeExit | null;
 }
 
-/** How long a node may take to stop before it is killed. After the signal it has as long as in Docker. */
+/**
+ * How long a node may take to stop before it is killed, for each way of asking. SIGTERM gets the
+ * same 10 s as in Docker.
+ */
 const STOP_GRACE_MS: Readonly<Record<StopRequest, number>> = { pipe: 5_000, signal: 10_000 };
 
 export interface NodeListeners {
@@ -48,14 +51,19 @@ export class SupervisedNode {
   private child: NodeChild | null = null;
   private exit: NodeExit | null = null;
   private closed = false;
-  /** The action in progress. Meanwhile other actions are refused. */
+  /**
+   * The name of the action in progress, or null. While one is in progress, all other actions but
+   * `kill` are refused.
+   */
   private action: string | null = null;
-  /** The state after the process ends: `crashed`, unless the launcher ended it. */
+  /**
+   * The state that the node enters when its process ends: `crashed`, unless the launcher ended it.
+   */
   private endState: "stopped" | "killed" | "crashed" = "crashed";
 
   constructor(readonly start: NodeStart, private readonly listeners: NodeListeners) {}
 
-  /** A snapshot of the process. */
+  /** A snapshot of the node's current state and process. */
   get process(): NodeProcess {
     return {
       id: this.start.id,
@@ -67,24 +75,25 @@ export class SupervisedNode {
     };
   }
 
-  /** SIGKILL: ends at once. Resolves when the process is gone. Interrupts an action in progress. */
+  /** Kills the node with SIGKILL, even during another action. Resolves when the process is gone. */
   async kill(): Promise<void> {
     this.requireState("kill", ["running", "paused", "starting"]);
     if (this.action !== null) await this.end("SIGKILL", "killed");
     else await this.during("kill", () => this.end("SIGKILL", "killed"));
   }
 
-  /** The node completes its requests first. Resolves when the process is gone. */
+  /** Stops the node after it has completed its requests. Resolves when the process is gone. */
   async stop(by: StopRequest = "pipe"): Promise<void> {
     this.require("stop", ["running"]);
     await this.during("stop", () => this.end("SIGTERM", "stopped", by));
   }
 
-  /** The node keeps its memory and its connections, but answers nothing. */
+  /** Suspends the node. It keeps its memory and its connections, but answers nothing. */
   async pause(): Promise<void> {
     this.require("pause", ["running"]);
     const child = this.child as NodeChild;
-    // The state changes first, so that whoever closes the node meanwhile resumes it.
+    // The state becomes `paused` before the wait, so that a `close` in the meantime knows to resume
+    // the node.
     const paused = child.pause();
     this.become("paused");
     await paused;
@@ -109,8 +118,8 @@ export class SupervisedNode {
   }
 
   /**
-   * Starts the process for the first time. Resolves when it serves. `others` is how many nodes start at
-   * the same time.
+   * Starts the process for the first time, and resolves when it serves. `others` is the number of
+   * other nodes that start at the same time.
    */
   begin(others = 0): Promise<void> {
     return this.during("start", () => this.launch(others));
@@ -139,7 +148,7 @@ export class SupervisedNode {
       await exited;
       throw error;
     }
-    // It may have ended after its ready line.
+    // The process may already have ended again after printing its ready line.
     if (this.child === child) this.become("running");
     else throw new LaunchError("failed", `Node ${id} ended right after it had started to serve`);
   }
@@ -151,7 +160,10 @@ export class SupervisedNode {
     this.become(this.endState);
   }
 
-  /** Resolves when the process is gone. It is killed if it does not end within the grace period. */
+  /**
+   * Ends the process, and resolves when it is gone. A process that does not stop within the grace
+   * period is killed.
+   */
   private async end(
     signal: "SIGTERM" | "SIGKILL",
     state: "stopped" | "killed",

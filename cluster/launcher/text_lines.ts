@@ -1,9 +1,12 @@
-/** Splits a process's output into lines, wherever the system cuts it into chunks. */
+/** Splits a process's output into lines, however the system has cut that output into chunks. */
 
-/** A longer line is passed on in parts. */
+/** A line longer than this is passed on in parts, which bounds the buffer. */
 const LINE_CHARACTERS_MAX = 65_536;
 
-/** Resolves at the end of the stream. A last line without a line end counts too. */
+/**
+ * Calls `onLine` with each line of the stream, including a last line without a newline. Resolves at
+ * the end of the stream.
+ */
 export async function readLines(
   stream: ReadableStream<Uint8Array>,
   onLine: (line: string) => void,
