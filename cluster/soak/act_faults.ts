@@ -1,10 +1,16 @@
-/** Translates the acts of a soak that last for a while into the scenario's faults. */
+/**
+ * Translates the acts of a soak that last for a while, such as `pause` or `cut`, into faults for
+ * the `FaultApplier`.
+ */
 import { type FaultName, kindsNamed } from "../../lib/faults/fault_aliases.ts";
 import type { SeededRandom } from "../../lib/random/seeded.ts";
 import { drawFault, plainDice } from "../../lib/simulation/scenario/swarm_faults.ts";
 import type { ProcessFault } from "../faults/fault_request.ts";
 
-/** The faults, and the nodes to report. An act on one node hits `node`; `ids` are all nodes, shuffled. */
+/**
+ * Returns the faults that make up an act, and the nodes to name in its log line. An act on one node
+ * hits `node`. `ids` lists all nodes in random order.
+ */
 export function faultsOfAct(
   act: FaultName,
   node: string,
@@ -42,7 +48,7 @@ export function faultsOfAct(
         { kind: "disk-failing", node, probability: 0.1, operations: "both" },
       );
   }
-  // Every other kind gets its fields as in `simulate --faults`.
+  // Any other act is a kind of scenario fault, whose fields are drawn as for `simulate --faults`.
   const dice = { ...plainDice(random, [node], actMs), ends: ids, fragile: [node], mayChange: true };
   const faults = kindsNamed(act).flatMap((kind) => drawFault(kind, dice)) as ProcessFault[];
   return on(faults.some((fault) => "node" in fault) ? [node] : ids, ...faults);

@@ -1,8 +1,12 @@
-/** What can happen to the nodes of a soak: its own acts, and the scenario's kinds of faults. */
+/**
+ * The *acts* of a soak, which are the things that `--acts` can make happen to its nodes: faults,
+ * membership changes and operators' procedures. Most kinds of scenario fault can be named as acts
+ * too.
+ */
 import { FAULT_NAMES, type FaultName } from "../../lib/faults/fault_aliases.ts";
 import { UNSUPPORTED } from "../faults/support.ts";
 
-/** Faults, which hit the nodes of a launched cluster. */
+/** The acts that are injected into a launcher's cluster, each with its help text. */
 const ABOUT_FAULTS = {
   kill: "kill -9 of one or two nodes",
   pause: "a node stops answering for a while",
@@ -16,7 +20,7 @@ const ABOUT_FAULTS = {
   leave: "a node that has joined leaves",
 } as const;
 
-/** What operators do to nodes that they have started by hand. */
+/** The acts that imitate an operator of nodes started by hand, each with its help text. */
 const ABOUT_OPERATOR_ACTS = {
   "no-flags": "a node restarts without --join, --n and its other settings",
   move: "a node restarts at another address",
@@ -26,21 +30,21 @@ const ABOUT_OPERATOR_ACTS = {
   "full-disk": "a node's disk is full for a while",
 } as const;
 
-/** What happens to nodes that were started with `--peers`. */
+/** The acts that need nodes started by hand with `--peers`, each with its help text. */
 const ABOUT_LISTED_ACTS = {
   refound: "all nodes of --peers start on empty directories, while the other members run",
   lone: "a node starts without --peers on an empty directory, and takes writes before members call",
   unmounted: "several or all owners of a range start without their volumes, which come back later",
 } as const;
 
-/** The scenario's kinds that are no acts, each with the reason. */
+/** The kinds of scenario fault that a soak cannot inject, each with the reason. */
 export const REFUSED_ACTS = {
   ...UNSUPPORTED,
   "accept-loss":
     "a soak destroys no range, and after each round it accepts the loss of any that is lost or in doubt",
 } as const;
 
-/** The acts of `--acts all`, and what they do. */
+/** The acts that `--acts all` selects, each with its help text. */
 export const ABOUT_ACTS = { ...ABOUT_FAULTS, ...ABOUT_OPERATOR_ACTS, ...ABOUT_LISTED_ACTS };
 export type OperatorAct = keyof typeof ABOUT_OPERATOR_ACTS | keyof typeof ABOUT_LISTED_ACTS;
 export type FaultAct =
@@ -48,19 +52,19 @@ export type FaultAct =
   | Exclude<FaultName, keyof typeof REFUSED_ACTS | OperatorAct>;
 export type Act = FaultAct | OperatorAct;
 export const ACTS = Object.keys(ABOUT_ACTS) as readonly (keyof typeof ABOUT_ACTS)[];
-/** The acts that happen only if they are named. */
+/** The kinds of scenario fault that `--acts` accepts by name, but that `all` does not include. */
 export const FURTHER_ACTS = FAULT_NAMES
   .filter((name) => !(name in ABOUT_ACTS || name in REFUSED_ACTS)) as readonly Act[];
 export const ACT_NAMES: readonly Act[] = [...ACTS, ...FURTHER_ACTS];
 export const ACTS_DEFAULT: readonly Act[] = ["kill", "pause", "cut"];
 
-/** Acts that destroy what a disk has stored. */
+/** The acts that destroy data on a node's disk. */
 export const DESTROYING: readonly Act[] = [
   ...["wipe", "restore", "unmount", "remove", "replace"] as const,
   ...["old-backup", "refound", "unmounted"] as const,
 ];
 
-/** Acts that bring a new node. */
+/** The acts that add a new node to the cluster. */
 export const JOINING: readonly Act[] = ["join", "remove", "replace"];
 
 export function isOperatorAct(act: Act): act is OperatorAct {

@@ -1,14 +1,15 @@
 /**
- * Measures availability: the share of requests that nodes served while they were up. It counts
+ * Measures availability: the share of requests that nodes served while they were up. Two things are
+ * counted:
  *
- * - *requests*, as the paper does (SOSP 2007, section 6: the share of requests that received a successful
- *   response). A request is a get or a put of a client, which may try several nodes;
- * - *attempts*: requests to a single node. Batches are not among them, as each of their lines has its own
- *   outcome.
+ * - *Requests*, as in the paper (SOSP 2007, section 6: the share of requests that received a
+ *   successful response). A request is a client's get or put, which may try several nodes.
+ * - *Attempts*, which are HTTP requests to a single node. Batches are not counted, as each of their
+ *   lines has its own outcome.
  *
- * An attempt does not count if the node was killed, paused or restarted meanwhile. A failed request
- * does not count if it tried no other node, or if fewer nodes were up than a quorum needs. A node that
- * is cut off from others is up, so it counts.
+ * An attempt does not count if its node was killed, paused or restarted meanwhile. A failed request
+ * does not count if it tried only such nodes, or if fewer nodes were up than a quorum needs. A node
+ * that is cut off from others is up, so it counts.
  */
 import type { NodeProcess, RunningCluster } from "../launcher/launcher.ts";
 
@@ -22,7 +23,10 @@ export interface Availability {
   readonly puts: Share;
 }
 
-/** While all nodes could reach each other, and while there was a partition. */
+/**
+ * Availability split by the network's state: `whole` while all nodes could reach each other, and
+ * `cut` during a partition.
+ */
 interface AvailabilityByPhase {
   readonly whole: Availability;
   readonly cut: Availability;
@@ -31,9 +35,12 @@ interface AvailabilityByPhase {
 export interface AvailabilityReport {
   readonly requests: AvailabilityByPhase;
   readonly attempts: AvailabilityByPhase;
-  /** Requests that do not count, because no node that was up could have served them. */
+  /**
+   * The number of failed requests that are not counted, because no node that was up could have
+   * served them.
+   */
   readonly excluded: number;
-  /** How many of the requests that count were not served, by the client's last error. */
+  /** The number of counted requests that were not served, by the client's last error. */
   readonly unserved: Readonly<Record<string, number>>;
 }
 
@@ -43,7 +50,7 @@ export type Result =
   | { readonly outcome: "ok" }
   | { readonly outcome: string; readonly error: { readonly code: string } };
 
-/** The progress of one request. */
+/** What the attempts of one request have met so far: a node that was up, and a partition. */
 interface Course {
   reachedUp: boolean;
   wasCut: boolean;
@@ -58,16 +65,16 @@ export class AvailabilityMeter {
   isCut = false;
   private readonly disturbedAt = new Map<string, number>();
   private readonly states = new Map<string, NodeProcess["state"]>();
-  /** When there were last too few nodes for a quorum. */
+  /** The end of the last period in which too few nodes were running for a quorum. */
   private shortUntil = -Infinity;
   private readonly unsubscribe: () => void;
 
   constructor(
     private readonly cluster: Pick<RunningCluster, "nodes" | "onChange">,
-    /** How many nodes a get and a put need. */
+    /** The number of running nodes that both gets and puts need. */
     private readonly quorum: number,
     private readonly inner: Fetch = fetch,
-    /** The meters of several clusters can add to one report. */
+    /** The report to add the counts to. The meters of several clusters can share one. */
     readonly report = newAvailabilityReport(),
   ) {
     for (const { url, state } of cluster.nodes) this.states.set(url, state);
@@ -78,7 +85,10 @@ export class AvailabilityMeter {
     this.unsubscribe();
   }
 
-  /** The nodes are about to end. Their connections break before the launcher sees that they are gone. */
+  /**
+   * Counts these nodes as down just before they are ended, as their connections break before the
+   * launcher sees them exit.
+   */
   ending(ids: readonly string[]): void {
     for (const { id, url } of this.cluster.nodes) if (ids.includes(id)) this.become(url, "stopped");
   }
@@ -94,17 +104,20 @@ export class AvailabilityMeter {
     return [...this.states.values()].filter((state) => state === "running").length < this.quorum;
   }
 
-  /** Whether a quorum was missing at any time since then. */
+  /** True if too few nodes were running for a quorum at any time since `startedMs`. */
   wasShortSince(startedMs: number): boolean {
     return this.isShort || this.shortUntil >= startedMs;
   }
 
-  /** A meter for one client. Requests that it makes at the same time share their attempts. */
+  /**
+   * Returns a meter for one client. If the client has several requests in flight, each attempt is
+   * attributed to all of them.
+   */
   client(): ClientMeter {
     return new ClientMeter(this);
   }
 
-  /** Like `fetch`, but counts the attempt. */
+  /** Sends an HTTP request like `fetch`, and counts it as an attempt. */
   async attempt(courses: readonly Course[], url: string, init: RequestInit): Promise<Response> {
     const node = new URL(url).origin;
     const startedMs = performance.now();
@@ -137,7 +150,7 @@ export class ClientMeter {
 
   readonly fetch: Fetch = (url, init) => this.meter.attempt([...this.running], url, init);
 
-  /** Counts one request with all its attempts. */
+  /** Runs one get or put, and counts it as a single request, however many nodes it tries. */
   async request<T extends Result>(kind: keyof Availability, work: () => Promise<T>): Promise<T> {
     const course: Course = { reachedUp: false, wasCut: false };
     this.running.add(course);

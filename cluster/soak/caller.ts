@@ -1,20 +1,29 @@
-/** Brings the calls of the soak's clients to the current nodes, alone or in batches, and counts them. */
+/**
+ * Sends the calls of the soak's clients to the current nodes, singly or in batches, and counts them
+ * for availability.
+ */
 import { setTimeout as delay } from "node:timers/promises";
 import { clientWithoutRetries, type DynamoClient } from "../../lib/client/client.ts";
 import type { SeededRandom } from "../../lib/random/seeded.ts";
 import type { Availability, ClientMeter, Result } from "./availability.ts";
 
-/** For all attempts of an operation. The nodes give up after 2 s, so that there is time for others. */
+/**
+ * The client's timeout for all attempts of an operation together. A node gives up after 2 s, which
+ * leaves time to try others.
+ */
 export const CLIENT_TIMEOUT_MS = 10_000;
-/** The client library sends only calls of the same moment together, so they are made to wait for one. */
+/**
+ * Calls to be batched wait for a shared timer of this length, as the client library batches only
+ * calls made at the same moment.
+ */
 const GATHER_MS = 5;
 
 interface CallerOptions {
-  /** The current URLs of the nodes. */
+  /** Returns the current URLs of the nodes. */
   readonly nodes: () => readonly string[];
   readonly random: SeededRandom;
   readonly meter: Pick<ClientMeter, "fetch" | "request">;
-  /** Whether several clients share the caller, and their calls go in batches. */
+  /** True if several clients share this caller, and their calls are sent in batches. */
   readonly multiplex: boolean;
 }
 
@@ -35,7 +44,10 @@ export class Caller {
     return await meter.request(kind, () => call(this.client));
   }
 
-  /** Nodes come and go, and a client keeps those that it was given. */
+  /**
+   * The client for the current nodes. It is rebuilt when nodes join or leave, as a `DynamoClient`
+   * keeps the list that it was given.
+   */
   private get client(): DynamoClient {
     const { meter: { fetch }, random, multiplex } = this.options;
     const nodes = this.options.nodes();

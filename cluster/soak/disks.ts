@@ -1,12 +1,15 @@
-/** When a cluster can lose a disk without losing writes. */
+/**
+ * Finds out when a cluster is fully redundant again, so that it can lose another disk without
+ * losing writes.
+ */
 import type { ClusterView } from "../client/cluster_view.ts";
 
 const POLL_MS = 250;
 
 /**
- * Waits until every write acknowledged before has a copy on all its owners again: no node recovers, no
- * range moves, no hint is left, and then each node has compared all its ranges with the other owners.
- * Returns false after `limitMs`, or when `signal` aborts.
+ * Waits until every write that was acknowledged earlier has a copy on all its owners again. That is
+ * so when no node is recovering, no range moves, no hint is left, and each node has then compared
+ * all its ranges with the other owners. Returns false after `limitMs`, or when `signal` aborts.
  */
 export async function untilRedundant(
   view: ClusterView,
@@ -15,7 +18,7 @@ export async function untilRedundant(
 ): Promise<boolean> {
   const startedMs = performance.now();
   while (!signal.aborted && performance.now() - startedMs < limitMs) {
-    // A node that is busy may not answer in time.
+    // An error counts as "not yet", as a busy node may not answer in time.
     if (await isRedundant(view).catch(() => false)) return true;
     await new Promise((resolve) => setTimeout(resolve, POLL_MS));
   }

@@ -1,7 +1,10 @@
 /**
- * A cluster that is made as people make one on several machines: n1 founds it, and the other nodes
- * come with `--join`, one after another. Or as few nodes as the quorums allow found it with `--peers`,
- * and the others come with the same list.
+ * A cluster that is set up as an operator would on several machines, without the launcher. There
+ * are two ways:
+ *
+ * - n1 creates the cluster, and the other nodes join with `--join`, one after another.
+ * - As few nodes as the quorums allow create it together with `--peers`, and the others join with
+ *   the same list.
  */
 import { makeInitialRing } from "../../lib/dynamo/ring/initial_ring.ts";
 import { type ClusterConfig, fixedPart } from "../../lib/dynamo/types/config.ts";
@@ -30,33 +33,43 @@ const JOINS_MS_MAX = 120_000;
 
 interface HandStartOptions
   extends Pick<LaunchOptions, "nodes" | "config" | "weights" | "zones" | "onOutput" | "signal"> {
-  /** The path of `cli/node.ts` of another version. Default: this version. */
+  /** The path of another version's `cli/node.ts` for the nodes to run. Default: this version. */
   readonly program?: string | undefined;
-  /** Starts all nodes with `--peers`. One more is added if otherwise all would be listed. */
+  /**
+   * True to start all nodes with `--peers`. If every node would be on that list, one more node is
+   * added that is not.
+   */
   readonly hasList?: boolean;
 }
 
 export class HandStartedCluster {
   private readonly members = new Map<string, HandStartedNode>();
-  /** The nodes of `--peers`. */
+  /** The nodes that the list in `--peers` names. */
   readonly listed: HandStartedNode[] = [];
-  /** Nodes of other foundings. */
+  /**
+   * The *strangers*: nodes that have each created a separate cluster, under the founding node's id.
+   */
   private readonly strangers: HandStartedNode[] = [];
   private readonly listeners = new Set<(change: NodeChange) => void>();
   private readonly secret = crypto.randomUUID();
   readonly client = new ClusterClient({ secret: this.secret });
-  /** Null if the founder gets its settings from a file. */
+  /**
+   * The flags with the settings of the founding node, or null if it gets its settings from a file.
+   */
   private founderFlags: readonly string[] | null = null;
 
   private constructor(
     private readonly options: HandStartOptions,
-    /** The settings, and the weights and zones that the members join with. */
+    /** The cluster's settings, and the weights and zones that the members join with. */
     readonly initialConfig: Pick<InitialClusterConfig, "config" | "members">,
     private readonly directory: ClusterDirectory,
     private readonly program: string,
   ) {}
 
-  /** Resolves when all nodes have their ranges. Throws `ConfigError` or {@link LaunchError}. */
+  /**
+   * Starts the cluster, and resolves when all nodes have their ranges. Throws `ConfigError` or
+   * {@link LaunchError}.
+   */
   static async start(options: HandStartOptions): Promise<HandStartedCluster> {
     const urls = Array.from({ length: options.nodes ?? NODES_DEFAULT }, () => "");
     const initialConfig = makeInitialConfig(options, urls);
@@ -104,7 +117,7 @@ export class HandStartedCluster {
     return () => this.listeners.delete(listener);
   }
 
-  /** Starts a member with its usual command. */
+  /** Starts a member with its usual command line. */
   async start(node: HandStartedNode): Promise<void> {
     const { weight = 1, zone } = this.initialConfig.members.find(({ id }) => id === node.id) ?? {};
     const { initialConfigFile } = this.directory;
@@ -115,13 +128,15 @@ export class HandStartedCluster {
     }
     await node.start(
       node.id === FOUNDER
-        // The file has the founder's first address.
+        // `--url` overrides the file, which has the founding node's original address.
         ? this.founderFlags ?? ["--initial-config", initialConfigFile, "--url", node.url]
         : flagsOf({ join: this.founder.url, ...own }),
     );
   }
 
-  /** Starts a node with the next id, which joins. Data still moves after this resolves. */
+  /**
+   * Starts a node with the next id, and lets it join. Data may still be moving when this resolves.
+   */
   async join(program = this.program): Promise<HandStartedNode> {
     const node = this.addMember(program);
     await this.start(node);
@@ -135,7 +150,10 @@ export class HandStartedCluster {
     if (!settled) throw new LaunchError("failed", `The joins took over ${JOINS_MS_MAX} ms`);
   }
 
-  /** A node with the founder's id and the secret, and no data. It is not started. */
+  /**
+   * Creates, but does not start, a node with the founding node's id, the cluster's secret and no
+   * data.
+   */
   newStranger(): HandStartedNode {
     const name = `stranger${this.strangers.length + 1}`;
     const stranger = this.newNode(FOUNDER, name, this.founder.program, () => {});
@@ -143,7 +161,7 @@ export class HandStartedCluster {
     return stranger;
   }
 
-  /** The flags that found a cluster with this name and these fixed settings. */
+  /** The flags that create a cluster with the same name and fixed settings as this one. */
   get foundingFlags(): string[] {
     return flagsOf(fixedPart(this.initialConfig.config));
   }
@@ -192,7 +210,8 @@ export class HandStartedCluster {
   private async writeInitialConfig(config: ClusterConfig, { id, url }: HandStartedNode) {
     const { weight = 1, zone } = this.initialConfig.members[0] ?? {};
     const member = zone === undefined ? { id, weight } : { id, weight, zone };
-    // A founder with flags draws its ring from this seed, so the stranger's ring is the same.
+    // This is the seed from which a node started with flags draws its ring, so a separate cluster
+    // started with flags gets the same ring.
     const random = SeededRandom.from(`${config.cluster}/${id}`).child("ring");
     const drawn = makeInitialRing([member], config, random);
     // Another version may not know the zone rule, and a cluster that it founds must not record one.
@@ -235,7 +254,9 @@ function flagsOf(settings: object): string[] {
   });
 }
 
-/** Versions differ in the settings that they have flags for. */
+/**
+ * Returns the flags in a node program's help. Another version may lack the flags for some settings.
+ */
 async function flagsKnownBy(program: string): Promise<string[]> {
   const args = [...runByHand(program), "--help"];
   const { stdout } = await new Deno.Command(Deno.execPath(), { args, stdin: "null" }).output();

@@ -1,6 +1,6 @@
 /**
- * One node that is started as a person starts it: with a command line, which may differ from start to
- * start. The launcher's nodes always get the same complete one.
+ * One node that is started as an operator would start it: with a command line that may differ from
+ * start to start. The launcher, in contrast, always gives its nodes the same complete command line.
  */
 import { join } from "node:path";
 import { CACHED_ONLY } from "../../nodes/system/installation.ts";
@@ -16,7 +16,7 @@ export class HandStartedNode {
 
   constructor(
     readonly id: string,
-    /** Applies from the next start, as does `program`. */
+    /** The node's port. A change, like a change of `program`, takes effect at the next start. */
     public port: number,
     /** The path of `cli/node.ts` or of its bundle. */
     public program: string,
@@ -35,8 +35,8 @@ export class HandStartedNode {
   }
 
   /**
-   * Starts it with its id, port, data and secret, and with `flags`. Resolves when it serves. Throws
-   * {@link LaunchError} with the flags and what the node printed.
+   * Starts the node with its id, port, data and secret, plus `flags`. Resolves when it serves.
+   * Throws a {@link LaunchError} that shows the flags and what the node printed.
    */
   async start(flags: readonly string[]): Promise<void> {
     if (this.process.pid !== null) throw new LaunchError("unfit", `Node ${this.id} runs already`);
@@ -47,21 +47,26 @@ export class HandStartedNode {
     });
   }
 
-  /** Resolves when the process is gone. Does nothing without one. */
+  /** Ends the node's process if it has one, and resolves when the process is gone. */
   async end(signal: "SIGTERM" | "SIGKILL"): Promise<void> {
     if (this.process.pid === null) return;
     this.announceEnd();
     await this.supervised.close(signal);
   }
 
-  /** Stops it with a real SIGTERM, as a service manager does. Resolves with the way in which it ended. */
+  /**
+   * Stops the node with a real SIGTERM, as a service manager does. Resolves with its exit status.
+   */
   async stopAsPlanned(): Promise<NodeProcess["exit"]> {
     this.announceEnd();
     await this.supervised.stop("signal");
     return this.process.exit;
   }
 
-  /** The node refuses requests before its process is gone. */
+  /**
+   * Tells the listeners in advance that the node has stopped, because it refuses requests before
+   * its process is gone.
+   */
   private announceEnd(): void {
     const { process } = this;
     this.listeners.onState({ ...process, state: "stopped" }, process.state);
@@ -70,13 +75,16 @@ export class HandStartedNode {
   private supervise(flags: readonly string[]): SupervisedNode {
     const { id, url, files: { directory, secretFile } } = this;
     const files = ["--kv", join(directory, NODE_DATABASE), "--secret-file", secretFile];
-    // With --child the node ends when this process does, however that ends.
+    // With `--child`, the node ends when this process ends, even by SIGKILL.
     const args = [...runByHand(this.program), ...flags, ...files, "--allow-faults", "--child"];
     return new SupervisedNode({ id, url, directory, args }, this.listeners);
   }
 }
 
-/** Deno's arguments for a node. A program of another version finds its own `deno.json`. */
+/**
+ * Returns Deno's arguments for running a node's program. A program of another version uses its own
+ * `deno.json`.
+ */
 export function runByHand(program: string): string[] {
   const libraries = program === NODE_SOURCE ? CACHED_ONLY : ["--cached-only"];
   return ["run", "-A", ...libraries, NODE_V8_FLAGS, program];

@@ -1,18 +1,22 @@
 /**
  * The clients' record of their writes and the outcomes, which is compared with the disks
- * afterwards. Values are sets that only grow. A lost write leaves an element missing; the element
- * of a superseded write is in the value that replaced it.
+ * afterwards. Each value is a set that only grows, and each write adds one unique element. So a
+ * lost write shows as a missing element, while the element of a superseded write lives on in the
+ * value that replaced it.
  */
 import type { PutResult } from "../../lib/client/client.ts";
 
 export interface Acknowledged {
   readonly key: string;
   readonly element: string;
-  /** The coordinator, the nodes that had it on disk, and the hints. */
+  /**
+   * The node that coordinated the write. `acks` lists the nodes that had the write on disk, and
+   * `hints` the stand-ins among them.
+   */
   readonly coordinator: string;
   readonly acks: readonly string[];
   readonly hints: readonly { readonly holder: string; readonly for: string }[];
-  /** Since the start of the load, ms. */
+  /** The time of the acknowledgement, in milliseconds since the load began. */
   readonly atMs: number;
 }
 
@@ -29,17 +33,20 @@ export function newCounts(): OperationCounts {
   return { gets: 0, getsFailed: 0, puts: 0, acknowledged: 0, failed: 0, indeterminate: 0 };
 }
 
-/** The result of comparing the elements of a key with the ledger. */
+/** The result of comparing a key's stored elements with the ledger. */
 interface Findings {
   readonly lost: Acknowledged[];
-  /** Writes that were refused but exist. */
+  /** The elements of writes that were refused, but are stored anyway. */
   readonly surfaced: string[];
-  /** Elements that no client wrote to that key. */
+  /** The stored elements that no client wrote to this key. */
   readonly strangers: string[];
 }
 
 export class Ledger {
-  /** By key and element; null while the write is in flight or when its outcome is unknown. */
+  /**
+   * The outcome of each write, by key and element. It is null while the write is in flight, or if
+   * its outcome is unknown.
+   */
   private readonly keys = new Map<string, Map<string, Acknowledged | "failed" | null>>();
   private readonly startedMs = performance.now();
 
@@ -50,7 +57,9 @@ export class Ledger {
     if (!ok) this.counts.getsFailed++;
   }
 
-  /** Call it before sending the write, which may take effect from then on. */
+  /**
+   * Records a new write. Call this before sending the write, which may take effect from then on.
+   */
   begin(key: string, element: string): void {
     this.counts.puts++;
     let elements = this.keys.get(key);
@@ -71,7 +80,7 @@ export class Ledger {
     }
   }
 
-  /** Keys with at least one attempted write. */
+  /** The keys with at least one attempted write. */
   get written(): string[] {
     return [...this.keys.keys()];
   }
@@ -88,7 +97,7 @@ export class Ledger {
   }
 }
 
-/** A set as it is stored; {@link setOfText} is the inverse. */
+/** Encodes a set as the text that is stored as a value. {@link setOfText} is the inverse. */
 export function textOfSet(elements: ReadonlySet<string>): string {
   return [...elements].toSorted().join(" ");
 }

@@ -1,11 +1,11 @@
 /**
- * Injects faults during a soak. There is one act at a time, and each is undone before the next. The
- * seed determines the acts and the nodes.
+ * Injects faults during a soak, like the *nemesis* of a Jepsen test. Only one act runs at a time,
+ * and each is undone before the next. The seed determines the acts and the nodes.
  *
- * An act that destroys what a disk has stored waits until earlier damage is repaired. Otherwise
- * several such acts could destroy all copies of a write, which no store survives.
+ * An act that destroys data on a disk waits until earlier damage is repaired. Otherwise several
+ * such acts could destroy all copies of a write, which no store survives.
  *
- * Membership changes are only started: data moves while the next acts go on, which may hit the
+ * Membership changes are only started. Their data moves while the next acts run, which may hit the
  * same nodes.
  */
 import type { SeededRandom } from "../../lib/random/seeded.ts";
@@ -20,7 +20,10 @@ import { DESTROYING, type FaultAct } from "./acts.ts";
 import { untilRedundant } from "./disks.ts";
 import { shuffled, waitAbout } from "./pacing.ts";
 
-/** How long an act waits for the repair of earlier damage. After that another act comes first. */
+/**
+ * How long a destructive act waits for the repair of earlier damage. After that, the act is
+ * skipped.
+ */
 const REPAIR_MS_MAX = 60_000;
 
 interface NemesisOptions {
@@ -28,23 +31,26 @@ interface NemesisOptions {
   readonly view: ClusterView;
   readonly random: SeededRandom;
   readonly acts: readonly FaultAct[];
-  /** Mean duration of an act, ms. Pauses between acts are half as long. */
+  /**
+   * The mean duration of an injected fault, in milliseconds. The pauses between faults are half as
+   * long.
+   */
   readonly actMs: number;
   readonly onAct: (act: FaultAct, nodes: readonly string[]) => void;
   readonly onCut: (isCut: boolean) => void;
-  /** Called before the process of this node is ended. */
+  /** Called just before the process of this node is ended. */
   readonly onEnding: (node: string) => void;
-  /** An act that changes what these nodes see begins or ends. */
+  /** Called when a fault that affects these nodes begins, and again when it ends. */
   readonly onDisturbed: (nodes: readonly string[]) => void;
 }
 
 export class Nemesis {
   private readonly applier: FaultApplier;
   private deck: FaultAct[] = [];
-  /** Nodes that have joined and were not told to leave. */
+  /** The nodes that have joined during the soak and were not yet told to leave. */
   private joined: string[] = [];
   private readonly leaving = new Set<string>();
-  /** A disk has lost data, and it is not known yet that all of it was copied back. */
+  /** True if a disk has lost data, and the repair of that loss is not confirmed yet. */
   private isDamaged = false;
 
   constructor(private readonly options: NemesisOptions) {
@@ -52,12 +58,15 @@ export class Nemesis {
     this.applier = new FaultApplier(cluster, { disk: DISK_DEFAULT, onEnding });
   }
 
-  /** Whether all nodes that were told to leave are gone. */
+  /** True if all nodes that were told to leave are gone. */
   get areDecommissionsDone(): boolean {
     return this.options.cluster.nodes.every(({ id }) => !this.leaving.has(id));
   }
 
-  /** Runs acts until `signal` is aborted. Afterwards all nodes run and can reach each other. */
+  /**
+   * Injects one fault after another until `signal` is aborted. Afterwards all nodes run and can
+   * reach each other.
+   */
   async run(signal: AbortSignal): Promise<void> {
     const { actMs } = this.options;
     while (!signal.aborted) {
@@ -66,7 +75,10 @@ export class Nemesis {
     }
   }
 
-  /** Each act comes once before any is repeated. A join comes before the leave. */
+  /**
+   * Draws the next act from a shuffled deck, so that each comes once before any is repeated. `join`
+   * always comes before `leave`.
+   */
   private next(): FaultAct {
     if (this.deck.length === 0) {
       this.deck = shuffled(this.options.acts, this.options.random);
@@ -121,7 +133,10 @@ export class Nemesis {
     await this.options.cluster.removeNode(id);
   }
 
-  /** Kills a node for good. A new one joins before a removal, so that the cluster keeps its size. */
+  /**
+   * Kills a node for good, and removes or replaces it. Before a removal a new node joins, so that
+   * the cluster keeps its size.
+   */
   private async destroy(act: "remove" | "replace", node: string): Promise<void> {
     const { cluster } = this.options;
     const joining = act === "remove" ? await cluster.addNode() : null;
@@ -130,7 +145,10 @@ export class Nemesis {
     this.joined = this.joined.map((id) => id === node ? joiningNode(joining ?? plan) : id);
   }
 
-  /** Replaces a node's disk by an empty one, or by the copy that was made when the act began. */
+  /**
+   * Wipes a node's disk, or rolls the node back to a copy of its disk that is made when this act
+   * begins.
+   */
   private async damage(
     fault: Extract<ProcessFault, { kind: "restore" }> | { kind: "wipe"; node: string },
     signal: AbortSignal,
@@ -162,7 +180,10 @@ export class Nemesis {
     return this.applier.set(faults);
   }
 
-  /** An act that restarts the node would hide that it has ended by itself. */
+  /**
+   * Throws if a node has crashed by itself. This is checked before each fault, as a fault that
+   * restarts the node would hide the crash.
+   */
   private requireNoCrash(): void {
     for (const { id, state, exit } of this.options.cluster.nodes) {
       if (state !== "crashed" || exit === null) continue;
@@ -170,7 +191,10 @@ export class Nemesis {
     }
   }
 
-  /** Resolves when earlier damage is repaired; false if that takes too long or the soak ends. */
+  /**
+   * Waits until earlier damage to disks is repaired. Returns false if that takes too long or the
+   * soak ends.
+   */
   private async untilRepaired(signal: AbortSignal): Promise<boolean> {
     this.isDamaged &&= !await untilRedundant(this.options.view, REPAIR_MS_MAX, signal);
     return !this.isDamaged;

@@ -1,7 +1,10 @@
 /**
- * Does to hand-started nodes what their operators do, one act at a time. The seed determines the acts
- * and the nodes. Each act checks what the nodes make of it, and ends with the check that its node is a
- * full member again. The first failed check ends the acts.
+ * Rehearses operators' procedures and mistakes on nodes that were started by hand, one act at a
+ * time. The seed determines the acts and the nodes. Each act checks how the nodes react, and ends
+ * by checking that its node is a full member again. After the first failed check, no more acts run.
+ *
+ * Some acts use a *stranger*: a node with the id and secret of the *founder* (the node that created
+ * the cluster), which has created a separate cluster of its own.
  */
 import { setTimeout as delay } from "node:timers/promises";
 import { W_MIN } from "../../lib/dynamo/recovery/doubts.ts";
@@ -19,14 +22,17 @@ import { shuffled, waitAbout } from "./pacing.ts";
 import { stopUnderWrites } from "./planned_stop.ts";
 import { CheckFailure, clientOf, errorOf, Probes } from "./probes.ts";
 
-/** How many keys a check uses. */
+/** The number of keys that each check writes and inspects. */
 const KEYS = 16;
-/** After so many rounds of gossip, members that take a stranger for the founder believe it up. */
+/**
+ * The rounds of gossip to wait after a foreign node has taken the founder's port. By then, members
+ * that mistake it for the founder believe it to be up.
+ */
 const GOSSIP_ROUNDS = 5;
-/** The key whose owners start without their volumes. */
+/** The key whose owners the act `unmounted` starts without their volumes. */
 const UNMOUNTED_KEY = "unmounted";
 
-/** An act that the nodes did not stand. */
+/** An operator's act after which a check of the nodes has failed. */
 export interface FailedAct {
   readonly act: OperatorAct;
   readonly node: string;
@@ -38,18 +44,21 @@ interface OperatorOptions {
   readonly view: ClusterView;
   readonly random: SeededRandom;
   readonly acts: readonly OperatorAct[];
-  /** Mean duration of an act, ms. Pauses between acts are half as long. */
+  /**
+   * The mean duration of an operator's act, in milliseconds. The pauses between acts are half as
+   * long.
+   */
   readonly actMs: number;
-  /** How long a check waits for what takes time, ms. */
+  /** How long a check waits for a condition to become true, in milliseconds. */
   readonly patienceMs: number;
-  /** Ends the acts even if some have not happened yet. */
+  /** Aborting this signal stops the run even if some kinds of act have not happened yet. */
   readonly interrupted: AbortSignal | undefined;
   readonly onAct: (act: OperatorAct, nodes: readonly string[]) => void;
   readonly onDisturbed: (nodes: readonly string[]) => void;
   readonly onFailure: (failure: FailedAct) => void;
 }
 
-/** The settings with which tombstones are reaped within seconds, also under load. */
+/** Returns settings under which tombstones are reaped within seconds, even under load. */
 export function quickReaping({ timeoutMs }: ClusterConfig): Partial<ClusterConfig> {
   return { tombstoneGraceMs: timeoutMs, reapIntervalMs: 200, storageSlowMs: 5_000 };
 }
@@ -65,7 +74,9 @@ export class Operator {
     this.probes = new Probes(options.view, options.patienceMs);
   }
 
-  /** Runs acts until `signal` is aborted, and each act has happened once. */
+  /**
+   * Runs operators' acts until `signal` is aborted and each kind of act has happened at least once.
+   */
   async run(signal: AbortSignal): Promise<void> {
     const { acts, actMs, random, interrupted } = this.options;
     const goesOn = () =>
@@ -78,7 +89,7 @@ export class Operator {
     }
   }
 
-  /** Whether all checks have passed. */
+  /** Carries out one act with its checks, and returns true if they all pass. */
   private async attempt(act: OperatorAct): Promise<boolean> {
     const { cluster, onAct, onDisturbed, onFailure } = this.options;
     const nodes = await this.nodesFor(act);
@@ -93,7 +104,8 @@ export class Operator {
       return true;
     } catch (error) {
       onFailure({ act, node: ids.join(", "), why: (error as Error).message });
-      // The disks can be compared only if the node runs.
+      // The node is restarted in its usual way, as the final comparison of the disks needs all
+      // nodes running.
       await node.end("SIGKILL");
       node.port = port;
       await cluster.start(node);
@@ -108,12 +120,14 @@ export class Operator {
     const drawn = shuffled(this.members, random);
     if (act === "refound") return cluster.listed;
     if (act === "unmounted") {
-      // All owners and all but one take turns. One member always stays, to lead the founders back.
+      // The act alternates between all owners of the key and all but one. At least one member keeps
+      // its disk, so that the emptied nodes find their cluster again.
       const owners = await view.primaries(UNMOUNTED_KEY);
       const count = Math.min(owners.length - this.unmountings++ % 2, drawn.length - 1);
       return drawn.filter(({ id }) => owners.includes(id)).slice(0, count);
     }
-    // Only a founder's id, with the same settings, gives another founding the same ring.
+    // These acts need the founder: a separate cluster gets the same ring only if it is created with
+    // the same id and settings.
     return act === "stranger" || act === "lone" ? [cluster.founder] : drawn.slice(0, 1);
   }
 
@@ -176,7 +190,10 @@ export class Operator {
     await this.options.cluster.start(node);
   }
 
-  /** Runs `check` while a cluster of one node, which holds the keys `theirs`, has the founder's port. */
+  /**
+   * Runs `check` while the founder is stopped and a separate one-node cluster listens on its port.
+   * That cluster holds the keys `theirs`, and none of them may reach a member.
+   */
   private async withStrangerAt(
     node: HandStartedNode,
     theirs: readonly string[],
@@ -185,7 +202,8 @@ export class Operator {
     const { cluster } = this.options;
     const stranger = cluster.newStranger();
     try {
-      // It takes its writes at another port, so that it has them before the members call it.
+      // The foreign node first runs on another port, so that it holds its keys before the members
+      // can call it.
       await stranger.start(cluster.foundingFlags);
       await this.writeAll(theirs, (key) => clientOf(stranger).put(key, "theirs", { w: 1 }));
       await Promise.all([stranger.end("SIGTERM"), node.end("SIGTERM")]);
@@ -206,7 +224,8 @@ export class Operator {
     const ours = await this.probes.newKeys(node.id, KEYS);
     await this.withStrangerAt(node, theirs, async (stranger) => {
       await this.wait();
-      // The members believe the founder down, and send it no put until gossip says otherwise.
+      // The members believe the founder to be down, and would send no put to its port until gossip
+      // says otherwise.
       await delay(GOSSIP_ROUNDS * cluster.initialConfig.config.gossipIntervalMs);
       const through = clientOf(this.otherThan(node));
       const puts = await forEachConcurrently(ours, (key) => through.put(key, "ours", this.toAll));
@@ -266,7 +285,8 @@ export class Operator {
     });
     const requireNotAbsent = async () => {
       for (const member of this.members) {
-        // A stand-in's "absent" counts in a sloppy read.
+        // The read is strict, because a sloppy read would count a stand-in's answer that the key is
+        // absent.
         const read = await clientOf(member).get(UNMOUNTED_KEY, { sloppy: false });
         if (read.outcome !== "ok" || read.found !== false) continue;
         throw new CheckFailure(`${member.id} calls a stored key absent`);
@@ -288,8 +308,9 @@ export class Operator {
   }
 
   /**
-   * Starts the nodes together on empty directories, and runs `check`. Then their volumes come back, one
-   * at a time: the directory that gives way must not have the only copy of a write.
+   * Starts the nodes together on empty directories, and runs `check`. Then their real volumes come
+   * back one at a time, each after a repair, because a discarded directory must not have the only
+   * copy of a write.
    */
   private async withoutVolumes(
     nodes: readonly HandStartedNode[],
@@ -335,7 +356,8 @@ export class Operator {
     await this.requireMember(node);
     await this.writeAll(keys, (key) => through.delete(key, this.toAll));
     await this.probes.until(() => this.whyNotAbsent(keys, "tombstones to be reaped"));
-    // The node's disk must not have the only copy of a write.
+    // The cluster must be redundant before the rollback, or the node's disk might have the only
+    // copy of a write.
     await this.requireRedundant();
     await node.end("SIGKILL");
     await backup.putBack();
@@ -366,7 +388,10 @@ export class Operator {
     await cluster.client.setFaults(node, { disk: { full: false } });
   }
 
-  /** Waits until every member has the node's address, and a put through it reaches all owners. */
+  /**
+   * Waits until every member has the node's current address, and a put through each member reaches
+   * all owners, including this node.
+   */
   private async requireMember(node: HandStartedNode): Promise<void> {
     const { cluster } = this.options;
     for (const through of this.members) {
@@ -389,7 +414,10 @@ export class Operator {
     throw new CheckFailure(`after ${patienceMs / 1_000} s, not all owners have all their writes`);
   }
 
-  /** Null if no member has a record of any of the keys. */
+  /**
+   * Returns a message that names a member which stores some of the keys, or null if no member has a
+   * record of any.
+   */
   private async whyNotAbsent(keys: readonly string[], what: string): Promise<string | null> {
     for (const { id } of this.members) {
       const records = await forEachConcurrently(keys, (key) => this.options.view.record(id, key));
@@ -399,7 +427,10 @@ export class Operator {
     return null;
   }
 
-  /** Prepares a check. A write is repeated, since a node may still believe that another is down. */
+  /**
+   * Writes the keys that a check needs. Each write is retried until it succeeds, since a node may
+   * still believe that another is down.
+   */
   private async writeAll(
     keys: readonly string[],
     write: (key: string) => Promise<Parameters<typeof errorOf>[0]>,
@@ -411,7 +442,7 @@ export class Operator {
       }));
   }
 
-  /** The quorum of all owners of a key. */
+  /** The request options that make a write wait for all owners of its key. */
   private get toAll(): { readonly w: number; readonly sloppy: false } {
     const { n } = this.options.cluster.initialConfig.config;
     return { w: Math.min(n, this.members.length), sloppy: false };

@@ -1,9 +1,10 @@
-/** The seeded order and durations of a soak's acts. */
+/** Draws the order and the durations of a soak's faults from its seed. */
 import type { SeededRandom } from "../../lib/random/seeded.ts";
 
-/** Waits for 0.5 to 1.5 times `ms`, at most until `signal` is aborted. */
+/** Waits for a random time between 0.5 and 1.5 times `ms`, or until `signal` is aborted. */
 export function waitAbout(ms: number, random: SeededRandom, signal: AbortSignal): Promise<void> {
-  // Drawn in any case, so that the later draws do not depend on when the signal came.
+  // The delay is drawn even if the signal is already aborted, so that later draws do not depend on
+  // when the signal came.
   const delayMs = ms * (0.5 + random.float());
   if (signal.aborted) return Promise.resolve();
   const { promise, resolve } = Promise.withResolvers<void>();

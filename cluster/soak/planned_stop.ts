@@ -1,8 +1,9 @@
 /**
- * Stops a node as an operator does, and demands that no write which meets the stop is indeterminate.
+ * Stops a node with SIGTERM under a load of writes, and checks that the stop leaves no write
+ * indeterminate.
  *
- * The clients of the load cannot show that, because they repeat a write whose outcome they do not know.
- * So this check has callers of its own, with the client library as the package ships it.
+ * The soak's own clients cannot show that, because they repeat a write whose outcome they do not
+ * know. So this check has callers of its own, which use the client library as the package ships it.
  */
 import type { ContextToken, PutResult } from "../../lib/client/client.ts";
 import { type ClusterConfig, timeoutMsMax } from "../../lib/dynamo/types/config.ts";
@@ -13,16 +14,25 @@ import type { HandStartedNode } from "./hand_started_node.ts";
 import { waitAbout } from "./pacing.ts";
 import { CheckFailure, errorOf } from "./probes.ts";
 
-/** So many keep a write on its way at almost every instant. */
+/**
+ * The number of callers that write without a pause: enough to have a write in flight at almost
+ * every instant.
+ */
 const BUSY_CALLERS = 64;
 const PAUSING_CALLERS = 8;
-/** The mean pause of a caller whose connections are mostly idle. */
+/**
+ * The mean pause between the writes of a slow caller, whose connections are therefore mostly idle.
+ */
 const PAUSE_MS = 1_000;
-/** Longer than a stop, so that a write which the node never answers ends with its connection. */
+/**
+ * The timeout of a write. It is longer than a node takes to stop, so that a write which the node
+ * never answers ends with a broken connection.
+ */
 const TIMEOUT_MS = 20_000;
 /**
- * A cluster that reaps quickly allows only a short timeout, which a busy machine can use up. A write
- * that has run for this share of it is not laid to the stop. A forwarded write gets nine tenths.
+ * A failed write that has used this share of its timeout is not blamed on the node's stop. A
+ * cluster that reaps quickly allows only a short timeout, which a busy machine can use up. The
+ * share is below the nine tenths that a forwarded write gets.
  */
 const TIMED_OUT_SHARE = 0.8;
 
@@ -32,19 +42,25 @@ interface PlannedStop {
   readonly nodes: readonly string[];
   readonly config: ClusterConfig;
   readonly random: SeededRandom;
-  /** The beginning of keys that were never used. */
+  /** A prefix for this check's keys that has not been used before. */
   readonly prefix: string;
-  /** Whether the busy callers send batches. A node that waits for those would hide a cut single call. */
+  /**
+   * True if the busy callers send batches. Both ways need testing, as a node that lingers for
+   * batches would hide that it cuts single calls off.
+   */
   readonly multiplex: boolean;
 }
 
-/** Throws {@link CheckFailure}. */
+/**
+ * Stops the node while clients write. Throws {@link CheckFailure} if a write is indeterminate, none
+ * succeeds, or the node does not exit cleanly.
+ */
 export async function stopUnderWrites(stop: PlannedStop): Promise<void> {
   const { node, nodes, config, random, prefix, multiplex } = stop;
   const results: PutResult[] = [];
   const over = new AbortController();
   let keys = 0;
-  // With one acknowledgement, no write is indeterminate for lack of a quorum.
+  // Writes use W=1, so that none is indeterminate merely for lack of a quorum.
   const options = { w: 1, pw: 0, timeoutMs: Math.min(TIMEOUT_MS, timeoutMsMax(config)) };
   const noted = async (writing: Promise<PutResult>): Promise<PutResult> => {
     const startedMs = performance.now();
@@ -53,7 +69,8 @@ export async function stopUnderWrites(stop: PlannedStop): Promise<void> {
     if (result.outcome === "ok" || !isLate) results.push(result);
     return result;
   };
-  // A caller keeps to one key. New keys would leave thousands of hints and tombstones to later checks.
+  // Each caller puts and deletes one key over and over. New keys would leave thousands of hints and
+  // tombstones for later checks to wait for.
   const writerOf = (client: DynamoClient): () => Promise<void> => {
     const key = `${prefix}-${++keys}`;
     let context: ContextToken | null = null;
@@ -68,7 +85,8 @@ export async function stopUnderWrites(stop: PlannedStop): Promise<void> {
     const write = writerOf(client);
     while (!over.signal.aborted) {
       await write();
-      // Even a pause of 0 would keep the calls of a batch apart.
+      // Busy callers skip the timer altogether, as even a pause of 0 would keep their calls from
+      // being batched.
       if (pauseMs > 0) await waitAbout(pauseMs, random, over.signal);
     }
   };
@@ -78,7 +96,8 @@ export async function stopUnderWrites(stop: PlannedStop): Promise<void> {
     ...Array.from({ length: BUSY_CALLERS }, () => repeat(busy, 0)),
     ...pausing.map((client) => repeat(client, PAUSE_MS)),
   ];
-  // A client takes the nodes in turn, so this one then has many connections to the node that stops.
+  // The client takes the nodes in turn, so after one write for each node it has many connections to
+  // the node that will stop.
   const warmUp = writerOf(busy);
   for (const _ of nodes) await warmUp();
   const exit = await node.stopAsPlanned().finally(() => {

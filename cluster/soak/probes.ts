@@ -1,6 +1,7 @@
 /**
- * Single requests through one chosen node, with keys of their own, to check an operator's act. The
- * clients of the load would hide a wrong answer, because they try other nodes.
+ * Helps to check an operator's act with single requests through one chosen node, on keys that the
+ * load does not use. The soak's own clients would hide a wrong answer, because they try other
+ * nodes.
  */
 import {
   clientWithoutRetries,
@@ -10,7 +11,7 @@ import {
 } from "../../lib/client/client.ts";
 import type { ClusterView } from "../client/cluster_view.ts";
 
-/** A check of an act has failed. The message says what was seen. */
+/** Thrown if a check of an operator's act fails. The message says what was observed. */
 export class CheckFailure extends Error {
   override name = "CheckFailure";
 }
@@ -27,7 +28,7 @@ export class Probes {
 
   constructor(private readonly view: ClusterView, private readonly patienceMs: number) {}
 
-  /** Keys that were never used, of which `owner` is a primary. */
+  /** Returns `count` unused keys of which `owner` is a primary. */
   async newKeys(owner: string, count: number): Promise<string[]> {
     const keys: string[] = [];
     await this.until(async () => {
@@ -40,7 +41,10 @@ export class Probes {
     return keys;
   }
 
-  /** Waits until `whyNot` gives null. Throws {@link CheckFailure} with its last answer. */
+  /**
+   * Polls until `whyNot` returns null. After the time limit, throws {@link CheckFailure} with the
+   * last reason that it returned.
+   */
   async until(whyNot: () => Promise<string | null>): Promise<void> {
     const deadlineMs = performance.now() + this.patienceMs;
     for (;;) {
@@ -58,7 +62,7 @@ export function clientOf({ url }: Reachable): DynamoClient {
   return clientWithoutRetries({ nodes: [url], timeoutMs: CLIENT_TIMEOUT_MS });
 }
 
-/** Null if the request succeeded. */
+/** Returns the code and message of a failed request, or null if the request succeeded. */
 export function errorOf(result: GetResult | PutResult): string | null {
   return result.outcome === "ok" ? null : `${result.error.code}: ${result.error.message}`;
 }

@@ -1,13 +1,14 @@
 /**
- * A soak: real node processes under load while faults are injected. Then everything heals, and the disks
- * must contain all acknowledged writes.
+ * Runs a soak: real node processes under load while faults are injected. Then all faults end, and
+ * the disks must contain all acknowledged writes.
  *
- * A long soak is a series of rounds, each with its own keys and its own check. So a lost write is found
- * within minutes, and neither memory nor disks grow with the duration.
+ * A long soak is a series of rounds, each with its own keys and its own check. So a lost write is
+ * found within minutes, and neither memory nor disks grow with the duration.
  *
- * Faults are injected into a launched cluster. The acts of operators need nodes that were started by hand, so they
- * get clusters of their own afterwards: one with `--join`, and one with `--peers`. The parts share the
- * time by their numbers of acts.
+ * A soak has up to three parts, each with its own cluster. Faults are injected into a launcher's
+ * cluster. Operators' acts need nodes that were started by hand, and follow on a cluster built with
+ * `--join` and on one built with `--peers`. Each part's share of the time is proportional to its
+ * number of acts (`acts.ts`).
  */
 import { clusterConfig } from "../../lib/dynamo/types/config.ts";
 import { SeededRandom } from "../../lib/random/seeded.ts";
@@ -49,32 +50,35 @@ export interface SoakOptions {
   readonly launch: LaunchOptions;
   readonly clients: number;
   readonly keys: number;
-  /** Duration of the load. */
+  /** The total duration of the load, over all rounds. */
   readonly seconds: number;
-  /** After this much load, everything heals and is checked. */
+  /**
+   * The duration of the load in one round. After each round, all faults end and the disks are
+   * checked.
+   */
   readonly roundSeconds: number;
   readonly acts: readonly Act[];
-  /** Mean duration of an act of the nemesis, ms. */
+  /** The mean duration of an injected fault, in milliseconds. */
   readonly actMs: number;
-  /** Time to converge after the last act, ms. */
+  /** The time that the cluster may take to converge after the last fault, in milliseconds. */
   readonly settleMs: number;
   readonly seed: string;
-  /** The path of `cli/node.ts` of another version, for the nodes that are started by hand. */
+  /** The path of another version's `cli/node.ts`, for the nodes that are started by hand. */
   readonly nodeProgram?: string | undefined;
-  /** Ends the load early; what was written so far is verified. */
+  /** Aborting this signal ends the load early. The writes made until then are still verified. */
   readonly signal?: AbortSignal;
-  /** Gets every operation of the clients. */
+  /** Records every operation of the clients, if given. */
   readonly history?: HistoryWriter;
   readonly onAct?: (act: Act, nodes: readonly string[], atMs: number) => void;
   readonly onFailedAct?: (failure: FailedAct) => void;
   readonly onHealing?: () => void;
-  /** A round is over, and more follow. */
+  /** Called with the report so far after each round but the last. */
   readonly onRound?: (report: SoakReport) => void;
 }
 
-/** Sums over all rounds, unless something else is said. */
+/** The result of a soak. Its figures are sums over all rounds, unless a field says otherwise. */
 export interface SoakReport {
-  /** The name and the size of the last cluster. */
+  /** The name of the last cluster that the soak ran. `nodes` is that cluster's size. */
   readonly cluster: string;
   readonly nodes: number;
   readonly n: number;
@@ -87,26 +91,36 @@ export interface SoakReport {
   readonly acts: Readonly<Record<Act, number>>;
   readonly operations: Readonly<OperationCounts>;
   readonly availability: AvailabilityReport;
-  /** How often a node was believed down although nothing had happened to it. Does not affect `ok`. */
+  /**
+   * How often a node was believed to be down although no fault had hit it. This does not affect
+   * `ok`.
+   */
   readonly falseSuspicions: number;
   /**
-   * From the end of the load until all membership changes are complete, in the slowest round; null
-   * without joins.
+   * The wait from the end of the load until all membership changes were complete, in the slowest
+   * round. Null if the soak adds no nodes.
    */
   readonly moves: Moves | null;
-  /** Of the slowest round. */
+  /**
+   * The result of waiting for equal replicas in the worst round: a round that failed, or else the
+   * slowest.
+   */
   readonly convergence: Convergence;
-  /** Ranges that were still lost after the load. Their loss was accepted, which excuses no lost write. */
+  /**
+   * The number of ranges that were still lost after the load. Their loss was accepted, but a write
+   * missing from them still fails the soak.
+   */
   readonly lostRangesAccepted: number;
-  /** The same for ranges that were in doubt. */
+  /** The number of ranges that were still in doubt after the load, and whose loss was accepted. */
   readonly doubtfulRangesAccepted: number;
   readonly keysChecked: number;
   readonly verdict: Verdict;
-  /** The operator's act whose check has failed, which ends a soak. */
+  /** The operator's act whose check failed and so ended the soak, or null. */
   readonly failedAct: FailedAct | null;
   /**
-   * At least one write was acknowledged. No write is lost, no refused or unknown one exists, all
-   * replicas are equal, no hint is left, all membership changes are complete, and no act has failed.
+   * True if the soak has passed: at least one write was acknowledged, none is lost, no refused or
+   * unknown write is stored, all replicas are equal, no hint is left, all membership changes are
+   * complete, and no operator's act has failed.
    */
   readonly ok: boolean;
 }
@@ -116,7 +130,10 @@ interface Moves {
   readonly tookMs: number;
 }
 
-/** Throws like {@link launchCluster}, and `LaunchError` when a node does not restart. */
+/**
+ * Runs a soak and returns its report. Throws like {@link launchCluster}, and throws `LaunchError`
+ * if a node does not restart.
+ */
 export async function runSoak(options: SoakOptions): Promise<SoakReport> {
   const { launch, acts } = options;
   const { n, w } = clusterConfig(launch.config);
@@ -142,19 +159,21 @@ type SoakCluster = Pick<RunningCluster, "id" | "nodes" | "node" | "onChange" | "
   readonly initialConfig: Pick<RunningCluster["initialConfig"], "config">;
 };
 
-/** One part of a soak: a cluster, and who acts on it. */
+/** One part of a soak: a cluster, its meters, and the function that injects faults into it. */
 interface Part {
   readonly cluster: SoakCluster;
   readonly view: ClusterView;
   readonly meter: AvailabilityMeter;
   readonly suspicions: SuspicionWatch;
-  /** Runs acts until the signal is aborted. */
+  /** Injects faults, or carries out operators' acts, until the signal is aborted. */
   readonly act: (over: AbortSignal) => Promise<void>;
-  /** Waits for the membership changes; null if there are none. */
+  /**
+   * Waits until the membership changes are complete. Resolves with null if this part makes none.
+   */
   readonly untilMoved: () => Promise<Moves | null>;
 }
 
-/** What one round found after its load. */
+/** The results of the checks after one round's load. */
 interface RoundEnd {
   readonly moves: Moves | null;
   readonly convergence: Convergence;
@@ -281,7 +300,7 @@ class Soak {
         return cluster.nodes;
       },
     }, async (id) => {
-      // A node may end while it is asked.
+      // A node that ends while it is asked counts as suspecting nobody.
       const peers = await view.status(id).then((status) => status.peers, () => ({}));
       return Object.entries(peers).flatMap(([peer, { up }]) => up ? [] : [peer]);
     });
@@ -322,7 +341,8 @@ class Soak {
     const callerWith = (random: SeededRandom, multiplex: boolean) =>
       new Caller({ nodes, random, meter: meter.client(), multiplex });
     const batches = callerWith(random.child(`batches of round ${ends.length}`), true);
-    // Half of the clients send their calls together. A batch needs two calls.
+    // Half of the clients send their calls in batches. With fewer than four clients none does, as a
+    // batch needs two calls.
     const singles = options.clients < 4 ? options.clients : Math.ceil(options.clients / 2);
     const clients = Array.from({ length: options.clients }, (_, index) => {
       const own = random.child(`client ${index} of round ${ends.length}`);
@@ -330,7 +350,7 @@ class Soak {
       return new SetClient({ index, caller, keys, ledger, random: own, history: this.history });
     });
     const startedMs = performance.now();
-    // The load lasts as long as the acts.
+    // The load runs until the faults have ended, which may be later than the round's nominal end.
     const acted = new AbortController();
     const load = Promise.all(clients.map((client) => client.run(acted.signal)));
     await part.act(signal).finally(() => {
@@ -389,7 +409,10 @@ class Soak {
   }
 }
 
-/** One that failed, or else the slowest; undefined if there is none. */
+/**
+ * Returns the slowest of the results that failed, or else the slowest of all. Undefined if the list
+ * is empty.
+ */
 function worst<T extends { readonly tookMs: number }>(
   all: readonly T[],
   isGood: (one: T) => boolean,

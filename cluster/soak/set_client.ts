@@ -1,9 +1,11 @@
 /**
  * One client of the soak. It reads a key, adds its own element to the union of the siblings, and
  * writes the set back with the context that it read. When it cannot read, it writes without a
- * context, because Dynamo is always writeable; the next reader merges the siblings. To add an element
- * twice does no harm, so a write is repeated when its coordinator died with it. Unlike a load, the
- * client must know the outcome of each write, which the ledger compares with the disks.
+ * context, because Dynamo is always writeable; the next reader merges the siblings. Adding an
+ * element twice does no harm, so a write is repeated if its coordinator dies before answering.
+ *
+ * Unlike the load tool's clients, this client records the outcome of each write in the ledger,
+ * which is later compared with the disks.
  */
 import { clientWithoutRetries, type ContextToken } from "../../lib/client/client.ts";
 import type { HistoryWriter } from "../../lib/simulation/workload/history_file.ts";
@@ -12,12 +14,20 @@ import { forEachConcurrently } from "../client/convergence.ts";
 import { type Caller, CLIENT_TIMEOUT_MS } from "./caller.ts";
 import { type Ledger, setOfText, textOfSet } from "./ledger.ts";
 
-/** How long a client waits after an operation that failed, so that it does not flood what is left. */
+/**
+ * How long a client waits after a failed operation, so that it does not flood the remaining nodes.
+ */
 const RETRY_DELAY_MS = 100;
-/** A set of this size is left alone, or values would grow with the duration of the soak. */
+/**
+ * A key whose set has this many elements is no longer written, or values would grow with the
+ * duration of the soak.
+ */
 const ELEMENTS_MAX = 1_000;
 
-/** The keys that the clients write. */
+/**
+ * The keys that the soak's clients write. Each has a fixed index, and is replaced by a new key when
+ * its set is full.
+ */
 export class SetKeys {
   private readonly generations: number[];
 
@@ -35,7 +45,7 @@ export class SetKeys {
     return { key: this.at(index), index };
   }
 
-  /** The set is full: from now on another key is written in its place. */
+  /** Replaces a key whose set is full with a new key at the same index. */
   retire(key: string, index: number): void {
     if (key === this.at(index)) this.generations[index] = (this.generations[index] ?? 0) + 1;
   }
@@ -50,10 +60,10 @@ interface SetClientOptions {
   readonly history: SoakHistory | null;
 }
 
-/** Where the clients record what they do. */
+/** The destination of `--history`, where the clients record their operations. */
 export interface SoakHistory {
   readonly writer: HistoryWriter;
-  /** When the soak began, µs of `performance.now()`. */
+  /** The time at which the soak began, as `performance.now()` in microseconds. */
   readonly startedUs: number;
 }
 
@@ -99,7 +109,10 @@ export class SetClient {
   private async read(key: string): Promise<{
     readonly elements: Set<string>;
     readonly context: ContextToken | null;
-    /** The line of the history that has this read's result. */
+    /**
+     * The number of the history's line with this read's result; null without a history or a
+     * context.
+     */
     readonly line: number | null;
   }> {
     const recorded = this.begin("read", key, null, null);
@@ -116,7 +129,10 @@ export class SetClient {
     return { elements, context: read.context, line: read.context === null ? null : line };
   }
 
-  /** Records that an operation begins. The result records its end, and returns the line of that. */
+  /**
+   * Records in the history that an operation begins. Returns a function that records the
+   * operation's end, and that returns the number of that line.
+   */
   private begin(
     f: "read" | "write",
     key: string,
@@ -131,7 +147,7 @@ export class SetClient {
   }
 }
 
-/** Deletes keys that are not needed any more. One that cannot be deleted stays: it does no harm. */
+/** Deletes the keys of a finished round. A failed delete is ignored, as the key does no harm. */
 export async function removeKeys(nodes: readonly string[], keys: readonly string[]): Promise<void> {
   const client = clientWithoutRetries({ nodes, timeoutMs: CLIENT_TIMEOUT_MS });
   await forEachConcurrently(keys, (key) => client.delete(key));

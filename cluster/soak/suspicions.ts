@@ -1,20 +1,27 @@
 /**
- * Counts false suspicions: a node believes another one down although no act has hit either of
- * them for a while. Soon after an act a suspicion is right, or late, because nodes also hear of it from
- * others. Suspicions in calm would mean that the failure detector flaps.
+ * Counts false suspicions: a node believes another to be down although no fault has hit either of
+ * them for a while. Soon after a fault a suspicion is correct, or merely late, because nodes also
+ * hear of a failure from others. A suspicion at any other time means that the failure detector
+ * flaps.
  */
 import type { ClusterConfig } from "../../lib/dynamo/types/config.ts";
 import type { NodeProcess } from "../launcher/launcher.ts";
 
 const POLL_MS = 500;
-/** How long after an act a suspicion may come or last, in gossip intervals. */
+/**
+ * For this many gossip intervals after a fault, a suspicion of the affected node does not count as
+ * false.
+ */
 const AFTERMATH_INTERVALS = 12;
 
 export class SuspicionWatch {
   count = 0;
-  /** By node: when an act last began or ended there. */
+  /** The time at which a fault last began or ended on each node. */
   private readonly disturbedAt = new Map<string, number>();
-  /** Pairs that were counted and have not ended. */
+  /**
+   * The false suspicions that were counted and still last, as "observer peer", so that each counts
+   * only once.
+   */
   private readonly counted = new Set<string>();
   private readonly aftermathMs: number;
   private isStopped = false;
@@ -25,7 +32,9 @@ export class SuspicionWatch {
       readonly nodes: readonly NodeProcess[];
       readonly config: Pick<ClusterConfig, "gossipIntervalMs">;
     },
-    /** The nodes that a node believes down; empty if it does not answer. */
+    /**
+     * Returns the nodes that `node` believes to be down, or an empty list if it does not answer.
+     */
     private readonly suspectsOf: (node: string) => Promise<readonly string[]>,
   ) {
     this.aftermathMs = AFTERMATH_INTERVALS * cluster.config.gossipIntervalMs;
@@ -40,7 +49,7 @@ export class SuspicionWatch {
     await this.watching;
   }
 
-  /** An act begins or ends at these nodes. */
+  /** Records that a fault begins or ends on these nodes. */
   disturb(nodes: readonly string[]): void {
     for (const node of nodes) this.disturbedAt.set(node, performance.now());
   }
@@ -52,7 +61,10 @@ export class SuspicionWatch {
     }
   }
 
-  /** Asks every node that was left alone whom it believes down. */
+  /**
+   * Asks every node without a recent fault which peers it believes to be down, and counts new false
+   * suspicions.
+   */
   async look(): Promise<void> {
     const calm = this.cluster.nodes.filter(({ id, state }) =>
       state === "running" && this.isCalm(id)
@@ -62,7 +74,7 @@ export class SuspicionWatch {
       const suspects = await this.suspectsOf(observer);
       for (const peer of calm) {
         const pair = `${observer} ${peer}`;
-        // An act may have begun meanwhile.
+        // Both nodes are checked again, as a fault may have begun while the request was in flight.
         const isFalse = suspects.includes(peer) && this.isCalm(observer) &&
           this.isCalm(peer);
         if (!isFalse) this.counted.delete(pair);

@@ -1,4 +1,4 @@
-/** Compares the disks with the clients' record, after the faults. */
+/** Compares the nodes' disks with the clients' ledger of writes, after the faults have ended. */
 import { forEachConcurrently, heldByPrimaries } from "../client/convergence.ts";
 import type { ClusterView, HeldRecord } from "../client/cluster_view.ts";
 import { type Acknowledged, type Ledger, setOfText } from "./ledger.ts";
@@ -8,7 +8,7 @@ export interface Verdict {
   readonly lost: readonly Acknowledged[];
   readonly surfaced: readonly string[];
   readonly strangers: readonly string[];
-  /** The largest number of siblings of a key. */
+  /** The largest number of siblings found for any key. */
   readonly siblingsMost: number;
 }
 
