@@ -1,7 +1,8 @@
 /**
- * Runs the autoscaler of `lib/autoscale` on a launched cluster: takes samples, asks for the desired size, and
- * changes the membership by plan and commit, as an operator would. It stores nothing, so a launcher that
- * starts again only has to continue the change that was committed.
+ * Runs the autoscaler of `lib/autoscale` on a launched cluster: takes samples of the load, computes
+ * the desired size, and changes the membership by plan and commit, as an operator would. The
+ * autoscaler stores nothing, so a restarted launcher only has to continue a change that was already
+ * committed.
  */
 import { decide } from "../../lib/autoscale/decide.ts";
 import type { AutoscaleSettings, LiveDecision } from "../../lib/autoscale/live_settings.ts";
@@ -27,9 +28,15 @@ export type ScaledCluster = Pick<
 >;
 
 const SAMPLE_MS = 1_000;
-/** A long history is sampled less often, because each decision reads all of it. */
+/**
+ * The limit on samples kept. A policy with a long history is sampled less often, because each
+ * decision reads all samples.
+ */
 const SAMPLES_MAX = 3_600;
-/** After a change has failed, there is no decision for this time. Each attempt may start a process. */
+/**
+ * After a failed membership change, the autoscaler makes no decision for this long, as each attempt
+ * may start a process.
+ */
 const RETRY_MS = 10_000;
 
 export class Autoscaler {
@@ -41,7 +48,9 @@ export class Autoscaler {
   private retryAtMs = 0;
   private lastReported = "";
 
-  /** Starts at once. Throws {@link LaunchError} if the settings do not fit the cluster. */
+  /**
+   * Starts autoscaling at once. Throws {@link LaunchError} if the settings do not fit the cluster.
+   */
   constructor(
     private readonly cluster: ScaledCluster,
     readonly settings: AutoscaleSettings,
@@ -53,7 +62,10 @@ export class Autoscaler {
     this.running = this.run(new LoadSampler(cluster));
   }
 
-  /** Commits nothing more. The cluster completes a change that was committed. */
+  /**
+   * Stops the autoscaler, so that it commits no further change. The cluster completes a change that
+   * is already committed.
+   */
   async stop(): Promise<void> {
     this.stopping.abort();
     await this.running;
@@ -67,15 +79,18 @@ export class Autoscaler {
       try {
         const wasChanging = this.change !== null;
         const { sample, members } = await sampler.sample();
-        // Without rates, as at the first look, the cluster would seem idle.
+        // A sample without request rates, such as the first, is skipped: it would make the cluster
+        // seem idle.
         if (Object.keys(sample.offeredPerSecond).length > 0 && !signal.aborted) {
           this.samples.push(sample);
           while ((this.samples[1]?.atMs ?? Infinity) < sample.atMs - keptMs) this.samples.shift();
-          // A sample that was taken during a change may lack a part of it.
+          // No decision rests on a sample taken during a membership change, as that sample may show
+          // only a part of the change.
           if (!wasChanging && sample.atMs >= this.retryAtMs) this.step(members);
         }
       } catch (error) {
-        // The cluster serves without its autoscaler, so no error here may end the launcher.
+        // An error is only reported, and must not end the launcher: the cluster can serve without
+        // its autoscaler.
         const nodes = this.cluster.nodes.length;
         this.report(nodes, nodes, `No decision without a sample. ${(error as Error).message}`);
       }
@@ -88,7 +103,7 @@ export class Autoscaler {
     const nodes = members.length;
     this.report(nodes, desired, reason);
     if (desired === nodes || this.settings.dryRun) return;
-    // Sampling goes on meanwhile, so that the history has no gap.
+    // The change is not awaited, so that sampling continues and the history has no gap.
     this.change = (desired > nodes ? this.grow(members, desired) : this.shrink(members))
       .catch((error: Error) => {
         this.retryAtMs = performance.now() + RETRY_MS;
@@ -98,7 +113,10 @@ export class Autoscaler {
       .finally(() => this.change = null);
   }
 
-  /** Each join is committed without waiting for the transfers of the one before. */
+  /**
+   * Adds nodes up to the desired size, each in the smallest zone. Each join is committed without
+   * waiting for the transfers of the previous join.
+   */
   private async grow(members: readonly Member[], desired: number): Promise<void> {
     const zones = members.map(({ zone }) => zone);
     while (zones.length < desired && !this.stopping.signal.aborted) {
@@ -108,7 +126,10 @@ export class Autoscaler {
     }
   }
 
-  /** The newest node of the largest zone leaves: clients are more likely to know the older ones. */
+  /**
+   * Removes one node: the newest of the largest zone, as clients are more likely to know the older
+   * nodes.
+   */
   private async shrink(members: readonly Member[]): Promise<void> {
     const zones = members.map(({ zone }) => zone);
     const newest = this.cluster.nodes.filter(({ state }) => state === "running")
@@ -121,14 +142,15 @@ export class Autoscaler {
   private planAndCommit(request: ChangeRequest): Promise<void> {
     return whilePlansAreOutdated(async () => {
       const { planId, act } = await this.cluster.planChange(request);
-      // If the node has died since the sample, the plan would give up its data.
+      // A plan to "remove" instead of "leave" is discarded: the node has died since the sample, and
+      // the plan would give up its data.
       if (this.stopping.signal.aborted || act === "remove") {
         await this.cluster.discardChange(planId);
       } else await this.cluster.commitChange(planId);
     });
   }
 
-  /** A decision that differs from the last one only in its percentages is not reported again. */
+  /** Reports a decision, unless it differs from the previous decision only in its percentages. */
   private report(nodes: number, desired: number, reason: string): void {
     const withoutFigures = reason.replaceAll(/\d+%/g, "");
     if (withoutFigures === this.lastReported || this.stopping.signal.aborted) return;

@@ -1,4 +1,4 @@
-/** Takes the autoscaler's samples of a running cluster. */
+/** Samples the load and the membership of a running cluster for the autoscaler. */
 import { type Sample, Sampler } from "../../lib/autoscale/sample.ts";
 import type { Member, NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { NodeStatus } from "../../lib/node_api/routes.ts";
@@ -13,15 +13,19 @@ export class LoadSampler {
 
   constructor(private readonly cluster: Pick<RunningCluster, "client" | "nodes" | "transfers">) {}
 
-  /** Rates count from the previous call. Throws `ClusterError` if no member answers. */
+  /**
+   * Takes a sample, whose rates cover the time since the previous call. Throws `ClusterError` if no
+   * member answers.
+   */
   async sample(): Promise<{ sample: Sample; members: readonly Member[] }> {
     const view = await this.cluster.transfers();
     const known = view.members.filter(({ memberStatus }) => memberStatus === "member");
-    // The node with this view may not have heard of the latest joins yet.
+    // Launched nodes that are missing from `view` are asked too, as the member that reported it may
+    // not have heard of the latest joins.
     const unknown = this.cluster.nodes.filter(({ id }) =>
       view.members.every((each) => each.id !== id)
     );
-    // A node that leaves takes requests until its process ends.
+    // Leaving nodes are sampled too, as they take requests until their processes end.
     const leaving = view.members.filter(({ id, memberStatus }) =>
       memberStatus === "leaving" ||
       memberStatus === "left" && this.cluster.nodes.some((node) => node.id === id)
@@ -46,7 +50,7 @@ export class LoadSampler {
     return { sample, members };
   }
 
-  /** A node that does not answer has no entry. */
+  /** Returns the status of each node that answers, by id. */
   private async statusesOf(nodes: readonly NodeAddress[]): Promise<Map<NodeId, NodeStatus>> {
     const answers = await this.cluster.client
       .askEach(nodes, "GET /status", { timeoutMs: STATUS_TIMEOUT_MS });

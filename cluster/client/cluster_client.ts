@@ -31,7 +31,10 @@ export interface NodeAddress {
   readonly url: string;
 }
 
-/** A node's URL, or its address. Errors name the node by the URL or by the id, accordingly. */
+/**
+ * The node to ask: a plain URL, or an id with a URL. Errors name the node by its id if that is
+ * given.
+ */
 type Target = string | NodeAddress;
 
 /** The progress of membership changes, as seen by the member that reports the most work left. */
@@ -41,19 +44,27 @@ export interface ClusterTransfers extends TransfersState {
 
 interface ClientOptions {
   readonly secret?: string | undefined;
-  /** Is read for each request, in place of `secret`, so that the secret can be changed. */
+  /**
+   * A file that is read for each request in place of `secret`, so that the secret can be rotated.
+   */
   readonly secretFile?: string;
   readonly fetch?: Fetch;
-  /** How long a node may take to answer. */
+  /** The time that a node may take to answer a request. */
   readonly timeoutMs?: number;
-  /** Errors name a node by its URL even if its id is known. */
+  /** True to name nodes by their URLs in errors, even if their ids are known. */
   readonly namesByUrl?: boolean;
 }
 
-/** These routes need no secret and are sent none, so a server that is not a node never sees it. */
+/**
+ * Matches the routes that need no secret. They are sent none, so that a server which turns out not
+ * to be a node never sees the secret.
+ */
 const OPEN_ROUTES = /^GET \/(status|ready|health|latencies|ring)\b/;
 const FAULTS_TIMEOUT_MS = 5_000;
-/** How long to wait for a failure detector. After that the node may be alive, and only cut off from us. */
+/**
+ * The longest wait for a member to notice that a node is down. If it takes longer, the node may be
+ * alive and only unreachable from here.
+ */
 const DETECTION_MS_MAX = 30_000;
 const POLL_MS = 100;
 
@@ -64,7 +75,9 @@ export class ClusterClient {
     this.timeoutMs = options.timeoutMs ?? CHANGE_TIMEOUT_MS;
   }
 
-  /** The node's answer to a route of `lib/node_api`. */
+  /**
+   * Sends a request to one of the node's routes in `lib/node_api`, and returns the typed answer.
+   */
   async ask<R extends keyof NodeApi>(
     node: Target,
     route: R,
@@ -82,7 +95,10 @@ export class ClusterClient {
     }
   }
 
-  /** Asks the nodes at once. The result has each node's answer or failure, in the nodes' order. */
+  /**
+   * Sends the same request to all nodes concurrently. Returns each node's answer or error, in the
+   * nodes' order.
+   */
   async askEach<R extends keyof NodeApi>(
     nodes: readonly NodeAddress[],
     route: R,
@@ -93,15 +109,19 @@ export class ClusterClient {
     return new Map(await Promise.all(nodes.map(entryOf)));
   }
 
-  /** Whom the node serves at `/kv`; null if it does not say. One of an earlier release is tried. */
+  /**
+   * Returns whether the node's `/kv` is open or needs a token, or null if that is unknown. A node
+   * of an older release does not report this, and is probed with a request.
+   */
   async kvAccess(url: string, { kvAccess }: NodeStatus): Promise<KvAccess | null> {
     const { timeoutMs, options } = this;
     return kvAccess ?? await tryKvAccess(url, { timeoutMs }, options.fetch ?? fetch);
   }
 
   /**
-   * The paths of a member's files. With a token, it tells them only for the secret, so it is asked
-   * again. Its first status has shown that it is a node.
+   * Returns the paths of a member's files. A node that has a client token reveals them only with
+   * the secret, so its status is requested again. That is safe, as the `first` status has shown
+   * that the server is a node.
    */
   async files(
     url: string,
@@ -116,25 +136,34 @@ export class ClusterClient {
 
   /** Plans a membership change; nothing moves. Only the same node can commit the plan. */
   plan(node: Target, act: ActName, fields: PlanFields): Promise<Shape<"Plan">> {
-    // The node checks that the fields fit the act.
+    // The cast is safe, as the node validates that the fields fit this kind of change.
     const body = { plan: true, ...fields } as NodeApi[`POST /membership/${ActName}`]["body"];
     return this.ask(node, `POST /membership/${act}`, { body, timeoutMs: this.#changeTimeoutMs });
   }
 
-  /** Unless the error is a refusal, the plan may have been committed. */
+  /**
+   * Commits a plan on the node that made it. After any error but a refusal, the plan may have been
+   * committed all the same.
+   */
   async commit(node: Target, act: ActName, planId: string): Promise<void> {
     const question = { body: { planId }, timeoutMs: this.#changeTimeoutMs };
     await this.ask(node, `POST /membership/${act}`, question);
   }
 
-  /** Plans and commits, and repeats both if the membership changes in between. */
+  /**
+   * Plans and commits a membership change, and repeats both steps if the membership changes in
+   * between.
+   */
   planAndCommit(node: Target, act: ActName, fields: PlanFields): Promise<void> {
     return whilePlansAreOutdated(async () =>
       this.commit(node, act, (await this.plan(node, act, fields)).planId)
     );
   }
 
-  /** Names a node that believes another of these nodes to be down; null if none does. */
+  /**
+   * Returns a sentence that names a node which believes another of these nodes to be down, or null
+   * if none does.
+   */
   async suspicionAmong(nodes: readonly NodeAddress[]): Promise<string | null> {
     for (const node of nodes) {
       const { peers } = await this.ask(node, "GET /status");
@@ -144,18 +173,21 @@ export class ClusterClient {
     return null;
   }
 
-  /** Gives up the missing data of the ranges with these starts, on one member. */
+  /** Tells one member to give up the missing data of the ranges that begin at these positions. */
   async acceptLoss(member: Target, ranges: readonly Position[]): Promise<void> {
     const question = { body: { ranges }, timeoutMs: this.#changeTimeoutMs };
     await this.ask(member, "POST /membership/accept-loss", question);
   }
 
-  /** The progress of membership changes, as the node knows it. */
+  /** Returns the progress of membership changes, as this one node knows it. */
   transfers(node: Target, signal?: AbortSignal): Promise<TransfersState> {
     return this.ask(node, "GET /membership/transfers", { signal });
   }
 
-  /** The progress according to the node that has the most work left. Throws if none answers. */
+  /**
+   * Returns the progress of membership changes according to the node that reports the most
+   * transfers left. Throws if no node answers.
+   */
   async slowestTransfers(nodes: readonly NodeAddress[]): Promise<ClusterTransfers> {
     const answers = await this.askEach(nodes, "GET /membership/transfers");
     const [slowest] = [...answers]
@@ -166,7 +198,10 @@ export class ClusterClient {
       new ClusterError("unfit", "Cannot tell the progress of the changes: no node is running");
   }
 
-  /** The status of `id` as each node knows it; null for a node that does not know `id` or is silent. */
+  /**
+   * Returns the member status of `id` as each node knows it, with null for a node that does not
+   * know `id` or does not answer.
+   */
   async memberStatusesAt(
     nodes: readonly NodeAddress[],
     id: NodeId,
@@ -178,14 +213,19 @@ export class ClusterClient {
     );
   }
 
-  /** Sets the faults that a node with `--allow-faults` injects; null ends them, as a restart does. */
+  /**
+   * Sets the faults that a node with `--allow-faults` injects. Null ends all faults, as a restart
+   * also does.
+   */
   async setFaults(node: Target, body: NodeApi["PUT /faults"]["body"] | null): Promise<void> {
     const timeoutMs = FAULTS_TIMEOUT_MS;
     if (body === null) await this.ask(node, "DELETE /faults", { timeoutMs });
     else await this.ask(node, "PUT /faults", { body, timeoutMs });
   }
 
-  /** The node's own record of the key, read without a repair; null if it has none. */
+  /**
+   * Returns the node's own record of the key, or null if it has none. This starts no read repair.
+   */
   record(node: Target, key: string): Promise<Shape<"HeldRecord"> | null> {
     return this.ask(node, "GET /debug/keys/{key}", { key }).catch((error) => {
       if (asFailure(error).code === "absent") return null;
@@ -204,9 +244,10 @@ export class ClusterClient {
 }
 
 /**
- * Plans or commits a change. A member refuses to remove or replace a node that it believes to be up,
- * so while the caller knows better, the step is repeated for some time. The belief can also return
- * between plan and commit, when late gossip tells of the dead node's start.
+ * Runs `step`, which plans or commits the removal or replacement of a node. A member refuses that
+ * while it believes the node to be up, so the step is repeated for some time as long as `isDead`
+ * says otherwise. A commit can be refused too, if late gossip about the dead node's last start
+ * makes it seem alive again.
  */
 export async function onceBelievedDown<T>(
   step: () => Promise<T>,
@@ -228,7 +269,7 @@ export function memberStatusIn({ members }: TransfersState, id: NodeId): MemberS
   return members.find((member) => member.id === id)?.memberStatus ?? null;
 }
 
-/** The state from which a `Ring` can be built. */
+/** Converts the answer of `GET /ring` to the state from which a `Ring` can be built. */
 export function ringStateOf(answer: Shape<"Ring">): RingState {
   const { partitioning, partitions, tokens, segments, zoneRule } = answer;
   const members = answer.members.filter(({ memberStatus }) => memberStatus === "member")

@@ -1,13 +1,15 @@
-/** Why an operation on a cluster failed, in an operator's words. */
+/** The error of a failed operation on a cluster, with a message that is written for an operator. */
 import type { NodeError } from "../../lib/client/node_requests.ts";
 
 export class ClusterError extends Error {
   override name = "ClusterError";
 
   /**
-   * `refused`: the input is wrong, so nothing was done. `unfit`: the state of the cluster or of a node
-   * does not allow it. `failed`: it was tried, and may have been done in part. `request` is the failed
-   * request behind the error, if there is one.
+   * `request` is the failed request behind the error, if there is one. `kind` is one of:
+   *
+   * - `refused`: the input is wrong, so nothing was done.
+   * - `unfit`: the state of the cluster or of a node does not allow the operation.
+   * - `failed`: the operation was tried, and may have been done in part.
    */
   constructor(
     readonly kind: "refused" | "unfit" | "failed",
@@ -17,24 +19,36 @@ export class ClusterError extends Error {
     super(message);
   }
 
-  /** The code of the node's problem document, or of the failure to get one. */
+  /**
+   * The error code from the node's answer, or of the network failure. Empty if no request is behind
+   * this error.
+   */
   get code(): string {
     return this.request?.code ?? "";
   }
 
-  /** True if a node has answered that it will not do it. After any other failure it may have done it. */
+  /**
+   * True if a node has rejected the request with a 4xx status, and so has not acted on it. After
+   * any other failure it may have acted.
+   */
   get isRefusal(): boolean {
     return Math.floor((this.request?.status ?? 0) / 100) === 4;
   }
 }
 
-/** For `catch`: returns a {@link ClusterError} as a value, and throws any other error again. */
+/**
+ * A handler for `catch` that returns a {@link ClusterError} as a value, and rethrows any other
+ * error.
+ */
 export function asFailure(error: unknown): ClusterError {
   if (error instanceof ClusterError) return error;
   throw error;
 }
 
-/** Explains why a request to `url` failed. The message calls the node `id` if that is known. */
+/**
+ * Turns a failed request to `url` into an error that explains the cause. The message names the node
+ * by `id` if that is given.
+ */
 export function explain(error: NodeError, url: string, id?: string): ClusterError {
   const { code, status } = error;
   const detail = error.message.replace(`${url}: `, "").slice(0, 1_000);

@@ -1,6 +1,6 @@
 /**
- * What each running node of a supervised cluster stores and knows. Tests, the soak and live scenarios use
- * it to check the nodes' disks rather than a quorum's answers.
+ * Inspects what each running node of a launched cluster stores and knows. Tests, the soak and live
+ * scenarios use this view to check the nodes' disks rather than a quorum's answers.
  */
 import type { Position } from "../../lib/dynamo/ring/position.ts";
 import { Ring } from "../../lib/dynamo/ring/ring.ts";
@@ -15,11 +15,13 @@ import { findMembers } from "./members.ts";
 /** The membership as one node knows it. */
 export interface MembershipView {
   readonly node: NodeId;
-  /** Of all current and former members. */
+  /** The status of every current and former member. */
   readonly memberStatuses: ReadonlyMap<NodeId, MemberStatus>;
   readonly ring: Ring;
   readonly transfersLeft: number;
-  /** Some ranges must still change owners, or orphaned replicas must still be dropped. */
+  /**
+   * True if some ranges must still change owners, or former owners must still drop their copies.
+   */
   readonly isMoving: boolean;
 }
 
@@ -41,7 +43,10 @@ const PAGE_KEYS = 1_000;
 export class ClusterView {
   private readonly client: ClusterClient;
 
-  /** `followed`: the current ring, if the caller follows it. Then no node is asked for primaries. */
+  /**
+   * `followed` provides the current ring, if the caller keeps track of it. A key's primaries are
+   * then computed locally, without asking a node.
+   */
   constructor(
     private readonly cluster: ViewedCluster,
     private readonly followed?: { readonly ring: Ring },
@@ -49,7 +54,7 @@ export class ClusterView {
     this.client = cluster.client;
   }
 
-  /** The nodes that are running now. */
+  /** The ids of the nodes that are running now. */
   get running(): NodeId[] {
     return this.cluster.nodes.filter(({ state }) => state === "running").map(({ id }) => id);
   }
@@ -58,12 +63,15 @@ export class ClusterView {
     return await this.client.ask(this.cluster.node(id), "GET /status");
   }
 
-  /** The number of hints that all running nodes hold. */
+  /** Returns the total number of hints on all running nodes. */
   async hints(): Promise<number> {
     return (await this.hintsByHolder()).reduce((sum, { count }) => sum + count, 0);
   }
 
-  /** The number of hints by the node that holds them and the node that they are meant for. */
+  /**
+   * Returns the number of hints for each pair of the node that holds them and the target that they
+   * are meant for.
+   */
   async hintsByHolder(): Promise<{ node: NodeId; target: NodeId; count: number }[]> {
     const statuses = await Promise.all(this.running.map((id) => this.status(id)));
     return statuses.flatMap(({ id, hints }) =>
@@ -72,7 +80,10 @@ export class ClusterView {
     );
   }
 
-  /** The membership as the node knows it, and the ring that follows from it. */
+  /**
+   * Returns the membership as the node `id` knows it, and the ring that follows from that
+   * membership.
+   */
   async membership(id: NodeId): Promise<MembershipView> {
     const node = this.cluster.node(id);
     const [ring, transfers] = await Promise.all([
@@ -88,12 +99,15 @@ export class ClusterView {
     };
   }
 
-  /** The node's own record of the key; null if it has none. */
+  /** Returns the node's own record of the key, or null if it has none. */
   async record(id: NodeId, key: string): Promise<HeldRecord | null> {
     return await this.client.record(this.cluster.node(id), key);
   }
 
-  /** Every key that the node stores. Keys stored as hints for other nodes are listed separately. */
+  /**
+   * Returns every key that the node stores. Keys stored as hints for other nodes are listed
+   * separately.
+   */
   async keys(id: NodeId): Promise<HeldKeys> {
     const held: HeldKeys = { keys: [], hints: [] };
     for (let query: NodeApi["GET /debug/keys"]["query"] = { limit: PAGE_KEYS };;) {
@@ -108,7 +122,10 @@ export class ClusterView {
     }
   }
 
-  /** A key's primaries, as the followed ring or else the first running node knows them. */
+  /**
+   * Returns a key's primaries, from the caller's ring if there is one, or else from the first
+   * running node.
+   */
   async primaries(key: string): Promise<readonly NodeId[]> {
     if (this.followed !== undefined) return this.followed.ring.primariesOfKey(key);
     const [running] = this.running;
@@ -117,7 +134,10 @@ export class ClusterView {
     return place.preferenceList.filter(({ primary }) => primary).map(({ id }) => id);
   }
 
-  /** Compares a node with its co-owners, or pauses or resumes anti-entropy. Resolves when done. */
+  /**
+   * Tells a node to compare its data with its co-owners, or to pause or resume anti-entropy, as
+   * `body` says. Resolves when that is done.
+   */
   async antiEntropy(
     id: NodeId,
     body: NodeApi["POST /anti-entropy"]["body"] = {},
@@ -125,12 +145,18 @@ export class ClusterView {
     return await this.client.ask(this.cluster.node(id), "POST /anti-entropy", { body });
   }
 
-  /** Null while there is no view of the cluster. */
+  /**
+   * Returns the ranges that are lost or in doubt. Null while no member answers, or the members
+   * disagree about the ring.
+   */
   async losses(): Promise<Losses | null> {
     return (await this.survey())?.losses ?? null;
   }
 
-  /** Does what `admin accept-loss` does, once. Returns the starts of the ranges that it has found. */
+  /**
+   * Runs one round of `admin accept-loss`. Returns the start positions of the ranges that were lost
+   * or in doubt.
+   */
   async acceptLoss(): Promise<Record<"lost" | "doubtful", readonly Position[]>> {
     const found = await this.survey();
     const lost = found?.losses.lost.starts ?? [];
@@ -139,7 +165,10 @@ export class ClusterView {
     return { lost, doubtful };
   }
 
-  /** Null while no member answers, or the members disagree about the ring. */
+  /**
+   * Surveys the members and the ring. Returns null while no member answers, or the members disagree
+   * about the ring.
+   */
   private async survey(): Promise<Survey | null> {
     const { up = [], down = [] } = Object.groupBy(
       this.cluster.nodes,
@@ -154,7 +183,7 @@ export class ClusterView {
   }
 }
 
-/** The record's versions as text. Equal records have equal texts. */
+/** Returns the record's versions as canonical text, so that equal records have equal texts. */
 export function contentsOf(record: HeldRecord | null): string {
   if (record === null) return "";
   const versions = record.siblings.map(({ value, valueBase64, deleted, clock, dot, dots = [] }) =>

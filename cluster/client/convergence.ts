@@ -1,6 +1,6 @@
 /**
- * Waits, after faults have ended, until no hint is left and all primaries of each key hold equal
- * records. It compares what is on the nodes' disks, not what a quorum answers.
+ * Waits for a cluster to converge after its faults have ended: no hint is left, and all primaries
+ * of each key hold equal records. The check compares the nodes' disks, not a quorum's answers.
  */
 import { type ClusterView, contentsOf, type HeldRecord } from "./cluster_view.ts";
 
@@ -10,14 +10,17 @@ const POLL_MS = 100;
 export interface Convergence {
   readonly converged: boolean;
   readonly tookMs: number;
-  /** How long it took until the last hint was gone; null if some were left. */
+  /** The time until the last hint was delivered, or null if hints were still left at the end. */
   readonly hintsTookMs: number | null;
   readonly hintsLeft: number;
   /** Keys whose primaries still differed at the end. */
   readonly keysDiffering: readonly string[];
 }
 
-/** Waits at most `settleMs`. `repair` is called again and again with the keys that still differ. */
+/**
+ * Waits for at most `settleMs` until the cluster has converged. Once no hints are left, each poll
+ * calls `repair` with the keys that still differ.
+ */
 export async function untilConverged(
   view: ClusterView,
   keys: readonly string[],
@@ -30,7 +33,8 @@ export async function untilConverged(
   for (;;) {
     const hintsLeft = await view.hints();
     hintsTookMs = hintsLeft > 0 ? null : hintsTookMs ?? sinceMs();
-    // While hints are being delivered, records still change. Comparing them would only load the nodes.
+    // Records are not compared while hints are being delivered: they still change, and comparing
+    // would only load the nodes.
     const isLate = performance.now() - startedMs > settleMs;
     const keysDiffering = hintsLeft > 0 && !isLate ? keys : await differing(view, keys);
     const converged = hintsLeft === 0 && keysDiffering.length === 0;
@@ -51,7 +55,7 @@ async function differing(view: ClusterView, keys: readonly string[]): Promise<st
   return keys.filter((_, i) => equal[i] === false);
 }
 
-/** What each primary of the key has on its disk. */
+/** Returns the record that each primary of the key has on its disk. */
 export async function heldByPrimaries(
   view: ClusterView,
   key: string,

@@ -1,9 +1,15 @@
-/** Reads the secret and the token that a command was given. No message shows their content. */
+/**
+ * Reads the cluster's secret and the client token that a command was given. No message ever shows
+ * their content.
+ */
 import { secretsIn, validateSecrets, warningAbout } from "../../nodes/system/secret.ts";
 import { readUserFile } from "../../nodes/system/user_file.ts";
 import { ClusterError } from "./cluster_error.ts";
 
-/** Each credential comes from the flag's file, the variable `VARIABLE_FILE`'s file, or the variable. */
+/**
+ * The sources of each credential. The flag names a file and takes precedence. Next comes the file
+ * that the variable with the suffix `_FILE` names, and last the variable itself.
+ */
 const SOURCES = {
   secret: { flag: "--secret-file", variable: "DYNAMO_SECRET" },
   token: { flag: "--kv-token-file", variable: "DYNAMO_KV_TOKEN" },
@@ -12,8 +18,8 @@ const SOURCES = {
 export const TOKEN_VARIABLE = SOURCES.token.variable;
 
 /**
- * The credential to send, or undefined if none was given. While a cluster changes a credential its file
- * has two, and the first is sent. Throws {@link ClusterError}.
+ * Returns the credential to send, or undefined if none was given. During a rotation its file holds
+ * two, and the first is sent. Throws {@link ClusterError} if the credential is invalid.
  */
 export function readCredential(name: keyof typeof SOURCES, given?: string): string | undefined {
   const { flag, variable } = SOURCES[name];
@@ -40,7 +46,10 @@ export function requireSecret(secret: string | undefined): string {
   throw new ClusterError("refused", `this needs the cluster's secret: give ${sources}`);
 }
 
-/** The text of the file that the flag or variable `source` names. Throws {@link ClusterError}. */
+/**
+ * Reads the file that the flag or variable `source` names. Throws {@link ClusterError} if that
+ * fails.
+ */
 export function readFile(source: string, path: string): string {
   try {
     return readUserFile(path, "file of credentials");

@@ -1,36 +1,42 @@
 /**
- * How many keys have replicas that differ, measured from outside: the owners' Merkle trees are
- * compared, so it makes no difference whether the nodes can reach each other. Keys and leaves are
- * nearly the same number, as a node's trees have up to a million leaves.
+ * Estimates how many keys have replicas that differ. The owners' Merkle trees are fetched and
+ * compared here, so it makes no difference whether the nodes can reach each other. Each differing
+ * leaf counts as one key, which is close, as a node's trees have up to a million leaves.
  *
- * The trees are read one after the other, so a write in progress makes replicas look different for a
- * moment. A leaf therefore counts only if it differed at the look before too, and one of its replicas
- * has not changed since.
+ * The trees are read at slightly different times, so a write in progress makes replicas look
+ * different for a moment. A leaf therefore counts only if it also differed at the previous poll,
+ * and one of its replicas has not changed since.
  */
 import type { Shape } from "../../lib/node_api/routes.ts";
 import type { ClusterClient } from "./cluster_client.ts";
 
 type NodeTrees = Shape<"Trees">;
 
-/** Trees are read every second. */
+/** The timeout for reading a node's trees. It is just below the second between two polls. */
 const TIMEOUT_MS = 900;
 
-/** Large trees are read less often: one look is skipped for each this many hashes. */
+/** Large trees are read less often: for every this many hashes read, one later poll is skipped. */
 const HASHES_PER_LOOK = 20_000;
-/** Differing ranges whose leaves are read. If more ranges differ, this many are sampled. */
+/**
+ * The maximum number of differing ranges whose leaves are read. If more ranges differ, this many
+ * are sampled.
+ */
 const RANGES_READ_MAX = 32;
 
 type Hashes = ReadonlyMap<string, string>;
 
 export class DivergenceWatch {
-  /** The leaves that differed at the last look, by range and leaf. */
+  /** The hashes of the leaves that differed at the previous poll, keyed by "range/leaf". */
   private before: ReadonlyMap<string, Hashes> = new Map();
   private last: number | null = null;
   private looksToSkip = 0;
 
   constructor(private readonly client: Pick<ClusterClient, "ask">) {}
 
-  /** The number of keys that differ on the nodes at these URLs; null if no two nodes have trees to compare. */
+  /**
+   * Returns the estimated number of keys that differ on the nodes at these URLs, or null if no two
+   * nodes have trees to compare.
+   */
   async look(nodes: readonly string[]): Promise<number | null> {
     if (this.looksToSkip-- > 0) return this.last;
     const trees = await this.treesOf(nodes, []);
@@ -61,7 +67,8 @@ export class DivergenceWatch {
       trees,
       (each) => each.leaves.map(([range, leaf, hash]) => [`${range}/${leaf}`, hash]),
     );
-    // An empty leaf is not listed, but a replica without a key differs from one that has it.
+    // Nodes do not list empty leaves. An owner without the leaf gets an empty hash here, so that it
+    // differs from an owner with the key.
     for (const [place, hashes] of leaves) {
       const range = Number(place.split("/")[0]);
       for (const [node, { ranges }] of trees) {
@@ -71,7 +78,10 @@ export class DivergenceWatch {
     return differingIn(leaves);
   }
 
-  /** The trees of the nodes that answer and cut the ring at the same places as the first of them. */
+  /**
+   * Fetches the nodes' trees. A node is left out if it does not answer, or divides the ring
+   * differently from the first node that answers.
+   */
   private async treesOf(
     nodes: readonly string[],
     leavesOf: readonly number[],
@@ -94,7 +104,7 @@ function hashesIn(trees: ReadonlyMap<string, NodeTrees>): number {
   );
 }
 
-/** The hashes of each place, by node. */
+/** Regroups the nodes' hashes by place, which is a range or a leaf, and then by node. */
 function byPlace<P>(
   trees: ReadonlyMap<string, NodeTrees>,
   hashesOf: (trees: NodeTrees) => readonly (readonly [place: P, hash: string])[],
@@ -115,8 +125,8 @@ function differingIn<P>(places: ReadonlyMap<P, Hashes>): Map<P, Hashes> {
 }
 
 /**
- * At most `count` of the ranges, from all over the ring. The same ones are chosen at the next look, so
- * that their leaves can be compared with this one.
+ * Picks at most `count` of the ranges, from all over the ring. The choice is deterministic, so that
+ * the next poll reads the same ranges and can compare their leaves.
  */
 function sampleOf(ranges: readonly number[], count: number): readonly number[] {
   if (ranges.length <= count) return ranges;

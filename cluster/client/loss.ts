@@ -1,4 +1,7 @@
-/** A cluster's ranges that are lost or in doubt. Only its owners know of a lost one, so all are asked. */
+/**
+ * Finds a cluster's ranges that are lost or in doubt, and accepts their loss. All members are
+ * asked, as only a range's owners know that it is lost.
+ */
 import type { ClusterView, MemberReport } from "../../lib/health/health.ts";
 import type { Position } from "../../lib/dynamo/ring/position.ts";
 import { type Losses, lossesOf } from "../../lib/health/losses.ts";
@@ -6,7 +9,10 @@ import type { ClusterClient } from "./cluster_client.ts";
 import { asFailure, type ClusterError } from "./cluster_error.ts";
 import { findAgain, type Members } from "./members.ts";
 
-/** The members' states and a ring that fit together, and the losses that they show. */
+/**
+ * A consistent picture of a cluster: the members' statuses, the ring of the same moment, and the
+ * losses that they show.
+ */
 export interface Survey {
   readonly cluster: Members;
   readonly view: ClusterView;
@@ -14,14 +20,16 @@ export interface Survey {
 }
 
 /**
- * A state from before a transfer does not list the range that the transfer has brought, so a later ring
- * would make that owner look complete. If the ring has moved, the members are therefore asked again.
+ * Fetches the ring, and works out the losses from it and the members' statuses. If the ring has
+ * changed since those statuses, the members are asked again. Otherwise a new owner's status would
+ * not mention the range that it has just received, and that owner would look complete.
  */
 export async function survey(client: ClusterClient, found: Members): Promise<Survey> {
   const ring = await client.ask(found.reached[0].url, "GET /ring");
   const isStill = found.reached.every(({ status }) => status.ringVersion === ring.ringVersion);
   const asked = isStill ? found : await findAgain(client, found);
-  // A node is the first to know that it has left, while the others still list it as leaving.
+  // A node that says it has left, and owns nothing, is dropped. It knows that before the others,
+  // which still list it as leaving.
   const members = asked.members.filter((member) =>
     !("status" in member) || member.status.memberStatus !== "left" ||
     ring.ranges.some(({ primaries }) => primaries.includes(member.id))
@@ -33,8 +41,8 @@ export async function survey(client: ClusterClient, found: Members): Promise<Sur
 }
 
 /**
- * Tells these members to give up the lost ranges, and to end the doubts about the others. Returns their
- * failures, and throws one for which the input is to blame, such as a wrong secret.
+ * Tells these members to give up the missing data of the `lost` and the `doubtful` ranges. Returns
+ * the members' errors, but throws an error that is due to the input, such as a wrong secret.
  */
 export async function acceptOnMembers(
   client: ClusterClient,
@@ -47,7 +55,8 @@ export async function acceptOnMembers(
 ): Promise<ClusterError[]> {
   const answers = await Promise.all(members.map(({ url, status }) => {
     const { neverComplete = [], doubtful: known = [] } = status?.recovery ?? {};
-    // A member that has yet to copy a range in doubt would take it for complete. It hears from the others.
+    // A member that has yet to copy a range in doubt is not told to end any doubt, or it would take
+    // its copy for complete. It learns of the decision from the other members.
     const isBehind = !new Set(neverComplete).isDisjointFrom(new Set(doubtful));
     const named = new Set([...lost, ...isBehind ? [] : doubtful]);
     const ranges = [...named.intersection(new Set([...neverComplete, ...known]))];

@@ -1,8 +1,10 @@
 /**
- * Finds all members of a cluster from any of its nodes, and asks each for its state.
+ * Finds all members of a cluster, starting from any of its nodes, and asks each member for its
+ * status.
  *
- * One node's list of members may be old, or the node may be no member at all. So every node that any
- * list names is asked, and the lists are put to a vote.
+ * One node's list of members may be outdated, or the node may be no member at all. So every node
+ * that any list names is asked too. A node counts as a member if at least half of the lists that
+ * name it say so.
  */
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { NodeStatus } from "../../lib/node_api/routes.ts";
@@ -12,7 +14,10 @@ import { asFailure, ClusterError } from "./cluster_error.ts";
 
 interface Known {
   readonly id: NodeId;
-  /** Where it answered; otherwise where the members know it. */
+  /**
+   * The URL at which the member answered. For a member that did not answer, the URL that the others
+   * have for it.
+   */
   readonly url: string;
   readonly isLeaving: boolean;
 }
@@ -21,7 +26,7 @@ export type ReachedMember = Known & { readonly status: NodeStatus };
 type UnreachedMember = Known & { readonly failure: ClusterError };
 
 export interface Members {
-  /** All members, also those that are leaving, sorted by id. */
+  /** All members, including those that are leaving, sorted by id. */
   readonly members: readonly (ReachedMember | UnreachedMember)[];
   readonly reached: readonly [ReachedMember, ...ReachedMember[]];
   readonly unreached: readonly UnreachedMember[];
@@ -30,8 +35,9 @@ export interface Members {
 type Answers = Map<string, NodeStatus | ClusterError>;
 
 /**
- * The nodes at `down` are known not to run, so nothing waits for them. Throws {@link ClusterError} if no
- * member answers, or if the URLs lead to different clusters.
+ * Finds the cluster's members from the nodes at `urls`. The nodes at `down` are known not to run,
+ * and are not asked. Throws {@link ClusterError} if no member answers, or if the URLs lead to
+ * different clusters.
  */
 export async function findMembers(
   client: ClusterClient,
@@ -60,12 +66,15 @@ export async function findMembers(
   }
 }
 
-/** Asks all members anew. The node that was given may have left since. */
+/**
+ * Finds the members again, starting from all known members, as the node that the user named may
+ * have left since.
+ */
 export function findAgain(client: ClusterClient, { members }: Members): Promise<Members> {
   return findMembers(client, members.map(({ url }) => url));
 }
 
-/** The member with this id. Throws {@link ClusterError} if there is none. */
+/** Returns the member with this id. Throws {@link ClusterError} if there is none. */
 export function memberNamed({ members }: Members, id: NodeId): Members["members"][number] {
   const member = members.find((each) => each.id === id);
   if (member !== undefined) return member;
@@ -73,12 +82,18 @@ export function memberNamed({ members }: Members, id: NodeId): Members["members"
   throw new ClusterError("refused", `'${id}' is not a member: the members are ${ids}`);
 }
 
-/** The members that answer, but that this one believes down: the link between them is cut. */
+/**
+ * Returns the members that answer us, but that the given member believes to be down. Its links to
+ * them are cut.
+ */
 export function cutOffFrom({ status }: ReachedMember, { reached }: Members): NodeId[] {
   return reached.map(({ id }) => id).filter((id) => status.peers[id]?.up === false);
 }
 
-/** The status of the node at `url`, or why it has none. Sends no secret, as the server may be anything. */
+/**
+ * Returns the status of the node at `url`, or an error that says why there is none. No secret is
+ * sent, as the server may not be a node.
+ */
 export async function statusAt(
   client: ClusterClient,
   url: string,
@@ -100,7 +115,7 @@ function clusterOf(answers: Answers): Members {
     .map(([id, entries]): Members["members"][number] => {
       const isLeaving = entries.some(({ memberStatus }) => memberStatus === "leaving");
       const known = entries.filter(isActive).map(({ url }) => url);
-      // A given URL may be a load balancer, so it is used only if the member's own does not answer.
+      // The member's own URL is preferred, as a URL from the user may lead to a load balancer.
       const own = statuses.filter(([, status]) => status.id === id);
       const found = own.find(([url]) => known.includes(url)) ?? own[0];
       if (found !== undefined) return { id, url: found[0], isLeaving, status: found[1] };
@@ -125,7 +140,10 @@ function isActive({ memberStatus }: NodeStatus["members"][number]): boolean {
   return memberStatus === "member" || memberStatus === "leaving";
 }
 
-/** Members may differ in the cluster's id if its founder has had a new disk. They then share a member. */
+/**
+ * True if two nodes belong to the same cluster. Their cluster ids can differ if the founding node
+ * got a new disk, so a member's disk that both know is accepted as proof too.
+ */
 function isSameCluster(a: NodeStatus, b: NodeStatus): boolean {
   if (a.cluster !== b.cluster) return false;
   if (a.clusterId !== undefined && a.clusterId === b.clusterId) return true;

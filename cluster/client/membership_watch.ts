@@ -1,18 +1,18 @@
 /**
- * Observes the membership while a scenario changes it: the current ring for the clients, and for the
- * checkers the moment when all changes and their range transfers are complete.
+ * Observes the membership while a scenario changes it. The clients need the current ring, and the
+ * checkers need the moment when all changes and their range transfers are complete.
  */
 import { Ring } from "../../lib/dynamo/ring/ring.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import { pollDelay } from "./cluster_client.ts";
 import type { ClusterView, MembershipView } from "./cluster_view.ts";
 
-/** How nodes are asked for their views: a `ClusterView`, or a test's. */
+/** The source of the nodes' views of the membership: a `ClusterView`, or a fake in tests. */
 type MembershipSource = Pick<ClusterView, "running" | "membership">;
 
 /**
- * The views of running nodes that are members by their own view; null if a running node does not answer,
- * because it may be a member.
+ * Returns the membership views of the running nodes that consider themselves members. Returns null
+ * if a running node does not answer, because that node may be a member.
  */
 export async function memberViews(source: MembershipSource): Promise<MembershipView[] | null> {
   const views = await Promise.allSettled(source.running.map((id) => source.membership(id)));
@@ -24,13 +24,16 @@ function isActive({ node, memberStatuses }: MembershipView): boolean {
   return ["member", "leaving"].includes(memberStatuses.get(node) ?? "");
 }
 
-/** The ring as a running member knows it; before {@link follow}, the initial ring. */
+/**
+ * Keeps `ring` up to date by polling the running members. Until {@link follow} is called, it holds
+ * the initial ring.
+ */
 export class FollowedRing {
   private readonly ended = new AbortController();
 
   constructor(public ring: Ring) {}
 
-  /** Polls the members until {@link end}. */
+  /** Starts polling the members in the background, until {@link end} is called. */
   follow(source: MembershipSource): void {
     this.loop(source).catch((error) => {
       if (!this.ended.signal.aborted) throw error;
@@ -49,17 +52,19 @@ export class FollowedRing {
   }
 }
 
-/** The ring as the first member that answers knows it. */
+/** Returns the ring of the first member that answers, or null if none does. */
 async function ringOf(source: MembershipSource): Promise<Ring | null> {
   for (const id of source.running) {
-    // The node may have been killed meanwhile.
+    // A node that does not answer is skipped, as a fault may have killed it meanwhile.
     const view = await source.membership(id).catch(() => null);
     if (view !== null && isActive(view)) return view.ring;
   }
   return null;
 }
 
-/** Whether all members have the same view, no range transfer is left, and no node is still leaving. */
+/**
+ * True if all members have the same view, no range transfer is left, and no node is still leaving.
+ */
 export function haveSettled(views: readonly MembershipView[] | null): boolean {
   const [first] = views ?? [];
   if (views === null || first === undefined) return false;
@@ -74,7 +79,10 @@ function textOf({ memberStatuses }: MembershipView): string {
   return JSON.stringify([...memberStatuses].toSorted());
 }
 
-/** The last member cannot leave, so it does not count as leaving. */
+/**
+ * True if the node is still leaving. The last member can never finish leaving, so it does not
+ * count.
+ */
 function isWaitingToLeave({ node, memberStatuses }: MembershipView): boolean {
   return memberStatuses.get(node) === "leaving" && [...memberStatuses.values()].includes("member");
 }
@@ -82,11 +90,13 @@ function isWaitingToLeave({ node, memberStatuses }: MembershipView): boolean {
 export interface Settling {
   readonly settled: boolean;
   readonly tookMs: number;
-  /** The final views. */
+  /** The members' views of the membership when the wait ended. */
   readonly views: readonly MembershipView[];
 }
 
-/** Waits, for at most `boundMs`, until `isDecided` and all range transfers are complete. */
+/**
+ * Waits until `isDecided` returns true and all range transfers are complete, for at most `boundMs`.
+ */
 export async function untilSettled(
   source: MembershipSource,
   isDecided: () => boolean,
@@ -103,7 +113,7 @@ export async function untilSettled(
   }
 }
 
-/** Keys that a node stores but does not own, apart from hints. */
+/** Returns the keys that a node stores but does not own, apart from hints. */
 export async function orphanedKeys(
   view: Pick<ClusterView, "running" | "keys">,
   ring: Ring,

@@ -1,4 +1,7 @@
-/** Which certificates a command trusts: `--ca`, or else `DYNAMO_CA`. */
+/**
+ * Decides which TLS certificates a command trusts, from `--ca` or else `DYNAMO_CA`, and builds a
+ * `fetch` that uses them.
+ */
 import type { LookupFunction } from "node:net";
 import tls from "node:tls";
 import { type Fetch, NotConnected } from "../../lib/client/http.ts";
@@ -11,15 +14,20 @@ export const CA_HELP =
   "trust only these certificates (PEM), in place of the system's; DYNAMO_CA adds to the system's";
 
 export interface Trust {
-  /** PEM; undefined if none was given. */
+  /**
+   * The certificates from `--ca` or `DYNAMO_CA` in PEM format, or undefined if neither was given.
+   */
   readonly ca: string | undefined;
-  /** Whether the system's roots count as well. */
+  /**
+   * True if `ca` is trusted in addition to the system's root certificates, and not in their place.
+   */
   readonly isCaAdded: boolean;
 }
 
 /**
- * The variable may have been set for a node, and mean nothing for this command. So it adds to the
- * system's roots as it does there, and a fault in it is only a warning. Throws {@link ClusterError}.
+ * Reads the certificates of `--ca`, or else of `DYNAMO_CA`. Throws {@link ClusterError} for a bad
+ * `--ca`. The variable may have been meant for a node and not for this command, so a bad file there
+ * causes only a warning. As on a node, the variable adds to the system's roots.
  */
 export function readTrust(flag: string | undefined): Trust {
   if (flag !== undefined) return { ca: readCa("--ca", flag), isCaAdded: false };
@@ -40,8 +48,10 @@ function readCa(source: string, file: string): string {
 }
 
 /**
- * A {@link directFetch}. Unless `ca` replaces them, Deno's default roots and then the system's are tried
- * after it, as each connection would parse all of them. The roots that accept a server are remembered.
+ * Returns a {@link directFetch} that trusts `ca`. Unless `ca` replaces all other roots, a refused
+ * certificate is retried with Deno's default roots and then with the system's. The sets are tried
+ * in turn because each connection parses all the roots that it is given. The set that accepted a
+ * server is tried first next time.
  */
 export function trustingFetch({ ca, isCaAdded }: Trust, lookup?: LookupFunction): Fetch {
   const first = directFetch(ca, lookup);
@@ -51,7 +61,8 @@ export function trustingFetch({ ca, isCaAdded }: Trust, lookup?: LookupFunction)
   return async (url, given) => {
     if (!/^https:/i.test(url)) return await first(url, given);
     choices ??= [first, ...furtherRoots(ca).map((roots) => directFetch(roots, lookup))];
-    // A stream could be sent only once.
+    // A streamed body is buffered, as the request may be retried with other roots and a stream can
+    // be sent only once.
     const init = given.body instanceof ReadableStream
       ? { ...given, body: await new Response(given.body).bytes() }
       : given;
@@ -71,15 +82,19 @@ export function trustingFetch({ ca, isCaAdded }: Trust, lookup?: LookupFunction)
   };
 }
 
-/** PEM, or undefined for Deno's default roots. */
+/**
+ * Returns the sets of root certificates to try after `ca`. Each is PEM text, or undefined for
+ * Deno's default roots.
+ */
 function furtherRoots(ca: string | undefined): (string | undefined)[] {
   const system = systemRoots(tls).join("\n");
   return [...ca === undefined ? [] : [undefined], ...system === "" ? [] : [system]];
 }
 
 /**
- * Deno's own `fetch`, with the system's roots beside its default ones. It refuses a self-signed
- * certificate even if that is among them, so such a server is asked with {@link trustingFetch}.
+ * Returns Deno's own `fetch`, trusting the system's roots as well as its default ones. That `fetch`
+ * refuses a self-signed certificate even if it is among the roots, so such a server is asked
+ * through {@link trustingFetch}.
  */
 export function systemFetch(trust: Trust): Fetch {
   const client = Deno.createHttpClient({ caCerts: systemRoots(tls) });

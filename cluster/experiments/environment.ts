@@ -1,9 +1,14 @@
-/** Where and how a run was made, as its result records it. */
+/**
+ * Describes the release, runtime, machine and command of an experiment's run, for its result file.
+ */
 import { commandOf, type Environment } from "../../lib/experiments/report/result.ts";
 import type { RunPlan } from "../../lib/experiments/run_plan.ts";
 import { VERSION } from "../../nodes/system/version.ts";
 
-/** `shard`: `i/n`, or null for the whole grid. `version`: the release that began the run. */
+/**
+ * Returns the environment of a run on this machine. `shard` is `i/n`, or null for the whole grid.
+ * `version` is the release that began the run.
+ */
 export function environmentOf(
   plan: RunPlan,
   shard: string | null,
@@ -20,7 +25,10 @@ export function environmentOf(
   };
 }
 
-/** Why a stopped run cannot go on: points are known by their place in the grid. */
+/**
+ * Returns the message for a stopped run whose grid has another size in this release. Such a run
+ * cannot continue, as points are identified by their index in the grid.
+ */
 export function otherGrid(version: string, total: number, totalNow: number): string {
   return `${version} began this run with a grid of ${total} points, and that of ${VERSION} has ` +
     `${totalNow}. Finish it with that release`;

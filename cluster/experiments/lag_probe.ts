@@ -1,4 +1,8 @@
-/** Measures by how much the machine delays the clients, which run in this process, and the nodes. */
+/**
+ * Measures *lag*: the delay that a busy machine adds to a live experiment. The clients run in this
+ * process, so their lag is how late its timers fire. The nodes' lag is how long they take to answer
+ * `/health`.
+ */
 import { attemptHttp } from "../../lib/client/http.ts";
 import { rounded } from "../../lib/experiments/experiment.ts";
 import type { Lag } from "../../lib/experiments/figures/lag.ts";
@@ -11,7 +15,10 @@ import type { RunningCluster } from "../launcher/launcher.ts";
 
 const APART_MS = 25;
 const TIMEOUT_MS = 5_000;
-/** A timer of an idle process rings so late: see `delay_line.ts`. */
+/**
+ * Even in an idle process a timer fires this much too late, which does not count as lag. See
+ * `delay_line.ts`.
+ */
 const TIMER_MS = 1.2;
 const DRAWS = 1_000;
 
@@ -21,7 +28,10 @@ export class LagProbe {
   private readonly both = new LatencyRecorder(2);
   private readonly probes: Promise<void>[] = [];
   private timer: ReturnType<typeof setTimeout> | undefined;
-  /** When each node last changed its state. One that a fault has paused or killed does not lag. */
+  /**
+   * The time of each node's last change of state. A probe that overlaps such a change is discarded,
+   * as a pause or kill by a fault is no lag.
+   */
   private readonly changedMs = new Map<string, number>();
   private readonly unsubscribe: () => void;
 
@@ -36,7 +46,10 @@ export class LagProbe {
     this.probeAt(performance.now());
   }
 
-  /** Requests that need no distant replica have a `meanLatencyMs` far below the round trip. */
+  /**
+   * Stops probing, and returns the measured lag. `meanLatencyMs` caps the reported duration of a
+   * request, because requests that need no distant replica take far less than a round trip.
+   */
   async end(meanLatencyMs: number = Infinity): Promise<Lag> {
     clearTimeout(this.timer);
     await Promise.all(this.probes);
@@ -53,7 +66,8 @@ export class LagProbe {
   private probeAt(dueMs: number): void {
     this.timer = setTimeout(() => {
       const nowMs = performance.now();
-      // A stall counts for each probe that it has kept from being sent.
+      // After a stall, a sample is recorded for every probe that was due meanwhile, so that long
+      // stalls are not underweighted.
       const lates: number[] = [];
       do lates.push(Math.max(0, nowMs - dueMs - TIMER_MS)); while ((dueMs += APART_MS) <= nowMs);
       if (this.isMeasuring()) this.probes.push(this.probe(nowMs, lates));
@@ -81,7 +95,7 @@ export class LagProbe {
   }
 }
 
-/** From a client to a distant replica and back, on average. */
+/** Returns the mean round trip from a client to a distant replica and back, in milliseconds. */
 function roundTripMs({ latency, clients, zones }: Scenario["network"]): number {
   const [legs, random] = [parseLegs(latency), SeededRandom.from("round trip")];
   const draws = LEGS.flatMap((leg) =>

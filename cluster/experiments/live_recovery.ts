@@ -1,4 +1,7 @@
-/** Looks at real processes for a `RecoveryTimer`, while the load runs and after it. */
+/**
+ * Times a cluster's recovery on real processes: polls the nodes during and after the load, and
+ * reports what it finds to a `RecoveryTimer`.
+ */
 import { setTimeout as delay } from "node:timers/promises";
 import type { Ring } from "../../lib/dynamo/ring/ring.ts";
 import { type Obstacle, RecoveryTimer } from "../../lib/experiments/figures/recovery_timer.ts";
@@ -9,16 +12,20 @@ import { holdingOf } from "../scenario/evidence.ts";
 import type { StartedRun } from "../scenario/run.ts";
 
 const POLL_MS = 100;
-/** The looks share the nodes with the load that is being measured, so they read few keys at once. */
+/**
+ * A poll reads only this many keys at once, because it competes for the nodes with the load that is
+ * being measured.
+ */
 const KEYS_AT_ONCE = 4;
 /**
- * The recovery counts as over from the start of the look that finds nothing missing, but may have ended
- * during that look. So there is no figure if the look took longer than this, and than the recovery.
+ * The limit on the duration of the last poll. A recovery is timed up to the start of the poll that
+ * finds nothing missing, but may have ended during that poll. So no time is reported if the poll
+ * took longer than both this limit and the recovery.
  */
 const LOOK_MS_MAX = 500;
 
 export class LiveRecovery {
-  /** Infinite during the load. */
+  /** The time at which the load and its faults ended, in microseconds. Infinity until then. */
   healedAtUs = Infinity;
   private readonly timer: RecoveryTimer;
   private isRefilling = false;
@@ -28,21 +35,25 @@ export class LiveRecovery {
     this.timer = new RecoveryTimer(scenario, run.clients.history, clockStartUs);
   }
 
-  /** Whether the recovery is neither over nor given up. */
+  /** True while the recovery has neither finished nor been given up. */
   get isUnderWay(): boolean {
     return this.timer.result === null;
   }
 
-  /** Resolves after the load, when the recovery is timed or given up, or when the run is aborted. */
+  /**
+   * Polls the nodes, and returns the recovery's duration. Resolves once the load has ended and the
+   * recovery has finished or been given up, or when the run is aborted.
+   */
   async watch(): Promise<Timing> {
     const { timer, run: { nowUs, signal } } = this;
     let lookMs = 0;
     while (!signal.aborted) {
-      // The pause comes first, so that the faults of time 0 have been applied.
+      // The pause comes before the poll, so that faults scheduled for time 0 have been applied.
       await delay(POLL_MS);
       const [atUs, healedAtUs] = [nowUs(), this.healedAtUs];
       if (timer.advance(atUs, healedAtUs)) {
-        // A node that does not answer is being started or stopped.
+        // A failed poll counts as a change in progress, as a node that does not answer is being
+        // started or stopped.
         const obstacle = await this.obstacle().catch((): Obstacle => "change");
         lookMs = (nowUs() - atUs) / 1_000;
         timer.saw(atUs, obstacle, () => obstacle === "gap" && this.isRefilling);
@@ -74,7 +85,7 @@ export class LiveRecovery {
     }
   }
 
-  /** The ring, once every member knows that all ranges have moved; null until then. */
+  /** Returns the ring once every member knows that all ranges have moved, and null until then. */
   private async settledRing(): Promise<Ring | null> {
     const views = await memberViews(this.run.view) ?? [];
     const ring = views[0]?.ring ?? null;
@@ -83,7 +94,10 @@ export class LiveRecovery {
       : null;
   }
 
-  /** `ring`: the ring after a change, which the view may not have heard of yet. */
+  /**
+   * Checks the owners' copies of a key, and returns what keeps the key from counting as recovered,
+   * or null. `ring` is the ring after a membership change, which `view` may not know yet.
+   */
   private async verify(key: string, ring: Ring | undefined): Promise<Obstacle | null> {
     const { view } = this.run;
     const owners = ring?.primariesOfKey(key) ?? await view.primaries(key);

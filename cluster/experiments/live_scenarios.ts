@@ -1,4 +1,7 @@
-/** Scenarios on real processes, behind the interface of `lib/experiments`. */
+/**
+ * Runs and measures an experiment's scenarios on real processes, behind the interface of
+ * `lib/experiments`.
+ */
 import {
   type Extent,
   RepairWait,
@@ -19,7 +22,10 @@ import type { OnProgress } from "../../lib/experiments/experiment.ts";
 import type { HistoryListener } from "../../lib/simulation/workload/history.ts";
 import { formatMs, plural } from "../../lib/text/format.ts";
 
-/** The shares of a run's progress. The rest is for the checks after the load. */
+/**
+ * The share of the progress bar for starting the cluster. `LOAD` is the share for the load, and the
+ * rest is for the checks.
+ */
 const BEFORE_LOAD = 0.15;
 const LOAD = 0.7;
 
@@ -41,7 +47,10 @@ export function scenarioRunner(onLag: (lag: Lag) => void): ScenarioRunner {
   };
 }
 
-/** Tells of the answers so far. */
+/**
+ * Returns a listener that reports the load's progress, with the count and mean latency of the
+ * operations so far.
+ */
 function loadProgress(scenario: Scenario, onProgress: OnProgress): HistoryListener {
   const served = new Map<string, { count: number; us: number }>();
   let failed = 0;
@@ -112,8 +121,9 @@ class LiveMeter implements RunMeter {
 
   async afterFaults(): Promise<void> {
     if (this.work === null) return;
-    // The owners of a key cannot be compared while one of them is being removed. The traffic of that
-    // removal counts all the same.
+    // Timing the repair fails while an owner of a key is being removed, as the owners cannot be
+    // compared. The run still waits for the recovery, so that the traffic of that removal is
+    // counted.
     this.convergence = await this.timeRepair().catch(async () => {
       await this.watching;
       return NOT_TIMED.unreadable;
@@ -128,7 +138,10 @@ class LiveMeter implements RunMeter {
     await Promise.all([this.lag.end(), this.watching]);
   }
 
-  /** There is no time if the first comparison finds the replicas equal: that would time only the comparison. */
+  /**
+   * Times how long the replicas take to become equal after the faults. No time is reported if the
+   * first comparison finds them equal, as it would measure only the comparison.
+   */
   private async timeRepair(): Promise<Timing> {
     const { view, clients: { keys }, nowUs } = this.run;
     const wait = new RepairWait(this.scenario);

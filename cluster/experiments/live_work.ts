@@ -1,6 +1,7 @@
 /**
- * Reads the work of real nodes from their status. A process counts from its own start, and takes its
- * counters with it when it is killed. So they are read often, and added up over a node's processes.
+ * Collects the work counters of real nodes (messages, bytes, hints and steps) from their status. A
+ * process counts from its own start, and its counters are lost when it is killed. So they are read
+ * often, and summed over all processes that a node has had.
  */
 import { isRepair, type WorkReading } from "../../lib/experiments/figures/work.ts";
 import type { NodeStatus } from "../../lib/node_api/routes.ts";
@@ -20,7 +21,7 @@ export class LiveWork {
   ) {}
 
   async read(): Promise<void> {
-    // A node that a fault stops meanwhile keeps its last status.
+    // A failed request is ignored: a node that a fault has just stopped keeps its last status.
     await Promise.allSettled(this.view.running.map(async (id) => {
       const status = await this.view.status(id);
       const isNewer = status.uptimeMs >= (this.byProcess.get(status.pid)?.uptimeMs ?? 0);

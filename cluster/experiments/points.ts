@@ -1,4 +1,7 @@
-/** Computes the points of a run: on workers, or on clusters of real processes. */
+/**
+ * Computes the points of an experiment's grid, either on worker threads or on clusters of real
+ * processes.
+ */
 import type { Prepared, Row } from "../../lib/experiments/experiment.ts";
 import {
   PointFailure,
@@ -17,7 +20,7 @@ import { scenarioRunner } from "./live_scenarios.ts";
 import type { Lag } from "../../lib/experiments/figures/lag.ts";
 
 interface PointsOptions extends Omit<RunOptions, "seed"> {
-  /** Cores to use. */
+  /** The maximum number of worker threads. */
   readonly workers: number;
 }
 
@@ -38,7 +41,7 @@ export async function computePoints(
       new Worker(childUrl("cluster/experiments/worker.ts"), { type: "module" });
     return await runOnWorkers(prepared, plan, { seed, workers, newWorker, ...options });
   }
-  // Only one cluster at a time, because real processes need the whole machine.
+  // Live points run one at a time, because a cluster of real processes needs the whole machine.
   const { signal } = options;
   const runner: PointRunner = async (index, onProgress) => {
     const lag: Row[] = [];

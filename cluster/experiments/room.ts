@@ -1,4 +1,4 @@
-/** How the points of a run fit into this machine's memory. */
+/** Estimates how many of an experiment's simulations fit into this machine's memory at once. */
 import { getHeapStatistics } from "node:v8";
 import type { Prepared } from "../../lib/experiments/experiment.ts";
 import {
@@ -12,18 +12,18 @@ import { memoryOfProcess } from "../../nodes/system/memory_budget.ts";
 
 interface Room {
   readonly workers: number;
-  /** What they are likely to need together. */
+  /** The memory that all workers together are likely to need. */
   readonly bytes: number;
   readonly isLarge: boolean;
   readonly warning: string | null;
-  /** Null unless a run is certain to fail. */
+  /** The reason why the run is certain to run out of memory, or null if it may fit. */
   readonly refusal: string | null;
 }
 
 export function roomFor(prepared: Prepared, points: readonly number[], cores: number): Room {
   const { engine, experiment: { runs }, runCount } = prepared;
   const memory = engine === "simulated" && runs !== undefined ? runs.memory(points) : [];
-  // Each worker has a heap of the same size as this thread's.
+  // This thread's heap limit is used, as each worker gets a heap of the same size.
   const [heapBytes, totalBytes] = [getHeapStatistics().heap_size_limit, memoryOfProcess()];
   const workers = workersThatFit(memory, Math.min(cores, points.length * runCount), totalBytes);
   const utmostBytes = Math.max(heapBytes, withSwap(totalBytes));
@@ -36,7 +36,10 @@ export function roomFor(prepared: Prepared, points: readonly number[], cores: nu
   };
 }
 
-/** Only Linux has a fixed swap space. Other systems add to theirs as they need it. */
+/**
+ * Returns the memory plus the swap space. That is known only on Linux; other systems grow their
+ * swap space on demand, so the result is Infinity.
+ */
 function withSwap(bytes: number): number {
   const isKnown = bytes < Infinity && Deno.build.os === "linux";
   return isKnown ? bytes + Deno.systemMemoryInfo().swapTotal : Infinity;

@@ -1,10 +1,12 @@
 /**
- * Applies faults to real processes, for live scenarios, `soak` and the dashboard. The caller says which
- * faults are active, and the applier brings each node into the state that follows from all of them.
+ * Applies faults to real processes, for live scenarios, `soak` and the dashboard. The caller says
+ * which faults are active, and the applier brings each node into the state that follows from all of
+ * them.
  *
- * Actions on a node take time and exclude each other, while faults begin and end at any time. So each
- * node takes one step after another towards the latest state. The applier undoes only its own actions:
- * a node that crashed, or that somebody else killed or paused, stays so.
+ * Actions on a node, such as a restart, take time and cannot overlap, while faults begin and end at
+ * any moment. So each node takes one step after another towards the latest desired state. The
+ * applier undoes only its own actions: a node that crashed, or that somebody else killed or paused,
+ * stays that way.
  */
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { Scenario } from "../../lib/simulation/scenario/scenario.ts";
@@ -18,17 +20,23 @@ export type FaultTarget = Pick<
 >;
 
 interface ApplierOptions {
-  /** The latencies that the factor of `disk-slow` multiplies. */
+  /** The scenario's disk latencies, which the factor of a `disk-slow` fault multiplies. */
   readonly disk?: Scenario["disk"];
   /** Called before the applier ends a node's process. */
   readonly onEnding?: (id: NodeId) => void;
 }
 
-/** The end of a process, and what happens to its disk before the next start. */
+/**
+ * A pending shutdown of a node: how its process is ended, and what happens to its disk before the
+ * next start.
+ */
 interface Outage {
   readonly how: "kill" | "stop";
   readonly changeDisk?: (directory: string) => Promise<void>;
-  /** A node that had a process is started again, even if its next outage is due already. */
+  /**
+   * True if the node is restarted right after this outage, provided that it was running, even if
+   * another outage is already waiting.
+   */
   readonly isBrief?: true;
 }
 
@@ -38,12 +46,15 @@ interface Progress {
   mustStart: boolean;
   hasPaused: boolean;
   isUnmounted: boolean;
-  /** The last body of `PUT /faults` as JSON, and the process that got it. A new process has no faults. */
+  /**
+   * The body of the last `PUT /faults` as JSON, and the process that received it. The pid matters
+   * because a new process starts without faults.
+   */
   injected: { readonly pid: number | null; readonly json: string } | null;
   steps: Promise<unknown>;
 }
 
-/** While one of these is active, its node has no process. */
+/** The kinds of fault that keep a node down for as long as they are active. */
 const DOWN: readonly NodeFault["kind"][] = ["crash", "kill", "stop", "wipe", "restore"];
 
 export class FaultApplier {
@@ -60,14 +71,15 @@ export class FaultApplier {
     private readonly options: ApplierOptions = {},
   ) {}
 
-  /** Whether all nodes have reached their states. */
+  /** True if every node has reached the state that the active faults call for. */
   get isSettled(): boolean {
     return this.callsOpen === 0;
   }
 
   /**
-   * Replaces the active faults; one begins if its object was not in the last list. Resolves when all
-   * nodes have reached their states. Throws {@link LaunchError} that names each failed action.
+   * Replaces the list of active faults. Faults are compared by identity, so an object that was not
+   * in the previous list begins now. Resolves when all nodes have reached their states. Throws a
+   * {@link LaunchError} that names each failed action.
    */
   set(faults: readonly ProcessFault[]): Promise<void> {
     const before = new Set(this.active);
@@ -81,8 +93,9 @@ export class FaultApplier {
   }
 
   /**
-   * Copies the disk that the fault will restore. The node is stopped for that and started again, so the
-   * copy is consistent, and its peers can tell that it is from an earlier start. Throws like {@link set}.
+   * Copies the node's disk, so that the fault can later roll the node back to that copy. The node
+   * is stopped for the copy and started again, so the copy is consistent, and its peers can tell
+   * that it is from an earlier start. Throws like {@link set}.
    */
   backUp(fault: Extract<NodeFault, { kind: "restore" }>): Promise<void> {
     const changeDisk = (directory: string) => {
@@ -94,13 +107,16 @@ export class FaultApplier {
     return this.reconcile();
   }
 
-  /** Limits what each node sends to each peer, whichever faults are active. Throws like {@link set}. */
+  /**
+   * Limits the bytes per second that each node sends to each peer, whichever faults are active.
+   * Throws like {@link set}.
+   */
   limitBandwidth(bytesPerSecond: number): Promise<void> {
     this.bandwidth = { bytesPerSecond };
     return this.reconcile();
   }
 
-  /** No further action begins. */
+  /** Stops the applier: no further action on any node begins. */
   close(): void {
     this.closed = true;
   }
@@ -149,19 +165,24 @@ export class FaultApplier {
       const step = this.nextStep(node, progress);
       if (step === null) return;
       await step.catch((error) => {
-        // A node that was told to leave may be gone at any time.
+        // An error is ignored if the node is gone, as a node that was told to leave may disappear
+        // at any time.
         if (this.find(id) !== undefined) throw error;
       });
     }
   }
 
-  /** Begins the node's next action; null if none is needed. */
+  /**
+   * Begins the next action that the node needs, and returns its promise. Returns null if the node
+   * is in its desired state.
+   */
   private nextStep(node: NodeProcess, progress: Progress): Promise<void> | null {
     const { id, state, pid } = node;
     const kinds = faultsOf(id, this.active).map(({ kind }) => kind);
     if (progress.isUnmounted !== kinds.includes("unmount")) {
       progress.isUnmounted = !progress.isUnmounted;
-      // A node that stops in order would go on acknowledging writes to the disk that goes.
+      // The node is killed and not stopped, or it would go on acknowledging writes to the disk that
+      // is about to be taken away.
       progress.outages.push({ how: "kill", changeDisk: progress.isUnmounted ? unmount : mount });
     }
     const outage = progress.outages.shift();
@@ -188,7 +209,7 @@ export class FaultApplier {
     return this.cluster.setFaults(id, request).then(
       () => void (progress.injected = { pid, json }),
       (error) => {
-        // A process that has ended meanwhile needs no faults.
+        // An error is ignored if the process has ended meanwhile, as it then needs no faults.
         if (this.find(id)?.pid === pid) throw error;
       },
     );
@@ -197,7 +218,7 @@ export class FaultApplier {
   private async takeDown({ id, state, pid, data }: NodeProcess, outage: Outage): Promise<void> {
     if (pid !== null) {
       this.options.onEnding?.(id);
-      // A paused node cannot stop in order.
+      // A node that is paused or still starting is killed, as it cannot shut down gracefully.
       await this.cluster[state === "running" ? outage.how : "kill"](id);
     }
     await outage.changeDisk?.(data);

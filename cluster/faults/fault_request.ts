@@ -1,4 +1,7 @@
-/** The faults that processes can have, and the body of `PUT /faults` that follows from them. */
+/**
+ * Defines the faults that real processes support, and translates them to the body of a node's `PUT
+ * /faults`.
+ */
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import { CLIENTS, isLinkFault, type MachineFault } from "../../lib/faults/faults.ts";
 import type { LastingLinkFault } from "../../lib/node_api/faults.ts";
@@ -12,17 +15,21 @@ type Untimed<F> = F extends unknown ? Omit<F, "atMs" | "forMs" | "downMs" | "ago
 
 export type NodeFault =
   | Untimed<Exclude<MachineFault, { kind: UnsupportedKind }>>
-  /** Like `crash`, but the node completes its requests first. */
+  /** `stop` is like `crash`, but the node completes its requests first. */
   | { readonly kind: "stop"; readonly node: NodeId }
-  /** Each access takes `ms` longer. A real disk has no known latency that a factor could multiply. */
+  /**
+   * This form of `disk-slow` adds `ms` to each access, as a real disk has no known latency that a
+   * factor could multiply.
+   */
   | { readonly kind: "disk-slow"; readonly node: NodeId; readonly ms: number };
 
-/** A scenario's fault. Its times are not needed, and are ignored. */
+/** A fault on real processes. A scenario's fault can be passed as it is; its times are ignored. */
 export type ProcessFault = LastingLinkFault | NodeFault;
 
 /**
- * What node `id` must inject; null: nothing. Every node gets the faults of all links, as each message is
- * judged by the node that calls. `disk` has the latencies that the factor of `disk-slow` multiplies.
+ * Returns the faults that node `id` must inject, or null if there are none. Every node gets the
+ * faults of all links, as the calling node decides the fate of each message. `disk` has the
+ * latencies that the factor of `disk-slow` multiplies.
  */
 export function requestFor(
   id: NodeId,
@@ -32,7 +39,8 @@ export function requestFor(
   const links = linksIn(faults).flatMap(betweenNodes);
   const own = diskUnder(faultsOf(id, faults), disk);
   if (links.length === 0 && own === null) return null;
-  // A node may not know yet which nodes have joined, or no longer know which have left.
+  // All ids in the faults are declared as `strangers`, so that a node accepts them even if it has
+  // not heard of a join yet, or has forgotten a node that left.
   const named = links.flatMap((link) =>
     link.kind === "partition" ? link.groups.flat() : [...link.from ?? [], ...link.to ?? []]
   );
@@ -43,7 +51,7 @@ export function faultsOf(id: NodeId, faults: readonly ProcessFault[]): NodeFault
   return faults.filter((fault): fault is NodeFault => "node" in fault && fault.node === id);
 }
 
-/** The link faults without their times, which a node refuses. */
+/** Returns the link faults without their time fields, which a node would refuse. */
 export function linksIn(faults: readonly ProcessFault[]): LastingLinkFault[] {
   return faults.filter(isLinkFault).map((fault) => {
     const { atMs: _at, forMs: _for, ...lasting } = { atMs: 0, forMs: 0, ...fault };
@@ -51,7 +59,10 @@ export function linksIn(faults: readonly ProcessFault[]): LastingLinkFault[] {
   });
 }
 
-/** The part of the fault that affects messages between nodes, which do not know the clients. */
+/**
+ * Returns the part of a link fault that affects messages between nodes. The clients are removed
+ * from it, as nodes do not know them.
+ */
 export function betweenNodes(fault: LastingLinkFault): LastingLinkFault[] {
   const nodes = (ends: readonly string[]) => ends.filter((end) => end !== CLIENTS);
   if (fault.kind === "partition") {
@@ -63,7 +74,10 @@ export function betweenNodes(fault: LastingLinkFault): LastingLinkFault[] {
   return narrowed.from?.length === 0 || narrowed.to?.length === 0 ? [] : [narrowed];
 }
 
-/** The disk faults that follow from all faults of a node; null: none. */
+/**
+ * Combines a node's active faults into the disk settings of `PUT /faults`. Returns null if none
+ * affects the disk.
+ */
 export function diskUnder(
   faults: readonly NodeFault[],
   { load, store }: Scenario["disk"] = { load: "0", store: "0" },
@@ -86,7 +100,8 @@ export function diskUnder(
   const accessMs = (parseDistribution(load).mean() + parseDistribution(store).mean()) / 2;
   const [only] = operations;
   return {
-    // The real disk gets the time that the factor would add to the scenario's disk.
+    // A factor becomes a fixed delay: the time that it would add to an average access of the
+    // scenario's disk.
     slowMs: Math.min(DISK_SLOW_MS_MAX, Math.ceil((slowness - 1) * accessMs + extraMs)),
     failing,
     operations: operations.size === 1 && only !== undefined ? only : "both",

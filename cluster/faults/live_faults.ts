@@ -19,36 +19,42 @@ import { type Recurrence, recurrencesOf, singleFaults } from "../../lib/faults/r
 
 export interface Wipe {
   readonly node: NodeId;
-  /** Since the run began, µs. */
+  /** The time at which the node's disk lost its data, in microseconds since the run began. */
   readonly at: number;
-  /** Of an `unmount` or a `restore`: only what the node has stored since this time is gone. */
+  /**
+   * Only data that the node stored from this time on is gone, as after an `unmount` or a rollback.
+   * It is 0 or absent if the disk lost everything.
+   */
   readonly since?: number;
 }
 
 interface ScenarioFaultsOptions {
   readonly cluster: RunningCluster;
   readonly scenario: Scenario;
-  /** The faults of the links between clients and nodes. */
+  /** The injector for faults on the links between clients and nodes. */
   readonly clientLinks: LinkFaults;
-  /** Draws the members that membership changes are requested at. */
+  /** The random source for choosing the member at which each membership change is requested. */
   readonly random: SeededRandom;
-  /** Since the run began, µs. */
+  /** Returns the time since the run began, in microseconds. */
   readonly nowUs: () => number;
   readonly acceptLoss: () => Promise<unknown>;
   readonly onFault: (fault: Fault, begins: boolean) => void;
 }
 
 export class ScenarioFaults {
-  /** How often each kind of fault has begun. */
+  /** How many faults of each kind have begun. */
   readonly injected: Partial<Record<FaultKind, number>> = {};
   readonly wipes: Wipe[] = [];
-  /** Descriptions of processes that ended by themselves. */
+  /** A description of each process that crashed without a fault killing it. */
   readonly crashes: string[] = [];
   private readonly applier: FaultApplier;
   private readonly active = new Set<Fault>();
   private timers: ReturnType<typeof setTimeout>[] = [];
   private readonly failed = Promise.withResolvers<never>();
-  /** What keeps a node down until it joins: `crash` for a spare, `wipe` if it died for good. */
+  /**
+   * The nodes that stay down until they join, each with the fault that keeps it down: `crash` for a
+   * spare, and `wipe` for a node that was destroyed.
+   */
   private readonly absent = new Map<NodeId, ProcessFault>();
   private readonly unsubscribe: () => void;
   private readonly orders: ScenarioOrders;
@@ -56,7 +62,8 @@ export class ScenarioFaults {
 
   constructor(private readonly options: ScenarioFaultsOptions) {
     const { cluster, scenario, random } = options;
-    // If nobody waits for it now, the next `heal` reports it.
+    // A failure stops the applier. This handler also keeps the rejection from being unhandled until
+    // the next `heal` reports it.
     this.failed.promise.catch(() => this.applier.close());
     this.applier = new FaultApplier(cluster, { disk: scenario.disk });
     for (const { id } of scenario.spares) this.absent.set(id, { kind: "crash", node: id });
@@ -66,7 +73,8 @@ export class ScenarioFaults {
       random,
       onFailure: this.failed.reject,
       onCommitted: (act) => {
-        // The node may run again after an earlier change that was not possible.
+        // The node is destroyed again, as it may have been restarted after an earlier removal was
+        // refused.
         if (act.kind === "remove" || act.kind === "replace") this.destroy(act.node);
       },
       onDropped: (act, isGone) => {
@@ -75,7 +83,10 @@ export class ScenarioFaults {
     });
   }
 
-  /** Rejects when a node cannot be brought into its desired state. */
+  /**
+   * A promise that rejects when a node cannot be brought into its desired state, and never
+   * resolves.
+   */
   get failure(): Promise<never> {
     return this.failed.promise;
   }
@@ -85,7 +96,7 @@ export class ScenarioFaults {
     return this.orders.committed;
   }
 
-  /** Whether all membership changes are decided and all nodes are in their desired states. */
+  /** True if all membership changes are decided and all nodes are in their desired states. */
   get isAtRest(): boolean {
     return this.orders.isIdle && this.applier.isSettled;
   }
@@ -98,7 +109,7 @@ export class ScenarioFaults {
     for (const recurrence of recurrencesOf(scenario)) this.recur(recurrence, 0);
   }
 
-  /** Gives the links the scenario's bandwidth, which healing does not lift. */
+  /** Limits the links to the scenario's bandwidth. Healing does not lift that limit. */
   async limitBandwidth(): Promise<void> {
     const { bytesPerSecond } = this.options.scenario.network;
     if (bytesPerSecond !== undefined) await this.applier.limitBandwidth(bytesPerSecond);
@@ -122,7 +133,10 @@ export class ScenarioFaults {
     this.timers.push(setTimeout(act, Math.max(0, ms - this.options.nowUs() / 1_000)));
   }
 
-  /** Ends all faults and cancels those to come. Resolves when all nodes run without faults. */
+  /**
+   * Ends all active faults and cancels the scheduled ones. Resolves when all nodes run without
+   * faults.
+   */
   async heal(): Promise<void> {
     for (const timer of this.timers) clearTimeout(timer);
     this.timers = [];
@@ -149,13 +163,14 @@ export class ScenarioFaults {
   }
 
   private activate(fault: Fault): void {
-    // A node that has died for good keeps its empty disk.
+    // A destroyed node is not rolled back to its backup, but keeps its empty disk.
     if (fault.kind === "restore" && this.isGone(fault.node)) return;
     this.active.add(fault);
     const applied = this.apply();
     if (fault.kind === "wipe") this.noteWipe(fault.node);
     if (fault.kind === "restore") {
-      // A node that is still starting after its backup takes writes until the fault is applied.
+      // The loss is recorded only once the rollback is applied, as a node that is still starting
+      // after its backup takes writes until then.
       applied.then(() => this.noteWipe(fault.node, fault.atMs - fault.agoMs));
     }
     if (endOf(fault) === fault.atMs) this.end(fault);
@@ -193,13 +208,16 @@ export class ScenarioFaults {
     return { ...member as RingMember, url: cluster.node(node).url };
   }
 
-  /** Starts a joining node. A node that had died for good starts with an empty disk. */
+  /**
+   * Starts a node that is about to join. A node that was destroyed earlier starts with an empty
+   * disk.
+   */
   private run(node: NodeId): void {
     this.absent.delete(node);
     this.apply();
   }
 
-  /** Kills the node for good and removes its disk. */
+  /** Kills the node and wipes its disk. The node stays down unless it joins again. */
   private destroy(node: NodeId): void {
     if (this.isGone(node)) return;
     this.absent.set(node, { kind: "wipe", node });
@@ -211,7 +229,10 @@ export class ScenarioFaults {
     return this.absent.get(node)?.kind === "wipe";
   }
 
-  /** Runs the node again, because it could not be removed and nothing else will remove it. */
+  /**
+   * Restarts a destroyed node whose removal has failed, unless another pending change will remove
+   * it.
+   */
   private bringBack(node: NodeId): void {
     if (this.isGone(node) && !this.orders.isBeingRemoved(node)) this.run(node);
   }
@@ -231,9 +252,12 @@ export class ScenarioFaults {
     this.apply({ kind: "restart", node: id });
   }
 
-  /** Applies the active faults, and `instant` ones that end as they begin. Never rejects. */
+  /**
+   * Applies the active faults, plus any `instant` faults, which end as soon as they begin. Never
+   * rejects: an error goes to `failure`.
+   */
   private apply(...instant: ProcessFault[]): Promise<void> {
-    // The scenario has only supported faults: see `support.ts`.
+    // The cast is safe, as `support.ts` has removed the faults that real processes do not support.
     const faults = [...this.active, ...this.absent.values(), ...instant] as ProcessFault[];
     this.options.clientLinks.set(linksIn(faults));
     return this.applier.set(faults).catch(this.failed.reject);

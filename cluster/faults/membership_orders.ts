@@ -1,7 +1,7 @@
 /**
- * Makes membership changes on real processes, as an operator would. One running member after another is
- * asked to plan and commit the change, until one commits it or it is no longer possible. In virtual time
- * `lib/simulation/world/membership_orders.ts` does the same.
+ * Makes a scenario's membership changes on real processes, as an operator would. One running member
+ * after another is asked to plan and commit the change, until one commits it or the change has
+ * become impossible. `lib/simulation/world/membership_orders.ts` does the same in virtual time.
  */
 import type { PlanFields } from "../../lib/client/node_requests.ts";
 import { afterRefusal, isMemberFor } from "../../lib/dynamo/membership/act_refusals.ts";
@@ -16,10 +16,10 @@ import type { NodeProcess } from "../launcher/supervised_node.ts";
 
 export type ActKind = MembershipAct["kind"];
 
-/** Most attempts for one change, 100 ms apart. */
+/** The maximum number of attempts for one membership change. Attempts are 100 ms apart. */
 const ATTEMPTS_MAX = 400;
 
-/** The part of a `RunningCluster` that is needed. */
+/** The part of a `RunningCluster` that membership changes need. */
 interface ChangedCluster {
   readonly nodes: readonly NodeProcess[];
   readonly client: ClusterClient;
@@ -30,8 +30,8 @@ interface ScenarioOrdersOptions {
   readonly random: SeededRandom;
   readonly onCommitted: (act: MembershipAct) => void;
   /**
-   * The change is not possible, or was made without an answer. `isGone`: the node to remove has been
-   * removed.
+   * Called if a change is given up: it is impossible, or it was made but the answer was lost.
+   * `isGone` is true if the node to remove has in fact been removed.
    */
   readonly onDropped: (act: MembershipAct, isGone: boolean) => void;
   readonly onFailure: (error: unknown) => void;
@@ -47,19 +47,21 @@ export class ScenarioOrders {
 
   constructor(private readonly options: ScenarioOrdersOptions) {}
 
-  /** Whether all changes are decided. */
+  /** True if every requested membership change has been committed or given up. */
   get isIdle(): boolean {
     return this.open.size === 0;
   }
 
-  /** Whether an open change removes or replaces this node. */
+  /** True if a pending change removes or replaces this node. */
   isBeingRemoved(node: NodeId): boolean {
     return [...this.open].some((act) =>
       act.kind !== "join" && act.kind !== "leave" && act.node === node
     );
   }
 
-  /** Requests a change until it is decided. */
+  /**
+   * Starts a membership change in the background, and retries until it is committed or given up.
+   */
   request(act: MembershipAct): void {
     this.open.add(act);
     this.carryOut(act).catch((error) => {
@@ -67,7 +69,7 @@ export class ScenarioOrders {
     });
   }
 
-  /** Stops requesting changes. */
+  /** Stops retrying all pending membership changes. */
   close(): void {
     this.closing.abort(new LaunchError("failed", "The scenario is over"));
   }
@@ -99,12 +101,16 @@ export class ScenarioOrders {
       const failure = asFailure(error);
       const refusal = failure.isRefusal ? failure : null;
       const isMember = await this.isSomewhere(target, (status) => isMemberFor(act, status));
-      // Here a removed node loses its disk, so no joining node has a disk that it was removed with.
+      // No refusal here is about a joining node's old disk: in these runs a removed node loses its
+      // disk, so it cannot come back with it.
       return afterRefusal(act, refusal, isMember) === "ask-again" ? "again" : "given-up";
     }
   }
 
-  /** A running node that is a member by its own view; null if there is none. */
+  /**
+   * Returns a random running node other than `target` that considers itself a member, or null if
+   * there is none.
+   */
   private async memberOtherThan(target: NodeId): Promise<NodeAddress | null> {
     for (const node of shuffled(this.options.random, this.running)) {
       if (node.id === target) continue;
@@ -114,7 +120,7 @@ export class ScenarioOrders {
     return null;
   }
 
-  /** Whether a running node knows `id` with a status that matches. */
+  /** True if any running node reports a member status for `id` that `matches` accepts. */
   private async isSomewhere(
     id: NodeId,
     matches: (memberStatus: MemberStatus | null) => boolean,

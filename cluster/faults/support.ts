@@ -1,4 +1,7 @@
-/** Which scenarios can run on real processes of one machine, and why others cannot. */
+/**
+ * Decides which scenarios and faults can run on real processes of one machine, and gives the reason
+ * for those that cannot.
+ */
 import { ConfigError } from "../../lib/dynamo/types/config.ts";
 import type { Fault, FaultKind } from "../../lib/faults/faults.ts";
 import type { Scenario } from "../../lib/simulation/scenario/scenario.ts";
@@ -8,7 +11,7 @@ const CLIENTS_MAX = 1_000;
 
 const ONE_CLOCK = "processes of one machine share its clock";
 
-/** The kinds that only the simulator has, each with the reason. */
+/** The kinds of fault that only the simulator supports, each with the reason. */
 export const UNSUPPORTED = {
   "slow-node": "a node has no setting that makes each of its steps take longer",
   "disk-corrupt": "a node can make its disk slow, full or failing, but cannot damage a record",
@@ -28,13 +31,13 @@ export function isUnsupported(kind: string): kind is UnsupportedKind {
 
 /** A fault that is not possible on real processes. */
 export interface SkippedFault {
-  /** Its index in the scenario's list. */
+  /** The fault's index in the scenario's list of faults. */
   readonly index: number;
   readonly kind: FaultKind;
   readonly why: string;
 }
 
-/** The faults of the scenario that are not possible on real processes. */
+/** Returns the scenario's faults that are not possible on real processes. */
 export function unsupportedFaults({ faults }: Scenario): SkippedFault[] {
   return faults.flatMap((fault, index) => {
     const why = whyNot(fault);
@@ -55,13 +58,16 @@ function whyNot(fault: Fault): string | null {
   return isUnsupported(fault.kind) ? UNSUPPORTED[fault.kind] : null;
 }
 
-/** The scenario without the skipped faults. */
+/** Returns a copy of the scenario without the skipped faults. */
 export function withoutFaults(scenario: Scenario, skipped: readonly SkippedFault[]): Scenario {
   const indices = new Set(skipped.map(({ index }) => index));
   return { ...scenario, faults: scenario.faults.filter((_, index) => !indices.has(index)) };
 }
 
-/** Throws {@link ConfigError} that names the field with more nodes or clients than one machine can run. */
+/**
+ * Throws a {@link ConfigError} that names the field if the scenario has a setting that only the
+ * simulator supports, or more nodes or clients than one machine can run.
+ */
 export function requireRunnable(scenario: Scenario): void {
   const { nodes, spares, workload, order, capacity, stored } = scenario;
   if (order !== undefined) {

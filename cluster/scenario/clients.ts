@@ -1,6 +1,7 @@
 /**
- * The clients of a scenario, which send REST requests to real nodes. They draw their operations like the
- * simulator's clients and record them in the same kind of history, in µs since the run began.
+ * The clients of a scenario, which send REST requests to real nodes. They draw their operations
+ * like the simulator's clients, and record them in the same kind of history, with times in
+ * microseconds since the run began.
  */
 import { setTimeout as delay } from "node:timers/promises";
 import { resolveOptions } from "../../lib/dynamo/requests/request_options.ts";
@@ -16,39 +17,51 @@ import { outcomeOf, type RequestKind, type RequestSender, type SeenContext } fro
 import { bytesOf } from "../../lib/simulation/workload/workload_plan.ts";
 import { DURATION_MS_MAX } from "../../lib/faults/faults.ts";
 
-/** The last context that a client has seen of a key. */
+/** The last causal context that a client has received for a key. */
 interface Seen {
   readonly token: string;
-  /** The writes that the context came from. */
+  /** The ids of the write operations that the context covers. */
   readonly sources: readonly number[];
-  /** The operation that returned it. */
+  /** The id of the operation that returned the context. */
   readonly from: number;
 }
 
 interface ScenarioClientsOptions {
   readonly scenario: Scenario;
-  /** Has the current ring. */
+  /** Provides the current ring, from which the clients choose nodes. */
   readonly world: { readonly ring: Ring };
   readonly sender: RequestSender;
-  /** The time since the run began, µs. */
+  /** Returns the time since the run began, in microseconds. */
   readonly nowUs: () => number;
-  /** The load waits for it, also if there is nothing to preload. */
+  /** Called after the preload, even an empty one. The load starts when its promise resolves. */
   readonly afterPreload?: () => Promise<void>;
 }
 
 export class ScenarioClients {
   readonly history: History;
   readonly keys = new Set<string>();
-  /** Listings are not sent: their checker needs the replicas that answered, and REST omits them. */
+  /**
+   * The number of `list` operations that were not sent. Their checker needs to know which replicas
+   * answered, and the REST API does not say.
+   */
   listingsSkipped = 0;
   private readonly drawing: Clients;
   private readonly seen: Map<string, Seen>[];
-  /** Puts that will follow the reads of updates in progress. */
+  /**
+   * The number of updates whose read is in progress. Their puts are still to come, and count
+   * against the limit of operations.
+   */
   private putsToCome = 0;
   private over = false;
-  /** Wakes the clients that wait in vain for their next operation. */
+  /**
+   * Aborted when the workload's last operation has begun, to wake the clients that are still
+   * waiting for their next turn.
+   */
   private readonly allBegun = new AbortController();
-  /** What recorded operations have returned, by their `atUs`. */
+  /**
+   * The contexts that recorded operations have returned, keyed by each operation's `atUs`, for
+   * later writes that refer to them.
+   */
   private readonly returned = new Map<number, Seen>();
 
   constructor(private readonly options: ScenarioClientsOptions) {
@@ -93,7 +106,8 @@ export class ScenarioClients {
   private async loop(client: number, fromUs: number, signal: AbortSignal): Promise<void> {
     const { options: { world, nowUs }, drawing } = this;
     const begun: Promise<void>[] = [];
-    // An open loop counts from the time that was due, or each late timer would lower its rate.
+    // An open loop schedules from the previous due time and not from now, or each late timer would
+    // lower its rate.
     for (let dueUs = fromUs;; dueUs = drawing.isOpenLoop ? dueUs : nowUs()) {
       dueUs += drawing.thinkUs(client, dueUs);
       if (dueUs === Infinity) break;
@@ -184,10 +198,10 @@ export class ScenarioClients {
     return { outcome: end.outcome, node, seen };
   }
 
-  /** Resolves at that time, or when `signal` aborts. */
+  /** Resolves at the time `atUs` of the run, or when `signal` aborts. */
   private until(atUs: number, signal: AbortSignal): Promise<void> {
     const ms = (atUs - this.options.nowUs()) / 1_000;
-    // Even without a pause, the promise lets the other clients run.
+    // No timer is needed without a pause: awaiting the promise already lets the other clients run.
     if (ms <= 0 || signal.aborted) return Promise.resolve();
     return delay(Math.min(ms, DURATION_MS_MAX), undefined, { signal }).catch(() => {});
   }

@@ -1,10 +1,11 @@
 /**
- * Checks a run on real processes with the simulator's checkers. The evidence is the clients' history and
- * the final contents of the disks.
+ * Checks a run on real processes with the simulator's checkers. The evidence is the clients'
+ * history and the final contents of the disks.
  *
- * Real disks cannot be observed during the run. So the checks assume that an acknowledged write was
- * durable at that time (killing nodes tests that anyway), and checkers of a replica's internals are left
- * out. Checkers of durations only report, because other programs may have kept the machine busy.
+ * Real disks cannot be observed during the run. So the checks assume that a write was durable when
+ * it was acknowledged, which killing nodes tests anyway, and checkers of a replica's internals are
+ * left out. Checkers of durations report their findings but cannot fail the run, because other
+ * programs may have kept the machine busy.
  */
 import type { Ring } from "../../lib/dynamo/ring/ring.ts";
 import { versioning } from "../../lib/dynamo/versions/versions.ts";
@@ -35,7 +36,7 @@ import { type ShownValue, valueOf } from "./requests.ts";
 
 const reportsOnly = (checker: Checker): Checker => ({ ...checker, asserted: () => false });
 
-/** The checkers that need only what can be seen from outside. */
+/** The checkers that need no view inside the nodes, and so can judge a run on real processes. */
 export const LIVE_CHECKERS: readonly Checker[] = [
   noLostWrite,
   exactSiblings,
@@ -55,17 +56,19 @@ export interface LiveRun {
   readonly keys: ReadonlySet<string>;
   /** The final ring as each member knows it. */
   readonly rings: readonly Ring[];
-  /** Membership changes were committed, so ranges may have moved. */
+  /** True if a membership change was committed, so that ranges may have moved. */
   readonly hasMoved: boolean;
-  /** Whether all membership changes were completed; null if the scenario has none. */
+  /**
+   * The result of waiting for all membership changes to complete; null if the scenario has none.
+   */
   readonly settling: Settling | null;
   readonly wipes: readonly Wipe[];
   readonly convergence: Convergence;
-  /** Processes that ended by themselves. */
+  /** A description of each process that crashed without a fault killing it. */
   readonly crashes: readonly string[];
 }
 
-/** Reads the disks and runs the checkers. */
+/** Reads the final records from the nodes, and runs the checkers on them and the history. */
 export async function judgeLiveRun(view: ClusterView, run: LiveRun): Promise<CheckResult[]> {
   const keys = [...run.keys];
   const held = await forEachConcurrently(keys, (key) => heldByPrimaries(view, key));
@@ -81,7 +84,10 @@ export async function judgeLiveRun(view: ClusterView, run: LiveRun): Promise<Che
   ];
 }
 
-/** `final` is what the owners of every key hold, `rest` what else is on the disks. */
+/**
+ * Builds the checkers' input from a run on real processes. `final` has each key's copies on its
+ * owners, and `rest` has the hints and the copies on other nodes.
+ */
 export function evidenceOf(
   run: LiveRun,
   final: ReadonlyMap<string, readonly Holding[]>,
@@ -115,7 +121,7 @@ export function evidenceOf(
     rings,
     members: rings[0]?.state.members.length ?? 0,
     memberData: [],
-    // Only the disks of the final owners are in the record.
+    // No node needs to count as removed, as the record has only the disks of the final owners.
     notRemoved: [...nodes.keys()],
     handoffsPeak: 0,
     stats: [],
@@ -126,7 +132,7 @@ export function evidenceOf(
   };
 }
 
-/** Assumes that every acknowledged write was durable when it was acknowledged. */
+/** A record of a run that assumes that every write was durable by the time it was acknowledged. */
 class AssumedDurable extends RunRecord {
   override readonly tombstoneCommits = null;
 
@@ -136,10 +142,12 @@ class AssumedDurable extends RunRecord {
 }
 
 /**
- * Excuses writes that may be lost because every disk that acknowledged them was wiped later. Once ranges
- * have moved, it is unknown which disks had the write. Then as many wiped disks as acknowledgements are
- * enough. The reads after those wipes may miss such a put too, unless it has survived: one of them has
- * found it, or an owner has it in the end.
+ * Excuses the writes that may be lost because every disk that acknowledged them was wiped later.
+ * Once ranges have moved, it is unknown which disks had a write, so it is excused if at least as
+ * many disks were wiped as acknowledged it.
+ *
+ * Reads after those wipes may miss such a put too, unless the put has survived: a read after the
+ * wipes has returned it, or an owner holds it at the end.
  */
 function excuseWiped(
   record: RunRecord,

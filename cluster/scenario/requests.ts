@@ -23,13 +23,15 @@ interface ScenarioRequest {
   readonly key: string;
   readonly node: NodeId;
   readonly options: RequestOptions;
-  /** For puts: the bytes. */
+  /** The value to write. Only a put has one. */
   readonly value?: Uint8Array | undefined;
-  /** The context of a write. */
+  /**
+   * The causal context that a put or delete sends, as the token that an earlier answer returned.
+   */
   readonly token?: string | undefined;
 }
 
-/** What came back. */
+/** The result of one HTTP request to a node: its answer, or the way in which it failed. */
 export type RestAnswer =
   | { readonly kind: "answer"; readonly status: number; readonly body: unknown }
   /** The node was down: the request certainly did not arrive. */
@@ -50,10 +52,14 @@ const OPTIONS: Readonly<Record<RequestKind, readonly (keyof RequestOptions)[]>> 
   delete: ["r", "pr", "w", "pw", "sloppy", "timeoutMs"],
 };
 
-/** The part of a `NodeProcess` that is needed. */
+/**
+ * The fields of a `NodeProcess` that are needed to reach a node, and to tell whether it was down.
+ */
 export type TargetProcess = Pick<NodeProcess, "url" | "pid" | "exit">;
 
-/** Draws the delay of a message, ms. One of its ends is `clients`. */
+/**
+ * Draws the delay in milliseconds of a message between the clients and a node, in either direction.
+ */
 type ClientDelays = (from: string, to: string) => number;
 
 export function clientDelays(
@@ -69,9 +75,9 @@ export function clientDelays(
 }
 
 /**
- * Sends requests over HTTP. A refused connection counts as proof that nothing arrived only if the node
- * had no process during the whole request. An error message alone is not enough for the history to say
- * that a write had no effect.
+ * Sends requests over HTTP. A refused connection counts as proof that nothing arrived only if the
+ * node had no process during the whole request. An error message alone is too weak for the history
+ * to claim that a write had no effect.
  */
 export class RestSender implements RequestSender {
   constructor(
@@ -95,7 +101,8 @@ export class RestSender implements RequestSender {
       if (isOver()) return { kind: "silence" };
       if (answer.kind === "refused") return wasDown() ? answer : { kind: "reset" };
       if (answer.kind !== "answer") return answer;
-      // When an answer is refused, only its sender learns of it.
+      // If a fault refuses the answer on its way back, only the node would learn of that. The
+      // client sees a broken connection.
       const back = await this.travels(node, CLIENTS, answer, limit.signal);
       return back === "refused" ? { kind: "reset" } : answer;
     } catch (error) {
@@ -106,7 +113,10 @@ export class RestSender implements RequestSender {
     }
   }
 
-  /** Resolves when the message has arrived or was refused. Rejects when `limit` aborts. */
+  /**
+   * Passes one message through the scenario's link faults and delays. Resolves when it has arrived
+   * or was refused. Rejects when `limit` aborts, which is how a lost message ends.
+   */
   private async travels(
     from: string,
     to: string,
@@ -127,7 +137,10 @@ export class RestSender implements RequestSender {
     return await promise;
   }
 
-  /** `refused` means here that no connection was made. */
+  /**
+   * Makes the real HTTP request. Here `refused` only means that no connection was made; the caller
+   * decides whether to trust that.
+   */
   private async attempt(
     request: ScenarioRequest,
     timeoutMs: number,
@@ -159,24 +172,31 @@ export class RestSender implements RequestSender {
     try {
       return { kind: "answer", status: response.status, body: await response.json() };
     } catch {
-      // A node always answers in JSON, so it is unknown what happened.
+      // A node always answers in JSON, so an unreadable body is treated as a broken connection with
+      // an unknown outcome.
       return { kind: "reset" };
     }
   }
 }
 
-/** Whether no other process ran in between, which would have left another exit. */
+/**
+ * True if the node has had no process since `before`. A process that started and ended in between
+ * would have left a new `exit`.
+ */
 function isSame(before: TargetProcess, now: TargetProcess): boolean {
   return now.pid === null && now.exit?.pid === before.exit?.pid;
 }
 
-/** The context that a client has seen in an answer, and the writes that it came from. */
+/** The causal context that an answer gave a client, and the ids of the writes that it covers. */
 export interface SeenContext {
   readonly token: string;
   readonly sources: readonly number[];
 }
 
-/** How the operation ended, and the context that its client has seen; null: none. */
+/**
+ * Converts a node's answer to the operation's outcome for the history. `seen` is the context that
+ * the client received, or null.
+ */
 export function outcomeOf(
   operation: Operation,
   answer: RestAnswer,
@@ -216,7 +236,10 @@ export function outcomeOf(
   return { end: { outcome: "ok", returned, foreign, coordinator, acks }, seen };
 }
 
-/** The writes that the values came from, and the values that no write explains. */
+/**
+ * Maps the siblings of a read to the ids of the writes that stored them. `foreign` lists the values
+ * that no write explains.
+ */
 function writersOf(siblings: readonly unknown[], history: History) {
   const returned: number[] = [];
   const foreign: string[] = [];
@@ -229,14 +252,14 @@ function writersOf(siblings: readonly unknown[], history: History) {
   return { returned, foreign };
 }
 
-/** A value as REST shows it: as text if it is UTF-8, otherwise in base64. */
+/** A value as the REST API shows it: as text if it is UTF-8, otherwise in base64. */
 export interface ShownValue {
   readonly value?: string;
   readonly valueBase64?: string;
   readonly deleted?: true;
 }
 
-/** The value in base64; null for a tombstone. */
+/** Returns the value in base64, or null for a tombstone. */
 export function valueOf({ value, valueBase64, deleted }: ShownValue): string | null {
   if (deleted === true) return null;
   return valueBase64 ?? new TextEncoder().encode(value ?? "").toBase64();

@@ -1,10 +1,11 @@
 /**
- * Runs a scenario on real processes, in the same phases as a simulated run (`run_driver.ts`). Clients
- * send requests while faults happen; then all faults are healed; then replicas must become equal within
- * a bound. Those of the simulator's checkers that need no view inside the nodes decide.
+ * Runs a scenario on real processes, in the same phases as a simulated run (`run_driver.ts`). First
+ * clients send requests while faults happen. Then all faults are healed, and the replicas must
+ * become equal within a time limit. The verdict comes from those of the simulator's checkers that
+ * need no view inside the nodes.
  *
- * It runs in real time: 40 s of virtual time take 40 s. There is no trace hash, and two runs of one
- * scenario differ.
+ * The scenario runs in real time: 40 s of virtual time take 40 s. There is no trace hash, and two
+ * runs of one scenario differ.
  */
 import { attemptHttp } from "../../lib/client/http.ts";
 import { NodeError } from "../../lib/client/node_requests.ts";
@@ -43,12 +44,15 @@ export interface StartedRun {
   readonly view: ClusterView;
   readonly clients: ScenarioClients;
   readonly faults: Pick<ScenarioFaults, "isAtRest">;
-  /** 0 until the load begins. */
+  /** Returns the microseconds since the load began, and 0 before that. */
   readonly nowUs: () => number;
   readonly signal: AbortSignal;
 }
 
-/** Measures a run. The reads that heal the replicas wait for `afterFaults`. */
+/**
+ * The hooks through which an experiment measures a run. The final reads that repair the replicas
+ * wait until `afterFaults` has resolved.
+ */
 export interface RunMeter {
   beforeLoad(): Promise<void>;
   afterLoad(): void;
@@ -58,13 +62,16 @@ export interface RunMeter {
 
 export interface LiveRunOptions {
   readonly meter?: (run: StartedRun) => RunMeter;
-  /** Skip faults that are not possible on real processes, and list them in the result. */
+  /**
+   * True to skip faults that are not possible on real processes and list them in the result,
+   * instead of throwing.
+   */
   readonly skipUnsupported?: boolean;
-  /** Aborting ends the load early. What was done until then is checked. */
+  /** Aborting this signal ends the load early. The operations made until then are still checked. */
   readonly signal?: AbortSignal;
   readonly onFault?: (fault: Fault, begins: boolean, atMs: number) => void;
   readonly onHealing?: () => void;
-  /** Is called for every operation of the clients. */
+  /** Notified when each of the clients' operations begins and ends. */
   readonly historyListener?: HistoryListener;
   /** Called with each line that a node writes to stderr. */
   readonly onOutput?: (id: NodeId, line: string) => void;
@@ -73,30 +80,39 @@ export interface LiveRunOptions {
 export interface LiveRunResult {
   readonly name: string;
   readonly seed: number;
-  /** Whether no asserted checker found a violation, and the run shows something. */
+  /** True if no asserted checker found a violation, and `unproven` is null. */
   readonly ok: boolean;
-  /** Why the run shows nothing; null if it does. */
+  /** The reason why the run proves nothing, such as that no write succeeded; otherwise null. */
   readonly unproven: string | null;
   readonly operations: RunResult["operations"];
   readonly checks: readonly CheckResult[];
-  /** The first few of each asserted checker. */
+  /** The first few violations that each asserted checker found. */
   readonly violations: readonly Violation[];
-  /** Acknowledged writes that may be lost, because every disk that acknowledged them was wiped. */
+  /**
+   * The number of acknowledged writes that may be lost, because every disk that acknowledged them
+   * was wiped.
+   */
   readonly excused: number;
   readonly faults: Readonly<Partial<Record<FaultKind, number>>>;
-  /** Membership changes that the cluster committed; others were not possible. */
+  /**
+   * The number of membership changes that the cluster committed, by kind. Changes that were not
+   * possible are not counted.
+   */
   readonly committed: Readonly<Partial<Record<ActKind, number>>>;
-  /** Ranges whose loss a fault accepted, or the run itself after the load. */
+  /**
+   * The number of lost ranges that were given up, by an `accept-loss` fault or automatically after
+   * the load.
+   */
   readonly lostRangesAccepted: number;
   readonly doubtfulRangesAccepted: number;
   readonly skipped: readonly SkippedFault[];
-  /** The `list` operations of the script, which are neither sent nor checked. */
+  /** The number of `list` operations in the script, which are neither sent nor checked. */
   readonly listingsSkipped: number;
   readonly loadMs: number;
   readonly convergence: Convergence;
 }
 
-/** Some of the scenario's faults are not possible on real processes. */
+/** Thrown if some of the scenario's faults are not possible on real processes. */
 export class UnsupportedFaultsError extends Error {
   override name = "UnsupportedFaultsError";
 
@@ -106,14 +122,21 @@ export class UnsupportedFaultsError extends Error {
   }
 }
 
-/** Longer than any timeout of a scenario. */
+/**
+ * The timeout of the final reads that trigger read repair. It is longer than any timeout of a
+ * scenario.
+ */
 const READ_TIMEOUT_MS = 60_000;
-/** Nodes remember a forward for two timeouts, and its answer may take another one. */
+/**
+ * After healing, the run waits this many request timeouts for old requests to die out. Nodes
+ * remember a forwarded request for two timeouts, and its answer may take a third.
+ */
 const SETTLE_TIMEOUTS = 3;
 
 /**
- * Throws {@link UnsupportedFaultsError}; `ConfigError` if the scenario is too large for one machine; the
- * errors of `launchCluster`; and `LaunchError` if a node does not start again.
+ * Launches a cluster, runs the scenario on it, and returns the checked result. Throws {@link
+ * UnsupportedFaultsError}, a `ConfigError` if the scenario is too large for one machine, the errors
+ * of `launchCluster`, and `LaunchError` if a node does not restart.
  */
 export async function runScenarioLive(
   whole: Scenario,
@@ -195,26 +218,29 @@ async function carryOut(
     meter?.afterLoad();
     onHealing?.();
     await faults.heal();
-    // After a calm load, only copies for replicas are under way, and convergence waits for those. A
-    // measurement needs no more; a verdict takes nothing for granted.
+    // A measured run without faults or failures skips the wait for old requests: only copies for
+    // replicas are still in flight, and convergence waits for those. A run that exists for its
+    // verdict always waits.
     const isCalm = meter !== undefined && scenario.faults.length === 0 &&
       clients.history.operations.every(({ outcome }) => outcome === "ok");
     await Promise.all([isCalm || settled(scenario, clients.history), meter?.afterFaults()]);
     const isAtRest = () => faults.isAtRest;
     const moved = () => untilSettled(view, isAtRest, scenario.convergeWithinMs, ended.signal);
-    // Convergence gets the rest of the bound.
+    // The transfers and the convergence share one time limit, so convergence gets what this wait
+    // leaves of it.
     const settling = mayMove ? await Promise.race([moved(), faults.failure]) : null;
     followed.end();
     followed.ring = settling?.views[0]?.ring ?? followed.ring;
     const { ring } = followed;
-    // Every disk that will ever return is back.
+    // Any loss can be accepted now, as every disk that will ever return is back.
     await acceptLoss();
     const convergence = await untilConverged(
       view,
       [...clients.keys],
       scenario.convergeWithinMs - (settling?.tookMs ?? 0),
       async (keys) => {
-        // A wiped node may have learnt only now which ranges it owns.
+        // Losses are accepted again at each poll, as a wiped node may only now have learnt which
+        // ranges it owns.
         await acceptLoss();
         if (!healsItself(scenario)) await readAll(ring, urlOf, keys);
       },
@@ -248,7 +274,10 @@ async function carryOut(
   }
 }
 
-/** Runs the load until it is done, its time is over or `asked` aborts. Completes open operations. */
+/**
+ * Runs the load until it is done, its time is over or `asked` aborts. Operations in flight are
+ * completed.
+ */
 async function work(
   clients: ScenarioClients,
   { durationMs, endWhenIdle }: Scenario,
@@ -266,7 +295,7 @@ async function work(
   }
 }
 
-/** Waits until requests that were in progress at the healing can have no more effects. */
+/** Waits until requests that were in flight when the faults ended can have no more effects. */
 async function settled({ config }: Scenario, { operations }: History): Promise<void> {
   const longestMs = operations.reduce(
     (most, { options }) => Math.max(most, options.timeoutMs),
@@ -284,7 +313,8 @@ async function readAll(
   await forEachConcurrently(keys, async (key) => {
     const owners = ring.primariesOfKey(key);
     const url = `${urlOf(owners[0] as NodeId)}/kv/${encodeURIComponent(key)}?r=${owners.length}`;
-    // The status does not matter: the key may be absent, or too few owners may answer for now.
+    // The read's HTTP status is ignored: the key may be absent, or too few owners may answer for
+    // now.
     const answer = await attemptHttp(fetch, { method: "GET", url, timeoutMs: READ_TIMEOUT_MS });
     if (!("response" in answer)) throw new NodeError(answer);
   });
