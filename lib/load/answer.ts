@@ -1,4 +1,7 @@
-/** What a load found, for the cluster's page and the report: a sentence, warnings and a table. */
+/**
+ * Summarises the results of a load test as a sentence, a list of warnings and a table. The
+ * cluster's page and the HTML report both show them.
+ */
 import type { Cell } from "../experiments/experiment.ts";
 import type { LoadFigures } from "../experiments/workload/tally.ts";
 import { formatCount, plural } from "../text/format.ts";
@@ -26,7 +29,10 @@ export function thresholdText(threshold: ThresholdResult): string {
   return `Threshold ${threshold.text} ${outcome}: ${measuredText(threshold)}.`;
 }
 
-/** What must stay in sight. */
+/**
+ * Returns the warnings that are always shown with the results: failed thresholds, errors, and reads
+ * that found nothing.
+ */
 export function loadWarnings({ all, thresholds, errors, absent, missed }: LoadFindings): string[] {
   const warnings = thresholds.filter(({ passed }) => !passed).map(thresholdText);
   if (errors.length > 0) {
@@ -55,7 +61,10 @@ const FIGURES: Readonly<Record<string, (figures: LoadFigures) => number | null>>
   "largest, ms": ({ maxMs }) => maxMs,
 };
 
-/** One column for each kind of operation, then one for all. */
+/**
+ * Returns the table of figures. It has a column for each kind of operation and, if there are
+ * several kinds, one for all together.
+ */
 export function loadTable({ all, operations }: LoadFindings): LoadTable {
   const kinds = operations.length > 1 ? [...operations, { ...all, operation: "all" }] : operations;
   return {
@@ -64,7 +73,7 @@ export function loadTable({ all, operations }: LoadFindings): LoadTable {
   };
 }
 
-/** Three significant digits, but never fewer than the whole number. */
+/** Rounds to three significant digits, but keeps every digit before the decimal point. */
 export function rounded(value: number | null): number | null {
   if (value === null) return null;
   return value >= 100 ? Math.round(value) : Number(value.toPrecision(3));

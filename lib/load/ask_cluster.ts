@@ -1,10 +1,16 @@
-/** Asks a node, or a cluster of the dashboard, for the settings that a load's report names. */
+/**
+ * Fetches the size, the quorums and the injected latency of the cluster under load, for the report.
+ * The server may be a node or the dashboard.
+ */
 import { z } from "zod";
 import { attemptHttp, type Fetch } from "../client/http.ts";
 import { Status } from "../node_api/status.ts";
 import type { LoadedCluster } from "./loaded_cluster.ts";
 
-/** A node's status lists `members`; the dashboard lists `nodes`. */
+/**
+ * The fields that are read from the server's answer. A node's status lists `members`, while the
+ * dashboard lists `nodes`.
+ */
 const Settings = Status.pick({ latency: true }).extend({
   config: z.object({ n: z.number(), r: z.number(), w: z.number() }),
   loss: Status.shape.loss.default(0),
@@ -19,7 +25,10 @@ interface Asked {
   readonly token: string | undefined;
 }
 
-/** Null if the server does not say. */
+/**
+ * Returns the settings of the cluster at the URL `base`, or null if the server does not report
+ * them.
+ */
 export async function askCluster(
   base: string,
   fetch: Fetch,

@@ -1,14 +1,17 @@
-/** Sends the operations of a load to any HTTP server that takes PUT and GET. */
+/** Sends the operations of a load test to any HTTP server that accepts PUT and GET. */
 import { attemptHttp, type Fetch, type NodeRequest } from "../client/http.ts";
 import { readRefusal } from "../client/results.ts";
 import { modified, textOfValue } from "../experiments/workload/values.ts";
 import type { EndedOperation } from "../experiments/workload/wall_clock_load.ts";
 import type { SendOperation } from "./sender.ts";
 
-/** Stands for the key in a URL. */
+/** The placeholder in a user's URL that is replaced by the key. */
 export const KEY_PLACE = "{key}";
 
-/** The URL of a key: in the place of `{key}`, or after the URL and a slash. */
+/**
+ * Returns the URL of a key. The key replaces `{key}` if the URL has that placeholder, and is
+ * otherwise appended after a slash.
+ */
 export function urlOfKey(url: string, key: string): string {
   const encoded = encodeURIComponent(key);
   return url.includes(KEY_PLACE)
@@ -16,12 +19,18 @@ export function urlOfKey(url: string, key: string): string {
     : `${url.replace(/\/+$/, "")}/${encoded}`;
 }
 
-/** Following a redirect would measure another page, such as a sign-in form, as if it were the store. */
+/**
+ * Returns a `fetch` that does not follow redirects. Following one would measure another page, such
+ * as a sign-in form, as if it were the store.
+ */
 export function withoutRedirects(fetchFrom: Fetch): Fetch {
   return (url, init) => fetchFrom(url, { ...init, redirect: "manual" });
 }
 
-/** The servers are asked in turn, and no request is repeated. */
+/**
+ * Returns a function that sends operations to the servers in round-robin order. It never retries a
+ * request.
+ */
 export function httpSender(
   urls: readonly string[],
   timeoutMs: number,
@@ -43,7 +52,7 @@ export function httpSender(
       timeoutMs,
       secret: token,
       ...(isPut ? { body, headers: { "content-type": "application/octet-stream" } } : {}),
-      // The body then goes with its length. Many servers refuse a PUT without one.
+      // This flag makes the request carry a Content-Length. Many servers refuse a PUT without one.
       isIdempotent: true,
     };
     const answer = await attemptHttp(direct, request);
@@ -56,10 +65,11 @@ export function httpSender(
     }
     const { error, definite } = "response" in answer ? await readRefusal(answer.response) : answer;
     const { code, status } = error;
-    // The query of a sign-in page may hold credentials.
+    // The redirect's query string is dropped, because that of a sign-in page may hold credentials.
     const location = "response" in answer && answer.response.headers.get("location")?.split("?")[0];
     const message = location ? `${error.message}, a redirect to ${location}` : error.message;
-    // Other servers do not say what they have done, so their 3xx and 4xx count as refusals.
+    // A foreign server does not say whether a failed write took effect, so its 3xx and 4xx statuses
+    // are taken to mean that it did not.
     const isRefused = definite || (status !== null && status < 500);
     return { outcome: isRefused || !isPut ? "failed" : "indeterminate", code, message };
   };

@@ -1,6 +1,7 @@
 /**
- * The data of a load test, before and after the measurement. The fill writes every key and shows that
- * the store keeps values at all. The merge leaves one value a key, so that the next load starts alike.
+ * Prepares the store's data before a load test, and tidies it afterwards. The *fill* writes every
+ * key, and proves that the store keeps values at all. The *merge* leaves one value for each key, so
+ * that the next load test starts from the same state.
  */
 import { isLoadValue } from "../experiments/workload/values.ts";
 import { endedOf, type EndedOperation, runLoad } from "../experiments/workload/wall_clock_load.ts";
@@ -11,26 +12,41 @@ import { WrittenKeys } from "./written_keys.ts";
 export interface FillOptions {
   readonly settings: LoadSettings;
   readonly send: SendOperation;
-  /** Ends the load; what was measured is kept. */
+  /** Aborting this signal ends the load test. The results so far are kept. */
   readonly signal?: AbortSignal;
-  /** The number of keys written so far. */
+  /** Called during the fill with the number of keys written so far. */
   readonly onFill?: (written: number) => void;
 }
 
-/** No key could be written or read back, so there is nothing to measure. */
+/**
+ * The error for a fill that could write no key, or read none back, so that there is nothing to
+ * measure.
+ */
 export class FillError extends Error {
   override name = "FillError";
 }
 
-/** So many failures without a success: the others would fail as well. */
+/**
+ * The fill gives up after this many failures without a single success, because the other keys would
+ * fail as well.
+ */
 const HOPELESS = 100;
 const READ_BACK_KEYS = 20;
-/** An eventually consistent store may need a moment to show a write. */
+/**
+ * The pauses before each attempt to read the filled keys back. An eventually consistent store may
+ * need a moment to show a write.
+ */
 const READ_BACK_PAUSES_MS = [0, 100, 300, 600];
-/** Who stops a load does not want to wait for millions of keys. */
+/**
+ * The longest that merging continues after the user has stopped the load. Merging millions of keys
+ * would keep that user waiting.
+ */
 const MERGE_AFTER_STOP_MS = 3_000;
 
-/** Whether an answered read found a value of the load, and not nothing or some other page. */
+/**
+ * Returns true if a successful read returned a value that the load wrote, as opposed to nothing or
+ * an unrelated page.
+ */
 export function hasFoundValue({ code, values }: EndedOperation, valueBytes: number): boolean {
   return code !== "absent" && (values?.some((value) => isLoadValue(value, valueBytes)) ?? true);
 }
@@ -66,7 +82,10 @@ export async function fill(options: FillOptions): Promise<WrittenKeys> {
   return keys;
 }
 
-/** Rejects with {@link FillError} if none of the keys has its value. */
+/**
+ * Reads a sample of the filled keys. Rejects with {@link FillError} if none of them returns its
+ * value.
+ */
 async function readBack(keys: readonly string[], { settings, send, signal }: FillOptions) {
   let why = "";
   for (const pauseMs of READ_BACK_PAUSES_MS) {
@@ -85,8 +104,8 @@ async function readBack(keys: readonly string[], { settings, send, signal }: Fil
 }
 
 /**
- * Merges the siblings that concurrent puts, and puts without a context, have left. It gives up when the
- * store does not answer. The next fill then replaces them.
+ * Merges the siblings that concurrent puts, and puts without a context, have left behind. It gives
+ * up if the store stops answering. The next fill then replaces the remaining siblings.
  */
 export async function mergeSiblings(
   written: WrittenKeys,

@@ -14,24 +14,30 @@ import { type LoadPoint, Timeline } from "./timeline.ts";
 import { WrittenKeys } from "./written_keys.ts";
 
 interface ErrorKind {
-  /** `timed-out`, `quorum-not-met`, `http-500` and so on. */
+  /** The error's code, such as `timed-out`, `quorum-not-met` or `http-500`. */
   readonly code: string;
   readonly count: number;
-  /** The message of the first one. */
+  /** The message of the first error with this code. */
   readonly example: string;
 }
 
-/** The figures so far, or in the end. The ramp-up is only in `points`. */
+/** The results of a load test, while it runs or at its end. Only `points` includes the ramp-up. */
 export interface LoadFindings {
-  /** All operations together. */
+  /** The figures of all kinds of operations together. */
   readonly all: LoadFigures;
   readonly operations: readonly LoadResult[];
   readonly errors: readonly ErrorKind[];
-  /** Gets that were answered but found no value. */
+  /** The number of gets that succeeded but found no value. */
   readonly absent: number;
-  /** Reads that were answered, but without the value of a write that had been acknowledged. */
+  /**
+   * The number of reads that succeeded but found no value of the load, although a write of their
+   * key had been acknowledged.
+   */
   readonly missed: number;
-  /** Open loop: operations that were due, but still waiting at the end. They count as errors. */
+  /**
+   * In an open loop, the number of operations that were due but still unsent at the end. They count
+   * as errors.
+   */
   readonly unsent: number;
   readonly points: readonly LoadPoint[];
   readonly thresholds: readonly ThresholdResult[];
@@ -39,30 +45,37 @@ export interface LoadFindings {
 
 interface LoadTestOptions extends FillOptions {
   readonly thresholds?: readonly Threshold[];
-  /** Called when the load itself begins. */
+  /** Called when the fill is done and the load begins. */
   readonly onBegin?: () => void;
   /** Called when the measurement is over, before siblings are merged. */
   readonly onEnd?: () => void;
-  /** Called once a second, also when no operation ends. */
+  /** Called once a second with the results so far, even if no operation has ended. */
   readonly onSecond?: (findings: LoadFindings) => void;
 }
 
-/** Further kinds are counted as `other`. */
+/** The most error codes that are counted separately. Further codes are counted as `other`. */
 const ERROR_KINDS_MAX = 20;
 const SECOND_MS = 1_000;
 const UNSENT = "due but never sent: the store, or the load generator, did not keep up";
 
-/** An operation's end, and for an answered read of a written key whether it missed the value. */
+/**
+ * The outcome of an operation. For a successful read of a key that was written, `isMissed` says
+ * whether the read failed to find the value.
+ */
 interface Checked extends EndedOperation {
   readonly isMissed?: boolean;
 }
 
-/** Rejects with `FillError`, and with {@link RangeError} for settings out of range. */
+/**
+ * Runs a load test from the fill to the merge. Rejects with `FillError` if the fill fails, and with
+ * {@link RangeError} for settings out of range.
+ */
 export async function runLoadTest(options: LoadTestOptions): Promise<LoadFindings> {
   const { settings, send, signal, onSecond } = options;
   const load = measuredLoad(settings);
   const written = settings.fill ? await fill(options) : new WrittenKeys();
-  // An indeterminate write may leave a sibling too.
+  // The keys to merge at the end. An indeterminate write may leave a sibling too, so its key is
+  // included.
   const changed = new WrittenKeys();
   let collector: Collector | undefined;
   const timer = setInterval(() => {
@@ -71,7 +84,8 @@ export async function runLoadTest(options: LoadTestOptions): Promise<LoadFinding
   const { unsent } = await runLoad({
     ...load,
     send: async (operation, key, value): Promise<Checked> => {
-      // A read need not see a write that is acknowledged after the read has begun.
+      // Decide this before sending, because a read need not see a write that is acknowledged after
+      // the read has begun.
       const mustFind = isRead(operation) && written.has(key);
       const ended = endedOf(await send(operation, key, value));
       if (operation !== "get" && ended.outcome !== "failed") changed.add(key);
@@ -93,7 +107,9 @@ export async function runLoadTest(options: LoadTestOptions): Promise<LoadFinding
   return findings;
 }
 
-/** Counts by operation, by second and by kind of error. */
+/**
+ * Collects the outcomes of a load's operations: by kind of operation, by second, and by error code.
+ */
 class Collector {
   private readonly tallies: ReadonlyMap<Operation, LoadTally>;
   private readonly timeline: Timeline;
@@ -141,7 +157,10 @@ class Collector {
     this.errors.set(kind, counted);
   }
 
-  /** The figures so far; with `unsent` those at the end. */
+  /**
+   * Returns the results so far. Passing `unsent` means that the load has ended, and yields the
+   * final results.
+   */
   findings(unsent?: number): LoadFindings {
     const { load, tallies, absent, errors } = this;
     const nowMs = performance.now();

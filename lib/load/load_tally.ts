@@ -1,21 +1,26 @@
 /**
- * The results of a load test's operations of one kind. Unlike in an experiment, the latencies include
- * errors: a request that timed out, or was never sent, has waited longest of all. But a store that
- * refuses at once must not look fast. So each figure is the higher of two: that of all operations, and
- * that of the successful ones.
+ * The results of one kind of operation in a load test. Unlike in an experiment, the latencies
+ * include errors, because a request that timed out or was never sent has waited longest of all. But
+ * a store that refuses at once must not look fast. So each latency figure is computed twice, over
+ * all operations and over the successful ones, and the higher value is reported.
  */
 import { type LoadFigures, type RequestOutcome, Tally } from "../experiments/workload/tally.ts";
 import { LatencyRecorder, type LatencySummary, RECORDED_MS_MAX } from "../stats/histogram.ts";
 
-/** Null if nothing succeeded. */
+/**
+ * Returns the higher of a latency figure over the successful operations and over all of them.
+ * Returns null if nothing succeeded.
+ */
 export function higherOf(ofSuccesses: number | null, ofAll: number | null): number | null {
   return ofSuccesses === null ? null : Math.max(ofSuccesses, ofAll ?? 0);
 }
 
 export class LoadTally extends Tally {
-  /** Answered reads of keys whose write had been acknowledged. */
+  /** The number of successful reads of keys for which a write had been acknowledged. */
   readsOfWritten = 0;
-  /** Those of them that did not find what the load had written. */
+  /**
+   * The number of reads among `readsOfWritten` that did not find a value that the load had written.
+   */
   missed = 0;
   private readonly latencyOfAll = new LatencyRecorder();
 
@@ -35,7 +40,10 @@ export class LoadTally extends Tally {
     this.latencyOfAll.record(Math.max(0, latencyMs));
   }
 
-  /** Counts operations that have waited equally long and were never sent. */
+  /**
+   * Records `count` operations that were due `waitedMs` ago and were never sent. They count as
+   * failed.
+   */
   countUnsent(count: number, waitedMs: number): void {
     const ms = Math.min(waitedMs, RECORDED_MS_MAX);
     this.failed += count;
@@ -47,7 +55,10 @@ export class LoadTally extends Tally {
     return higherOf(figure(this.latency), figure(this.latencyOfAll));
   }
 
-  /** The histogram has only the successful operations. */
+  /**
+   * Returns the summary, in which latencies include errors where that raises them. The histogram
+   * covers only the successful operations.
+   */
   override figures(elapsedMs: number, bucketMs?: number): LoadFigures {
     const figures = { ...super.figures(elapsedMs, bucketMs) };
     const ofAll = this.latencyOfAll.summary();

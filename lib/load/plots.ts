@@ -1,4 +1,7 @@
-/** The plots of a load and their rows, the same on the cluster's page and in the report. */
+/**
+ * Defines the plots of a load test and builds their data. The cluster's page and the HTML report
+ * share them.
+ */
 import type { PlotSpec, Row } from "../experiments/experiment.ts";
 import type { Drawn } from "../experiments/report/plot_data.ts";
 import type { LoadFindings } from "./load_run.ts";
@@ -65,10 +68,13 @@ export const LOAD_READING = "The histogram has the successful operations, and it
   "slower ones. The other latencies include errors, unless these would lower them. Latencies in an " +
   "open loop count from the intended start of an operation.";
 
-/** Fewer intervals make no curve over time. */
+/**
+ * The fewest time intervals that make a useful plot over time. A shorter load shows its histogram
+ * first.
+ */
 const CURVE_POINTS_MIN = 3;
 
-/** The name of the plot that stands beside the table. */
+/** Returns the name of the main plot, which is shown beside the table of figures. */
 export function mainPlotOf(findings: LoadFindings, isOver: boolean): string {
   if (findings.all.ok === 0) return findings.errors.length > 0 ? "errors" : "latency";
   return isOver && wholePoints(findings).length < CURVE_POINTS_MIN ? "histogram" : "latency";
@@ -80,19 +86,24 @@ export function loadPlots(happened: readonly LoadMoment[], rampUpSeconds: number
   return [...PLOTS.map((spec) => ({ ...spec, moments })), HISTOGRAM];
 }
 
-/** Without a last interval that is too short for a rate. */
+/**
+ * Returns the load's time intervals, without a last one that is too short to compute a rate from.
+ */
 export function wholePoints({ points }: LoadFindings): LoadPoint[] {
   return points.filter(({ seconds }) => seconds >= (points[0] as LoadPoint).seconds / 2);
 }
 
-/** The histogram has the same steps as that of the load `beside` it. */
+/**
+ * Returns the data of a load's plots. If another load is drawn `beside` this one, both histograms
+ * get the same bucket width.
+ */
 export function drawnLoad(findings: LoadFindings, beside: LoadFindings = findings): Drawn {
   const whole = wholePoints(findings);
   // Each point is drawn in the middle of its interval.
   const rows = (of: (point: LoadPoint) => Row[]): Row[] =>
     whole.flatMap((point) => of({ ...point, atSeconds: point.atSeconds + point.seconds / 2 }));
   const codes = [...new Set(whole.flatMap((point) => point.errors.map(({ code }) => code)))];
-  // NaN leaves a gap where nothing succeeded.
+  // An interval in which nothing succeeded gets NaN, which leaves a gap in the line.
   const latency = rows(({ atSeconds, operations }) =>
     operations.flatMap(({ operation, p50Ms, p99Ms }) => [
       { atSeconds, line: `${operation} p50`, ms: p50Ms ?? NaN },
@@ -117,7 +128,10 @@ export function drawnLoad(findings: LoadFindings, beside: LoadFindings = finding
   return { rows: [], reference: null, series };
 }
 
-/** Each histogram's step is 1, 2 or 5 times a power of ten µs. This one is a multiple of them all. */
+/**
+ * Returns a bucket width that is a multiple of those of all the loads' histograms. Each of those
+ * widths is 1, 2 or 5 times a power of ten µs.
+ */
 function commonStepUs(loads: readonly LoadFindings[]): number {
   const steps = loads.flatMap(({ operations }) => operations)
     .flatMap(({ histogram }) => histogram.slice(0, 1))

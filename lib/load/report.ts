@@ -1,4 +1,7 @@
-/** What is left of a load test: one JSON object, from which tables, plots and the HTML page are made. */
+/**
+ * The saved result of a load test: one JSON object, from which its tables, plots and HTML page are
+ * made.
+ */
 import type { Cell, Row } from "../experiments/experiment.ts";
 import type { LoadFigures } from "../experiments/workload/tally.ts";
 import { rowsToCsv } from "../tables/csv.ts";
@@ -8,28 +11,37 @@ import type { LoadSettings } from "./settings.ts";
 
 /** A fault, a change of the membership, or anything else that happened during a load. */
 export interface LoadMoment {
-  /** From the beginning of the load, s. */
+  /** The time of the event, in seconds since the beginning of the load. */
   readonly atSeconds: number;
   readonly label: string;
 }
 
 export interface LoadReport extends LoadFindings {
   readonly name: string;
-  /** Which servers were asked. */
+  /** A description of the servers that the load was sent to. */
   readonly target: string;
-  /** Null for a server that is no cluster of this store, or does not say. */
+  /**
+   * The settings of the measured cluster. Null if the server is not this store, or does not report
+   * them.
+   */
   readonly cluster: LoadedCluster | null;
   readonly settings: LoadSettings;
-  /** ISO 8601. */
+  /** The time at which the load test began, in ISO 8601. */
   readonly startedAt: string;
-  /** False when it was stopped early. */
+  /** False if the load test was stopped early. */
   readonly isComplete: boolean;
   readonly moments: readonly LoadMoment[];
-  /** The command that repeats it; null if it was started elsewhere. */
+  /**
+   * The command that repeats the load test, or null if the test was not started from the command
+   * line.
+   */
   readonly command: string | null;
 }
 
-/** One row for each kind of operation, then one for all. */
+/**
+ * Returns a row of figures for each kind of operation and, if there are several kinds, one for all
+ * together.
+ */
 function figureRows({ all, operations }: LoadFindings): Row[] {
   const rows = operations.map((each) => figureRow(each.operation, each));
   return operations.length === 1 ? rows : [...rows, figureRow("all", all)];
@@ -52,12 +64,18 @@ function figureRow(operation: string, figures: LoadFigures): Row {
   };
 }
 
-/** Nothing is measured more exactly than to a microsecond. */
+/**
+ * Rounds to three decimals. For a time in ms that is a microsecond, and nothing is measured more
+ * exactly.
+ */
 function toThousandths(value: number | null): number | null {
   return value === null ? null : Number(value.toFixed(3));
 }
 
-/** One row for each second, with a column for each figure and each kind of error. */
+/**
+ * Returns a row for each time interval of the load, with a column for each figure and each error
+ * code.
+ */
 function secondRows({ points, errors }: Pick<LoadReport, "points" | "errors">): Row[] {
   const codes = new Set([
     ...errors.map(({ code }) => code),

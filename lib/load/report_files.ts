@@ -1,4 +1,7 @@
-/** The files that show a load test: for a directory, or as downloads. */
+/**
+ * The files of a load test's report, by name, each with the function that makes its content. They
+ * are written to a directory or offered as downloads.
+ */
 import { figuresCsv, type LoadReport, secondsCsv } from "./report.ts";
 import { loadReportHtml } from "./report_html.ts";
 

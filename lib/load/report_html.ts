@@ -51,7 +51,10 @@ function settingRows({ settings }: LoadReport): Row[] {
   }));
 }
 
-/** What the curve asked for in each interval after the ramp-up, beside what succeeded. */
+/**
+ * Returns the rows of the plot "The load curve": for each interval after the ramp-up, the planned
+ * rate and the rate of successful operations.
+ */
 function curveRows(settings: LoadReport["settings"], points: readonly LoadPoint[]): Row[] {
   if (settings.curve === undefined) return [];
   const load = measuredLoad(settings);

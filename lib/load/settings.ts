@@ -1,6 +1,6 @@
 /**
- * What a load test does, as plain data: the same for the command line, the API and the report, so that
- * a run can be repeated from its report.
+ * The settings of a load test, as plain data. The command line, the API and the report all use this
+ * form, so that a run can be repeated from its report.
  */
 import { parseCurve } from "../random/load_curve.ts";
 import { SeededRandom } from "../random/seeded.ts";
@@ -12,32 +12,44 @@ import { YCSB } from "../experiments/workload/mixes.ts";
 import { only, workloadNamed } from "./workloads.ts";
 
 export interface LoadSettings {
-  /** A name of {@link WORKLOADS}. */
+  /** The name of one of the {@link WORKLOADS}. */
   readonly workload: string;
-  /** Open loop: Poisson arrivals at this rate. Null: a closed loop. */
+  /** The rate of Poisson arrivals in an open loop, or null for a closed loop. */
   readonly ratePerSecond: number | null;
-  /** Open loop: how the rate varies, for `parseCurve`. `ratePerSecond` is then the peak. */
+  /**
+   * A load curve, in the syntax of `parseCurve`, that varies the rate of an open loop.
+   * `ratePerSecond` is then the peak.
+   */
   readonly curve?: string;
-  /** Closed loop: the number of clients. Open loop: how many operations may be in flight at once. */
+  /**
+   * In a closed loop, the number of clients. In an open loop, the most operations that may be in
+   * flight at once.
+   */
   readonly clients: number;
-  /** The load ends after this time, after this many operations, or at whichever comes first. */
+  /**
+   * The load ends after `seconds` or after `operations`, whichever comes first. Null means no such
+   * limit.
+   */
   readonly seconds: number | null;
   readonly operations: number | null;
-  /** The load grows from nothing in this time, which comes first and is not measured. */
+  /**
+   * The time at the start in which the load grows from nothing to its full size. It is not
+   * measured.
+   */
   readonly rampUpSeconds: number;
   readonly pattern: KeyPattern;
   readonly keys: number;
   readonly valueBytes: number;
-  /** Whether every key is written once beforehand, so that gets find a value. */
+  /** True if every key is written once beforehand, so that gets find a value. */
   readonly fill: boolean;
-  /** Repeats the choice of operations and keys. */
+  /** The seed from which operations and keys are drawn. The same seed repeats the same choices. */
   readonly seed: string;
 }
 
-/** Clients that write every key before anything is measured. */
+/** The number of concurrent clients that write every key before anything is measured. */
 export const FILLERS = 32;
 
-/** The load that is measured. */
+/** Returns the options of the load that is measured. */
 export function measuredLoad(settings: LoadSettings): LoadOptions & { random: SeededRandom } {
   const { workload, ratePerSecond, clients, seconds, operations } = settings;
   const curve = settings.curve === undefined ? {} : { curve: parseCurve(settings.curve) };
@@ -55,7 +67,7 @@ export function measuredLoad(settings: LoadSettings): LoadOptions & { random: Se
   };
 }
 
-/** The load that writes every key once. */
+/** Returns the options of the load that writes every key once, before the measurement. */
 export function fillingLoad({ keys, valueBytes, seed }: LoadSettings) {
   return {
     mix: only("put"),
@@ -67,7 +79,10 @@ export function fillingLoad({ keys, valueBytes, seed }: LoadSettings) {
   };
 }
 
-/** "B: read mostly, 1,000 keys (zipfian), values of 100 bytes" and how it arrives, for a person. */
+/**
+ * Describes the settings in one line for a person: the workload, how operations arrive, the keys
+ * and the size of values.
+ */
 export function describeSettings(settings: LoadSettings): string {
   const { ratePerSecond, clients, keys, pattern, valueBytes, rampUpSeconds } = settings;
   const { name, about } = workloadNamed(settings.workload);
@@ -83,14 +98,20 @@ export function describeSettings(settings: LoadSettings): string {
     `values of ${plural(valueBytes, "byte")}`;
 }
 
-/** A list of points is too long for a sentence. */
+/**
+ * Returns a short name for a load curve: its spec if it is a named shape, or else its number of
+ * points, because a list of points is too long for a sentence.
+ */
 export function curveName(curve: string): string {
   return /^\s*[a-z]/.test(curve)
     ? `the curve ${curve}`
     : `a curve of ${curve.split(",").length} points`;
 }
 
-/** The command that runs the same load on the store at that URL. */
+/**
+ * Returns the command that runs the same load test on the store at `url`. `more` holds further
+ * arguments.
+ */
 export function commandFor(url: string, settings: LoadSettings, more: readonly string[]): string {
   const { ratePerSecond, seconds, operations, rampUpSeconds, pattern, fill } = settings;
   const own = workloadNamed(settings.workload).keys;

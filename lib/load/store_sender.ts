@@ -9,11 +9,17 @@ import { withoutRedirects } from "./http_sender.ts";
 import type { SendOperation, SiblingOperations } from "./sender.ts";
 
 interface StoreOptions {
-  /** URLs of nodes, which are asked in turn. */
+  /** The URLs of the nodes, which get requests in round-robin order. */
   readonly nodes: readonly string[];
-  /** `partition-aware` asks a replica of the key. */
+  /**
+   * How the client picks a node: `any` takes the next one, and `partition-aware` an owner of the
+   * key.
+   */
   readonly routing: "any" | "partition-aware";
-  /** The cluster's own if undefined. */
+  /**
+   * The R of the load's gets, and below it the W of its puts. If undefined, the cluster's default
+   * applies.
+   */
   readonly r?: number | undefined;
   readonly w?: number | undefined;
   readonly timeoutMs?: number | undefined;
@@ -22,7 +28,10 @@ interface StoreOptions {
   readonly fetch?: Fetch;
 }
 
-/** Limits memory: a context has a few hundred bytes. */
+/**
+ * The most keys whose context the client remembers. The limit bounds memory, as each context takes
+ * a few hundred bytes.
+ */
 const CONTEXTS_MAX = 100_000;
 const OK: EndedOperation = { outcome: "ok" };
 
@@ -50,7 +59,10 @@ export function storeSender(options: StoreOptions): SendOperation {
     puts.ended(key);
     return done.outcome === "ok" ? OK : failure(done.outcome, done.error);
   };
-  /** A small R of the load could overlook a sibling, so it is used only if the cluster's fails. */
+  /**
+   * Reads a key with the cluster's own R, because a smaller R of the load could overlook a sibling.
+   * The load's R is used only if that read fails.
+   */
   const readSiblings = async (key: string) => {
     const found = baseOfChange(await client.get(key));
     if (found.outcome === "ok" || r === undefined) return found;
@@ -94,11 +106,11 @@ function failure(outcome: RequestOutcome, { code, message }: RequestError): Ende
 }
 
 /**
- * Reads keys that had concurrent puts. Two concurrent puts of a key create two siblings, and the
- * context of neither covers the other. On hot keys siblings would accumulate until the store
- * refuses a put, as in a shopping cart whose client never reads (section 4.4). So after concurrent
- * puts the key is read, apart from the measured requests, and the next put of the key carries the
- * context of that read.
+ * Keeps siblings from piling up on keys with concurrent puts. Two concurrent puts of a key create
+ * two siblings, and the context of neither covers the other. On a hot key, siblings would
+ * accumulate until the store refuses a put, as in a shopping cart whose client never reads (Dynamo
+ * paper, section 4.4). So after concurrent puts, the key is read outside the measurement, and its
+ * next put carries the context of that read.
  */
 class ConcurrentPuts {
   readonly #inFlight = new Map<string, { count: number; overlapped: boolean }>();

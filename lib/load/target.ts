@@ -12,19 +12,19 @@ import type { SendOperation } from "./sender.ts";
 import { storeSender } from "./store_sender.ts";
 
 export interface LoadTarget {
-  /** For a person. */
+  /** A description of the servers, for the report. */
   readonly about: string;
   readonly cluster: LoadedCluster | null;
   readonly send: SendOperation;
-  /** There is a token, but it is not for this server. */
+  /** True if the user has a token that is not sent, because the server is not this store. */
   readonly isTokenWithheld: boolean;
 }
 
-/** How the servers are reached. */
+/** The `fetch` function and the credentials with which the servers are reached. */
 interface Access {
   readonly fetch: Fetch;
   readonly token: string | undefined;
-  /** False: only nodes of this store get the token. */
+  /** True if the token may be sent to any server. If false, only nodes of this store get it. */
   readonly isTokenForAnyServer: boolean;
 }
 
@@ -35,14 +35,15 @@ interface TargetOptions extends Access {
   readonly multiplex?: boolean;
 }
 
-/** No server answers. */
+/** The error for a load test none of whose URLs answers. */
 export class TargetError extends Error {
   override name = "TargetError";
 }
 
 /**
- * Asks each URL for its ring, which only this store has. Throws {@link RangeError} for URLs that do
- * not go together, and {@link TargetError} if no server answers.
+ * Identifies the servers by asking each URL for its ring, which only this store has. Throws {@link
+ * RangeError} if the URLs are invalid or belong to different stores, and {@link TargetError} if no
+ * server answers.
  */
 export async function findTarget(
   urls: readonly string[],
@@ -69,7 +70,7 @@ export async function findTarget(
     );
   }
   if (nodes.length > 0) {
-    // A node that is down now may be back later.
+    // URLs that did not answer stay in the list, because a node that is down now may be back later.
     const all = found.map((each) => "store" in each ? each.store : (each as Silent).url);
     if (multiplex) { for (const node of nodes) await requireBatches(node, fetch, options); }
     return {
@@ -94,7 +95,10 @@ export async function findTarget(
   };
 }
 
-/** The client would fall back to single requests, and the report would pass them off as batches. */
+/**
+ * Throws if the node does not accept batched requests. The client would silently fall back to
+ * single requests, and the report would wrongly present them as batches.
+ */
 async function requireBatches(
   node: string,
   fetch: Fetch,
@@ -114,7 +118,10 @@ async function requireBatches(
   );
 }
 
-/** A server may quote the token in an error, and errors go into the report. */
+/**
+ * Returns a `fetch` that replaces the token with "TOKEN" in error responses. A server may quote the
+ * token in an error, and errors go into the report.
+ */
 function hidingToken(fetchFrom: Fetch, token: string): Fetch {
   const hidden = (text: string) => text.replaceAll(token, "TOKEN");
   return async (url, init) => {
@@ -130,7 +137,7 @@ function hidingToken(fetchFrom: Fetch, token: string): Fetch {
 
 interface Silent {
   readonly url: string;
-  /** Why there is no answer. */
+  /** The error message that says why the server did not answer. */
   readonly silent: string;
 }
 
@@ -157,7 +164,10 @@ async function identify(
   return Array.isArray(ring?.preferenceList) ? { store: base } : { other: url };
 }
 
-/** People copy the address of a cluster's page, or that of its keys. */
+/**
+ * Returns the base URL of a store's API. Users may paste the address of a cluster's page in the
+ * dashboard, or a node's `/kv` path, and both are converted.
+ */
 function baseOf(url: string): string {
   return url.replace(/#.*$/, "").replace(/\/+$/, "").replace(/\/kv$/, "")
     .replace(/^(https?:\/\/[^/]+)\/clusters\/([^/]+)$/, "$1/api/clusters/$2");

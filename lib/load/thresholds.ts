@@ -1,4 +1,7 @@
-/** Limits that a load must keep: `p99<50ms`, `get.p99.9<=0.2s`, `errors<0.1%`, `rate>450`. */
+/**
+ * Parses and checks *thresholds*: limits that a load test must meet, such as `p99<50ms`,
+ * `get.p99.9<=0.2s`, `errors<0.1%` or `rate>450`.
+ */
 import { isRead, type Operation } from "../experiments/workload/mixes.ts";
 import { durationMs } from "../random/duration.ts";
 import { LoadTally } from "./load_tally.ts";
@@ -6,21 +9,27 @@ import { LoadTally } from "./load_tally.ts";
 type Comparison = "<" | "<=" | ">" | ">=";
 
 export interface Threshold {
-  /** As it was written. */
+  /** The threshold as the user wrote it. */
   readonly text: string;
-  /** Null: all operations together. */
+  /** The kind of operation that the threshold applies to, or null for all kinds together. */
   readonly operation: Operation | null;
-  /** `mean`, `max`, `rate`, `errors`, `errors%`, `missed`, `missed%`, or a percentile such as `p99.9`. */
+  /**
+   * The figure that is limited: `mean`, `max`, `rate`, `errors`, `errors%`, `missed`, `missed%`, or
+   * a percentile such as `p99.9`.
+   */
   readonly figure: string;
   readonly comparison: Comparison;
-  /** In ms, operations a second, a count, or percent. */
+  /** The limit, in the figure's unit: ms, operations a second, a count, or percent. */
   readonly limit: number;
 }
 
 export interface ThresholdResult {
   readonly text: string;
   readonly passed: boolean;
-  /** In the threshold's own unit; null if there was nothing to measure, which fails it. */
+  /**
+   * The measured value, in `unit`. Null if there was nothing to measure, in which case the
+   * threshold fails.
+   */
   readonly measured: number | null;
   readonly unit: "ms" | "/s" | "%" | "";
 }
@@ -41,7 +50,7 @@ const UNITS: Readonly<Record<string, ThresholdResult["unit"]>> = {
   "rate": "/s",
 };
 
-/** Throws {@link RangeError} with what is allowed. */
+/** Parses a threshold such as `p99<50ms`. Throws a {@link RangeError} that describes the syntax. */
 export function parseThreshold(text: string): Threshold {
   const refuse = () => new RangeError(`a threshold must be ${THRESHOLD_FORMAT}: '${text}' is not`);
   const found = FORMAT.exec(text.replaceAll(/\s/g, ""));

@@ -1,18 +1,21 @@
 /**
- * What happened in each second of a load: operations, percentiles, and errors by kind. When there are
- * too many seconds, neighbours are merged and the intervals are twice as long from then on. So a load
- * of any length has a bounded number of points.
+ * Records what happened in each second of a load: operations, percentiles, and errors by code. When
+ * there are too many intervals, neighbours are merged in pairs, and intervals are twice as long
+ * from then on. So a load of any length has a bounded number of points.
  */
 import type { Operation } from "../experiments/workload/mixes.ts";
 import { LatencyRecorder } from "../stats/histogram.ts";
 import { higherOf } from "./load_tally.ts";
 
 export interface LoadPoint {
-  /** When the interval begins, from the beginning of the load, s. */
+  /** The start of the interval, in seconds since the beginning of the load. */
   readonly atSeconds: number;
-  /** Its length. */
+  /** The length of the interval. */
   readonly seconds: number;
-  /** Successful operations that ended in it. Latencies include errors; null without a success. */
+  /**
+   * For each kind of operation, the number that succeeded in this interval, and their latency. The
+   * percentiles include errors where that raises them, and are null if nothing succeeded.
+   */
   readonly operations: readonly {
     readonly operation: Operation;
     readonly ok: number;
@@ -60,7 +63,7 @@ export class Timeline {
 
   constructor(private readonly operations: readonly Operation[]) {}
 
-  /** Counts a successful operation; `atMs` is its end, from the beginning of the load. */
+  /** Records a successful operation that ended `atMs` after the beginning of the load. */
   succeeded(operation: Operation, latencyMs: number, atMs: number): void {
     const { ok, all } = this.at(atMs).latencyOf(operation);
     for (const latency of [ok, all]) latency.record(Math.max(0, latencyMs));
@@ -76,7 +79,10 @@ export class Timeline {
     this.at(atMs).latencyOf(operation).all.record(Math.max(0, latencyMs));
   }
 
-  /** The intervals that are over; of a load that has ended, also the last one. */
+  /**
+   * Returns the intervals that are complete at `atMs`. If the load `isOver`, the last, partial
+   * interval is included.
+   */
   pointsUntil(atMs: number, isOver: boolean): readonly LoadPoint[] {
     this.at(atMs);
     const whole = Math.floor(atMs / this.intervalMs);

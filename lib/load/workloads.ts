@@ -1,4 +1,4 @@
-/** What a load test can do: the mixes of YCSB, or operations of one kind. */
+/** The workloads that a load test offers: the mixes of YCSB, only puts, or only gets. */
 import { type Mix, type NamedMix, type Operation, YCSB } from "../experiments/workload/mixes.ts";
 
 export const WORKLOADS: readonly NamedMix[] = [
@@ -11,7 +11,10 @@ export function only(operation: Operation): Mix {
   return [{ operation, share: 1 }];
 }
 
-/** In upper or lower case. Throws {@link RangeError} with the names allowed. */
+/**
+ * Returns the workload with this name, in upper or lower case. Throws a {@link RangeError} that
+ * lists the valid names.
+ */
 export function workloadNamed(name: string): NamedMix {
   const found = WORKLOADS.find((each) => each.name.toLowerCase() === name.toLowerCase());
   if (found !== undefined) return found;

@@ -1,4 +1,7 @@
-/** The keys of a load whose write was acknowledged. One byte a key, as there may be many millions. */
+/**
+ * A set of a load's keys, such as those whose write was acknowledged. It takes one byte per key,
+ * because there may be many millions.
+ */
 import { KEY_PREFIX } from "../random/keys.ts";
 
 export class WrittenKeys {
