@@ -1,4 +1,4 @@
-/** The columns of a table that hold the times and the loads of a curve. */
+/** Finds the columns of a user's table that hold the times and the loads of a load curve. */
 import { hasShortUnit, isQuantity, namesLatency, wordsOf } from "../tables/cells.ts";
 import {
   askedColumn,
@@ -15,7 +15,7 @@ import {
 import type { Table } from "../tables/table.ts";
 import { hasClock, hasDate, isTime } from "./curve_times.ts";
 
-/** Names of loads, the surest first. */
+/** Patterns for the heading of a column of loads, from the most to the least certain. */
 const LOAD_WORDS = [
   /\b(load|requests?|reqs?|[rqt]ps|ops|operations|traffic)\b/,
   /^(value|count|rate)$/,
@@ -32,7 +32,7 @@ const namesTime = named(
 );
 const namesLoad = (column: Column) => LOAD_NAMES.some((isNamed) => isNamed(column));
 
-/** True if a metric of this name may be taken unasked. */
+/** Returns true if a metric with this name may be read as the load without the user naming it. */
 export function isLoadName(name: string): boolean {
   const words = wordsOf(name);
   return LOAD_WORDS.some((pattern) => pattern.test(words));
@@ -49,14 +49,17 @@ const LOADS: Subject = {
   isNever: (column) =>
     namesLatency(column.head) || hasShortUnit(column.head) ||
     named(/\b(id|port|status|code)$|^http req (\w+ing|blocked|tls|failed)/)(column) ||
-    // Percentiles, but not hosts such as web-p01.
+    // Exclude percentiles such as p99, but not host names such as web-p01.
     named(/\bt?p\d\d/)(column) && !/\w-p[0-4]/.test(column.head) || /\d%/.test(column.head) ||
-    // Unix times, as in a list of requests.
+    // Exclude a column of Unix times, as a list of single requests has.
     (column.head === "" || namesTime(column)) && !namesLoad(column) &&
       /^1\d{9}/.test(column.first[0] ?? ""),
 };
 
-/** The column of times, or that of dates and that of times of day. */
+/**
+ * Returns the columns that hold the times: none, one, or a column of dates followed by a column of
+ * times of day. `wanted`, the user's column of loads, is never chosen.
+ */
 function timeColumns(all: readonly Column[], wanted: Column | undefined): Column[] {
   const columns = all.filter((column) => column !== wanted);
   const cell = ({ first }: Column) => first[0] ?? "";
@@ -72,7 +75,8 @@ function timeColumns(all: readonly Column[], wanted: Column | undefined): Column
   const varies = ({ first }: Column) => new Set(first).size > 1;
   const found = [...dated.filter((column) => hasClock(cell(column))), ...byName, ...dated];
   if (found.length > 0) return [found.find(varies) ?? found[0] ?? []].flat();
-  // Without a name, times come first. Among several columns, they must look the part.
+  // No heading or date identifies the times, so assume that they come first. Unless the table has
+  // just two columns, that first column must hold rising numbers.
   const first = columns.find((column) => !namesLoad(column)) ?? columns[0];
   const rises = first?.index === 0 && isNumeric(first) &&
     numbersOf(first).every((time, i, times) => time > (times[i - 1] ?? -1));
@@ -86,7 +90,10 @@ export function timeText(cells: readonly string[], [first, second]: readonly Col
   return `${date} ${/^\d+$/.test(clock) ? `${clock}:00` : clock}`.trim();
 }
 
-/** Where most times occur twice or more, a column of text tells several series apart. */
+/**
+ * Detects a table that interleaves several series, and returns one pseudo-column for each. The sign
+ * is that most times occur at least twice, and a text column then names each row's series.
+ */
 function seriesOf(table: Table, others: readonly Column[], times: readonly Column[]) {
   const value = others.findLast(isNumeric);
   const texts = others.filter((column) => !isNumeric(column));
@@ -95,12 +102,16 @@ function seriesOf(table: Table, others: readonly Column[], times: readonly Colum
   let rows = 0;
   table.scan(({ cells }) => (rows++, distinct.add(timeText(cells, times))));
   if (2 * distinct.size > rows) return undefined;
-  // Two rows for each time hold two series at most. With more names, they are the steps of one.
+  // Exactly two rows for each time can hold at most two series. If the text column has more names,
+  // they label the steps of a single series.
   return seriesBy(table, texts, value)
     .find(({ length }) => length > 1 && (2 * distinct.size < rows || length < 3));
 }
 
-/** Throws {@link LineError}. */
+/**
+ * Returns the columns of times and the column of loads, with notes for the user. `asked` is the
+ * column that the user has named. Throws {@link LineError} if the choice is unclear.
+ */
 export function curveColumns(table: Table, asked: string | undefined) {
   const all = columnsOf(table);
   const columns = all.filter(({ first }) => first.length > 0);

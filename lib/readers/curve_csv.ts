@@ -1,6 +1,7 @@
 /**
- * A load curve from a table: times and loads, or evenly spaced loads alone. The result is the text of
- * its points, so a report or a scenario holds the curve itself and needs no file.
+ * Reads a load curve from a user's table, which has either times and loads, or only evenly spaced
+ * loads. The result lists the curve's points as text, so that a report or a scenario contains the
+ * curve itself and needs no file.
  */
 import { inMs } from "../random/duration.ts";
 import { CURVE_POINTS_MAX, parseCurve } from "../random/load_curve.ts";
@@ -36,28 +37,35 @@ import { type TimeCell, timesOf } from "./curve_times.ts";
 import { type Format, formatOf } from "./latencies/formats.ts";
 import { refusalOf } from "./latencies/unknown_format.ts";
 
-/** What the user says where a file is ambiguous. */
+/** The options with which a user resolves the ambiguities of a file. */
 export interface CurveOptions extends Omit<SampleOptions, "unit" | "times"> {
   readonly dates?: DateOrder | undefined;
 }
 
 type Point = TimeCell & { readonly load: number };
 type Timed = Point & { readonly time: number };
-/** Gives the decimal mark of a column. */
+/** Decides which decimal mark the cells of a column use. */
 type MarkFor = (cells: readonly NumberCell[], kind: "times" | "loads") => DecimalMark;
 
-/** Any line but two numbers, which the reader of latencies would take for a decimal comma. */
+/**
+ * Matches a line that is neither empty nor two numbers separated by a comma. If no line matches,
+ * the comma is forced as the separator, because `readTable` would take it for a decimal comma.
+ */
 const NO_PAIR = /^(?! *([\d.]+, *[\d.]+)? *$)/m;
-/** Unix time has ten digits, and further ones if it is in ms, µs or ns. */
+/**
+ * Matches the part of a time that is finer than a second. Unix time has ten digits for the seconds,
+ * and further ones if it is in ms, µs or ns.
+ */
 const BELOW_SECONDS = /(?<=:\d\d)[.,]\d+|(?<=^\d{10})((\d{3})+|[.,]\d+)$/;
-/** What dashboards write after a number, as in `1.24K req/s`. */
+/** Matches the magnitude and unit that dashboards write after a number, as in `1.24K req/s`. */
 const SUFFIX =
   /(?= ?[%/\p{L}])(?<=(?:^|[,;\t|" ])[\d.]{0,20}\d) ?([kKMG]|Mil|Bil)? ?(?:%|\p{L}{0,10}\/(?:s|sec|m|min|h)|[rq]p[sm]|ops|reqs?)?(?<! )(?= ?(?:[,;\t|"]|$)|(?<=%|\/s) )/gmu;
 const EXPONENTS: Readonly<Record<string, string>> = { k: "e3", m: "e6", g: "e9", b: "e9" };
 
 /**
- * `about` says what was read. Throws {@link RangeError} with the file, the line and the cause; its
- * `cause` is the {@link LineError}, if there is one.
+ * Reads the text of a file as a load curve. `about` tells the user what was read. Throws a {@link
+ * RangeError} with the file's name, the line and the reason. Its `cause` is the {@link LineError},
+ * if there is one.
  */
 export function readCurveCsv(
   text: string,
@@ -113,9 +121,13 @@ export function readCurveCsv(
   }
 }
 
-/** Throws {@link LineError} if the first part of a table shows that the whole is no curve. */
+/**
+ * Throws {@link LineError} if the first part of a large table already shows that the table holds no
+ * load curve.
+ */
 function requireLoads(part: Table): void {
-  // Whether one or two names stand for series depends on the count of all rows: see `seriesOf`.
+  // A column with only one or two distinct names may label series. That depends on the count of all
+  // rows (see `seriesOf`), so the first part cannot decide.
   const mayBeSeries = ({ first }: Column): boolean =>
     new Set(first).size <= 2 && first.some(isLoadName);
   if (columnsOf(part).some(mayBeSeries)) return;
@@ -123,13 +135,17 @@ function requireLoads(part: Table): void {
   pointsOf(part, times, column, logsRequests(part, null, times, column), () => "point");
 }
 
-/** `markFor` adds to `warnings` whenever it has to guess. */
+/**
+ * Returns the function `markFor`, which decides a column's decimal mark, and the list `warnings`,
+ * to which that function adds whenever it has to guess.
+ */
 function marksIn(table: Table, decimal: DecimalMark | undefined) {
   const evidence = evidenceIn(table, decimal);
   const warnings: string[] = [];
   const markFor: MarkFor = (cells, kind) => {
     const mark = decimal ?? markShownIn(evidence.nearby) ?? markOf(cells, table.separator, kind);
-    // Only ratios matter, so a reading that scales all numbers alike gives the same curve.
+    // Only the ratios of a curve's numbers matter. If the other decimal mark would scale them all
+    // by the same factor, the curve is the same, and no warning is needed.
     const scalesAlike = [".", ","].some((sign) =>
       cells.every(({ digits }) => digits === "0" || isAmbiguous(digits) && digits.includes(sign))
     );
@@ -139,7 +155,10 @@ function marksIn(table: Table, decimal: DecimalMark | undefined) {
   return { markFor, warnings };
 }
 
-/** Without heads, the line `1,200` may be a time and a load, or one load with its thousands. */
+/**
+ * Warns if a table without a header has only lines like `1,200`, which may be a time and a load, or
+ * one load with a thousands separator.
+ */
 function pairWarnings({ head, separator, firstRows }: Table): string[] {
   const [first] = firstRows;
   const areAmbiguous = firstRows.every(({ cells }) =>
@@ -155,7 +174,11 @@ function pairWarnings({ head, separator, firstRows }: Table): string[] {
   ];
 }
 
-/** Heads such as `95%` stay. A line of heads is known by a first cell without a digit. */
+/**
+ * Removes units such as `req/s` from the numbers, and turns magnitudes such as `K` into exponents.
+ * A header line, recognised by a first cell without a digit, is left alone, so that a heading like
+ * `95%` stays.
+ */
 function withoutSuffixes(text: string): string {
   const heads = /^[^\d,;\t|\n]*[,;\t|].*/.exec(text)?.[0] ?? "";
   const periods = new Set<string>();
@@ -168,7 +191,7 @@ function withoutSuffixes(text: string): string {
     }
     return /^ ?m(req|op)/.test(suffix) ? "e-3" : EXPONENTS[prefix.charAt(0).toLowerCase()] ?? "";
   };
-  // Line by line, because `replace` keeps all its matches in memory.
+  // The text is processed line by line, because `replace` keeps all its matches in memory.
   const rest = text.slice(heads.length).replace(/.+/g, (line) => line.replace(SUFFIX, exponentOf));
   return heads + rest;
 }
@@ -180,7 +203,10 @@ function refuseRows(line: number, count: number | "more"): never {
   throw new LineError(line, why);
 }
 
-/** `column` is null where each row is one request. */
+/**
+ * Returns the columns of times and of loads. `column` is null if each row is one request, so that
+ * the load is the number of rows.
+ */
 function columnsIn(table: Table, format: Format | null, asked: string | undefined) {
   if (format === null || format.counters || asked !== undefined) return curveColumns(table, asked);
   const clock = askedColumn(columnsOf(table), format.sentAt);
@@ -189,7 +215,10 @@ function columnsIn(table: Table, format: Format | null, asked: string | undefine
   throw new LineError(1, `this output of ${format.name} has latencies, not loads over time`);
 }
 
-/** True if a row stands for one request, so that a second without a row had none. */
+/**
+ * Returns true if the table logs single requests, one in each row. A second without a row then had
+ * no requests.
+ */
 function logsRequests(table: Table, format: Format | null, times: Column[], column: Column | null) {
   if (column === null || format?.counters?.test(column.series?.name ?? "")) return true;
   const seconds = table.firstRows.map(({ cells }) =>
@@ -200,7 +229,10 @@ function logsRequests(table: Table, format: Format | null, times: Column[], colu
     new Set(seconds).size < seconds.length;
 }
 
-/** The rows that have a load. Without times, a row's place is its time. */
+/**
+ * Returns a point for each row that has a load, adding up rows of the same second where needed. In
+ * a table without times, a row's position serves as its time.
+ */
 function pointsOf(
   table: Table,
   times: readonly Column[],
@@ -208,13 +240,14 @@ function pointsOf(
   isLog: boolean,
   markFor: MarkFor,
 ) {
-  // k6 writes a row for each request, and a metric may have one for each host.
+  // Some tables have several rows for one second: k6 writes a row for each request, and a metric
+  // may have a row for each host.
   const addsUp = isLog || column?.series !== undefined && times.length > 0;
   const groups = new Map<string | number, (TimeCell & { load: string; digits: string })[]>();
   let [rows, gaps] = [0, 0];
   table.scan((row) => {
     const { line, cells } = row;
-    // A row of units looks like data.
+    // Skip a first row without any digit: it holds the units of the header, and is not data.
     if (line === table.firstRows[0]?.line && table.head && !/\p{N}/u.test(cells.join())) return;
     if (column?.series && cells[column.series.index] !== column.series.name) return;
     const time = times.length === 0 ? `${rows}` : timeText(cells, times);
@@ -242,7 +275,10 @@ function pointsOf(
   return { points, gaps, areSums: points.length < rows - gaps };
 }
 
-/** Adds each point's time in seconds. A plain number counts as seconds: only ratios matter. */
+/**
+ * Returns the points with their times in seconds. A number without a unit counts as seconds, which
+ * is safe because only the ratios of times matter.
+ */
 function timedPoints(
   points: readonly Point[],
   [column]: readonly Column[],
@@ -269,7 +305,10 @@ function timedPoints(
   });
 }
 
-/** Oldest first. */
+/**
+ * Returns the points oldest first, reversing a table that lists the newest first. Throws {@link
+ * LineError} if the times are in neither order.
+ */
 function inOrder(points: readonly Timed[]): readonly Timed[] {
   if (points.every(({ time }, i) => time < (points[i - 1]?.time ?? Infinity))) {
     return points.toReversed();
@@ -280,7 +319,10 @@ function inOrder(points: readonly Timed[]): readonly Timed[] {
   throw new LineError(line, `the times must be in order: '${text}' follows '${before.text}'`);
 }
 
-/** Tools log a request when it ends, so the seconds are sorted. A pause gets a 0 at each end. */
+/**
+ * Sorts the seconds of a request log, and inserts the load 0 at both ends of each pause. Sorting is
+ * needed because tools log a request when it ends.
+ */
 function withQuietSeconds(points: readonly Timed[]): Timed[] {
   return points.toSorted((a, b) => a.time - b.time).flatMap((point, i, sorted) => {
     const [from, to] = [point.time + 1, (sorted[i + 1]?.time ?? 0) - 1];

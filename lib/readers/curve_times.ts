@@ -1,4 +1,6 @@
-/** Dates and times of day in the cells of a table. Chrono knows their spellings. */
+/**
+ * Parses the dates and times of day in the cells of a table, with the help of the library Chrono.
+ */
 import { de, en, es, fr, it, ja, nl, type ParsedComponents, pt, ru, sv, zh } from "chrono-node";
 import { DATE_ORDERS, type DateOrder, LineError } from "../tables/measurements.ts";
 
@@ -9,10 +11,14 @@ export interface TimeCell {
 
 const LANGUAGES = [en, de, fr, es, pt, it, nl, sv, ru, ja, zh];
 const DAY_S = 86_400;
-/** Also the time since a start, such as 36:00. */
+/** Matches a time of day such as 13:30:05, or an elapsed time such as 36:00. */
 const CLOCK = /^(\d+):([0-5]\d)(?::([0-5]\d))?$/;
 const DAY_AND_MONTH = /^(\p{L}+\.?,? )?(\d\d?)([-/.]) ?(\d\d?)(?:\3 ?(\d{4}|\d\d)\b|\.?(?= |$))/u;
-/** Chrono would take a negative offset for the end of a period, and cuts long fractions. */
+/**
+ * Matches the fraction of a second and the UTC offset at the end of a time. They are parsed here,
+ * because Chrono would take a negative offset for the end of a period, and truncates long
+ * fractions.
+ */
 const FRACTION_AND_OFFSET =
   /(?<=\d:\d\d)(?:[.,](\d+))?( ?[ap]m)?(?: ?(?:GMT|UTC)?([+-])(\d\d?):?(\d\d)?(?: \w+| \(.*\))?)?$/i;
 
@@ -23,8 +29,9 @@ export const isTime = (text: string): boolean =>
   DATE_ORDERS.some((order) => !Number.isNaN(secondsOf(text, order)));
 
 /**
- * In seconds from some origin; NaN for a cell that is no time. Throws {@link LineError} if the order of
- * day and month matters and the cells do not show it.
+ * Returns each cell's time in seconds from an arbitrary origin, or NaN for a cell that is not a
+ * time. Throws {@link LineError} if it matters whether the day or the month comes first, and
+ * neither `order` nor the cells decide that.
  */
 export function timesOf(cells: readonly TimeCell[], order: DateOrder | undefined): number[] {
   const read = (order: DateOrder) => cells.map(({ text }) => secondsOf(text, order));
@@ -50,7 +57,10 @@ function isOrdered(times: readonly number[]): boolean {
   return steps.every((step) => step >= 0) || steps.every((step) => step <= 0);
 }
 
-/** Among times of day, a step of more than half a day against the others crosses midnight. */
+/**
+ * Adds or subtracts whole days where times of day cross midnight. A jump of more than twelve hours
+ * in an otherwise ordered column counts as such a crossing.
+ */
 function overMidnight(cells: readonly TimeCell[], times: number[]): number[] {
   const isOfDay = times.every((time) => time >= 0 && time <= DAY_S);
   if (!isOfDay || isOrdered(times) || !cells.every(({ text }) => hasClock(text))) return times;
@@ -62,7 +72,10 @@ function overMidnight(cells: readonly TimeCell[], times: number[]): number[] {
   });
 }
 
-/** The text as Chrono reads it best, and the seconds that were taken out of it. */
+/**
+ * Rewrites a time into a form that Chrono parses reliably. `seconds` is the amount that was removed
+ * from the text, such as a fraction or a UTC offset, and must be added back.
+ */
 function spelled(text: string, order: DateOrder): { rest: string; seconds: number } {
   let seconds = 0;
   const rest = text.slice(0, 100).replace(/\s+/g, " ").replace(" @ ", " ").replace(
@@ -78,7 +91,8 @@ function spelled(text: string, order: DateOrder): { rest: string; seconds: numbe
     .replace(/(?<=[ T])24(?=:00(:00)?$)/, () => (seconds += DAY_S, "00"))
     .replace(DAY_AND_MONTH, (_, _weekday, first, _mark, second, year = "2024") => {
       const [day, month] = order === "day-first" ? [first, second] : [second, first];
-      // Chrono would take a month above 12 for the day, and so mix both orders in one file.
+      // A month above 12 makes the date invalid. Chrono would take it for the day, and so mix both
+      // orders in one file.
       return month > 12 ? "no date" : `${month}/${day}/${year}`;
     });
   return { rest, seconds };
@@ -93,7 +107,10 @@ function componentsOf(text: string): ParsedComponents | undefined {
   return undefined;
 }
 
-/** Without a zone, a time counts as UTC, so that the result is the same on every machine. */
+/**
+ * Parses a date or a time into seconds, or returns NaN. A time without a zone counts as UTC, so
+ * that the result is the same on every machine.
+ */
 function secondsOf(text: string, order: DateOrder): number {
   const { rest, seconds } = spelled(text, order);
   const [, hours, minutes, whole = 0] = CLOCK.exec(rest) ?? [];

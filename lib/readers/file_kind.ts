@@ -1,11 +1,16 @@
-/** Tells what a user's file is by marks in its content. A file with a mistake keeps its kind. */
+/**
+ * Detects which kind of file a user has given, from telltale signs in its content. A file with a
+ * mistake in it is still recognised as its kind.
+ */
 import { unixText } from "./text_rows.ts";
 import { findLayout } from "./trace_layout.ts";
 import { hasCoreProperty } from "./ycsb.ts";
 import { jsonIn, matricesIn } from "./zone_json.ts";
 import { hasZoneTable } from "./zone_table.ts";
 
-/** Each completes "it is …". */
+/**
+ * A description of each kind of file. Each completes the sentence "it is …" in an error message.
+ */
 export const KIND_WORDS = {
   "question": "a question",
   "scenario": "a scenario",
@@ -21,7 +26,10 @@ export const KIND_WORDS = {
 } as const;
 export type Kind = keyof typeof KIND_WORDS;
 
-/** Without `name` and `version`, which any JSON may have. */
+/**
+ * The top-level fields that identify JSON as a scenario. `name` and `version` are not listed,
+ * because any JSON may have them.
+ */
 const SCENARIO_FIELDS =
   "seed nodes spares config network disk capacity knobs stored workload durationMs endWhenIdle convergeWithinMs faults order"
     .split(" ");
@@ -42,7 +50,10 @@ export function kindOfFile(text: string): Kind {
   return layout === null ? "unknown" : "trace";
 }
 
-/** Questions and scenarios need no `format`, and a question has a scenario's fields too. */
+/**
+ * Returns the kind of a JSON file. The field `format` is optional, so other fields must often
+ * decide. Questions are tested for first, because they also have a scenario's fields.
+ */
 function kindOfJson(json: Readonly<Record<string, unknown>>): Kind {
   const { format, question } = json;
   if (format === "dynamo-experiment" || typeof question === "string") return "question";
@@ -50,7 +61,8 @@ function kindOfJson(json: Readonly<Record<string, unknown>>): Kind {
   if ("experiment" in json && "rows" in json) return "result";
   if ("vary" in json || "plots" in json || json.cluster instanceof Object) return "question";
   const names = Object.keys(json);
-  // A matrix may list its regions as "nodes": ["eu", "us"]. A scenario lists objects there.
+  // A matrix of latencies may list its regions as "nodes": ["eu", "us"], whereas a scenario lists
+  // objects there.
   const hasNames = Array.isArray(json.nodes) && typeof json.nodes[0] === "string";
   if (hasNames && matricesIn(json).some(([name]) => !SCENARIO_FIELDS.includes(name))) {
     return "zones";
@@ -61,10 +73,14 @@ function kindOfJson(json: Readonly<Record<string, unknown>>): Kind {
   return matricesIn(json).length > 0 ? "zones" : "other-json";
 }
 
-/** Null if the file may be what is wanted, so that the reader's own message says more. */
+/**
+ * Returns an error text if a file is clearly not of the wanted kind. Returns null if it may be,
+ * because the reader of that kind then gives a more precise message.
+ */
 export function wrongKind(kind: Kind, wanted: Kind): string | null {
   if ([wanted, "unknown", "binary"].includes(kind)) return null;
-  // The reader of a scenario points to a misspelled field, and both point to a mistake of syntax.
+  // Leave two cases to the readers: that of scenarios points to a misspelled field, and those of
+  // scenarios and questions both point to a syntax error.
   if (wanted === "scenario" && kind === "other-json") return null;
   if ((wanted === "scenario" || wanted === "question") && kind === "invalid-json") return null;
   return `it is ${KIND_WORDS[kind]}, not ${KIND_WORDS[wanted]}`;

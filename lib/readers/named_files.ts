@@ -1,15 +1,19 @@
 /**
- * A scenario may name files: a YCSB workload, a trace, and the latencies between zones. A command reads
- * each once. An experiment then carries what they say in `files`, so it can be repeated without them.
+ * Handles the files that a scenario may name: a YCSB workload, a trace, and a matrix of latencies
+ * between zones. A command reads each file once. The experiment then stores the result in its field
+ * `files`, so that it can be repeated without the files.
  */
 import type { Fields } from "../config/fields.ts";
 import { type FileFields, splitAbout } from "./file_fields.ts";
 
-/** The fields that may hold a path, and the object that each is in. */
+/**
+ * Maps each field that may hold a file's path to the section of the scenario that contains the
+ * field.
+ */
 export const FILE_FIELDS = { ycsb: "workload", trace: "workload", zones: "network" } as const;
 export type FileField = keyof typeof FILE_FIELDS;
 
-/** By the path that the scenario gives. */
+/** The result of reading each file, keyed by the path as the scenario gives it. */
 export type Files = ReadonlyMap<string, FileFields>;
 type Input = Readonly<Record<string, unknown>>;
 
@@ -26,7 +30,7 @@ export function readFiles(fields: Fields): Files {
   );
 }
 
-/** The readers' warnings, each with the path of its file. */
+/** Returns the warnings from reading the files, each prefixed with its file's path. */
 export function fileWarnings(files: Files): string[] {
   return [...files].flatMap(([path, file]) =>
     [...splitAbout(file.about).warnings, ...outdatedWarnings(file)]
@@ -34,7 +38,10 @@ export function fileWarnings(files: Files): string[] {
   );
 }
 
-/** A saved question lacks the text of its YCSB file, so an earlier release's reading cannot be redone. */
+/**
+ * Warns if a YCSB file was read by an older release, which interpreted it differently. A saved
+ * question lacks the file's text, so the file cannot be read again automatically.
+ */
 function outdatedWarnings({ about, fields }: FileFields): string[] {
   if (!about.startsWith("Read a YCSB workload") || fields?.coreWorkload !== undefined) return [];
   return [
@@ -48,14 +55,18 @@ export function withoutWarnings(files: Files): Files {
   );
 }
 
-/** The scenario with the fields of these files in place of their paths. Its own fields win. */
+/**
+ * Returns the scenario with each file's path replaced by the fields that were read from that file.
+ * Fields that the scenario sets itself take precedence.
+ */
 export function withFiles(scenario: Input, files: Files): Input {
   const result = { ...scenario };
   for (const [name, section] of Object.entries(FILE_FIELDS)) {
     const { [name]: path, ...own } = result[section] as Record<string, unknown> ?? {};
     const file = files.get(path as string);
     if (file === undefined) continue;
-    // It has told the reader of the matrix what the numbers are.
+    // `zonesAre` only tells the reader of the matrix whether the numbers are round trips, so it is
+    // dropped once the matrix is read.
     if (name === "zones") delete own.zonesAre;
     result[section] = { ...file.fields, ...own };
   }

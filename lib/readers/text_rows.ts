@@ -1,17 +1,27 @@
 /**
- * Splits tables whose cells are names. `readTable` does not fit them: it finds a table by its
- * numbers, and drops rows that begin with "total" or "#", which are valid keys.
+ * Splits tables whose cells are names, such as keys or regions. `readTable` does not suit them: it
+ * finds a table by its numbers, and drops rows that begin with "total" or "#", which are valid
+ * keys.
  */
 import type { CsvLine } from "../tables/csv.ts";
 import { LineError } from "../tables/measurements.ts";
 import { rowsIn } from "../tables/table.ts";
 
-/** Two spaces stand for aligned columns whose names may contain single spaces. */
+/**
+ * The separators to try, in order. The entry of two spaces means aligned columns, whose names may
+ * contain single spaces.
+ */
 export const SEPARATORS: readonly string[] = ["\t", ";", "|", ",", "  ", " "];
-/** A quoted cell, a date with its time, and a unit with what it measures each stay one cell. */
+/**
+ * Matches one cell of a row that is separated by spaces. A quoted text, a date with its time, and a
+ * heading with its unit in brackets each stay one cell.
+ */
 const WORD = /"[^"\n]*"|(?:\d+[-/.]\d+[-/.]\d+ (?=\d+:))?\S+(?: [([][mnuµ]?s[)\]])?/g;
 
-/** Unlike `plainText`, this changes no character that a key may have. */
+/**
+ * Returns the text with Unix line ends, and without a byte order mark or Ctrl-Z. Unlike
+ * `plainText`, it changes no character that a key may contain.
+ */
 export function unixText(text: string): string {
   if (text.includes("\0")) {
     throw new LineError(1, "the file is not text: save a workbook as CSV, or unpack an archive");
@@ -19,7 +29,10 @@ export function unixText(text: string): string {
   return text.replace(/^\uFEFF+/, "").replaceAll("\x1a", "").replaceAll(/\r\n?/g, "\n");
 }
 
-/** The rows without the frame of a Markdown table. Throws {@link LineError}. */
+/**
+ * Splits a text into rows of cells. The borders of a Markdown table are removed. Throws {@link
+ * LineError} for malformed quotes.
+ */
 export function rowsOf(text: string, separator: string): Iterable<CsvLine> {
   if (separator === "|") return rowsIn(text.replace(/^[-=+:| ]+$|^ *\||\| *$/gm, ""), "|");
   if (!separator.startsWith(" ")) return rowsIn(text, separator);
@@ -28,7 +41,10 @@ export function rowsOf(text: string, separator: string): Iterable<CsvLine> {
   return rowsIn(text.replace(/.+/g, tabbed), "\t");
 }
 
-/** The cells of one line. A wrong separator makes quotes look malformed, which gives no cells. */
+/**
+ * Splits one line with a separator that may be the wrong one. That can make quotes look malformed,
+ * in which case no cells are returned.
+ */
 export function trialCells(line: string, separator: string): readonly string[] {
   try {
     return [...rowsOf(line, separator)][0]?.cells ?? [];

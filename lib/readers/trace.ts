@@ -1,4 +1,7 @@
-/** A recorded workload: a table of time, key and operation, or one of Twitter's cache traces. */
+/**
+ * Reads a *trace*, a recorded workload: a table of time, key and operation, or one of Twitter's
+ * cache traces.
+ */
 import { validateKey } from "../dynamo/requests/request_options.ts";
 import { KEY_BYTES_MAX, VALUE_BYTES_MAX } from "../dynamo/types/config.ts";
 import { formatCount, formatDuration, formatSpan, listed, plural } from "../text/format.ts";
@@ -14,17 +17,26 @@ import { traceTimes } from "./trace_times.ts";
 import { VALUE_BYTES_MIN } from "../simulation/workload/workload_plan.ts";
 
 const ROWS_MAX = 1_000_000;
-/** A run with the checkers' record keeps every value that it writes in memory. */
+/**
+ * The most bytes that all writes of a trace may add up to. A run that keeps the checkers' record
+ * holds every written value in memory.
+ */
 const WRITTEN_BYTES_MAX = 1e9;
 
 interface Request extends TimeCell {
   readonly act: string;
   readonly key: string;
-  /** Empty unless the row writes a value of known size. */
+  /**
+   * The text of the row's size cell. It is empty unless the row writes a value and the trace has
+   * sizes.
+   */
   readonly size: string;
 }
 
-/** `fields.trace.rows` has lines "µs act key". Throws {@link LineError} or {@link RangeError}. */
+/**
+ * Reads a trace as the workload of a scenario. In the result, `fields.trace.rows` has one line "µs
+ * act key" for each request. Throws {@link LineError} or {@link RangeError}.
+ */
 export function readTrace(given: string, options: CurveOptions): FileFields {
   const text = unixText(given);
   const layout = layoutOf(text);
@@ -72,7 +84,10 @@ export function readTrace(given: string, options: CurveOptions): FileFields {
   };
 }
 
-/** The text with the lines above the rows emptied. Counts before any split, to refuse quickly. */
+/**
+ * Returns the text with the header and everything above it blanked, so that line numbers stay the
+ * same. It counts the rows before any splitting, to refuse an oversized trace quickly.
+ */
 function bodyOf(text: string, { above }: Layout): string {
   const body = "\n".repeat(above.length) + text.slice([...above, ""].join("\n").length);
   const filledLine = /\w.*/g;
@@ -88,9 +103,15 @@ function bodyOf(text: string, { above }: Layout): string {
 
 interface Rows {
   readonly requests: readonly Request[];
-  /** Counts the other rows by their reason, the most frequent first. */
+  /**
+   * Descriptions of the skipped rows, such as "3 rows with no key", with the most frequent reason
+   * first.
+   */
   readonly skipped: readonly string[];
-  /** The cells of the first requests, without the keys, which only look like numbers. */
+  /**
+   * The cells of the first requests, as evidence for the decimal mark. Keys are left out, because
+   * they may only look like numbers.
+   */
   readonly nearby: readonly string[];
 }
 
@@ -102,7 +123,8 @@ function requestsIn(body: string, layout: Layout): Rows {
   const counts = new Map<string, number>();
   for (let { line, cells } of rowsOf(body, separator)) {
     const isWide = cells.findLastIndex((cell) => cell !== "") >= heads.length;
-    // Twitter's format has no quotes, so further cells are parts of the key.
+    // Twitter's format has no quotes, so surplus cells are parts of a key that contains the
+    // separator.
     if (isWide && isTwitter) {
       cells = cells.toSpliced(1, cells.length - 6, cells.slice(1, -5).join(separator));
     }
@@ -133,7 +155,7 @@ function requestsIn(body: string, layout: Layout): Rows {
   return { requests, skipped, nearby };
 }
 
-/** Why a row cannot be run; null if it can. */
+/** Returns the reason why a row with this operation and key cannot be run, or null if it can. */
 function flawOf(word: string, key: string): string | null {
   if (word === "") return "no operation";
   if (actOf(word) === undefined) return `the unknown operation '${word}'`;
@@ -168,7 +190,10 @@ function scheduleOf(
   return { timed, notes };
 }
 
-/** A clock of whole seconds would turn a steady load into bursts. Returns the rows affected. */
+/**
+ * Spreads rows that have the same time evenly over their second, because times in whole seconds
+ * would turn a steady load into bursts. Returns the number of rows affected.
+ */
 function spreadOut(timed: readonly Timed[]): number {
   let spread = 0;
   for (let from = 0, to = 0; from < timed.length; from = to) {

@@ -1,8 +1,11 @@
-/** Finds the header of a trace, and what its columns and words mean. */
+/**
+ * Finds the header of a trace and the role of each column, and maps the trace's names for
+ * operations to ours.
+ */
 import { isQuantity, wordsOf } from "../tables/cells.ts";
 import { SEPARATORS, trialCells } from "./text_rows.ts";
 
-/** The header must be among this many lines. */
+/** The number of lines at the start of a trace that are searched for its header. */
 export const PROBED = 100;
 export const WORDS: Readonly<Record<string, string>> = {
   get: "get gets gat read r select lookup fetch head getitem hget hgetall",
@@ -13,7 +16,10 @@ export const WORDS: Readonly<Record<string, string>> = {
 const ACTS: ReadonlyMap<string, string> = new Map(
   Object.entries(WORDS).flatMap(([act, words]) => words.split(" ").map((word) => [word, act])),
 );
-/** The heads of each column, the most certain first: beside "key", an "id" is a row's number. */
+/**
+ * For each role, the patterns of its column's heading, from the most to the least certain. The
+ * order matters: next to a column "key", a column "id" is only a row number.
+ */
 const HEADS = {
   time: [
     /^(timestamp|ts|datetime)$/,
@@ -48,14 +54,14 @@ export const TWITTER_HEADS = [
   "TTL",
 ];
 
-/** The index of each column, or -1. */
+/** The index of the column that has each role, or -1 if the trace has no such column. */
 type Columns = Readonly<Record<keyof typeof HEADS, number>>;
 
 export interface Layout {
   readonly separator: string;
   readonly heads: readonly string[];
   readonly at: Columns;
-  /** The lines above the first row, with the header. */
+  /** The lines above the first row of data, including the header. */
   readonly above: readonly string[];
 }
 
@@ -64,7 +70,8 @@ export function actOf(word: string): string | undefined {
 }
 
 function columnsOf(heads: readonly string[]): Columns {
-  // A head such as "epoch_ms" leaves an empty name, which must not match a head without letters.
+  // A heading such as "epoch_ms" is reduced to an empty name, which means time. A heading without
+  // any letter must not mean that too, so it becomes "?".
   const names = heads.map((head) =>
     /\p{L}/u.test(head) ? wordsOf(head).replace(/\b(in|utc|unix|epoch)\b| /g, "") : "?"
   );
@@ -79,7 +86,10 @@ function columnsOf(heads: readonly string[]): Columns {
   };
 }
 
-/** Counts from the end, because the key may contain the separator. */
+/**
+ * Returns true if a row has the form of Twitter's cache traces. Columns are counted from the end,
+ * because the key may contain the separator.
+ */
 function isTwitterRow(row: readonly string[]): boolean {
   const cells = row.slice(0, row.findLastIndex(Boolean) + 1);
   const hasNumbers = [0, -5, -4, -1].every((at) =>
@@ -98,7 +108,7 @@ export function findLayout(text: string): Layout | Incomplete | null {
   const lines = text.slice(0, 1_000 * PROBED).split("\n", PROBED);
   let incomplete: Incomplete | null = null;
   for (const [i, line] of lines.entries()) {
-    // JSON names the same words as a header, in every line.
+    // Stop at JSON, whose lines may contain the same words as a header.
     if (/^[\s[]*\{/.test(line)) break;
     for (const separator of SEPARATORS.filter((separator) => separator !== "  ")) {
       const heads = trialCells(line.replace(/^# +/, ""), separator);
@@ -112,7 +122,8 @@ export function findLayout(text: string): Layout | Incomplete | null {
       }
       const at = columnsOf(heads);
       const missing = (["time", "key", "operation"] as const).filter((role) => at[role] === -1);
-      // A title may name all three too, but is not split like the rows.
+      // A title may contain the words time, key and operation too, but it does not split into as
+      // many cells as the rows do.
       const fits = (row: string): boolean => trialCells(row, separator).length === heads.length;
       if (missing.length === 1 && fits(lines[i + 1] ?? "")) {
         incomplete = { line: i + 1, missing: missing.join() };

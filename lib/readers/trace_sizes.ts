@@ -1,12 +1,18 @@
-/** The column of a trace that has the sizes of the written values. */
+/** Reads the column of a trace that holds the sizes of the written values. */
 import { isAmbiguous, isMissing, numberOf, quantityOf } from "../tables/cells.ts";
 import { decimalWarnings, type Evidence } from "../tables/decimal_warning.ts";
 import { type DecimalMark, LineError } from "../tables/measurements.ts";
 
-/** Sizes are whole, so a mark before three digits is taken to separate thousands. */
+/**
+ * Returns the decimal mark to assume for a size. Sizes are whole numbers, so the mark in 1,024 or
+ * 1.024 is taken to separate thousands.
+ */
 const usualMark = (digits = ""): DecimalMark => digits.includes(".") ? "comma" : "point";
 
-/** The sizes in bytes, of the rows that have one. Throws {@link LineError}. */
+/**
+ * Returns the size in bytes of each row that has one. Throws {@link LineError} for a cell that is
+ * not a size.
+ */
 export function traceSizes(
   rows: readonly { readonly line: number; readonly size: string }[],
   evidence: Evidence,
@@ -18,7 +24,8 @@ export function traceSizes(
     throw new LineError(line, `'${size}' is not a size: write a number of bytes, such as 512`);
   });
   const open = cells.filter(({ digits }) => isAmbiguous(digits));
-  // 64.000 is whole by both readings, and beside 12.5 a size need not be whole.
+  // The assumption of whole sizes cannot decide two cases: 64.000 is whole in both readings, and a
+  // size like 12.5 shows that sizes need not be whole.
   const isInDoubt = open.every(({ digits }) => digits.endsWith("000")) ||
     cells.some(({ bytes }) => !Number.isInteger(bytes));
   const given = isInDoubt ? evidence.decimal : undefined;

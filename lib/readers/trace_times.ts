@@ -1,4 +1,4 @@
-/** The time column of a trace, which may have a million cells in any order. */
+/** Reads the time column of a trace, which may have a million cells in any order. */
 import { inMs, type TimeUnit } from "../random/duration.ts";
 import { isQuantity, markOf, numberOf, quantityOf } from "../tables/cells.ts";
 import { decimalWarnings, type Evidence, type NumberCell } from "../tables/decimal_warning.ts";
@@ -12,19 +12,25 @@ import type { CurveOptions } from "./curve_csv.ts";
 import { hasDate, type TimeCell, timesOf } from "./curve_times.ts";
 
 interface Times {
-  /** From any origin. */
+  /** The time of each row, in seconds from an arbitrary origin. */
   readonly seconds: readonly number[];
-  /** Completes "Times are …". */
+  /** How the times were interpreted, as the end of the sentence "Times are …". */
   readonly are: string;
 }
 
 const EPOCH_UNITS: readonly TimeUnit[] = ["s", "ms", "µs", "ns"];
 const NAME_THE_UNIT = "name the column time_s, time_ms, time_us or time_ns";
 const HOUR_S = 3_600;
-/** A fraction needs seconds before it: a spreadsheet's 12:30.5 has lost its hour. */
+/**
+ * Splits a time into the text up to its hour, its minutes, its seconds and the rest. A fraction
+ * must follow seconds: 12:30.5 is a spreadsheet's time that has lost its hour, and does not match.
+ */
 const WITHIN_HOUR = /^([^:]*\d):([0-5]\d)(?::([0-5]\d(?:[.,]\d+)?))?(?![\d.,:])(.*)/;
 
-/** `unit` is that of the column's head. Throws {@link LineError}. */
+/**
+ * Converts a trace's time cells to seconds. `unit` is the unit in the column's heading, if any.
+ * Throws {@link LineError} for a time that is invalid or ambiguous.
+ */
 export function traceTimes(
   cells: readonly TimeCell[],
   unit: TimeUnit | null,
@@ -56,7 +62,8 @@ function numericTimes(
   const seconds = numbers.map(({ line, digits, unit: own }, i) => {
     const value = values[i] as number;
     if (!Number.isFinite(value)) refuse({ line, text: digits });
-    // As seconds, this would be over three years: more likely it is a machine's uptime in ns.
+    // Without a unit, a number this large is refused. As seconds it would be over three years, so
+    // it is more likely a machine's uptime in ns.
     if (!(own ?? unit ?? epoch) && value >= 1e8) {
       const why = `the unit of '${digits}' is unknown, as not all times are Unix time`;
       throw new LineError(line, `${why}: ${NAME_THE_UNIT}`);
@@ -66,7 +73,8 @@ function numericTimes(
   if (numbers.every(({ unit }) => unit !== null)) return { seconds, are: "in their own units" };
   if (unit !== null) return { seconds, are: `in ${unit}` };
   if (epoch !== undefined) return { seconds, are: `taken as Unix time in ${epoch}` };
-  // Spreadsheets count days since 1900, and these are the years 2009 to 2036.
+  // Numbers in this range may be a spreadsheet's dates: days since 1900, for the years 2009 to
+  // 2036.
   if (
     values.every((value) => value > 40_000 && value < 50_000) && !values.every(Number.isInteger)
   ) {
@@ -82,7 +90,10 @@ function refuse({ line, text }: TimeCell): never {
   throw new LineError(line, `cannot read the time '${text}': ${forms}`);
 }
 
-/** Chrono is too slow for every row, so it reads each hour once, and the rest is added. */
+/**
+ * Converts dates or times of day to seconds. The library Chrono is too slow to call for every row,
+ * so it parses each distinct hour once, and the minutes and seconds are added here.
+ */
 function clockTimes(cells: readonly TimeCell[], order: DateOrder | undefined): Times {
   const hours = new Map<string, Hour>();
   const isDated = hasDate((cells[0] as TimeCell).text);
@@ -105,7 +116,10 @@ function clockTimes(cells: readonly TimeCell[], order: DateOrder | undefined): T
     : overMidnight(seconds);
 }
 
-/** The start of an hour in seconds, by both readings of its date; NaN where one is impossible. */
+/**
+ * The start of an hour in seconds, with its date read day first and month first. A reading that is
+ * impossible is NaN.
+ */
 interface Hour {
   readonly cell: TimeCell;
   readonly dayFirst: number;
@@ -116,7 +130,11 @@ function ordersOf(text: string): readonly DateOrder[] {
   return /^(\d{4}|\d+\.)/.test(text) ? ["day-first"] : DATE_ORDERS;
 }
 
-/** Unlike in a load curve, the order of the rows proves nothing: a trace may be unsorted. */
+/**
+ * Decides whether a trace's dates have the day or the month first, or throws {@link LineError} if
+ * that is unclear. Unlike in a load curve, the order of the rows is no evidence, because a trace
+ * may be unsorted.
+ */
 function readingOf(hours: readonly Hour[]): "dayFirst" | "monthFirst" {
   const notDayFirst = hours.find(({ dayFirst }) => Number.isNaN(dayFirst));
   const notMonthFirst = hours.find(({ monthFirst }) => Number.isNaN(monthFirst));
@@ -131,7 +149,10 @@ function readingOf(hours: readonly Hour[]): "dayFirst" | "monthFirst" {
   );
 }
 
-/** A step back of over 12 hours begins a new day. A step ahead of over 23 is a row logged late. */
+/**
+ * Adds days to times of day that cross midnight. A jump back of over 12 hours begins a new day. A
+ * jump ahead of over 23 hours is a row of the previous day that was logged late.
+ */
 function overMidnight(times: readonly number[]): Times {
   let days = 0;
   const seconds = times.map((time, i) => {

@@ -1,4 +1,7 @@
-/** A YCSB core workload as a scenario's workload. The defaults are those of YCSB's CoreWorkload. */
+/**
+ * Reads a YCSB core workload file as the workload of a scenario. Missing properties get the
+ * defaults of YCSB's CoreWorkload.
+ */
 import { VALUE_BYTES_MAX } from "../dynamo/types/config.ts";
 import { formatShare, listed, plural } from "../text/format.ts";
 import { firstPart } from "../tables/first_part.ts";
@@ -16,7 +19,10 @@ const PATTERNS: ReadonlyMap<string, string> = new Map([
   ["hotspot", "hot-set"],
 ]);
 
-/** Java properties. Records which were read, so that `about` can name the rest and the defaults. */
+/**
+ * A parsed Java properties file. It records which properties were read and which defaults were
+ * used, so that the file's description can list the unread ones and the defaults.
+ */
 class Properties {
   readonly #given = new Map<string, { line: number; value: string }>();
   readonly unread = new Set<string>();
@@ -57,7 +63,7 @@ class Properties {
     return Number(text) <= max ? Number(text) : this.refuse(name, `at most ${max}`);
   }
 
-  /** Java takes any other text than "true" as false. */
+  /** Returns a boolean property. As in Java, any text other than "true" is false. */
   flag(name: string, usual: boolean): boolean {
     const text = this.text(name, "");
     return this.#given.has(name) ? text.toLowerCase() === "true" : usual;
@@ -75,9 +81,13 @@ export function hasCoreProperty(text: string): boolean {
   return false;
 }
 
-/** Throws {@link LineError} or {@link RangeError}. */
+/**
+ * Reads the text of a YCSB workload file. Throws {@link LineError} for an invalid property, and
+ * {@link RangeError} if the text is no usable workload.
+ */
 export function readYcsb(text: string): FileFields {
-  // A search is much cheaper than splitting a large file of another kind into properties.
+  // Search for YCSB's property names first, which is much cheaper than parsing a large file of
+  // another kind as properties.
   const mayBeYcsb = /(record|operation)count|proportion/.test(text);
   const file = new Properties(plainText(mayBeYcsb ? text : firstPart(text) ?? text));
   if (![...file.unread].some((name) => CORE_PROPERTY.test(name))) {
@@ -141,19 +151,24 @@ export function readYcsb(text: string): FileFields {
   return { about: about.join(" "), fields };
 }
 
-/** In YCSB a count of 0 means no limit, so the scenario's own field must decide. */
+/**
+ * Returns only the entries above 0. In YCSB a count of 0 means no limit, so such a field is left
+ * for the scenario to set.
+ */
 function aboveZero(numbers: Record<string, number>): Record<string, number> {
   return Object.fromEntries(Object.entries(numbers).filter(([, value]) => value > 0));
 }
 
-/** Removes the noise of binary fractions, which a saved scenario would show. */
+/** Rounds to 12 digits to remove floating-point noise, which would show in a saved scenario. */
 function rounded(value: number): number {
   return Number(value.toPrecision(12));
 }
 
 /**
- * YCSB sizes its zipfian range by `insertproportion` as written, even if the proportions do not add
- * up to 1. The scenario gets the size for each insert, so that it also fits other `operations`.
+ * Returns the scenario's `insertRoom`: how many keys the zipfian range reserves for each expected
+ * insert. YCSB sizes that range by `insertproportion` as written, even if the proportions do not
+ * add up to 1. The size is given per insert, so that it still fits if the user changes
+ * `operations`.
  */
 function insertRoomOf(mix: Mix, count: number, operations: number): number {
   const { insertWeight, totalWeight, scale } = mix;
@@ -170,12 +185,18 @@ interface Mix {
   /** True if some operation changes an existing record. */
   readonly overwrites: boolean;
   readonly scans: number;
-  /** The scenario's operations for each of YCSB's. */
+  /**
+   * The number of the scenario's operations for each operation of YCSB. A read-modify-write counts
+   * as two, and a scan as none.
+   */
   readonly scale: number;
   readonly shares: string;
 }
 
-/** YCSB treats the proportions as weights: they need not add up to 1. */
+/**
+ * Returns the file's mix of operations. YCSB treats the proportions as weights, so they need not
+ * add up to 1.
+ */
 function mixOf(file: Properties): Mix {
   const reads = file.number("readproportion", 0.95);
   const updates = file.number("updateproportion", 0.05);
@@ -211,7 +232,7 @@ function patternOf(file: Properties, keys: number): Record<string, string | numb
     const hotKeys = Math.max(1, Math.floor(keys * file.number("hotspotdatafraction", 0.2, 1)));
     return { pattern, hotKeys, hotShare: file.number("hotspotopnfraction", 0.8, 1) };
   }
-  // YCSB itself has no property for the constant, so there is no single spelling.
+  // YCSB itself has no property for the zipfian constant, so several spellings are accepted.
   const name = [...file.unread].find((name) => /^zipf(ian)?[._]?(const(ant)?|theta)$/i.test(name));
   return name && pattern !== "uniform" ? { pattern, skew: file.number(name) } : { pattern };
 }

@@ -1,6 +1,7 @@
 /**
- * Published latencies between regions, as a scenario's `network.zones`. A round trip that is taken
- * as one way doubles every result, so the file or the user must say which the numbers are.
+ * Reads a published table of latencies between regions as a scenario's `network.zones`. Mistaking a
+ * round trip for one way doubles every result, so the file or the user must say which of the two
+ * the numbers are.
  */
 import { inMs, type TimeUnit, timeUnitNamed } from "../random/duration.ts";
 import { LATENCY_MS_MAX } from "../random/latency.ts";
@@ -25,7 +26,7 @@ import { ID, ID_RULE } from "../config/fields.ts";
 
 type Kind = "round-trips" | "one-way";
 
-/** The file leaves open whether its latencies are round trips or one way. */
+/** The error for a file that does not say whether its latencies are round trips or one way. */
 export class UnclearTripsError extends RangeError {
   static readonly why =
     "the file does not say clearly whether its latencies are round trips or one way";
@@ -37,20 +38,30 @@ export class UnclearTripsError extends RangeError {
 
 interface Table {
   readonly pairs: readonly Pair[];
-  /** The text around the pairs. */
+  /**
+   * The lines of text around the table, which may give the unit or say whether these are round
+   * trips.
+   */
   readonly prose: readonly string[];
   readonly unread?: readonly string[];
   readonly nearby?: readonly string[];
-  /** JSON has none. */
+  /** The separator between the table's cells. Absent for JSON. */
   readonly separator?: string;
 }
 
 const HALF_TRIP = /\b(rtt ?\/ ?2|half (of )?(the |an? )?(rtt|round ?trip))/g;
-/** In prose, "every 5 seconds" and "us" name no unit of the table. */
+/**
+ * Matches a unit in prose only if it is marked as one, as in "(us)" or "in seconds". Unmarked words
+ * like "us" or "every 5 seconds" do not give the table's unit.
+ */
 const MARKED_UNIT = /(?<=[([]|\bin |[Uu]nits?: ?)(us|s|sec|seconds)(?![\w-])/g;
 const SHORT_UNIT = /(?<![\p{L}\d]|\d )([mnµμ]s|([Mm]illi|[Mm]icro|[Nn]ano)seconds)\b/gu;
 
-/** `fields.zones` has one-way ms. Throws {@link LineError} or {@link RangeError}. */
+/**
+ * Reads a matrix of latencies. `are` is the user's statement of whether they are round trips. In
+ * the result, `fields.zones` has one-way latencies in ms. Throws {@link LineError} or {@link
+ * RangeError}.
+ */
 export function readZoneMatrix(
   text: string,
   are: Kind | undefined,
@@ -62,7 +73,8 @@ export function readZoneMatrix(
   try {
     if (first !== null) matrixIn(tableIn(first, options, true), "round-trips", options, true);
   } catch (error) {
-    // The rest of the file may still settle a decimal mark, or have a latency above 0.
+    // Not every error in the first part is final: the rest of the file may still settle the decimal
+    // mark, or have a latency above 0.
     const isFinal = error instanceof LineError
       ? error.option === undefined
       : error instanceof NoMatrixError;
@@ -71,7 +83,10 @@ export function readZoneMatrix(
   return matrixIn(tableIn(text, options, false), are, options, false);
 }
 
-/** JSON has a decimal point, and its values have no line numbers. */
+/**
+ * Reads a matrix that came from JSON. Its numbers always have a decimal point, and its errors have
+ * no line numbers.
+ */
 function jsonMatrixIn(table: Table, are: Kind | undefined): FileFields {
   try {
     table.pairs.filter(({ text }) => text.includes(",")).forEach(refuseLatency);
@@ -113,11 +128,13 @@ function matrixIn(
     const unit = cell.unit ?? headOf(cell.head).unit ?? onlyUnit([...proseUnits]);
     const ms = inMs(numberOf(cell.digits, mark), unit ?? "ms") / (kind === "one-way" ? 1 : 2);
     if (!(ms >= 0 && ms < Infinity)) refuseLatency(cell);
-    // A log with the columns time, src and dst has the form of a matrix, but Unix times in it.
+    // A log with the columns time, src and dst looks like a list of latencies, but its times are
+    // Unix times.
     if (isCut && headOf(cell.head).words === "time" && unit === null && ms > LATENCY_MS_MAX) {
       throw new LineError(cell.line, `'${cell.text}' is not a latency: it is longer than a day`);
     }
-    // No message takes no time: a 0 fills the diagonal, or the unused half of a triangle.
+    // A 0 is skipped, because no message takes no time. It only fills the diagonal, or the unused
+    // half of a triangular matrix.
     if (ms === 0) {
       zeros++;
       continue;
@@ -165,7 +182,10 @@ function onlyUnit(units: readonly (TimeUnit | null)[]): TimeUnit | null {
   );
 }
 
-/** The table's own heads count before the text around it. */
+/**
+ * Decides whether the latencies are round trips or one way, with a reason for the user. The user's
+ * word counts first, then the table's headings, then the text around the table.
+ */
 function kindOf(
   are: Kind | undefined,
   heads: readonly string[],
@@ -179,7 +199,10 @@ function kindOf(
   return { kind, reason: `as you have said${conflict}` };
 }
 
-/** Undefined if the texts name neither kind, or both. */
+/**
+ * Returns whether the texts speak of round trips or of one-way latencies. Returns undefined if they
+ * mention neither, or both.
+ */
 function kindIn(texts: readonly string[]): Kind | undefined {
   const words = texts.join("\n").replace(/(?<=[a-z]{2})(?=[A-Z])|[_\p{Pd}]/gu, " ").toLowerCase()
     .replace(HALF_TRIP, "one way ");
@@ -188,7 +211,11 @@ function kindIn(texts: readonly string[]): Kind | undefined {
   return isRound ? "round-trips" : "one-way";
 }
 
-/** Returns the renamings. A region may be spelled out on one side and a code on the other. */
+/**
+ * Throws {@link LineError} if a region's label is invalid or clashes with another, and returns
+ * descriptions of the labels that had to be renamed. A region may be spelled out as a source and
+ * given by its code as a destination.
+ */
 function checkNames(pairs: readonly Pair[]): string[] {
   const renamed = new Set<string>();
   const seen = new Map<string, { name: string; from?: string; to?: string }>();

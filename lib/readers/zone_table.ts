@@ -1,4 +1,7 @@
-/** Finds the cells of a table of latencies between regions: a grid, or one pair a row. */
+/**
+ * Finds the latencies in a text table of latencies between regions. The table is either a grid, or
+ * a list with one pair of regions in each row.
+ */
 import { hasShortUnit, isMissing, isQuantity, namesLatency, wordsOf } from "../tables/cells.ts";
 import type { CsvLine } from "../tables/csv.ts";
 import { LineError } from "../tables/measurements.ts";
@@ -12,18 +15,21 @@ export interface Pair {
   readonly from: string;
   readonly to: string;
   readonly text: string;
-  /** The corner of a grid or the head of the column, which may name the unit and the kind. */
+  /**
+   * The text in a grid's corner, or the heading of a list's column. It may give the unit, or say
+   * whether these are round trips.
+   */
   readonly head: string;
 }
 
 interface Found {
   readonly pairs: readonly Pair[];
   readonly headLines: readonly number[];
-  /** The heads of the columns and rows that were not read. */
+  /** The headings of the columns and rows that were not read, such as totals. */
   readonly unread: readonly string[];
 }
 
-/** The number of lines that decide the separator. */
+/** The number of lines at the start of a file from which its separator is guessed. */
 const PROBED = 300;
 const FROM = /\b(from|source|src|origin|sending|sender)\b|^(region|zone|site|dc) ?[a1]$/;
 const TO = /\b(to|destination|dest|dst|target|receiving|receiver)\b|^(region|zone|site|dc) ?[b2]$/;
@@ -31,7 +37,10 @@ const SUMMARY = /^((sub|grand )?totals?|sum|mean|average|avg|median|min|max|note
 
 export const isEmpty = (cell: string): boolean => isMissing(cell) || /^[x×*/\\]$/i.test(cell);
 
-/** A cloud's code for the region if the label has one, or else its words joined by hyphens. */
+/**
+ * Returns the zone name for a region's label: the cloud's code, such as eu-west-1, if the label
+ * contains one, or else the label's words joined by hyphens.
+ */
 export function zoneName(label: string): string {
   if (/^[a-z\d][\w-]*$/i.test(label)) return label;
   const code = /\b[a-z]{2,}(-[a-z]+)+-?\d+(-?[a-z])?\b/.exec(label)?.[0];
@@ -51,7 +60,10 @@ export function refuseUnknown(): never {
   );
 }
 
-/** True if rows pair regions with each other, even if one of the rows is malformed. */
+/**
+ * Returns true if the text has a table that pairs regions with each other, even if one of its rows
+ * is malformed.
+ */
 export function hasZoneTable(text: string): boolean {
   const first = firstPart(text);
   let lines: string[] = [];
@@ -60,13 +72,17 @@ export function hasZoneTable(text: string): boolean {
     return zoneTable(lines, undefined, first !== null).pairs.length > 0;
   } catch (error) {
     if (!(error instanceof NoMatrixError || error instanceof LineError)) throw error;
-    // Prose has malformed rows too, but few of its lines end in a number.
+    // Prose also yields malformed rows. It differs from a faulty table in that few of its lines end
+    // in a number.
     const rows = lines.filter((line) => /\d ?(ms)?[\s"|,;-]{0,20}$/.test(line));
     return error instanceof LineError && 3 * rows.length > lines.filter(Boolean).length;
   }
 }
 
-/** `isCut` says that the file goes on below these lines. Throws {@link LineError} or {@link RangeError}. */
+/**
+ * Returns the pairs of regions in the lines, with their latencies as text. `isCut` is true if the
+ * lines are only the first part of the file. Throws {@link LineError} or {@link RangeError}.
+ */
 export function zoneTable(
   lines: readonly string[],
   column: string | undefined,
@@ -75,14 +91,15 @@ export function zoneTable(
   const counts = SEPARATORS.map((separator) =>
     lines.slice(0, PROBED).filter((line) => hasNumber(cellsOf(line, separator))).length
   );
-  // Commas and spaces also occur within cells, so an earlier separator wins unless it is rare.
+  // Commas and spaces also occur inside cells. So the earliest separator in the list wins that
+  // splits at least half as many lines as the best one.
   const separator =
     SEPARATORS[counts.findIndex((count) => 2 * count >= Math.max(...counts))] as string;
   const rows = lines.map((text, i) => ({ line: i + 1, cells: cellsOf(text, separator) }))
     .filter(({ cells }) =>
       !cells.every(isEmpty) && !(/^#/.test(cells[0] ?? "") && hasNumber(cells))
     );
-  // A spreadsheet's table may begin in any column.
+  // A table from a spreadsheet may begin in any column, so empty columns on its left are dropped.
   const margin = rows.filter(({ cells }) => hasNumber(cells))
     .reduce((min, { cells }) => Math.min(min, cells.findIndex(Boolean)), Infinity);
   const table = rows.map(({ line, cells }) => ({ line, cells: cells.slice(margin) }));
@@ -98,7 +115,10 @@ const hasNumber = (cells: readonly string[]): boolean => cells.length > 1 && cel
 const isName = (cell = ""): boolean =>
   /\p{L}/u.test(cell) && !isQuantity(cell) && !/^(n\/a|x|nan|null)$/i.test(cell);
 
-/** Null unless the table has one pair a row. */
+/**
+ * Reads the rows as a list with one pair of regions in each row. Returns null if the table does not
+ * have that form.
+ */
 function listIn(rows: readonly CsvLine[], column: string | undefined): Found | null {
   const endsIn = (cells: readonly string[]): number[] =>
     [FROM, TO].map((end) => cells.findIndex((cell) => end.test(wordsOf(cell))));
@@ -118,7 +138,8 @@ function listIn(rows: readonly CsvLine[], column: string | undefined): Found | n
     !SUMMARY.test(row.cells[0] ?? "") && !row.cells[0]?.startsWith("#") &&
     (isPair(row) || hasNumber(row.cells))
   );
-  // Without heads that say so, only a name on both sides shows that the rows are pairs of regions.
+  // Without headings such as "from" and "to", the rows count as pairs of regions only if some name
+  // occurs on both sides.
   const sources = new Set(body.map(({ cells }) => cells[from]));
   if (!named && body.length > 1 && !body.some(({ cells }) => sources.has(cells[to]))) {
     refuseUnknown();
@@ -137,7 +158,10 @@ function listIn(rows: readonly CsvLine[], column: string | undefined): Found | n
   return { pairs, headLines: head ? [head.line] : [], unread };
 }
 
-/** Of several columns of numbers, takes the latency; of several latencies, the typical one. */
+/**
+ * Returns the index of the column that holds the latency. If several columns do, it prefers the
+ * median, then the mean. Throws if the choice is unclear.
+ */
 function latencyColumn(
   heads: readonly string[],
   first: CsvLine,
@@ -169,7 +193,10 @@ function requireWidth({ line, cells }: CsvLine, width: number): void {
   throw new LineError(line, `${why}: separate cells with commas, and give each column a head`);
 }
 
-/** A page may split its matrix into several grids, as Azure's does. */
+/**
+ * Reads the rows as one or more grids. A web page may split its matrix into several, as Azure's
+ * does.
+ */
 function gridsIn(rows: readonly CsvLine[], separator: string, isCut: boolean): Found {
   const grids: { head: CsvLine; body: CsvLine[] }[] = [];
   for (const row of rows) {
@@ -182,7 +209,8 @@ function gridsIn(rows: readonly CsvLine[], separator: string, isCut: boolean): F
     } else if (values.some(Boolean) && !label.startsWith("#")) grid?.body.push(row);
   }
   const filled = grids.filter(({ body }) => body.length > 0);
-  // The rows that show the last grid to be a matrix may come after the cut.
+  // If the text is cut, the last grid is ignored, because the rows that prove it to be a matrix may
+  // come after the cut.
   if (isCut && filled.length > 1) filled.pop();
   const all = filled.flatMap(({ head, body }) => gridPairs(head, body, separator));
   return {
@@ -201,7 +229,8 @@ function gridPairs(head: CsvLine, body: readonly CsvLine[], separator: string): 
   if (!body.some(({ cells }) => zones.includes(zoneName(cells[0] ?? "").toLowerCase()))) {
     refuseUnknown();
   }
-  // A triangle may omit its empty cells. If its rows shrink, they end at the right edge.
+  // A triangular matrix may omit its empty cells. If each row is shorter than the one before, the
+  // rows are aligned at the right edge.
   const changesBy = (step: number): boolean =>
     body.every(({ cells }, i) =>
       !cells.includes("") && cells.length === (body[0]?.cells.length ?? 0) + step * i

@@ -1,22 +1,37 @@
-/** What a single cell says: a number with its unit, or the name and unit of a column. */
+/**
+ * Parses single cells of a user's table: a number with its unit, or a heading with a column's name
+ * and unit.
+ */
 import { type TimeUnit, timeUnitNamed } from "../random/duration.ts";
 import { type Leg, LEGS } from "../random/latency.ts";
 import { type DecimalMark, LineError } from "./measurements.ts";
 
 interface Quantity {
-  /** With its points and commas, whose meaning depends on the other cells. */
+  /**
+   * The number as written, with its points and commas. Which of them is the decimal mark may depend
+   * on other cells.
+   */
   readonly digits: string;
   readonly unit: TimeUnit | null;
 }
 
-/** A longer cell is no number, and only its start is a head. Some patterns take quadratic time. */
+/**
+ * The most characters of a cell that are parsed, because some patterns take quadratic time. A
+ * longer cell is not a number, and only its start counts as a heading.
+ */
 const CELL_MAX = 500;
 const PLAIN = /^[+-]?(\d+[.,]?\d*|[.,]\d+)(e[+-]?\d+)?$/i;
 const GROUPED = /^[+-]?[1-9]\d{0,2}([.,'’\s])\d{3}(\1\d{3})*((?!\1)[.,]\d+)?$/;
-/** One mark before three digits: a decimal mark, or a thousands separator. */
+/**
+ * Matches a number like 1,250 or 1.250, whose single mark may be a decimal mark or a thousands
+ * separator.
+ */
 const EITHER = /^[+-]?[1-9]\d{0,2}[.,]\d{3}$/;
 
-/** Null if the cell is not a number. Spreadsheets write `'1.5` and `="1.5"` for numbers as text. */
+/**
+ * Returns a cell's number and its unit of time, or null if the cell is not a number. It also
+ * accepts `'1.5` and `="1.5"`, which spreadsheets write for numbers stored as text.
+ */
 export function quantityOf(cell: string): Quantity | null {
   if (cell.length > CELL_MAX) return null;
   if (PLAIN.test(cell)) return { digits: cell, unit: null };
@@ -30,7 +45,7 @@ export function quantityOf(cell: string): Quantity | null {
 export const isQuantity = (cell: string): boolean => quantityOf(cell) !== null;
 export const isAmbiguous = (digits: string): boolean => EITHER.test(digits);
 
-/** The decimal mark that these digits prove; null if they fit both. */
+/** Returns the decimal mark that a number must be using, or null if the number fits both marks. */
 function markShownBy(digits: string): DecimalMark | null {
   const marks = digits.match(/[.,]/g);
   if (marks === null || EITHER.test(digits)) return null;
@@ -38,13 +53,19 @@ function markShownBy(digits: string): DecimalMark | null {
   return (marks.at(-1) === ",") !== isGrouping ? "comma" : "point";
 }
 
-/** The decimal mark, if the numbers among these cells show just one. */
+/**
+ * Returns the decimal mark that the numbers among these cells must be using. Returns undefined if
+ * none of them shows it, or if they disagree.
+ */
 export function markShownIn(texts: readonly string[]): DecimalMark | undefined {
   const marks = new Set(texts.flatMap((text) => markShownBy(quantityOf(text)?.digits ?? "") ?? []));
   return marks.size === 1 ? [...marks][0] : undefined;
 }
 
-/** The decimal mark for numbers such as 1,250 and 1.250. Throws {@link LineError} if it is unclear. */
+/**
+ * Returns the decimal mark with which to read a column's ambiguous numbers, such as 1,250 and
+ * 1.250. Throws {@link LineError} if the column does not make that clear.
+ */
 export function markOf(
   cells: readonly { line: number; digits: string }[],
   separator: string,
@@ -57,9 +78,10 @@ export function markOf(
   const shown = markShownIn(rest);
   if (shown !== undefined) return shown;
   const mark = ambiguous.digits.includes(",") ? "comma" : "point";
-  // Spreadsheets separate with semicolons where the comma is the decimal mark.
+  // Spreadsheets separate cells with semicolons in the countries where the comma is the decimal
+  // mark.
   const usual = separator === ";" ? "comma" : "point";
-  // Beside 950, the mark in 1,240 may well separate thousands.
+  // If the other numbers are like 950, the mark in 1,240 may well separate thousands.
   const mayGroup = rest.every((digits) => digits.length <= 3 && /^\d+$/.test(digits)) &&
     rest.some((digits) => digits.length === 3);
   if (
@@ -78,13 +100,16 @@ export function markOf(
   throw new LineError(ambiguous.line, why, "decimal");
 }
 
-/** The value of the digits. `usual` decides where they fit both marks. */
+/**
+ * Returns the value of a written number. `usual` is the decimal mark to assume if the number fits
+ * both marks.
+ */
 export function numberOf(digits: string, usual: DecimalMark): number {
   const grouping = (markShownBy(digits) ?? usual) === "comma" ? /[.'’\s]/g : /[,'’\s]/g;
   return Number(digits.replace(grouping, "").replace(",", "."));
 }
 
-/** True for a cell that says that there is no value. */
+/** Returns true for a cell that is empty or says that there is no value, such as "n/a" or "-". */
 export function isMissing(cell: string): boolean {
   return /^(|[-–—]+|#?n\/?a|#(div\/0|value|ref|num)!|nan|null|none|undefined|no data|\\N)$/i.test(
     cell,
@@ -92,17 +117,18 @@ export function isMissing(cell: string): boolean {
 }
 
 interface Head {
-  /** In lower case, without the unit, separated by spaces. */
+  /** The words of the heading, in lower case and separated by spaces, without its unit. */
   readonly words: string;
   readonly unit: TimeUnit | null;
   readonly leg: Leg | null;
 }
 
-/** Reads heads such as `latency_us`, `W (ms)`, `rttMicros` and `Time in seconds`. */
+/** Parses a column's heading, such as `latency_us`, `W (ms)`, `rttMicros` or `Time in seconds`. */
 export function headOf(given: string): Head {
   const cell = given.slice(0, CELL_MAX);
   const words: readonly string[] = cell
-    // A wrong encoding turns µ into one of these, which would leave an s for seconds.
+    // Restore a µ that a wrong encoding has garbled. Otherwise only the s would remain, and be read
+    // as seconds.
     .replace(/(Âµ|Î¼|æ|\uFFFD|\?)s\b/g, "µs")
     .replace(/['’]s\b|\bus[-_ ]?(east|west|central)/gi, "")
     .replace(/([a-z]{2})([A-Z])/g, "$1 $2")
@@ -111,7 +137,8 @@ export function headOf(given: string): Head {
     const unit = timeUnitNamed(word);
     const isMarked = cell.includes(`(${word})`) || cell.includes(`[${word}]`) ||
       words[i - 1] === "in";
-    // Unless they are marked as units, "min" is a minimum, "S" a leg and "US" a country.
+    // Some words count as units only in brackets or after "in". Otherwise "min" is a minimum, "S" a
+    // leg and "US" a country.
     if (unit === "min" || unit === "h" || word === "S" || word === "US" && !cell.includes("_")) {
       return isMarked ? unit : null;
     }
@@ -131,7 +158,10 @@ export function headOf(given: string): Head {
 
 export const wordsOf = (cell: string): string => headOf(cell).words;
 
-/** True for a head in ms, µs or ns. Seconds also occur in clocks and rates. */
+/**
+ * Returns true if a heading has the unit ms, µs or ns. Those suggest latencies, whereas seconds
+ * also occur in clocks and rates.
+ */
 export const hasShortUnit = (cell: string): boolean => /^.s$/.test(headOf(cell).unit ?? "");
 
 export function namesLatency(cell: string): boolean {
@@ -144,7 +174,7 @@ export function namesAllLegs(cells: readonly string[]): boolean {
   return LEGS.every((leg) => legs.includes(leg));
 }
 
-/** True for whole numbers that rise by one, as row numbers do. */
+/** Returns true if the values are whole numbers that rise by one, as row numbers do. */
 export function countsUp(values: readonly number[]): boolean {
   return values.length >= 3 && Number.isInteger(values[0]) &&
     values.every((value, i) => value === (values[0] as number) + i);

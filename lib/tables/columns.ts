@@ -1,6 +1,7 @@
 /**
- * The one rule for columns, of latencies or of loads. A column is taken unasked only if it is the only
- * one with a fitting name, or the only one that could be meant. Otherwise the user must say.
+ * Chooses the column to read from a user's table, by the same rule for latencies and for loads. A
+ * column is chosen automatically only if it is the only one with a fitting heading, or the only one
+ * that could be meant. Otherwise the user must name it.
  */
 import { headOf, isMissing, isQuantity, numberOf, quantityOf, wordsOf } from "./cells.ts";
 import type { CsvLine } from "./csv.ts";
@@ -9,33 +10,47 @@ import { requireFewColumns, type Table } from "./table.ts";
 
 export interface Column {
   readonly index: number;
-  /** Empty if the table has no heads. */
+  /** The column's heading, or "" if the table has no header. */
   readonly head: string;
-  /** The first cells that have a value. */
+  /** The column's non-empty cells in the table's first rows. */
   readonly first: readonly string[];
-  /** In a long table, a metric counts as a column: the rows whose cell at `index` is `name`. */
+  /**
+   * Set if this is one metric of a *long* table, which has a row for each metric instead of a
+   * column. The metric's rows are those whose cell at `index` is `name`.
+   */
   readonly series?: { readonly index: number; readonly name: string };
 }
 
 type Test = (column: Column) => boolean;
 
-/** What is looked for. */
+/**
+ * Describes the kind of data that a reader looks for, such as latencies, and how to recognise its
+ * column.
+ */
 export interface Subject {
   readonly plural: string;
-  /** What to do if no column can be taken. */
+  /** The advice that an error gives if no column can be chosen. */
   readonly advice: string;
-  /** Columns that are named as the subject, the surest names first. */
+  /**
+   * Tests for a column whose heading names this kind of data, from the most to the least certain.
+   */
   readonly names: readonly Test[];
-  /** Columns about something else, which are taken only if there is no other. */
+  /**
+   * Tests for a column that seems to hold something else. Such a column is chosen only if there is
+   * no other.
+   */
   readonly isOther: Test;
-  /** Columns that are never taken unasked. */
+  /** Tests for a column that is never chosen unless the user names it. */
   readonly isNever: Test;
 }
 
 const LISTED = 30;
 const SERIES_MAX = 2_000;
 const NAMES_METRIC = /^(metric|measurement|field|variable)( name)?$/;
-/** Under any other head, such as `name`, these show that a column names metrics and not hosts. */
+/**
+ * Matches typical names of metrics. If a text column has a vague heading such as `name`, cells like
+ * these show that it names metrics and not hosts.
+ */
 const NAMES_OTHER =
   /\b(bytes|size|count|errors?|rate|requests|reqs|status|throughput|cpu|memory)\b/;
 const NAMES_VALUE = /^((metric )?value|val|wert|)$/;
@@ -47,7 +62,7 @@ export const isNumeric = ({ first }: Column): boolean => first.some(isQuantity);
 export const numbersOf = ({ first }: Column): number[] =>
   first.flatMap((cell) => quantityOf(cell) ?? []).map(({ digits }) => numberOf(digits, "point"));
 
-/** The columns that have a head or a value. */
+/** Returns the columns of a table, except those that have neither a heading nor a value. */
 export function columnsOf(table: Table): Column[] {
   const { head, firstRows } = table;
   const width = head?.cells.length ?? Math.max(0, ...firstRows.map(({ cells }) => cells.length));
@@ -59,9 +74,13 @@ export function columnsOf(table: Table): Column[] {
   })).filter(({ head, first }) => head !== "" || first.length > 0);
 }
 
-/** The column's cell in this row; null if it has no value there. Throws {@link LineError}. */
+/**
+ * Returns a column's cell in a row, or null if the column has no value there. Throws {@link
+ * LineError} if the row has more cells than the header.
+ */
 export function cellOf({ head }: Table, { line, cells }: CsvLine, column: Column): string | null {
-  // A value beyond the last head often is the second half of a number with a decimal comma.
+  // A row that is longer than the header is refused, because the extra cell is often the second
+  // half of a number with a decimal comma.
   if (head !== null && cells.slice(head.cells.length).some((cell) => cell !== "")) {
     const heads = `heads for ${head.cells.length}: ${head.cells.join(", ")}`;
     throw new LineError(line, `it has ${cells.length} cells where line ${head.line} has ${heads}`);
@@ -71,7 +90,10 @@ export function cellOf({ head }: Table, { line, cells }: CsvLine, column: Column
   return isOwn && !isMissing(cells[index] ?? "") ? cells[index] as string : null;
 }
 
-/** For each label column, the values split into a series for each of its names. */
+/**
+ * Splits the column `value` into series, one for each distinct name in a label column. Returns one
+ * such list of series for each of the `labels`.
+ */
 export function seriesBy(table: Table, labels: readonly Column[], value: Column): Column[][] {
   const names = labels.map(() => new Set<string>());
   if (labels.length === 0) return [];
@@ -89,7 +111,10 @@ export function seriesBy(table: Table, labels: readonly Column[], value: Column)
   );
 }
 
-/** The metrics of a long table, where one column names each row's metric; else null. */
+/**
+ * Returns the metrics of a long table, in which one column names each row's metric and another has
+ * its value. Returns null for any other table.
+ */
 export function metricsOf(table: Table, subject: Subject, asked?: string): Column[] | null {
   const columns = columnsOf(table);
   const numeric = columns.filter(isNumeric);
@@ -107,7 +132,7 @@ export function metricsOf(table: Table, subject: Subject, asked?: string): Colum
   ) ?? null;
 }
 
-/** The column with this head, or with this number from 1. */
+/** Returns the column that the user has named, by its heading or by its number from 1. */
 export function askedColumn(columns: readonly Column[], asked?: string): Column | undefined {
   if (asked === undefined) return undefined;
   const name = asked.trim().toLowerCase();
@@ -120,7 +145,10 @@ export function askedColumn(columns: readonly Column[], asked?: string): Column 
     columns.find(({ head }) => head.toLowerCase() === name);
 }
 
-/** `notes` warn of other columns with a fitting name. Throws {@link LineError}. */
+/**
+ * Returns the column that holds the subject. `notes` has warnings, for example if another column
+ * also has a fitting heading. Throws {@link LineError} if no column fits, or several do.
+ */
 export function chooseColumn(
   table: Table,
   columns: readonly Column[],
@@ -129,7 +157,7 @@ export function chooseColumn(
 ): { readonly column: Column; readonly notes: readonly string[] } {
   const numeric = columns.filter((column) => column.series !== undefined || isNumeric(column));
   const allowed = numeric.filter((column) => !subject.isNever(column));
-  // A refusal offers only columns that give a right result.
+  // An error suggests only columns that would give a correct result.
   const refuse = (reason: string, among = allowed): never => {
     if (among.length > 0) {
       throw new LineError(lineOf(table), `${reason} ${listOf(among)}`, "column");
@@ -141,7 +169,8 @@ export function chooseColumn(
     const warning = `Warning: column ${nameOf(wanted)} does not seem to hold ${subject.plural}.`;
     return { column: wanted, notes: subject.isNever(wanted) ? [warning] : [] };
   }
-  // Asking for the values of a long table leaves its metric open.
+  // If the user named the value column of a long table, that is no error: the metric is still to be
+  // chosen below.
   if (asked !== undefined && !(columns[0]?.series && askedColumn(columnsOf(table), asked))) {
     refuse(`none of the columns is '${asked}': they are`);
   }
@@ -160,7 +189,10 @@ export function chooseColumn(
   return { column, notes: rivals.length === 0 ? [] : [warning] };
 }
 
-/** Names for a message, which a table of any width must not flood. */
+/**
+ * Lists the names of columns for a message. Only the first few are named, so that a wide table does
+ * not flood the message.
+ */
 export function listOf(columns: readonly Column[]): string {
   const more = columns.length > LISTED ? ` and ${columns.length - LISTED} more` : "";
   return columns.slice(0, LISTED).map(nameOf).join(", ") + more;

@@ -20,30 +20,33 @@ const papa: PapaParse = papaparse;
 
 const FORMULA = /^(?![+-]?(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?$)[=+\-@\t\r]/i;
 
-/** A header and rows of cells in the header's order. */
+/** Returns CSV text with the header `columns`. Each row lists its cells in the same order. */
 export function toCsv(columns: readonly string[], rows: readonly (readonly Cell[])[]): string {
   return papa.unparse([columns, ...rows], { escapeFormulae: FORMULA }) + "\r\n";
 }
 
-/** Rows by column name, under a header of every column that occurs. */
+/**
+ * Returns CSV text for rows whose cells are keyed by column name. The header has every column that
+ * occurs in any row.
+ */
 export function rowsToCsv(rows: readonly Row[]): string {
   const columns = columnsOf(rows);
   return toCsv(columns, rows.map((row) => columns.map((column) => row[column] ?? null)));
 }
 
-/** Every column that occurs, in the order of its first occurrence. */
+/** Returns the name of every column that occurs in the rows, in the order of first occurrence. */
 export function columnsOf(rows: readonly Row[]): string[] {
   return [...new Set(rows.flatMap((row) => Object.keys(row)))];
 }
 
 export interface CsvLine {
-  /** Where it begins, counted from 1. */
+  /** The number of the line on which the row begins, counted from 1. */
   readonly line: number;
-  /** Without surrounding blanks. */
+  /** The row's cells, with surrounding whitespace trimmed. */
   readonly cells: readonly string[];
 }
 
-/** A quote that is not closed, or text after a closing quote. */
+/** The error for malformed CSV: a quote that is not closed, or text after a closing quote. */
 export class CsvError extends Error {
   override name = "CsvError";
   constructor(readonly line: number, reason: string) {
@@ -52,7 +55,8 @@ export class CsvError extends Error {
 }
 
 /**
- * The lines that hold anything; line ends inside cells become `\n`. Throws {@link CsvError}.
+ * Parses CSV text, and returns its non-empty rows. Line ends inside cells become `\n`. Throws
+ * {@link CsvError} for malformed quotes.
  */
 export function readCsv(text: string, delimiter: string): CsvLine[] {
   const unixText = text.replaceAll(/\r\n?/g, "\n");

@@ -1,4 +1,7 @@
-/** `1.200` may be 1.2 or 1200. A reader that has to guess says so with this warning. */
+/**
+ * The warning for an ambiguous number: `1.200` may mean 1.2 or 1200. A reader that has to guess
+ * tells the user with this warning.
+ */
 import { isAmbiguous, markShownIn, numberOf } from "./cells.ts";
 import type { DecimalMark } from "./measurements.ts";
 import type { Table } from "./table.ts";
@@ -8,13 +11,16 @@ export interface NumberCell {
   readonly digits: string;
 }
 
-/** What may settle the decimal mark, apart from the numbers that are read. */
+/** The hints about a file's decimal mark, apart from the numbers that are being read. */
 export interface Evidence {
-  /** The mark that the user gave. */
+  /** The decimal mark that the user has stated, if any. */
   readonly decimal?: DecimalMark | undefined;
-  /** The cells of the first rows, in any column. */
+  /** The cells of the file's first rows, from all columns. */
   readonly nearby: readonly string[];
-  /** True if the file's form calls for decimal points, as commas between cells do. */
+  /**
+   * True if the file's format suggests decimal points, for example because commas separate its
+   * cells.
+   */
   readonly impliesPoint: boolean;
 }
 
@@ -23,10 +29,16 @@ export function evidenceIn(table: Table, decimal: DecimalMark | undefined): Evid
   return { decimal, nearby, impliesPoint: table.impliesPoint };
 }
 
-/** An IP address may look like a number with groups of thousands. */
+/**
+ * Matches an IPv4 address. It could pass for a number with groups of thousands, so it is no
+ * evidence for the decimal mark.
+ */
 const ADDRESS = /^\d+(\.\d+){3}$/;
 
-/** One warning for cells that were read with `mark`, or none if that mark is certain. */
+/**
+ * Returns one warning if some cells are ambiguous and the decimal mark `mark` was only a guess.
+ * Returns none if that mark is certain.
+ */
 export function decimalWarnings(
   cells: readonly NumberCell[],
   mark: DecimalMark,
@@ -42,7 +54,8 @@ export function decimalWarnings(
   const { line, digits } = open[0];
   const other = mark === "point" ? "comma" : "point";
   const meant = numberOf(digits, other);
-  // A fourth decimal cannot be taken for a group of thousands.
+  // Suggest a spelling that is unambiguous: no separator for a large number, or a fourth decimal,
+  // which cannot be a group of thousands.
   const clear = meant >= 1_000 ? meant : `${digits}0`;
   return [
     `Warning: '${digits}' in line ${line} is read as ${numberOf(digits, mark)}. ` +

@@ -9,8 +9,8 @@ const CHARACTERS_MAX = 1_000_000;
 const NAMES_KEPT_MAX = 100_000;
 
 /**
- * The first rows, not counting comments or the prose above the first number. Null if the text is short
- * enough to be read at once.
+ * Returns the start of a large text, up to a limit of rows that does not count comments or the
+ * prose above the first number. Returns null if the text is short enough to read at once.
  */
 export function firstPart(text: string): string | null {
   if (text.length <= 2 * CHARACTERS_MAX) return null;
@@ -27,8 +27,9 @@ export function firstPart(text: string): string | null {
 }
 
 /**
- * Lets `check` refuse a large text by its first part. A table with a row for each metric may list the
- * wanted metric last, so the refusal does not count if a new name that `isWanted` comes later.
+ * Calls `check` on the first part of a large text, so that it can refuse the text early by
+ * throwing. A table with a row for each metric may list the wanted metric last. So the error is
+ * ignored if the rest of the text has a new name for which `isWanted` is true.
  */
 export function checkFirstPart(
   text: string,

@@ -1,4 +1,4 @@
-/** What the readers of latency files take and return. */
+/** The options, results and errors that the readers of latency files share. */
 import type { TimeUnit } from "../random/duration.ts";
 import type { Leg } from "../random/latency.ts";
 
@@ -9,46 +9,62 @@ export type DateOrder = typeof DATE_ORDERS[number];
 export const TIME_SPANS = ["one-way", "round-trip"] as const;
 type TimeSpan = typeof TIME_SPANS[number];
 
-/** What the user says where a file is ambiguous. */
+/** The options with which a user resolves the ambiguities of a file. */
 export interface SampleOptions {
-  /** The unit of numbers that have none of their own. */
+  /** The unit of the numbers that are written without one. */
   readonly unit?: TimeUnit | undefined;
-  /** The head of the column to read, or its number from 1. */
+  /** The column to read, by its heading or by its number from 1. */
   readonly column?: string | undefined;
   readonly decimal?: DecimalMark | undefined;
-  /** What each time covers. A message takes half of a round trip. */
+  /**
+   * Whether each time in the file is one way or a round trip. A message takes half of a round trip.
+   */
   readonly times?: TimeSpan | undefined;
 }
 
 export interface Measurements {
-  /** The tool that wrote the file, or the kind of table. */
+  /**
+   * The name of the tool that wrote the file, or else the kind of table, such as "a table of
+   * percentiles".
+   */
   readonly format: string;
   readonly kind: "latencies" | "round trips" | "percentiles";
-  /** Equally likely latencies in ms: one list for all legs, or a list for each. */
+  /**
+   * The latencies in ms, each equally likely. There is either one list under "all", or one for each
+   * leg.
+   */
   readonly ms: ReadonlyMap<Leg | "all", readonly number[]>;
-  /** The number of values in the file. */
+  /** The number of values that were read from the file. */
   readonly count: number;
-  /** The units in the file; empty if it names none and ms is assumed. */
+  /**
+   * The units of time that the file's values have. Empty if the file names none, so that ms is
+   * assumed.
+   */
   readonly units: readonly TimeUnit[];
-  /** The columns that were read, unless there is only one and it has no head. */
+  /**
+   * The names of the columns that were read. Empty if the table has a single column without a
+   * heading.
+   */
   readonly columns: readonly string[];
-  /** Rows that are neither empty, nor heads, nor read. */
+  /** The number of rows that were skipped, not counting empty rows and the header. */
   readonly rowsLeftOut: number;
-  /** What the reader assumed, in whole sentences. */
+  /** Sentences that tell the user what the reader has assumed. */
   readonly notes: readonly string[];
 }
 
-/** A line that cannot be read, counted from 1. */
+/** The error for a line of a user's file that cannot be read. `line` counts from 1. */
 export class LineError extends Error {
   override name = "LineError";
 
-  /** `option` is the one that lets the user resolve the ambiguity. */
+  /**
+   * If an ambiguity caused the error, `option` names the option with which the user can resolve it.
+   */
   constructor(
     readonly line: number,
     reason: string,
     readonly option?: Exclude<keyof SampleOptions, "times"> | "dates",
   ) {
-    // The reason may quote a cell of any length.
+    // The message is shortened in the middle, because it may quote a cell of any length.
     super(reason.replace(/^(.{600}).+(.{200})$/s, "$1…$2"));
   }
 }

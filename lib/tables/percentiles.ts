@@ -1,33 +1,49 @@
-/** A table of percentiles as a distribution: between two of them all latencies are equally likely. */
+/**
+ * Converts a table of percentiles into a distribution of latencies, by interpolating linearly
+ * between the percentiles.
+ */
 import { LineError } from "./measurements.ts";
 
 interface Percentile {
   readonly line: number;
-  /** From 0 to 1. */
+  /** The share of the latencies that are at most `ms`, from 0 to 1. */
   readonly share: number;
   readonly ms: number;
 }
 
-/** The distribution is kept as this many equal steps, which resolves the 99.999th percentile. */
+/**
+ * The number of equally likely steps into which the distribution is divided. It is enough to
+ * resolve the 99.999th percentile.
+ */
 const STEPS = 100_000;
 const NAMED: Readonly<Record<string, number>> = { min: 0, med: 0.5, max: 1 };
 const PERCENTILE =
   /^(?:p\(?(\d+(?:[.,]\d+)?)\)?|(\d+(?:[.,]\d+)?) ?(?:%+|th)(?: ?p?(?:ercent)?ile)?):?$/i;
 
-/** The share that a label such as `p99`, `99%` or `max` names; NaN for any other. */
+/**
+ * Returns the share, from 0 to 1, that a label such as `p99`, `99%` or `max` names. Returns NaN for
+ * any other label.
+ */
 export function shareOf(label: string): number {
   const [, name = ""] = /^(min|med|max)(?:imum|ian)?:?$/i.exec(label) ?? [];
   const [, rank, percent] = PERCENTILE.exec(label) ?? [];
   return NAMED[name.toLowerCase()] ?? Number((rank ?? percent)?.replace(",", ".")) / 100;
 }
 
-/** Percentiles describe a distribution only if they reach from the median into the tail. */
+/**
+ * Returns true if the shares include the median and a percentile from p90 up. Only then do
+ * percentiles describe a whole distribution.
+ */
 export const spansTail = (shares: readonly number[]): boolean =>
   shares.includes(0.5) && shares.some((share) => share >= 0.9 && share < 1);
 
-/** Equally likely latencies. Throws {@link LineError}. */
+/**
+ * Returns a list of equally likely latencies that has the given percentiles. Throws {@link
+ * LineError} if there are fewer than two percentiles, or if their latencies fall.
+ */
 export function fromPercentiles(given: readonly Percentile[]): number[] {
-  // Tools round their percentiles, which may then lie beyond the exact minimum or maximum.
+  // Tools round their percentiles, which may then lie beyond the exact minimum or maximum. Such a
+  // minimum is dropped, and such a maximum raised.
   const inner = given.filter(({ share }) => share !== 0 && share !== 1);
   const largestMs = given.reduce((most, { ms }) => Math.max(most, ms), 0);
   const points = given.toSorted((a, b) => a.share - b.share)

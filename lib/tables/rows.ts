@@ -1,13 +1,18 @@
-/** Tables as data. */
+/** The types of the tables that results and reports are made of. */
 
 export type Cell = string | number | boolean | null;
-/** One row of a table, by column. */
+/** One row of a table: its cells, keyed by the names of their columns. */
 export type Row = { readonly [column: string]: Cell };
 
-/** A table after a report's first plot. Its columns are named for a reader, with their units. */
+/**
+ * A summary table of a report, shown after the first plot. Its column names are written for people,
+ * and include their units.
+ */
 export interface SummaryPart {
   readonly title: string;
-  /** Computed from the result; may be empty. */
+  /**
+   * An explanation that is shown with the table. It is computed from the result, and may be empty.
+   */
   readonly text: string;
   readonly rows: readonly Row[];
 }

@@ -1,8 +1,9 @@
 /**
- * Finds the table in a text: its separator, its heads, and the rows between title and totals.
+ * Finds the table in a text: its separator, its header, and the rows of data between any titles and
+ * totals. In this folder, a *head* is the heading of a column, or the header row as a whole.
  *
- * Cells take many times the memory of their text. So a table keeps only its first rows, and reads the
- * others again for each scan.
+ * Split into cells, a text takes many times as much memory. So a table keeps only its first rows,
+ * and splits the others again for each scan.
  */
 import { countsUp, headOf, isMissing, isQuantity, namesAllLegs, namesLatency } from "./cells.ts";
 import { CsvError, type CsvLine, readCsv } from "./csv.ts";
@@ -11,26 +12,38 @@ import { shareOf } from "./percentiles.ts";
 
 export interface Table {
   readonly separator: string;
-  /** True if commas separate the cells, or a tool that writes decimal points made them. */
+  /**
+   * True if the table's numbers probably have decimal points: commas separate its cells, or it
+   * comes from a tool that writes points.
+   */
   readonly impliesPoint: boolean;
-  /** The rows above the heads. */
+  /** The rows above the header, such as a title or comments. */
   readonly titles: readonly CsvLine[];
   readonly head: CsvLine | null;
   readonly firstRows: readonly CsvLine[];
-  /** Visits each row. Returns the number of titles, comments, repeated heads and totals. */
+  /**
+   * Calls `visit` with each row of data. Returns the number of rows that were skipped: titles,
+   * comments, repeated headers and totals.
+   */
   scan(visit: (row: CsvLine) => void): number;
 }
 
 const LINES_MAX = 1_000_000;
 const LINE_MAX = 4_000_000;
 const COLUMNS_MAX = 2_000;
-/** About this many characters are split into cells at a time. */
+/** The approximate number of characters that are split into cells at a time. */
 const CHUNK = 200_000;
-/** Stands for the separator of a single column; no text contains it. */
+/**
+ * The pseudo-separator of a table with a single column. It is a control character that no text
+ * contains.
+ */
 const NONE = "\x1f";
-/** The number of rows that decide the separator and the heads. */
+/** The number of rows at the start of a table from which its separator and header are guessed. */
 const PROBED = 200;
-/** A measurement that failed is no head, even in the first row. */
+/**
+ * Matches a cell that records a failed measurement. Such a cell is data and not a heading, even in
+ * the first row.
+ */
 const FAILED = /^(inf|infinity|timed out)$/i;
 const COLOUR_CODE = new RegExp(`${String.fromCharCode(27)}\\[[\\d;]*m`, "g");
 const SUMMARY =
@@ -44,9 +57,13 @@ const isData = (row: CsvLine) => hasNumber(row) && !isComment(row);
 const isRule = ({ cells }: CsvLine) => /^([-=+:|\s]{3,}$|```)/.test(cells.join(""));
 const isUnit = (cell: string) => headOf(cell).unit !== null && headOf(cell).words === "";
 
-/** The text without what editors and terminals add. Throws {@link LineError}. */
+/**
+ * Returns the text without what editors and terminals add, such as byte order marks, carriage
+ * returns and colour codes. Throws {@link LineError} if the text is binary or too large.
+ */
 export function plainText(given: string): string {
-  // Pasted lists may have the brackets of JSON or Python, and DOS ends a file with Ctrl-Z.
+  // Also remove the Ctrl-Z with which DOS ends a file, and the brackets around a list that was
+  // pasted from JSON or Python.
   const text = given.replaceAll("\uFEFF", "").replaceAll("\x1a", "").replaceAll(/\r\n?/g, "\n")
     .replaceAll("\u00a0", " ").replaceAll(COLOUR_CODE, "")
     .replace(/[０-９．]+/g, (digits) => digits.normalize("NFKC"))
@@ -74,7 +91,7 @@ function requireFewLines(text: string): void {
   }
 }
 
-/** A table of rows that are in memory. */
+/** Returns a `Table` for rows that are already split and in memory. */
 export function tableOfRows(
   head: CsvLine | null,
   rows: readonly CsvLine[],
@@ -85,9 +102,12 @@ export function tableOfRows(
   return { separator: ",", impliesPoint: true, titles: [], head, firstRows, scan };
 }
 
-/** Reads a text whose lines end in `\n`. This and the scans throw {@link LineError}. */
+/**
+ * Finds the table in a text whose lines end in `\n`. `known` is the separator, if the caller knows
+ * it. Both this function and the table's `scan` may throw {@link LineError}.
+ */
 export function readTable(text: string, known?: string): Table {
-  // Excel names its separator in a first line of this form.
+  // Excel may declare its separator in a first line such as "sep=;".
   const declared = /^"?sep=(.)"?\n/i.exec(text);
   const body = declared === null ? text : text.slice(declared[0].length - 1);
   const separator = known ?? declared?.[1] ?? separatorOf(body);
@@ -96,7 +116,10 @@ export function readTable(text: string, known?: string): Table {
   return turned(table);
 }
 
-/** Every row that holds anything, split a chunk at a time. Throws {@link LineError}. */
+/**
+ * Yields the non-empty rows of a text, splitting one chunk at a time to save memory. Throws {@link
+ * LineError} for malformed quotes or too many columns.
+ */
 export function* rowsIn(text: string, separator: string): Generator<CsvLine> {
   for (let from = 0, above = 0, wide = 0; from < text.length;) {
     const lines = text.slice(from, text.indexOf("\n", from + CHUNK) >>> 0).split("\n");
@@ -106,12 +129,14 @@ export function* rowsIn(text: string, separator: string): Generator<CsvLine> {
     } catch (error) {
       if (!(error instanceof CsvError)) throw error;
       if (error.line === 1) throw new LineError(above + 1, error.message);
-      // The chunk may end inside a quoted cell, so the next one begins with that row.
+      // The chunk may have ended inside a quoted cell. Cut it before that row, which then begins
+      // the next chunk.
       lines.length = error.line - 1;
       rows = split(lines.join("\n"), separator);
     }
     for (const { line, cells } of rows) {
-      // A title and a row for each leg may be longer: see `turned`.
+      // Five rows may exceed the limit on columns, because a title and one row for each leg can
+      // list their latencies horizontally (see `transposed`).
       if (cells.length > COLUMNS_MAX && ++wide > 5) requireFewColumns(above + line, cells.length);
       yield { line: above + line, cells };
     }
@@ -134,7 +159,8 @@ function split(text: string, separator: string): CsvLine[] {
   if (separator !== " ") return readCsv(text, separator);
   const lines = text.split("\n").map((line) =>
     line.trim().replace(/^#(Fields:)?\s+/, "#")
-      // A unit belongs to the number or head before it.
+      // A unit belongs to the number or heading before it, so the space between them must not
+      // separate cells.
       .replace(/ (?=[([]|[mnuµμ]s\b)|(?<=\d) (?=(s|[mnuµ]?sec\w*)\b)/g, "\u00a0")
       .replace(/("[^"]*")|[ \t]+/g, (_, quoted?: string) => quoted ?? "\t")
   );
@@ -142,8 +168,9 @@ function split(text: string, separator: string): CsvLine[] {
 }
 
 /**
- * Tries each separator on the first lines. Commas and spaces also occur inside numbers, so they
- * separate only if the heads agree, or if the lines are not numbers as they stand.
+ * Guesses the separator by trying each candidate on the first lines. Commas and spaces also occur
+ * inside numbers, so they count as separators only if the header agrees, or if the lines are not
+ * numbers as they stand.
  */
 function separatorOf(text: string): string {
   const lines = text.trimStart().slice(0, LINE_MAX).split("\n", 5 * PROBED)
@@ -175,7 +202,8 @@ function separatorOf(text: string): string {
     if (separator !== "," && separator !== " ") return true;
     if (head === null) return separator === " ";
     const heads = filled(head);
-    // "Latency, ms" is one head, and so is any text with ", " above rows without that space.
+    // Do not split a heading that is prose: "Latency, ms" is one heading, and so is any text with
+    // ", " above rows that have no space after their commas.
     const isProse = heads.slice(1).some(isUnit) ||
       separator === "," && lines.some((line) => line.includes(`${heads[0]}, `));
     return !isProse && head.cells.length > 1 && heads.at(-1) !== head.cells[0] &&
@@ -192,7 +220,8 @@ function tableOf(lines: () => Iterable<CsvLine>, separator: string): Table {
   const headKey = head?.cells.join().toLowerCase();
   let rowsLeftOut = 0;
   function* body(): Generator<CsvLine> {
-    // Rows that look like a footer wait here until an ordinary row follows.
+    // Rows that look like a footer are held back here. If an ordinary row follows, they were data
+    // after all.
     const held: CsvLine[] = [];
     let first: CsvLine | undefined;
     let seen = 0;
@@ -208,7 +237,8 @@ function tableOf(lines: () => Iterable<CsvLine>, separator: string): Table {
       if (!first || !isFooter(row, first) || held.length > PROBED) yield* held.splice(0);
       first ??= row;
     }
-    // Where nearly all rows are statistics, they are the table.
+    // If at least two thirds of the rows look like a footer, the table consists of statistics, and
+    // those rows are its data.
     if (held.length >= 2 * (seen - start - held.length)) yield* held.splice(0);
     rowsLeftOut += held.length;
   }
@@ -226,9 +256,10 @@ function firstOf(rows: Iterable<CsvLine>): CsvLine[] {
   return first;
 }
 
-/** The index of the first row below the heads. */
+/** Returns the index of the first row of data, below the titles and the header. */
 function bodyStart(rows: readonly CsvLine[]): number {
-  // A title may hold a number, as in "Samples;40", but it does not begin with one.
+  // A title may contain a number, as in "Samples;40", but does not begin with one. So the first row
+  // that does is data.
   const end = rows.findIndex((row) => isQuantity(filled(row)[0] ?? ""));
   const above = end === -1 ? rows.slice(0, 10) : rows.slice(0, end);
   const named = above.findIndex((row) =>
@@ -243,7 +274,7 @@ function bodyStart(rows: readonly CsvLine[]): number {
   let start = rows.findIndex((row, i) =>
     i > named && isData(row) && (i === end || shapeOf(row) === shapeOf(typical))
   );
-  // A time with a missing or damaged value is part of a series, not a title.
+  // A row with a time and a missing or damaged value belongs to the data, and is not a title.
   const isTimed = ({ cells }: CsvLine) => cells.length > 1 && /\d[-/:.]\d/.test(cells[0] ?? "");
   const belongs = (row: CsvLine) =>
     isTimed(row) && isTimed(typical) &&
@@ -254,7 +285,10 @@ function bodyStart(rows: readonly CsvLine[]): number {
   return start;
 }
 
-/** A comment may hold the heads, as in `# latency_us`. Any other must not lend its unit. */
+/**
+ * Returns true if the row is a comment that is not a header. A comment may serve as the header, as
+ * in `# latency_us`, but a unit in any other comment must not be applied to the column.
+ */
 function isRemark(row: CsvLine): boolean {
   const isHead = (cell: string) =>
     filled(row).length > 1 || /^(time|value|)$/.test(cell) || namesLatency(cell);
@@ -262,7 +296,10 @@ function isRemark(row: CsvLine): boolean {
   return isComment(row) && !names.every((name) => isHead(name) && name.split(" ").length < 4);
 }
 
-/** Removes the heads from the rows above the numbers. Units may have a row of their own. */
+/**
+ * Removes the header from `above`, the rows above the data, and returns it. If the units have their
+ * own row below the names, the two rows are merged.
+ */
 function takeHead(above: CsvLine[]): CsvLine | null {
   const at = above.findLastIndex((row) => !isComment(row) || namesAllLegs(row.cells));
   const isNamed = at !== -1 &&
@@ -281,18 +318,24 @@ function takeHead(above: CsvLine[]): CsvLine | null {
   return { line: names.line, cells };
 }
 
-/** A total, or a closing remark of several words. A single word may be a failed measurement. */
+/**
+ * Returns true if the row looks like a footer: a total or other statistic, or a closing remark of
+ * several words. A single word does not count, because it may be a failed measurement.
+ */
 function isFooter(row: CsvLine, first: CsvLine): boolean {
   const isLabel = (cell: string, i: number) =>
     SUMMARY.test(cell) && !SUMMARY.test(first.cells[i] ?? "");
-  // Below percentiles, a maximum is one of them.
+  // In a table of percentiles, a row such as "max" is data and not a footer.
   if (row.cells.some(isLabel)) return !first.cells.some((cell) => shareOf(cell) === 0.5);
   const [text = "", ...others] = filled(row);
   const isProse = /^\D\S*\s+\S|^\(?\d+ (rows|records|samples)/.test(text);
   return isProse && !hasNumber(row) && others.length <= 1;
 }
 
-/** `1,5`, `2,7`, `3,4` may be decimals, or row numbers with whole latencies. */
+/**
+ * Throws {@link LineError} if a single column such as `1,5`, `2,7`, `3,4` could also be two
+ * columns: row numbers, and whole latencies.
+ */
 function requireOneColumn({ firstRows: rows }: Table): void {
   const before = rows.map(({ cells }) => Number(/^(\d+),\d+$/.exec(cells[0] ?? "")?.[1]));
   if (rows.length < 5 || !countsUp(before)) return;
@@ -304,7 +347,10 @@ function requireOneColumn({ firstRows: rows }: Table): void {
   );
 }
 
-/** Latencies that run along rows become columns: a single list, or a labelled row for each leg. */
+/**
+ * Turns latencies that run along rows into columns. That applies to a single row of numbers, and to
+ * one labelled row for each leg. Any other table is returned as it is.
+ */
 function turned(table: Table): Table {
   const { head, firstRows: rows } = table;
   const [first] = rows;

@@ -1,40 +1,64 @@
 /**
- * The tools whose output is known by its signature. Each is read as a table whose columns, unit and
- * failed requests are stated here, or refused by name with the way to a file that works.
+ * The formats of measuring tools, such as k6 or ping, each recognised by a signature in its output.
+ * A supported format is read as a table, whose columns, unit and failed requests are described
+ * here. An unsupported one is refused by name, with advice on how to get a file that works.
  */
 import type { TimeUnit } from "../../random/duration.ts";
 import { LineError } from "../../tables/measurements.ts";
 import { readTable, type Table } from "../../tables/table.ts";
 import * as readers from "./tool_readers.ts";
 
-/** Columns are named as `--column` names them. */
+/**
+ * Describes the output of one tool. Columns are identified as for `--column`: by heading, or by
+ * number from 1.
+ */
 export interface Format {
   readonly name: string;
-  /** Matches near the start or the end of the text. */
+  /**
+   * A pattern that identifies the tool. It is searched for near the start and the end of the text.
+   */
   readonly signature: RegExp;
-  /** Null if the text lacks what is needed; false if it is not the tool's. Without one: refused. */
+  /**
+   * Reads the text as a table. Returns null if the text lacks the needed data, and false if it
+   * turns out not to be from this tool. A format without `read` is always refused.
+   */
   readonly read?: (text: string) => Table | null | false;
-  /** The way to a file that can be read. */
+  /** Advice, for a refusal, on how to make the tool write a file that can be read. */
   readonly advice?: string;
-  /** What the content leaves open, for the user to check. */
+  /** A note that asks the user to check something that the file's content cannot settle. */
   readonly note?: string;
   readonly kind?: "round trips";
   readonly unit?: TimeUnit;
-  /** Whether the comma in `1,200` is known or only assumed to be a decimal mark. */
+  /**
+   * Set if the comma in a number like `1,200` is a decimal mark in this format, either for certain
+   * or by assumption.
+   */
   readonly decimalComma?: "known" | "assumed";
-  /** The first of these columns that exists is read. */
+  /** The columns that may hold the latencies. The first one that exists is read. */
   readonly latencies?: readonly string[];
-  /** The same for writes, if the tool tells them from reads. */
+  /**
+   * The columns that may hold the latencies of writes, if the tool reports writes and reads
+   * separately. The first one that exists is read.
+   */
   readonly writes?: readonly string[];
-  /** For each column, the cells that mark a failed request. */
+  /** Maps a column to a pattern that its cell matches if the row's request failed. */
   readonly failed?: Readonly<Record<string, RegExp>>;
-  /** If each row is a request: the column of its time, from which a curve is counted. */
+  /**
+   * The column with each request's time, for a tool that writes one row per request. A load curve
+   * is made by counting the rows of each second.
+   */
   readonly sentAt?: string;
-  /** The metrics that have rows only when something happened. */
+  /**
+   * Matches the metrics that get a row only when something happened, so that a second without a row
+   * has the value 0.
+   */
   readonly counters?: RegExp;
 }
 
-/** Rows alone are a weak signature: under heads, they are a tool's only if the heads are its own. */
+/**
+ * Returns a reader for a format that is recognised only by the shape of its rows. That is weak
+ * evidence, so a table with a header is accepted only if the header matches `own`.
+ */
 const headless = (own?: RegExp) => (text: string) => {
   const table = readTable(text);
   return (table.head === null || own?.test(table.head.cells.join()) === true) && table;
@@ -62,18 +86,21 @@ const YCSB = {
   writes: ["update", "insert"],
 } as const;
 
-/** Servers log `time=20ms` too, so ping is known by what surrounds the time. */
+/**
+ * Patterns that identify the output of ping. `time=20ms` alone is not enough, because servers log
+ * that too.
+ */
 const PING_SIGNS: readonly RegExp[] = [
   /^PING \S+ ?\(|^Pinging |seq=\d+ ttl=\d/,
-  // Windows, in any language.
+  // This matches the replies of Windows' ping, in any language.
   /: [^=\n]{1,20}=\d+ [^=\n]{1,20}[=<] ?\d+ ?ms ttl=/,
-  // Replies without a TTL: IPv6, and pings over TCP or HTTP.
+  // This matches replies without a TTL: those over IPv6, and of pings over TCP or HTTP.
   /(icmp_[rs]eq=|(bytes from|reply from|connected to|probing) \S*[.:]).*\btime ?[=<] ?[\d.,]+ ?ms\b/,
-  // Replies that grep or cut has reduced to their last fields.
+  // This matches replies that grep or cut has reduced to their last fields.
   /^(?:[^a-z\n]|(?<=\d)[TZ])*((ttl|bytes)=\d+ )?(time ?[=<] ?[\d.,]+ ?ms|\S+[=<]\d+ ?ms ttl=\d+) *$/,
 ];
 
-/** The first format that fits decides. */
+/** The known formats. The first one that fits a text is used. */
 const FORMATS: readonly Format[] = [
   { ...K6, signature: /^(?=.*metric.?name)(?=.*timestamp).*metric.?value/im, read: readTable },
   {
@@ -156,7 +183,8 @@ const FORMATS: readonly Format[] = [
   },
   {
     name: "fio",
-    // Time in ms, value, direction, block size, and in later versions offset and priority.
+    // A line of fio's log has the time in ms, the value, the direction and the block size. Later
+    // versions add the offset and the priority.
     signature: /^\d+, \d+, [012], (0|512|\d{3,}[02468])(, (0x)?[\da-f]+){0,3} *$/m,
     read: headless(),
     note: "Check that the log is of latencies: fio's logs of bandwidth and IOPS look the same.",
@@ -245,13 +273,17 @@ const FORMATS: readonly Format[] = [
   },
 ];
 
-/** So many characters at each end of a text are searched for signatures. */
+/** The number of characters at each end of a text that are searched for signatures. */
 const SEARCHED = 100_000;
 
-/** Null if no known tool wrote the text. Throws {@link LineError} for a format that is refused. */
+/**
+ * Returns the format of the text, with the text read as a table, or null if no known tool wrote it.
+ * Throws {@link LineError} if the format is known but cannot be used.
+ */
 export function formatOf(text: string): Format & { readonly table: Table } | null {
   const ends = `${text.slice(0, SEARCHED)}\n${text.slice(SEARCHED).slice(-SEARCHED)}`;
-  // The patterns would take quadratic time on a long line: its start and its JSON numbers remain.
+  // The signatures would take quadratic time on a long line, so such a line is reduced to its start
+  // and its numeric JSON fields.
   const cut = (line: string) => [line.slice(0, 500), ...line.match(/"\w+": ?[\d.]+/g) ?? []];
   const searched = ends.replace(/^.{501,}/gm, (line) => cut(line).join("\n"));
   for (const format of FORMATS) {

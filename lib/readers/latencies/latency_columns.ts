@@ -1,4 +1,7 @@
-/** The columns of a table that hold latencies, and the one that may label them as percentiles. */
+/**
+ * Finds the columns of a user's table that hold latencies, and the column that labels the rows as
+ * percentiles, if there is one.
+ */
 import { type Leg, LEGS } from "../../random/latency.ts";
 import {
   countsUp,
@@ -37,7 +40,7 @@ const NO_TIME =
 const OTHER =
   /\b(time ?stamp|ts|date|epoch|start|end|id|index|n|no|nr|seq|row|port|req|ops|per|errors?|threads|users)\b/;
 const SETTING = /\b(timeout|deadline|limit|threshold|ttl|interval)\b/;
-/** Numbers this large are points in time. */
+/** A column whose numbers are all at least this large holds Unix times, not latencies. */
 const EPOCH_MIN = 1e9;
 
 const isStatistic = (column: Column) =>
@@ -76,11 +79,12 @@ const LATENCIES: Subject = {
   isNever: (column) =>
     isStatistic(column) || named(COUNT)(column) ||
     NO_TIME.test(column.head.replace(/_|(?<=[a-z])(?=[A-Z])/g, " ")) && !isNamed(column) ||
-    // An iteration of k6 may hold many requests, and pauses.
+    // The duration of a k6 iteration or group is no latency, because it may include many requests
+    // and pauses.
     named(/^(iteration|group) duration$/)(column),
 };
 
-/** True if a metric of this name may be taken unasked. */
+/** Returns true if a metric with this name may be read as latencies without the user naming it. */
 export function isLatencyName(name: string): boolean {
   const { unit, leg } = headOf(name);
   return unit !== null || leg !== null || namesLatency(name);
@@ -91,7 +95,10 @@ interface Choice {
   readonly notes: readonly string[];
 }
 
-/** Throws {@link LineError}. */
+/**
+ * Chooses the column of latencies for each leg, or one column for all legs. `asked` is the column
+ * that the user has named. Throws {@link LineError} if the choice is unclear.
+ */
 export function latencyColumns(table: Table, format: Format | null, asked?: string): Choice {
   const all = columnsOf(table);
   const columns = metricsOf(table, LATENCIES, asked) ?? all;
@@ -135,13 +142,17 @@ function ofLegs(table: Table, columns: readonly Column[]): Choice | null {
   throw new LineError(lineOf(table), `${why}: they are ${listOf(columns)}`, "column");
 }
 
-/** The column that says which statistic each row holds. It labels nearly all of `values`. */
+/**
+ * Returns the column that names each row's statistic, such as "p99" or "mean", if there is one. It
+ * must have a label for at least three quarters of the cells of `values`.
+ */
 export function labelColumn(columns: readonly Column[], values?: Column): Column | undefined {
   const isWord = (cell: string) =>
     /^(mean|avg|average|std\w*|count|m(in|ax)(imum)?|med(ian)?|p\(?[5-9]\d\S*|\d+th.*):?$/i.test(
       cell,
     );
-  // Percentages may also be measurements, such as a loss.
+  // Percentages alone may be measurements, such as a packet loss. They count as labels only if they
+  // are distinct and reach from the median into the tail.
   const areLabels = (cells: readonly string[]) =>
     2 * cells.filter((cell) => isWord(cell) || shareOf(cell) >= 0).length > cells.length &&
     (cells.some(isWord) || new Set(cells).size === cells.length && spansTail(cells.map(shareOf)));
@@ -152,7 +163,11 @@ export function labelColumn(columns: readonly Column[], values?: Column): Column
   );
 }
 
-/** Refuses a histogram, and a table of statistics in which no name speaks for the chosen column. */
+/**
+ * Throws {@link LineError} if each row summarises many requests instead of holding one latency.
+ * That is the case in a histogram, and in a table of statistics whose chosen column is not named as
+ * a latency.
+ */
 function requireSingle(table: Table, all: readonly Column[], chosen: Column, asked?: string): void {
   const isSorted = chosen.first.length > 1 && rises(numbersOf(chosen));
   const isCounted = (column: Column) =>

@@ -1,7 +1,8 @@
 /**
- * Legs from a file of measured latencies, for the PBS page and the `pbs` command: a table with the
- * columns W, A, R and S or with one for all of them, or the output of a measuring tool. The reader
- * says what it has read, and refuses a file that it could read in two ways.
+ * Reads a file of measured latencies as the legs of the WARS model, for the PBS page and the `pbs`
+ * command. The file is a table with the columns W, A, R and S, a table with one column for all
+ * four, or the output of a measuring tool. The reader reports what it has read, and refuses a file
+ * that it could read in two ways.
  */
 import { empiricalDistribution, type Leg, type Legs, legsFrom } from "../../random/latency.ts";
 import { checkFirstPart, firstPart } from "../../tables/first_part.ts";
@@ -14,13 +15,22 @@ import { tableSamples } from "./table_samples.ts";
 import { percentileList } from "./tool_readers.ts";
 import { refusalOf } from "./unknown_format.ts";
 
-/** The summaries of wrk, ab and hey count failed requests, but do not keep their times apart. */
+/**
+ * Matches a summary of wrk, ab or hey that reports failed requests. Those tools mix the times of
+ * failed requests with the others.
+ */
 const MIXED_FAILURES = /^ *(Non-2xx.*|Failed requests): +[1-9]|^ *\[5\d\d\]\s+\d+ responses/m;
 
-/** A file that cannot be used. The message names the line, counted from 1, and what is allowed. */
+/**
+ * The error for a file of latencies that cannot be used. The message names the line, counted from
+ * 1, and what is allowed.
+ */
 export class SamplesError extends Error {
   override name = "SamplesError";
-  /** The option that resolves the ambiguity. The page and the command each have a name for it. */
+  /**
+   * The option with which the user can resolve an ambiguity, if that caused the error. The page and
+   * the command each show their own name for the option.
+   */
   readonly option: Exclude<LineError["option"], "dates">;
 
   constructor(name: string, { line, message, option }: LineError) {
@@ -29,7 +39,10 @@ export class SamplesError extends Error {
   }
 }
 
-/** What was read, for the user to check. Times are as measured: round trips are not halved. */
+/**
+ * A summary of what was read, for the user to check. Its times are as in the file: round trips are
+ * not halved.
+ */
 export interface SamplesSummary extends Omit<Measurements, "ms"> {
   readonly medianMs: number;
   readonly largestMs: number;
@@ -38,7 +51,10 @@ export interface SamplesSummary extends Omit<Measurements, "ms"> {
   readonly isAssumed: boolean;
 }
 
-/** Reads the text; specs and messages call it `name`. Throws {@link SamplesError}. */
+/**
+ * Reads the text of a file of latencies. `name` identifies the file in latency specs and error
+ * messages. Throws {@link SamplesError}.
+ */
 export function readSamples(
   text: string,
   name: string,
@@ -102,7 +118,10 @@ function unitWarnings(text: string, medianMs: number): string[] {
   return [`Warning: in ms, these times are unusually ${guess}, give the unit.`];
 }
 
-/** The summary in sentences: what was read and assumed. `control` sets the option `times`. */
+/**
+ * Describes in sentences what was read and what was assumed. `control` is the name of the flag or
+ * form field with which the user sets the option `times`.
+ */
 export function describeSamples(summary: SamplesSummary, control: string = "--times"): string {
   const { format, kind, count, units, columns, medianMs, largestMs, rowsLeftOut, notes } = summary;
   const ms = (value: number) => `${Number(value.toPrecision(4))} ms`;

@@ -1,4 +1,7 @@
-/** The latencies in a table, in ms. Columns may differ in length: cells may be empty. */
+/**
+ * Extracts the latencies from a table and converts them to ms. Cells may be empty, so columns may
+ * differ in length.
+ */
 import { inMs, type TimeUnit, timeUnitNamed } from "../../random/duration.ts";
 import { LATENCY_MS_MAX } from "../../random/latency.ts";
 import { hasShortUnit, headOf, markOf, numberOf, quantityOf } from "../../tables/cells.ts";
@@ -25,18 +28,24 @@ import { labelColumn, latencyColumns } from "./latency_columns.ts";
 interface Cell {
   readonly line: number;
   readonly text: string;
-  /** The cell to the right, which may be the unit. */
+  /** The text of the cell to the right, which may hold this cell's unit. */
   readonly next: string;
-  /** The row's statistic, in a table of percentiles. */
+  /** The name of the row's statistic, such as "p99", in a table of percentiles. */
   readonly label: string;
 }
 
 const ABOUT_LATENCIES = /\b(times|latenc|response time|rtt|values|unit|results|measurements)/i;
 const ABOUT_CLOCKS = /since|every|interval|stamp|epoch|start|\brun/i;
-/** JMeter's mark, which also counts in a table that has only some of its columns. */
+/**
+ * The column and value with which JMeter marks a failed request. They are also honoured in a table
+ * of no known format, which may be an excerpt of JMeter's columns.
+ */
 const FAILED = { success: /^false$/i };
 
-/** `format` is null for a table that no known tool wrote. Throws {@link LineError}. */
+/**
+ * Returns the latencies in a table. `format` is null if no known tool wrote the table. Throws
+ * {@link LineError} for a cell or a column that cannot be read.
+ */
 export function tableSamples(
   table: Table,
   format: Format | null,
@@ -105,7 +114,10 @@ function markIn(
   return { mark, warnings: decimalWarnings(numbers, mark, evidenceIn(table, decimal)) };
 }
 
-/** One scan, which keeps only the cells of these columns. */
+/**
+ * Scans the table once, and returns the cells of the given columns. Rows of failed requests are
+ * counted and left out.
+ */
 function collect(
   table: Table,
   columns: readonly Column[],
@@ -128,7 +140,8 @@ function collect(
     for (const [i, column] of columns.entries()) {
       const text = isPoint ? cellOf(table, row, column) : null;
       const own = found[i] as Cell[];
-      // A percentile that comes again begins another table.
+      // If a percentile's label appears a second time, another table has begun, and only the first
+      // table is read.
       const isAgain = label && text && own.at(-1)?.label !== name &&
         own.slice(0, 50).some((cell) => cell.label === name);
       if (isAgain) ended.add(column);
@@ -154,18 +167,25 @@ function refuseCell(line: number, text: string): never {
   throw new LineError(line, `'${text}' is not a latency: it must be a number, 0 or more`);
 }
 
-/** The unit in the column's head, else the one that all other legs name. */
+/**
+ * Returns the unit in the column's heading. If the heading has none, returns the unit on which the
+ * headings of the other chosen columns agree.
+ */
 function statedUnit(column: Column, chosen: readonly Column[]): TimeUnit | undefined {
-  // Among W, A, R and S, a lower-case s is a leg.
+  // Next to the columns W, A and R, the heading "s" names the leg S and not the unit seconds.
   const unitOf = ({ head }: Column) => head === "s" && chosen.length > 1 ? null : headOf(head).unit;
   const others = new Set(chosen.flatMap((each) => unitOf(each) ?? []));
   return unitOf(column) ?? (others.size === 1 ? [...others][0] : undefined);
 }
 
-/** A title such as "All times in µs" is a head for the whole table. Other remarks give no unit. */
+/**
+ * Returns the unit that a title above the table gives for all latencies, as in "All times in µs".
+ * Units in other remarks are ignored, or refused if it is unclear what they apply to.
+ */
 function unitAbove({ titles }: Table): TimeUnit | undefined {
   for (const { line, cells } of titles.toReversed()) {
-    // "30 s" and "per second" are about something else.
+    // Phrases like "30 s" and "per second" are removed, because they do not give the unit of the
+    // latencies.
     const title = cells.join(" ").slice(0, 500).replace(/\d\s*\p{L}+|(per |\/)\p{L}+/gu, "");
     const { unit } = headOf(title);
     const [isOwn, isClock] = [ABOUT_LATENCIES.test(title), ABOUT_CLOCKS.test(title)];

@@ -1,13 +1,22 @@
-/** Small readers that turn a tool's lines into a table. Each returns null if it finds no row. */
+/**
+ * Small readers that each turn the output of one measuring tool into a table. Each returns null if
+ * it finds no row.
+ */
 import { headOf } from "../../tables/cells.ts";
 import { shareOf, spansTail } from "../../tables/percentiles.ts";
 import { type Table, tableOfRows } from "../../tables/table.ts";
 
-/** wrk's line with the mean, the deviation and the maximum. */
+/**
+ * Matches the line in which wrk prints the mean, the deviation and the maximum, and captures the
+ * maximum.
+ */
 export const WRK_STATS = /^ *Latency +[\d.]+\w+ +[\d.]+\w+ +([\d.]+\w+) +[\d.]+%/m;
 export const SPECTRUM_HEAD = /^\W*Value\b.{0,99}\bPercentile\b.{0,99}\bTotalCount.*/im;
 
-/** `rowsOf` returns the rows of a line; none for a line that is left out. */
+/**
+ * Builds a table from a text, line by line. `rowsOf` returns the rows that one line yields, which
+ * is none for a line to skip.
+ */
 function tableOf(
   text: string,
   heads: readonly string[],
@@ -22,7 +31,10 @@ function tableOf(
   return rows[0] ? tableOfRows({ line: rows[0].line, cells: heads }, rows, leftOut) : null;
 }
 
-/** The groups of a match as one row. Patterns may take quadratic time on a long line. */
+/**
+ * Returns the groups that the pattern captures in a line as one row, or no row without a match.
+ * Only the line's start is searched, because the patterns may take quadratic time.
+ */
 function rowOf(pattern: RegExp, line: string): string[][] {
   const found = pattern.exec(line.slice(0, 500));
   return found === null ? [] : [found.slice(1).map((cell) => cell ?? "")];
@@ -35,12 +47,13 @@ export function k6Json(text: string): Table | null {
   return tableOf(text, heads, (line) => /"type": ?"Point"/.test(line) ? [cellsOf(line)] : []);
 }
 
-/** The times of `curl -w`, with curl's labels or with the user's own. */
+/** Reads the times that `curl -w` prints, labelled with curl's own names or with the user's. */
 export function curlLabels(text: string): Table | null {
   const codeOf = (line: string) =>
     /\b(?:(?:http_|response_)?code|status)"? ?[:=] *"?(\d+)/i.exec(line)?.[1];
   const time = /\b(?:time_)?(\w{1,20})"? ?[:=] {0,20}(\d+)[.,](\d+)( ?[mµun]s\b)?/g;
-  // If a request takes several lines and each has a code, the nth code belongs to the nth total.
+  // One request may be spread over several lines. If there are as many status codes as totals, the
+  // nth code belongs to the nth total.
   const codes = text.split("\n").flatMap((line) => codeOf(line) ?? []);
   const isPaired = codes.length === text.match(/\b(time_)?total"? ?[:=]/gi)?.length;
   const seen = new Map<string, number>();
@@ -55,18 +68,21 @@ export function curlLabels(text: string): Table | null {
 }
 
 export function ping(text: string): Table | null | false {
-  // Ping writes only ms.
+  // Ping always writes ms, so a time in another unit shows that the text is not from ping.
   if (/\btime=[\d.,]+ ?[µμun]?s\b/.test(text)) return false;
-  // Windows translates the word "time", but not "TTL".
+  // The pattern also finds the time by a nearby "TTL", because Windows translates the word "time".
   const reply =
     /(?:\btime ?|(?=.*\bttl=)|(?<=\bttl=\d+ \p{L}+))[=<] ?(\d+(?:[.,]\d+)?) ?ms\b(?!.*DUP!)/iu;
-  // Lines from several machines may mix both decimal marks, but a column is read with one.
+  // Lines from several machines may mix decimal points and commas. A column is read with one mark,
+  // so commas become points if any line has a point.
   const hasPoints = /[=<] ?[1-9]\d{0,2}\.\d{3} ?ms/.test(text);
   const spelled = (line: string) => hasPoints ? line.replace(/,(?=\d+ ?ms)/, ".") : line;
   return tableOf(text, [""], (line) => rowOf(reply, spelled(line)));
 }
 
-/** HdrHistogram's table, as text or CSV; wrk2 prints it too, in ms. */
+/**
+ * Reads the percentile table of HdrHistogram, as text or CSV. wrk2 prints the same table, in ms.
+ */
 export function spectrum(text: string): Table | null {
   const head = SPECTRUM_HEAD.exec(text)?.[0] ?? "";
   const unit = text.includes("Detailed Percentile spectrum") ? "ms" : headOf(head).unit;
@@ -79,13 +95,22 @@ export function spectrum(text: string): Table | null {
   });
 }
 
-/** `99%  6.40ms` (wrk), `99%  6` (ab), `99% in 0.0064 secs` (hey), `p99: 6.4`, `max,9`. */
+/**
+ * Matches a line with one statistic and its value, such as `99% 6.40ms` (wrk), `99% 6` (ab), `99%
+ * in 0.0064 secs` (hey), `p99: 6.4` or `max,9`.
+ */
 const LISTED =
   /^(?!\s*0%+ in )\s*(p\d+(?:\.\d+)?|\d+(?:[.,]\d+)? ?%+|min|max|median|mean|avg|std\w*|count)(?: in )?[\s:=;,]*(?<![\d.])(\d+(?:[.,]\d+)? ?\p{L}*)(?: \(.*\))?\s*$/iu;
-/** A text without such a line has no percentile, and need not be split into lines. */
+/**
+ * A quick test for a line that begins with a percentile. A text without one need not be split into
+ * lines.
+ */
 const MAY_BE_LISTED = /^[^\S\n]*(p\d|[\d.,]+ ?%|median)/im;
 
-/** Statistics, one in each line, amid any other text. The line above them is their head. */
+/**
+ * Reads a list of percentiles, one on each line, from amid any other text. The line above the list
+ * serves as its heading, and may give the unit.
+ */
 export function percentileList(text: string): Table | null {
   if (!MAY_BE_LISTED.test(text)) return null;
   const lines = text.split("\n");
@@ -94,29 +119,35 @@ export function percentileList(text: string): Table | null {
     share % 1 > 0
   );
   const end = shares.findIndex((share, i) => share <= (shares[i - 1] ?? 0));
-  // Other tables may begin with a percentage too, but do not rise from the median into the tail.
+  // The rows of other tables may begin with a percentage too. A list of percentiles is recognised
+  // by rising from the median into the tail.
   if (!spansTail(end === -1 ? shares : shares.slice(0, end))) return null;
   const median = listed.findIndex(([row]) => shareOf(row?.[0] ?? "") === 0.5);
   const title = lines.findLastIndex((line, i) =>
     i < median && !listed[i]?.[0] && /\p{L}/u.test(line)
   );
-  // With heads and separators, the lines are an ordinary table.
+  // If the heading has the same separator as the rows, this is an ordinary table, which `readTable`
+  // handles.
   const separator = /(?:%|p[\d.]+|median)([,;\t])/i.exec(lines[median] ?? "")?.[1];
   if (separator !== undefined && (lines[title] ?? separator).includes(separator)) return null;
-  // pandas names a series below its statistics.
+  // pandas prints the name of a series below its statistics, so that name is the heading.
   const head = /^Name: (.*), dtype/m.exec(text)?.[1] ?? lines[title] ?? "";
   const { unit } = headOf(head.replace(/\d\s*\p{L}+|(per |\/)\p{L}+|\w+ since/gu, ""));
   const heads = ["percentile", unit ? `latency (${unit})` : "latency"];
   const table = tableOf(text, heads, (line, i) => {
     const rows = i > title ? listed[i] ?? [] : rowOf(WRK_STATS, line).map((row) => ["max", ...row]);
-    // wrk writes m for minutes.
+    // wrk writes "m" for minutes.
     return rows.map((row) => row.map((cell) => cell.replace(/(?<=\d)m$/, "min")));
   });
-  // Tools align such a list with spaces. Semicolons and tabs come from a spreadsheet.
+  // Tools write decimal points, and align such a list with spaces. A list with semicolons or tabs
+  // comes from a spreadsheet, and may have decimal commas.
   return table && { ...table, impliesPoint: separator === undefined || separator === "," };
 }
 
-/** `proxyhistograms` and `tablehistograms`. A kind of request that never occurred has zeros. */
+/**
+ * Reads the output of `nodetool proxyhistograms` and `tablehistograms`. A kind of request that
+ * never occurred has only zeros, which are dropped.
+ */
 export function nodetool(text: string): Table | null {
   const names = /^ *Percentile .*/m.exec(text)?.[0];
   const heads = names?.match(/(CAS |View )?\w+ (Latency|Size|Count)|\w+/g) ?? [];
@@ -129,7 +160,10 @@ export function nodetool(text: string): Table | null {
   });
 }
 
-/** With `measurementtype=raw`. YCSB names failed operations like `READ-FAILED`. */
+/**
+ * Reads what YCSB writes with `measurementtype=raw`. A failed operation has a name like
+ * `READ-FAILED`, whose suffix goes into the column `failure`.
+ */
 export function ycsbRaw(text: string): Table | null {
   const row =
     /^ *(?!CLEANUP)([A-Z]+(?:-MODIFY-WRITE)?)(-[A-Z_]+)?\.? *[,;\t|] *(\d[^,;\t|]*)[,;\t|] *(.*?)[ ,;\t|]*$/;
@@ -141,7 +175,10 @@ export function ycsbRaw(text: string): Table | null {
   );
 }
 
-/** The percentiles of each operation, if the median is among them. */
+/**
+ * Reads the percentiles of each operation from YCSB's summary. Returns null unless the median is
+ * among them.
+ */
 export function ycsbSummary(text: string): Table | null {
   const row =
     /^\W*\[(?!CLEANUP)([A-Z]+(?:-MODIFY-WRITE)?)\]\W+(Min|Max|p[\d.]+)(?:Latency\(([um]s)\))?\W+(\d+(?:\.\d+)?)\W*$/;

@@ -1,12 +1,16 @@
 /**
- * Text of no known tool is tried as a table. If it is none, the table reader's complaint about a
- * quote or a column misleads. These checks only word a refusal: they never cause one.
+ * Improves the error for a file in an unknown format. Such a file is tried as a table, and if it is
+ * none, the table reader's error about a quote or a column would mislead. The checks here only
+ * change the wording of an error: they never reject a file themselves.
  */
 import { isQuantity } from "../../tables/cells.ts";
 import { LineError } from "../../tables/measurements.ts";
 import { readTable } from "../../tables/table.ts";
 
-/** Their summaries may pass for tables, but no column holds single latencies. */
+/**
+ * The signatures of tools that have no reader. Their summaries may look like tables, but no column
+ * holds single latencies.
+ */
 const UNREAD_TOOLS: Readonly<Record<string, RegExp>> = {
   "redis-benchmark":
     /\d requests completed in|% <= [\d.]+ milliseconds|^"test","rps"|requests per second, p50=/m,
@@ -18,7 +22,10 @@ const ADVICE = {
   loads: "the heads time,load and rows such as 0,10 and 60,80",
 } as const;
 
-/** The error to show for a reader's `error`. `text` is empty unless it was tried as a table. */
+/**
+ * Returns the error to show in place of a reader's `error`: that same error, or one that says the
+ * format is unknown. `text` is empty unless the file was tried as a table.
+ */
 export function refusalOf(error: LineError, text: string, subject: keyof typeof ADVICE): LineError {
   const tool = Object.entries(UNREAD_TOOLS).find(([, sign]) => sign.test(text))?.[0];
   if ((tool === undefined || subject === "loads") && mayBeTable(text)) return error;
@@ -26,11 +33,14 @@ export function refusalOf(error: LineError, text: string, subject: keyof typeof 
   return new LineError(1, `the format is unknown: ${why}. Give a table with ${ADVICE[subject]}`);
 }
 
-/** False for JSON and XML, and for a report: lines of words that do not line up in columns. */
+/**
+ * Returns true if the text could be a table. It returns false for JSON, for XML, and for a report
+ * whose lines of words do not form columns.
+ */
 function mayBeTable(text: string): boolean {
   if (/^\s*((\[\s*)?\{|<[?!a-z])/i.test(text)) return false;
   try {
-    // A stray quote must not hide the shape of the rows.
+    // Quotes are removed, so that a stray one does not hide the shape of the rows.
     const { separator, titles, head, firstRows } = readTable(text.replaceAll('"', ""));
     const isHeaded = head !== null && !/[:=]/.test(head.cells.join());
     if (isHeaded && firstRows.every(({ cells }) => cells.length === head.cells.length)) return true;
@@ -41,7 +51,8 @@ function mayBeTable(text: string): boolean {
     const above = titles.filter(({ cells }) => !cells[0]?.startsWith("#"));
     return 2 * alike.length >= above.length + firstRows.length;
   } catch (error) {
-    // Without quotes, only a table can fail: it is too wide, or its commas are ambiguous.
+    // Without quotes, `readTable` fails only on a real table: one that is too wide, or whose commas
+    // are ambiguous.
     if (error instanceof LineError) return true;
     throw error;
   }
