@@ -1,4 +1,7 @@
-/** The operator's command. It works on any running cluster, through the REST API of its nodes. */
+/**
+ * `deno task admin`: the operator's command. It works on any running cluster, through the REST API
+ * of its nodes.
+ */
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { z } from "zod";
 import { asFailure } from "../cluster/client/cluster_error.ts";

@@ -1,4 +1,6 @@
-/** The command `admin` on one real cluster, in the order of an operator's day. */
+/**
+ * Tests the verbs of `admin` on one real cluster, in an order in which an operator might use them.
+ */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { VERSION } from "../nodes/system/version.ts";
@@ -6,7 +8,10 @@ import { withCluster } from "../tests/support/live_cluster.ts";
 import { until } from "../tests/support/until.ts";
 import { operatorOf } from "../tests/support/operator.ts";
 
-/** A key and a value that would clear the screen, and turn the text around. */
+/**
+ * Text for a key and a value that, if printed unescaped, would clear the screen and reverse the
+ * text's direction.
+ */
 const NOISE = "a/b\x1b[2J\x9b\u202e\nc";
 
 async function put(url: string, key: string, body: string): Promise<void> {
@@ -15,7 +20,8 @@ async function put(url: string, key: string, body: string): Promise<void> {
 }
 
 Deno.test("admin: inspects, repairs and changes a cluster", async (t) => {
-  // Only `repair` compares the replicas, and no read is made that could repair one.
+  // Background anti-entropy is all but off, and the test makes no reads, so only `admin repair` can
+  // repair a replica.
   const config = { n: 3, r: 2, w: 2, partitions: 8, sloppy: false, antiEntropyIntervalMs: 600_000 };
   await withCluster({ nodes: 3, spares: ["n4", "n5"], config }, async (cluster) => {
     const { run, json, states } = operatorOf(cluster);

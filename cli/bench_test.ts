@@ -1,4 +1,4 @@
-/** The parts of the benchmark. */
+/** Unit tests of the benchmark's parts. */
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { createServer, type ServerHttp2Stream } from "node:http2";
@@ -272,7 +272,8 @@ async function loadOnEtcd(
   given: Partial<BenchLoad>,
   answer: (stream: ServerHttp2Stream, request: Buffer, path: unknown) => void,
 ) {
-  // The window of a stream is smaller than the default, so a client must obey the setting.
+  // The mock's stream window is smaller than the default, so the client must obey the server's
+  // setting.
   const server = createServer({ settings: { initialWindowSize: 20_000 } });
   server.on("stream", (stream: ServerHttp2Stream, headers) => {
     const pieces: Buffer[] = [];
@@ -288,7 +289,10 @@ async function loadOnEtcd(
   }
 }
 
-/** A response's header, and the start of what a range has found. */
+/**
+ * The protobuf bytes of an etcd response's header. `FOUND` adds the tag of the field with the found
+ * keys.
+ */
 const HEADER = Buffer.of(0x0a, 2, 0x18, 7);
 const FOUND = Buffer.of(...HEADER, 0x12);
 

@@ -46,7 +46,8 @@ Deno.test("choose: --save writes the scenario, which passes in `simulate`", asyn
   }
 });
 
-// How well the times agree depends on the machine, so that is shown in docs/choosing.md.
+// This test does not compare measured with predicted times, as that depends on the machine. See
+// docs/choosing.md.
 Deno.test("choose: --verify kills a real node, with latencies from a file", async () => {
   const file = await Deno.makeTempFile({ suffix: ".csv" });
   try {

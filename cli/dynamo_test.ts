@@ -1,4 +1,7 @@
-/** The command `dynamo`, run from its source. `tests/package/package_long_test.ts` tests the installed one. */
+/**
+ * Tests the command `dynamo`, run from its source. `tests/package/package_long_test.ts` tests the
+ * installed command.
+ */
 import assert from "node:assert/strict";
 import denoJson from "../deno.json" with { type: "json" };
 import packageJson from "../package.json" with { type: "json" };

@@ -9,7 +9,10 @@ const SCRIPT = fileURLToPath(new URL("./exercise.ts", import.meta.url));
 const RIGHT =
   `import { versioning } from "${VERSIONS}";\nexport const merge = versioning("dvv").merge;`;
 
-/** Runs the exercise. After a failure it also runs the printed command, with each of `edits`. */
+/**
+ * Runs `exercise` on the source. After a failure it also runs the printed replay command, once with
+ * each of `edits` as the source.
+ */
 async function exercise(source: string, args: string[] = [], edits: string[] = []) {
   const folder = await Deno.makeTempDir({ prefix: "my work " });
   const file = join(folder, "merge.ts");

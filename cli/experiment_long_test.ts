@@ -15,7 +15,8 @@ const BALANCE = [
   "tokens=2,4,8",
   "--set",
   "rings=4",
-  // Values that the published figure does not have, so that no check compares so few rings with it.
+  // These values are not in the published figure, so no check compares this small sample of rings
+  // with that figure.
   "--set",
   "nodes=20",
   "--set",
@@ -106,7 +107,7 @@ Deno.test("experiment run continues where it was stopped", async () => {
     assert.equal((await experiment(...BALANCE, "--out", out)).code, 0);
     const whole = await resultIn(out);
     const points = join(out, "points.jsonl");
-    // The state after a kill: three points and half a line.
+    // The file is cut to look as it would after a kill: three points and half a line.
     const lines = (await Deno.readTextFile(points)).split("\n");
     const kept = lines.slice(0, 4).map((line) =>
       line.replace(/"durationMs":[\d.]+/, '"durationMs":123456')
@@ -227,7 +228,8 @@ Deno.test("experiment run on the live engine measures real processes and leaves 
       ["get", 60],
       ["put", 60],
     ]);
-    // A put at W=2 waits for the legs of one replica, 4 ms. A get at R=1 waits only if forwarded.
+    // A put at W=2 waits for the round trip to one replica, which takes 4 ms. A get at R=1 waits
+    // only if it is forwarded.
     assert.ok(rows.every(({ mean }) => typeof mean === "number" && mean > 0));
     assert.ok((rows[1]?.mean as number) >= 4);
   });

@@ -1,4 +1,4 @@
-/** `grade` on classes as platforms and students pack them. */
+/** Tests `grade` on hand-ins as learning platforms and students pack them. */
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { existsSync } from "node:fs";
@@ -28,7 +28,10 @@ function work(name: string, isRight = true): string {
 const graded = (dir: string) => grade(dir, "--seeds", "1");
 const results = (rows: readonly (readonly string[])[], task: string) =>
   rows.filter((row) => row[1] === task).map(([student, , result]) => `${student}: ${result}`);
-/** Other tools write names that the library refuses to write. */
+/**
+ * Replaces a name in a zip file's bytes, to get a name that other tools write but our zip library
+ * refuses to write.
+ */
 const patched = (bytes: Uint8Array, from: string, to: string) =>
   Buffer.from(Buffer.from(bytes).toString("latin1").replaceAll(from, to), "latin1");
 
@@ -214,7 +217,7 @@ Deno.test("grade: where a class is taken for one student, each solution has a ma
       "tuesday/gus/quorum.ts": RIGHT,
       "tuesday/hal/a.json": work("Hal"),
       "tuesday/hal/quorum.ts": WRONG,
-      // These are versions of one student's work.
+      // The following files are drafts by one student, and not the work of several.
       "una/quorum.ts": WRONG,
       "una/quorum (1).ts": RIGHT,
       "una/a.json": work("Una"),

@@ -115,7 +115,8 @@ Deno.test("grade: a replay without an end fails its task, and the later tasks ar
   withDirectory(async (dir) => {
     const solved = JSON.parse(solvedWork("Ada"));
     const late = { atUs: 86_000_000_000, client: 0, act: "get", key: "cart", node: "n1" };
-    // Its nodes gossip all day.
+    // Replaying this attempt takes very long, as the lesson's nodes gossip until its late
+    // operation.
     solved.tasks.push({ lesson: "hints", faults: [], operations: [late] });
     await handIn(dir, { "a.json": JSON.stringify(solved) });
     const { rows, of } = await grade(dir, "--seconds", "15");
@@ -147,7 +148,7 @@ Deno.test("grade: broken files and odd names get rows, and stay text", () =>
     assert.match(of("cut", `task:${FIRST.id}`), /^fail: Cannot read .* must be JSON.* line 1/);
     assert.match(of("huge", `task:${FIRST.id}`), /^fail: .*at most 2 MiB/);
     assert.match(err, /Not understood: '.*notes\\u007f\.pdf'/);
-    // The file of the first run is no hand-in.
+    // A second run has the same rows: the CSV file of the first run is not taken for a hand-in.
     assert.deepEqual((await grade(dir)).rows, rows);
   }));
 

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { readLines } from "../cluster/launcher/text_lines.ts";
 
-/** The standard error of a program that is ended when it has printed its first line. */
+/** Runs a program until it has printed its first line, and returns its standard error. */
 async function saidBy(
   program: string,
   args: string[],

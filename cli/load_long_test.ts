@@ -1,4 +1,6 @@
-/** `deno task load` as users run it: on a cluster, and on a server of another kind. */
+/**
+ * Tests `deno task load` as users run it: on a cluster, and on an HTTP store that is not Dynamo.
+ */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { readLines } from "../cluster/launcher/text_lines.ts";
@@ -33,11 +35,14 @@ async function ended(process: Deno.ChildProcess) {
   return { code, out: decoder.decode(stdout), err: decoder.decode(stderr) };
 }
 
-/** A store of another kind: it knows nothing of contexts, and wants the length of each value. */
+/**
+ * An HTTP store that is not Dynamo: it knows nothing of contexts, and requires the length of each
+ * value.
+ */
 class OtherStore implements AsyncDisposable {
   readonly values = new Map<string, Uint8Array<ArrayBuffer>>();
   gets = 0;
-  /** Answers every so many-th get with 500. */
+  /** Every n-th get is answered with status 500, where n is this number. */
   failsEvery = Infinity;
   readonly #server = Deno.serve(
     { hostname: "127.0.0.1", port: 0, onListen() {} },
@@ -77,7 +82,8 @@ Deno.test("load: a cluster under a YCSB mix, a threshold met and one failed, and
     await withDirectory(async (directory) => {
       const urls = nodes.map(({ url }) => url);
       const plan = ["--workload", "a", "--rate", "100", "--operations", "200", "--keys", "50"];
-      // A busy machine may be slow, but it makes no errors.
+      // The timeout is long, so that a busy machine makes operations slow but does not make them
+      // fail.
       plan.push("--timeout-ms", "60000");
       const met = ["--threshold", "errors<0.1%", "--threshold", "put.p99<60s"];
       const good = await load(...urls, ...plan, ...met, "--r", "1", "--out", directory);
@@ -104,7 +110,8 @@ Deno.test("load: a cluster under a YCSB mix, a threshold met and one failed, and
       assert.equal(report.thresholds[0].passed, false);
       assert.ok(report.thresholds[0].measured > 0.001);
 
-      // Concurrent puts, and puts without a context, on keys that the loads above have written.
+      // This load makes concurrent puts without a context, on keys that the loads above have
+      // written.
       const puts = ["--workload", "puts", "--no-fill", "--keys", "3", "--operations", "12"];
       const blind = await load(...urls, ...puts, "--w", "3", "--timeout-ms", "60000");
       assert.equal(blind.code, 0, blind.err);
@@ -141,7 +148,8 @@ Deno.test("load: Ctrl-C ends it with the figures so far", async () => {
   const process = start(`${store.url}/bucket`, "--workload", "gets", "--seconds", "3600");
   await until("the load reads", () => store.gets > 100);
   process.kill("SIGINT");
-  // Like the copy that `dynamo` forwards. The system would merge two signals of one kind.
+  // This second signal imitates the duplicate that `dynamo` forwards. It is of another kind, as the
+  // system would merge two equal signals.
   process.kill("SIGTERM");
   const { code, out, err } = await ended(process);
   assert.equal(code, 0, err);

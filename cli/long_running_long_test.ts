@@ -1,4 +1,7 @@
-/** The commands that run until they are stopped outlive an early reload, and the reader of their output. */
+/**
+ * Tests that long-running commands survive a SIGHUP during their start, and the closing of their
+ * output.
+ */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { readLines } from "../cluster/launcher/text_lines.ts";
@@ -24,7 +27,7 @@ function spawn(...args: string[]): Deno.ChildProcess {
   return child;
 }
 
-/** Throws if the process ends first. */
+/** Waits until the URL answers. Throws if the child process ends first. */
 async function untilAnswers(child: Deno.ChildProcess, url: string): Promise<void> {
   await until(`${url} answers`, async () => {
     return await statusOf(url).catch(() => 0) === 200 || !await isAlive(child.pid);
@@ -38,15 +41,19 @@ async function assertStops(child: Deno.ChildProcess): Promise<void> {
 }
 
 /**
- * Deno catches SIGHUP as soon as a program listens for any signal, and still dies of it. The command
- * listens for SIGQUIT after SIGHUP, so that is the one to look for.
+ * True once the process listens for SIGHUP. Its mask of caught signals cannot show that directly:
+ * Deno catches SIGHUP as soon as a program listens for any signal, and still dies of it. The
+ * command listens for SIGQUIT after SIGHUP, so the bit of SIGQUIT is tested.
  */
 function catchesHangup(pid: number): boolean {
   const [, mask] = /SigCgt:\s*(\w+)/.exec(Deno.readTextFileSync(`/proc/${pid}/status`)) ?? [];
   return (BigInt(`0x${mask}`) & SIGQUIT_BIT) !== 0n;
 }
 
-/** Starts a node in which one module is wrapped. `code` has that module as `real`, and may override it. */
+/**
+ * Starts a node in which one module is replaced by a wrapper. `code` sees the original module as
+ * `real`, and may override its exports.
+ */
 function spawnWrapped(
   directory: string,
   module: string,
@@ -75,7 +82,10 @@ Deno.test("cli/node.ts listens for SIGHUP before it loads the node's modules", (
 
 const [OLD, NEW] = ["the-old-secret-of-tests", "the-new-secret-of-tests"];
 
-/** Code that changes the secret and reloads its own process, just before the function `name` runs. */
+/**
+ * Returns wrapper code that changes the secret and sends its own process SIGHUP, just before the
+ * function `name` runs.
+ */
 function reloadingBefore(name: string, file: string, andThen = ""): string {
   return `export async function ${name}(...args) {
     Deno.writeTextFileSync(${JSON.stringify(file)}, "${NEW}");
@@ -174,7 +184,8 @@ for (
 Deno.test("cluster runs until it is stopped, although nobody reads its output", async () => {
   await using launcher = spawn("cli/cluster.ts", "--port=0", "--autoscale=1..2", ...ONE_NODE);
   await launcher.stdout.cancel();
-  // This line comes just before the addresses on stdout.
+  // The autoscaler's line on stderr signals the start, as it comes just before the addresses on
+  // stdout.
   let isStarted = false;
   void readLines(launcher.stderr, (line) => isStarted ||= /^autoscal/i.test(line));
   await until("the autoscaler runs", () => isStarted);

@@ -1,4 +1,4 @@
-/** `deno task pbs` as users run it. */
+/** Tests `deno task pbs` as users run it. */
 import assert from "node:assert/strict";
 import { runOwn } from "../tests/support/programs.ts";
 
@@ -123,7 +123,7 @@ Deno.test("pbs: the advice is for this store, unless another coordinator is aske
     (await pbs(...args, "--json")).out,
   );
   assert.equal(pConsistent[0].p, 1);
-  // Only a read at the replica that took the write sees it.
+  // Right after a write, only a read at the one replica of three that took the write sees it.
   assert.ok(Math.abs(advice.pConsistent[0].p - 1 / 3) < 0.02);
   const meets = (list: { r: number; w: number; meets: boolean }[]) =>
     list.find(({ r, w }) => r + w === 2)?.meets;

@@ -34,7 +34,8 @@ Deno.test("soak: nothing is lost while nodes are killed, paused, cut off, join a
     seconds: 600,
     roundSeconds: 600,
     signal: enough.signal,
-    // The load ends with the act after the last wanted one, however slow the machine is.
+    // The load ends at the first act after all wanted acts have happened, however slow the machine
+    // is.
     onAct: (act) => {
       if (wanted.every((each) => acts.includes(each))) enough.abort();
       acts.push(act);
@@ -89,7 +90,8 @@ Deno.test("soak: nothing is lost with wiped and restored disks and a stop of all
   assert.deepEqual([report.rounds, rounds.length], [2, 1]);
   assert.ok(report.acts["stop-all"] > 0 && report.acts.wipe + report.acts.restore > 0, told);
 
-  // The figures add up, and the history has each operation twice.
+  // The report's counts must add up, and the history must have two lines for each operation: its
+  // start and its end.
   const { operations: { gets, getsFailed, puts, acknowledged, failed, indeterminate } } = report;
   const { requests: { whole, cut }, excluded, unserved } = report.availability;
   const counted = [whole.gets, whole.puts, cut.gets, cut.puts];

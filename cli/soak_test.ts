@@ -1,4 +1,4 @@
-/** The soak: what its ledger counts as a loss, and its flags. */
+/** Tests what the soak's ledger counts as a lost write, and the soak's flags. */
 import assert from "node:assert/strict";
 import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";

@@ -1,4 +1,7 @@
-/** What happens outside of a command ends it with a line that says so, never with a stack trace. */
+/**
+ * Tests that an error of the operating system ends a command with a one-line message, never with a
+ * stack trace.
+ */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -27,7 +30,7 @@ const COMMANDS = [
 Deno.test("a command whose output nobody reads any more ends in silence", async () => {
   await withDirectory(async (directory) => {
     for (const command of COMMANDS) {
-      // The reader is gone before the command starts.
+      // The command waits until the reader of its output has closed the pipe.
       const { said } = await shell(
         `( until [ -e "$GONE" ]; do sleep 0.01; done; "$DENO" run -A --cached-only ${command};
            echo "code $?" >&2 ) | ( exec <&-; : > "$GONE" ); rm "$GONE"`,

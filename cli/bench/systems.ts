@@ -138,7 +138,7 @@ export async function startEtcd(situation: Situation): Promise<BenchedSystem> {
       try {
         child.kill("SIGTERM");
       } catch {
-        // The process has already ended.
+        // The signal failed because the process has already ended.
       }
     }
     await Promise.all(children.map((child) => child.status));

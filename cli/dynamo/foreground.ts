@@ -82,7 +82,7 @@ function signalTo({ pid, exitCode, signalCode }: ChildProcess, signal: NodeJS.Si
   try {
     if (pid !== undefined && exitCode === null && signalCode === null) process.kill(pid, signal);
   } catch {
-    // The child has just ended.
+    // The signal failed because the child has just ended.
   }
 }
 

@@ -40,7 +40,10 @@ function exerciseOf(name: string, solution: unknown) {
   return { file: `${name}.ts`, step, solution: solution as Solution };
 }
 
-/** What the student is told of the first cluster that fails, which is not shrunk here. */
+/**
+ * Returns the message that the student gets for the first cluster that fails, without shrinking
+ * that run.
+ */
 function verdict(name: string, solution: unknown): string {
   const exercise = exerciseOf(name, solution);
   for (let seed = 1; seed <= SEEDS; seed++) {

@@ -13,13 +13,16 @@ const written = (value: string, node: string): Siblings => [
 ];
 const [MILK, BREAD, TEA] = [written("milk", "n1"), written("bread", "n2"), written("tea", "n3")];
 
-/** The lines shown for a check's message, after three replicas were merged. */
+/**
+ * Merges three replicas with `merge`, and returns the lines of the counterexample for a check's
+ * message.
+ */
 function shown(merge: Merge, message: string): string[] {
   const calls = new MergeCalls(checked(merge));
   try {
     calls.merge(calls.merge(MILK, BREAD), TEA);
   } catch {
-    // A run ends at an exception too.
+    // The exception is ignored: a real run would end here too, and then look for a counterexample.
   }
   const witness = calls.witnessOf(message);
   assert.ok(witness !== undefined);

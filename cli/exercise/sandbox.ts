@@ -47,7 +47,7 @@ export class Sandbox {
    */
   load(path: string): Reply {
     const read = this.limits.imports;
-    // A permission that is not named is denied.
+    // Deno denies the worker every permission that is not named here.
     const permissions = { read, import: read === "inherit" && read };
     const options = { type: "module", deno: { permissions } } as const;
     this.channel.send(pathToFileURL(resolve(path)).href);

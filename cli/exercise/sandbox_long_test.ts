@@ -5,7 +5,7 @@ import { withDirectory } from "../../tests/support/live_cluster.ts";
 
 const { "clocks.ts": CLOCKS = "", "merge.ts": MERGE = "" } = SOLUTIONS;
 
-/** Checks the first of the files. */
+/** Writes the files, and runs `exercise` on the first of them. */
 async function exercise(dir: string, files: Record<string, string>) {
   await handIn(dir, files);
   const file = join(dir, Object.keys(files)[0] ?? "");

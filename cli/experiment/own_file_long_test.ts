@@ -17,7 +17,8 @@ async function example(name, point, operation = "all") {
     "1",
     new AbortController().signal,
   );
-  // That repair waits a whole second for the next round of anti-entropy.
+  // The example `repair` gets a warning, as its repair waits up to a second for the next round of
+  // anti-entropy.
   const expected = name === "repair" ? ["convergeMs depends on when the load ends"] : [];
   assert.deepEqual(warnings.map((text) => text.split(",")[0]), expected, name);
   return [...rows, ...series.all].find((row) => row.operation === operation);

@@ -59,7 +59,8 @@ Deno.test("a failed point is reported with its number and reason, and other poin
     const sound = prepare("load-balance", "model", { tokens: "2,4,8", rings: "1", nodes: "5" });
     const ill = {
       ...sound,
-      // On this thread, so that it fails for the intended reason.
+      // The live engine runs points on this thread, so the point fails through the `run` below and
+      // not for another reason.
       engine: "live" as const,
       run: (index: number, context: Parameters<typeof sound.run>[1]) => {
         if (index === 1) throw new Error("a deliberate failure");

@@ -4,7 +4,10 @@ import { CACHED_ONLY, ownPath } from "../../nodes/system/installation.ts";
 import { withDirectory } from "../../tests/support/live_cluster.ts";
 import { runProgram } from "../../tests/support/programs.ts";
 
-/** Stands in for the workers. Seeds 3, 5 and 12 fail, and 2 and 3 end after the later ones. */
+/**
+ * The source of fake workers. Seeds 3, 5 and 12 fail, and seeds 2 and 3 finish after the later
+ * ones.
+ */
 const WORKERS = `
   import { emptySummary } from "${import.meta.resolve("../../lib/simulation/scenario/fuzz.ts")}";
   globalThis.Worker = class {

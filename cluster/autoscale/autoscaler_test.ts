@@ -7,7 +7,10 @@ import { Autoscaler } from "./autoscaler.ts";
 import { LaunchError } from "../launcher/launch_error.ts";
 import { LoadSampler } from "./load_sampler.ts";
 
-/** Nodes for which a second passes between two looks. A node without a rate does not answer. */
+/**
+ * Returns fake nodes whose counters advance by one second between two samples. A node without a
+ * rate does not answer.
+ */
 function nodesWith(
   rates: readonly (readonly [offered: number, asReplica: number])[],
 ): typeof fetch {

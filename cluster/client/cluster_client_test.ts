@@ -1,4 +1,7 @@
-/** What the client repeats, what it sends once, who gets the secret, and how it explains failures. */
+/**
+ * Tests which requests the cluster client retries, which routes get the secret, and how the client
+ * explains failures.
+ */
 import assert from "node:assert/strict";
 import { BreakingNode } from "../../tests/store/breaking_node.ts";
 import { problem } from "../../nodes/http/problems.ts";

@@ -4,7 +4,8 @@ Deno.test("credentials: the token comes from DYNAMO_KV_TOKEN_FILE", async () => 
   const file = await Deno.makeTempFile();
   try {
     await Deno.writeTextFile(file, "a-token-of-tests\n");
-    // A process of its own, as tests that run side by side share their variables.
+    // The check runs in a child process, as tests that run in parallel share their environment
+    // variables.
     const code = `import { readCredential } from "${import.meta.resolve("./credentials.ts")}";
       console.log(JSON.stringify(readCredential("token")));`;
     const env = { DYNAMO_KV_TOKEN_FILE: file };

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import type { ClusterClient } from "./cluster_client.ts";
 import { DivergenceWatch } from "./divergence.ts";
 
-/** Nodes whose leaves the test sets, as `range/leaf` and hash. */
+/** Watches fake nodes whose Merkle leaves the test sets, as a map from `range/leaf` to a hash. */
 function watched(nodes: Record<string, Record<string, string> | null>, ranges = [0, 1]) {
   const asked: (readonly number[])[] = [];
   const ask = (node: string, _: string, { query }: { query: { leavesOf: string } }) => {

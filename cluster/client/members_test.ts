@@ -1,4 +1,6 @@
-/** How members are found, and what is concluded from them, with servers that answer as a test says. */
+/**
+ * Tests how members are found, and what is concluded from their statuses, with scripted servers.
+ */
 import assert from "node:assert/strict";
 import { ClusterClient } from "./cluster_client.ts";
 import { asFailure } from "./cluster_error.ts";
@@ -30,7 +32,10 @@ function statusOf(id: string, memberStatuses: Record<string, "removed"> = {}) {
   };
 }
 
-/** Each range starts at the name of the member that does not own it. */
+/**
+ * The ring has one range for each member. That member does not own the range, and its id is the
+ * range's start.
+ */
 const RANGES = IDS.map((start) => ({
   start,
   share: 0.25,
@@ -39,7 +44,10 @@ const RANGES = IDS.map((start) => ({
 
 type Changes = Record<string, object | null>;
 
-/** Reaches the members without a network. A host that is changed to null is down. */
+/**
+ * Returns a client that reaches fake members without a network. A host that `changes` sets to null
+ * is down.
+ */
 function accessTo(changes: Changes): ClusterClient {
   const fetch = (url: string) => {
     if (url.endsWith("/ring")) {
@@ -125,6 +133,6 @@ Deno.test("admin: each reason against stopping a member is found", async () => {
   assert.match(await why({ n3: { recovery } }), /n3 is recovering: it waits for n1/);
   assert.match(await why({ n2: { peers: { n3: { up: false } } } }), /n2 does not reach n3/);
   assert.match(await why({ n2: { hints: { n3: 2 } } }), /n2 has yet to deliver 2 hints to n3/);
-  // What concerns only the member that stops is no reason.
+  // Hints for n1, or a suspicion of n1, are no reason against stopping n1 itself.
   assert.equal(await why({ n2: { hints: { n1: 2 }, peers: { n1: { up: false } } } }), "");
 });

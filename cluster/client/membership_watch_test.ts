@@ -1,4 +1,4 @@
-/** When membership changes are complete, and which ring is followed meanwhile. */
+/** Tests when membership changes count as complete, and which ring is followed meanwhile. */
 import { deepEqual, equal } from "node:assert/strict";
 import { Ring } from "../../lib/dynamo/ring/ring.ts";
 import type { MemberStatus } from "../../lib/dynamo/types/ids.ts";

@@ -5,7 +5,7 @@ import { figuresOf } from "../../lib/experiments/figures/pool.ts";
 import { parseScenario } from "../../lib/simulation/scenario/scenario.ts";
 import { scenarioRunner } from "./live_scenarios.ts";
 
-// A busy machine can only make these times longer.
+// The test asserts only lower bounds on times, as a busy machine can only make them longer.
 Deno.test("real processes have zones, recurring faults and work, and a stall is noticed", async () => {
   const scenario = parseScenario({
     nodes: [{ id: "a", zone: "eu" }, { id: "b", zone: "us" }],
@@ -54,6 +54,7 @@ Deno.test("on real processes too, a refill takes the time that its bytes need", 
   const context = { signal: new AbortController().signal, onProgress: () => {} };
   const outcome = await scenarioRunner(() => {})(scenario, context, "all");
   const row = figuresOf(new MeasuredRun(outcome).sample("all"));
-  // Twenty values of 4,000 bytes in base64 need four seconds, of which a look may hide a part.
+  // Copying twenty values of 4,000 bytes in base64 takes four seconds. The bound is lower, as the
+  // last poll may hide a part of that.
   assert.ok(row.recoverMs > 3_000, JSON.stringify(row));
 });

@@ -1,4 +1,7 @@
-/** A node reaches the state of its faults, even when they change while an action is in progress. */
+/**
+ * Tests that a node reaches the state that its faults call for, even if they change during an
+ * action.
+ */
 import { deepEqual, equal, rejects } from "node:assert/strict";
 import { join } from "node:path";
 import { withDirectory } from "../../tests/support/live_cluster.ts";
@@ -19,7 +22,7 @@ class FakeNode implements FaultTarget {
   readonly done: string[] = [];
   state: NodeState = "running";
   isMember = true;
-  /** Runs during each action. */
+  /** A hook that runs in the middle of each of the node's actions. */
   meanwhile: () => void | Promise<void> = () => {};
   private starts = 1;
 

@@ -1,4 +1,7 @@
-/** A scenario's faults on real processes: which are possible, which nodes get them, how they combine. */
+/**
+ * Tests a scenario's faults on real processes: which are possible, which nodes get them, and how
+ * they combine.
+ */
 import { deepEqual, equal, match, throws } from "node:assert/strict";
 import { FAULT_KINDS, type MachineFault } from "../../lib/faults/faults.ts";
 import { parseScenario } from "../../lib/simulation/scenario/scenario.ts";

@@ -1,4 +1,6 @@
-/** Membership changes are requested until a member commits them or they are no longer possible. */
+/**
+ * Tests that a membership change is retried until a member commits it or it has become impossible.
+ */
 import { deepEqual, equal } from "node:assert/strict";
 import type { MemberStatus } from "../../lib/dynamo/types/ids.ts";
 import type { MembershipAct } from "../../lib/dynamo/types/membership_plan.ts";

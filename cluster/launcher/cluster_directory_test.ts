@@ -23,7 +23,7 @@ Deno.test("a start from data writes no file that stays the same", async () => {
     } finally {
       await directory.close();
     }
-    // Writing puts a new file in the place of the old one.
+    // The inode shows whether the file was rewritten, as a write renames a new file into place.
     return (await Deno.stat(file)).ino;
   };
   try {

@@ -1,4 +1,4 @@
-/** When the process of a leaving node may end. */
+/** Tests when the process of a leaving node may be ended. */
 import assert from "node:assert/strict";
 import { ClusterClient } from "../client/cluster_client.ts";
 import { Decommissions } from "./decommissions.ts";
@@ -16,7 +16,10 @@ function nodeIn(id: string, state: NodeState): NodeProcess {
   return { id, url: `http://${id}.invalid`, pid: null, data: "", state, exit: null };
 }
 
-/** Watches n2 until it is ended; `others` are asked for at each look. The number of looks. */
+/**
+ * Watches n2 until it has left, and returns the number of polls. `others` returns the other nodes
+ * for each poll.
+ */
 async function looksUntilLeft(others: (look: number) => readonly NodeProcess[]): Promise<number> {
   const closing = new AbortController();
   let looks = 0;

@@ -86,7 +86,7 @@ Deno.test("a cluster starts from its data although one node's disk cannot be use
   await withDirectory(async (directory) => {
     const options = { dataDir: join(directory, "c"), port: 0 };
     await (await launchCluster({ ...options, nodes: 3 })).close();
-    // No file can have this name any more.
+    // The test blocks the name of n3's lock file, so that n3 cannot start.
     const lock = join(options.dataDir, "n3", "node.sqlite3.lock");
     const spoil = async () => {
       await Deno.remove(lock);
@@ -241,7 +241,7 @@ Deno.test("a taken port and the process that uses it are named before anything s
 
 Deno.test("if no node can start from its data, the error says why", async () => {
   await withDirectory(async (dataDir) => {
-    // A directory where the database file should be.
+    // The nodes are made to fail with a directory in the place of their database file.
     const mine = join(dataDir, "mine");
     const first = await launchCluster({ nodes: 2, port: 0, dataDir: mine });
     await first.close();
@@ -253,7 +253,7 @@ Deno.test("if no node can start from its data, the error says why", async () => 
       launchCluster({ port: 0, dataDir: mine }),
       { message: /^Node n\d could not start: it ended with exit code \d+\.\n\nIt printed:\n.+/ },
     );
-    // The lock is free again.
+    // The failed launch must have released the directory's lock, so another launch works.
     for (const id of ["n1", "n2"]) Deno.removeSync(join(mine, id), { recursive: true });
     const second = await launchCluster({ port: 0, dataDir: mine });
     await second.close();

@@ -43,7 +43,7 @@ export type ChangeRequest =
    * owner of a range.
    */
   | { readonly kind: "remove"; readonly node: NodeId; readonly force?: boolean | undefined }
-  /** A new node takes the place of a dead one. */
+  /** A request for a new node that takes the place of the dead `node`. */
   | { readonly kind: "replace"; readonly node: NodeId };
 
 export interface ChangePlan

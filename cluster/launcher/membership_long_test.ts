@@ -37,7 +37,7 @@ async function untilMoved(cluster: RunningCluster): Promise<void> {
   });
 }
 
-/** How many ranges each node owns, as node `id` reports the ring; every replica counts. */
+/** Returns how many ranges each node holds a replica of, in the ring that node `id` reports. */
 async function heldBy(cluster: RunningCluster, id: string): Promise<Map<string, number>> {
   const ring = await (await fetch(`${cluster.node(id).url}/ring`)).json() as {
     ranges: { primaries: string[] }[];

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { nodeProgram } from "./node_program.ts";
 
-/** A project whose node prints the content of another module. */
+/** Runs `run` on a temporary project whose node program prints a value from another module. */
 async function withProject(run: (project: string) => Promise<void>): Promise<void> {
   const project = await Deno.makeTempDir();
   try {

@@ -74,7 +74,7 @@ const PATTERNS: readonly Pattern[] = [
   },
   {
     cause: "disk-failing",
-    // SQLite reports this for a damaged disk, and sometimes for a full one.
+    // SQLite reports an I/O error for a damaged disk, and sometimes for a full one.
     output: /disk I\/O error|Input\/output error/i,
     why: ({ directory }) =>
       `the disk ${directory === undefined ? "" : `that holds ${directory} `}fails, or is full`,

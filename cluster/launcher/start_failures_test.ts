@@ -1,7 +1,10 @@
 import assert from "node:assert/strict";
 import { explain, type FailureCause, quoted, withoutColours } from "./start_failures.ts";
 
-/** Messages of Deno 2.9, Linux and SQLite, and their cause. */
+/**
+ * Real error messages of Deno 2.9, Linux and SQLite, each with the cause and the explanation that
+ * it must get.
+ */
 const MESSAGES: readonly [message: string, cause: FailureCause, why: RegExp][] = [
   [
     'error: Failed loading http://127.0.0.1:1/tinyqueue for package "tinyqueue"\n' +

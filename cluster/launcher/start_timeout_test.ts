@@ -7,7 +7,7 @@ Deno.test("a start may take longer with more data, and beside more nodes that st
   await withDirectory(async (directory) => {
     const database = join(directory, "node.sqlite3");
     const withoutData = startTimeoutMs(database, 0);
-    // Without content, the file takes no room on the disk.
+    // The file starts empty and is later only extended, so it takes no room on the disk.
     await Deno.writeFile(database, new Uint8Array());
     assert.equal(startTimeoutMs(database, 0), withoutData);
     await Deno.truncate(database, 2 ** 30);

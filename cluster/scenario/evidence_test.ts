@@ -1,4 +1,7 @@
-/** What the checkers find in a run on real processes, from REST answers and the contents of the disks. */
+/**
+ * Tests what the checkers find in a run on real processes, from REST answers and the contents of
+ * the disks.
+ */
 import { deepEqual, equal, match } from "node:assert/strict";
 import { resolveOptions } from "../../lib/dynamo/requests/request_options.ts";
 import { Ring } from "../../lib/dynamo/ring/ring.ts";
@@ -29,7 +32,7 @@ function begin(history: History, kind: Operation["kind"]): Operation {
   });
 }
 
-/** One put of key k that n1 and n2 acknowledged. */
+/** Returns a history with one put of the key k, which n1 and n2 have acknowledged. */
 function acknowledged(): { readonly history: History; readonly put: Operation } {
   const history = new History(16);
   const put = begin(history, "put");

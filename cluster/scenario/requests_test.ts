@@ -1,4 +1,4 @@
-/** How the client of a scenario reports a connection that breaks or is refused. */
+/** Tests how a scenario's client reports a connection that breaks or is refused. */
 import { deepEqual } from "node:assert/strict";
 import { SeededRandom } from "../../lib/random/seeded.ts";
 import { BreakingNode } from "../../tests/store/breaking_node.ts";

@@ -12,7 +12,10 @@ const nodeAt = (id: string, state: NodeState): NodeProcess => ({
   exit: null,
 });
 
-/** A meter of three nodes that answers with `status`, and a way to change the nodes' states. */
+/**
+ * Returns a meter for three fake nodes that answer with `status`, and a function that changes a
+ * node's state.
+ */
 function metered(status: () => number, quorum = 2) {
   let listener = (_: NodeChange) => {};
   const nodes = ["a", "b", "c"].map((id) => nodeAt(id, "running"));

@@ -22,7 +22,8 @@ Deno.test("soak: calls of a shared caller go in one batch, and each counts as a 
   const random = SeededRandom.from("caller");
   const caller = new Caller({ nodes: () => [url], random, meter: meter.client(), multiplex: true });
   const first = caller.request("puts", (client) => client.put("a", "1"));
-  // The client library alone would not wait so long for a second call.
+  // The second call comes many microtasks later, which is too late for the client library alone to
+  // batch it.
   for (let microtasks = 0; microtasks < 100; microtasks++) await null;
   await Promise.all([first, caller.request("puts", (client) => client.put("b", "2"))]);
   assert.deepEqual(sent, [`POST ${url}/kv`]);

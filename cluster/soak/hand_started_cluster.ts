@@ -214,7 +214,8 @@ export class HandStartedCluster {
     // started with flags gets the same ring.
     const random = SeededRandom.from(`${config.cluster}/${id}`).child("ring");
     const drawn = makeInitialRing([member], config, random);
-    // Another version may not know the zone rule, and a cluster that it founds must not record one.
+    // Another version may not know the zone rule, so a cluster that it creates must not record that
+    // rule.
     const { zoneRule: _, ...ruleless } = drawn;
     const ring = this.options.program === undefined ? drawn : ruleless;
     const initialConfig: InitialClusterConfig = { config, members: [{ ...member, url }], ring };

@@ -1,4 +1,7 @@
-/** The check of a planned stop can fail. A server that acknowledges every write stands for the node. */
+/**
+ * Tests that the check of a planned stop can fail. The node is faked by a server that acknowledges
+ * every write.
+ */
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import http from "node:http";
@@ -9,7 +12,10 @@ import { stopUnderWrites } from "./planned_stop.ts";
 
 const WRITTEN = { context: "c", coordinator: "n1", acks: ["n1"], hints: [] };
 
-/** The stop cuts the connection of the next request with the method `cuts`, and exits with `code`. */
+/**
+ * Runs the check on a fake node whose stop cuts the connection of the next request with the method
+ * `cuts`, and that exits with `code`.
+ */
 async function check({ cuts = null, code = 0 }) {
   let onCut = null;
   const server = http.createServer(async (request, response) => {

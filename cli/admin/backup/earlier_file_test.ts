@@ -1,4 +1,4 @@
-/** Which earlier files an export keeps, and what it says of them. */
+/** Tests which earlier files an export keeps, and what its warnings say about them. */
 import { deepEqual, equal, match, ok, rejects } from "node:assert/strict";
 import { join, resolve } from "node:path";
 import { positionOf } from "../../../lib/dynamo/ring/position.ts";
@@ -28,9 +28,9 @@ const HEAD: Head = {
 const FIRST: Version = { value: "YQ==", contentType: "a/b", dot: ["a", 1], clock: [], stampUs: 1 };
 const SECOND: Version = { ...FIRST, dot: ["a", 2], clock: [["a", 1]], stampUs: 2 };
 const DELETED: Version = { ...SECOND, value: null };
-/** Has seen none of the others, and is later than every file. */
+/** A version that is concurrent with all the others, and newer than every export. */
 const FRESH: Version = { ...FIRST, dot: ["b", 1], stampUs: 4e15 };
-/** Both files have these keys, so that the comparison must keep its place among them. */
+/** Keys that both files share, so that the comparison must stay in step while it passes them. */
 const COMMON: Keys = Object.fromEntries(Array.from({ length: 20 }, (_, i) => [`c${i}`, FIRST]));
 
 const QUIET = { clusterId: "id", reapingEra: 10 };
@@ -83,7 +83,10 @@ const textsIn = (directory: string) =>
 const WRITE = fileOf({ k: FIRST });
 const VECTOR_CLOCK = { mode: "vector-clock" } as const;
 
-/** The case, the earlier file, the cluster's keys, its state, and its mode. */
+/**
+ * A test case: its name, the earlier file, the cluster's keys, the cluster's history, and its
+ * version mode.
+ */
 type Case = readonly [string, string, Keys, Origin["members"][number], Head["mode"]?];
 
 const KEPT: readonly Case[] = [
@@ -219,7 +222,10 @@ Deno.test("export: one that another has overtaken keeps that file only if a rest
   }));
 
 const SNAPSHOTS_AT = ago(8);
-/** The cluster was restored from snapshots that had been through these restores. */
+/**
+ * Returns the history of a cluster that was restored from snapshots which had been through these
+ * earlier restores.
+ */
 const restoredAfter = (...earlierNames: string[]) => ({
   ...RESTORED,
   restore: { era: RESTORE_ERA, earlierNames, disks: [{ lastRanAt: SNAPSHOTS_AT }] },

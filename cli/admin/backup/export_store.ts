@@ -77,7 +77,8 @@ async function exportRecords(
     } while (after !== null);
   }
   const source = { dataId: store.dataId, writes: store.opening.writes };
-  // A damaged membership must not keep the records from being saved.
+  // A damaged membership record is ignored, as it must not keep the store's keys from being
+  // exported.
   const memory = await readMemory(store).catch(() => null);
   const finish = async () => {
     if (damagedRecords.length > 0 && !flags.partial) {

@@ -1,4 +1,4 @@
-/** `admin export --store` on the files of each release, and on files that it must refuse. */
+/** Tests `admin export --store` on the stores of each release, and on files that it must refuse. */
 import { deepEqual, ok, rejects } from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
@@ -140,7 +140,8 @@ Deno.test("export --store: damage fails, and --partial saves the rest and tells 
       ok(lacking.includes("key-30") && lacking.length < 30, lacking.join());
       const { damagedRecords = [], lostPages = 0 } = end ?? {};
       ok(damagedRecords.every(({ position }) => lacking.map(positionOf).includes(position)));
-      // Each page of this log has one record.
+      // Each page of this log has one record, so every missing key is a damaged record or a lost
+      // page.
       deepEqual(damagedRecords.length + lostPages, lacking.length);
     }
     await Deno.writeFile(path, sound.subarray(0, at - at % pageBytes));

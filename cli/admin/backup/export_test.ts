@@ -1,4 +1,4 @@
-/** What `admin export` writes and says, and how its file comes to be. */
+/** Tests what `admin export` writes and prints, and how it creates its file. */
 import { deepEqual, equal, match, notEqual, ok, rejects } from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import fs from "node:fs";
@@ -10,7 +10,10 @@ import { ExportReader, ExportText } from "./file_format.ts";
 import { openInput, writeOutput } from "./files.ts";
 import { DOWN, known, record, replacing, ScriptedMembers } from "./members_under_test.ts";
 
-/** Takes the place of the process's outputs, signals and exit. */
+/**
+ * Replaces the process's output streams, signal listeners and exit with fakes that record what
+ * happens.
+ */
 function capturing() {
   const stack = new DisposableStack();
   const seen = {
@@ -20,7 +23,8 @@ function capturing() {
     exit: Promise.withResolvers<unknown>(),
   };
   for (const name of ["stdout", "stderr"] as const) {
-    // A sink may take fewer bytes than it is given.
+    // The fake stream takes only 50 bytes at a time, as a real one may take fewer bytes than it is
+    // given.
     const writeSync = (bytes: Uint8Array) => {
       seen[name] += new TextDecoder().decode(bytes.subarray(0, 50));
       return Math.min(50, bytes.length);
@@ -28,7 +32,8 @@ function capturing() {
     stack.use(replacing(Deno[name], "writeSync", writeSync));
     stack.use(replacing(Deno[name], "write", (bytes) => Promise.resolve(writeSync(bytes))));
   }
-  // The test runner's own outputs may be one stream.
+  // Each stream gets its own fake inode, as the test runner's stdout and stderr may be the same
+  // stream.
   const inode = (fd: number) => ({ dev: -1, ino: fd }) as fs.Stats;
   stack.use(replacing(fs, "fstatSync", inode as typeof fs.fstatSync));
   stack.use(replacing(Deno, "addSignalListener", (_, listener) => seen.interrupt = listener));
@@ -45,7 +50,7 @@ interface Case {
   readonly claimed?: boolean;
   readonly flags?: Omit<ExportFlags, "out">;
   readonly hasSecret?: boolean;
-  /** The answer to every request for the status but the first. */
+  /** Produces the answer to every status request after the first. */
   readonly later?: (status: object) => Promise<object>;
 }
 
@@ -91,7 +96,10 @@ async function exported(out: string, given: Case = {}) {
   return { stdout: seen.stdout, stderr: seen.stderr.replace(/^.*\r.\[K/s, "") };
 }
 
-/** Leaves the real input untouched: `mutate` gives its orders there. */
+/**
+ * Fakes `Deno.stdin`. The real input must stay untouched, as the mutation tester sends its commands
+ * there.
+ */
 const readingInput = (read: typeof Deno.stdin.read) =>
   replacing(Deno, "stdin", { read } as typeof Deno.stdin);
 
@@ -234,7 +242,7 @@ Deno.test("export: it writes into a pipe, and says which output cannot be writte
     using reader = await Deno.open(pipe, { read: true, write: true });
     await writeOutput(pipe, (write) => write("data"));
     equal(Deno.statSync(pipe).isFifo, true);
-    // With this byte, the read cannot wait for ever.
+    // One more byte is written, so that the read below cannot block forever.
     await reader.write(new Uint8Array(1));
     equal(await reader.read(new Uint8Array(9)), 5);
     await rejects(writeOutput(`${directory}/none/file`, (write) => write("")), { kind: "refused" });

@@ -82,7 +82,8 @@ Deno.test("export file: a refusal names the cause", async () => {
     [fileOf(RECORDS.map((each) => ({ ...each, key: "" }))), /line 2: key must have 1 to/],
   ];
   for (const [file, cause] of cases) await rejects(read(file), cause);
-  // Half of a signature is none.
+  // One matching byte of the two-byte signature of gzip or UTF-16 must not be taken for that
+  // format.
   for (const half of [[0x1f, 1], [1, 0x8b], [0xff, 1], [1, 0xfe], [0xfe, 1], [1, 0xff]]) {
     await rejects(read(new Uint8Array(half)), /not an export/);
   }

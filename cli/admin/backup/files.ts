@@ -94,7 +94,7 @@ export async function keepFile(path: string): Promise<string> {
   for (let i = 2; fs.existsSync(kept); i++) kept = `${name}-${i}`;
   await Deno.link(path, kept).catch((error) => {
     if (error instanceof Deno.errors.AlreadyExists) throw error;
-    // Some file systems have no hard links.
+    // The file is renamed instead, as some file systems have no hard links.
     return Deno.rename(path, kept);
   }).catch(failing(`cannot keep the earlier ${path}`, "failed"));
   await syncName(kept);

@@ -1,4 +1,4 @@
-/** What an import counts and writes, in each version mode. */
+/** Tests what an import counts and writes, in each version mode. */
 import { deepEqual, equal } from "node:assert/strict";
 import {
   contextOf,
@@ -13,10 +13,13 @@ import { validateKeyVersions, withDigests } from "../../../nodes/backup/messages
 import { Importer, type ImportOptions } from "./importer.ts";
 
 const OVERWRITE = { overwrite: true };
-/** The nodes' clocks are far ahead of that of the import. */
+/** The nodes' clocks are far ahead of the importing machine's clock. */
 let nowUs = 4e15;
 
-/** A client's write through `actor`, which has read the siblings unless it is `isBlind`. */
+/**
+ * Returns a function that applies a client's write through `actor`. The client has read the
+ * siblings unless `isBlind` is set.
+ */
 function writerFor(mode: VersionMode) {
   return (siblings: Siblings, text: string | null, actor = "a", isBlind = false): Siblings =>
     versioning(mode).write(siblings, {
@@ -28,7 +31,10 @@ function writerFor(mode: VersionMode) {
     }).siblings;
 }
 
-/** Imports one key into owners with these copies. Returns its count, and their copies afterwards. */
+/**
+ * Imports one key into owners that hold these copies. Returns how the key was counted, and the
+ * owners' copies afterwards.
+ */
 async function imported(
   mode: VersionMode,
   file: Siblings,
@@ -90,7 +96,7 @@ for (const mode of VERSION_MODES) {
   });
 
   Deno.test(`importer: under ${mode}, an overwrite brings all values back on each owner`, async () => {
-    // More writers than a vector clock keeps.
+    // This key has had more writers than a vector clock has room for.
     const busy = Array.from({ length: 12 }).reduce<Siblings>(
       (all, _, i) => write(all, "x", `n${i}`),
       file,

@@ -1,4 +1,7 @@
-/** For tests: members whose pages a test writes, in virtual time. */
+/**
+ * Fake members for tests of the export. A test scripts their pages of records, and they answer in
+ * virtual time.
+ */
 import { ok } from "node:assert/strict";
 import { ClusterError } from "../../../cluster/client/cluster_error.ts";
 import type { Position } from "../../../lib/dynamo/ring/position.ts";
@@ -7,11 +10,14 @@ import type { NodeApi } from "../../../lib/node_api/routes.ts";
 import type { KnownMember, RecordPage } from "../../../nodes/backup/messages.ts";
 import type { Access } from "../access.ts";
 
-/** More requests, or more looks at the clock between two requests, are an endless loop. */
+/**
+ * These limits detect an endless loop: too many requests, or too many readings of the clock between
+ * two requests.
+ */
 const REQUESTS_MAX = 400;
 const LOOKS_MAX = 30;
 
-/** The position that begins with these hex digits. */
+/** Returns the ring position that begins with these hex digits. */
 export const at = (digits: string): Position => digits.padEnd(32, "0");
 export const DOWN = new ClusterError("failed", "it is down");
 
@@ -19,7 +25,10 @@ export function known(id: string, memberStatus: MemberStatus = "member", version
   return { id, url: `http://${id}`, memberStatus, version };
 }
 
-/** A record at the position with which its key begins. A higher counter supersedes a lower one. */
+/**
+ * Returns a record whose position is given by the first characters of its key. A higher counter
+ * supersedes a lower one.
+ */
 export function record(key: string, counter = 1): RecordPage["records"][number] {
   const clock = counter === 1 ? [] : [["a", counter - 1] as const];
   const version = { value: "YQ==", contentType: "a/b", dot: ["a", counter] as const, stampUs: 1 };
@@ -45,7 +54,7 @@ type Query = NodeApi["GET /backup/records"]["query"];
 interface PageRequest {
   readonly url: string;
   readonly id: string;
-  /** How many requests this member has had before. */
+  /** The number of requests that this member has had before this one. */
   readonly nth: number;
   readonly atMs: number;
   readonly from: Position;
@@ -53,7 +62,10 @@ interface PageRequest {
   readonly since: string | null;
 }
 
-/** How an answer differs from that of a sound member without records, and how long it takes. */
+/**
+ * Scripts a member's answer: how it differs from that of a healthy member without records, and how
+ * long it takes.
+ */
 export type Script = (
   request: PageRequest,
 ) => (Partial<RecordPage> & { readonly failure?: ClusterError; readonly ms?: number }) | undefined;
@@ -92,7 +104,8 @@ export class ScriptedMembers implements Disposable {
       `${from} to ${to} is no part of the ring`,
     );
     const { failure, ms = 0, records = [], ...page } = this.script(request) ?? {};
-    // All requests of a round leave at the same moment.
+    // The clock advances only after a microtask, so that all requests of a round leave at the same
+    // virtual time.
     await Promise.resolve();
     this.nowMs += ms;
     if (failure !== undefined) throw failure;

@@ -56,7 +56,7 @@ export class RangeChoice {
   /** True if the key lies in a selected range. Any other key is counted as skipped. */
   takes(key: string): boolean {
     const [{ ranges }, position] = [this.view, positionOf(key)];
-    // What lies before the first start belongs to the last range.
+    // A position before the start of the first range belongs to the last range, which wraps around.
     const index = lastIndexWhere(ranges.length, (i) => (ranges[i] as RangeView).start <= position);
     const { start } = ranges.at(index) as RangeView;
     if (this.chosen.has(start)) return true;

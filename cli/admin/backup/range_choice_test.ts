@@ -2,7 +2,10 @@ import { deepEqual, equal, match } from "node:assert/strict";
 import { positionOf } from "../../../lib/dynamo/ring/position.ts";
 import { mayHaveReapedSince, RangeChoice } from "./range_choice.ts";
 
-/** Each key is the start of a range. The range of the last one goes round the ring's end. */
+/**
+ * Four keys in ring order. `A`, `B` and `C` each start a range, and that of `C` wraps around to
+ * include `WRAPPED`.
+ */
 const [WRAPPED, A, B, C] = [..."abcd"].sort((a, b) => positionOf(a) < positionOf(b) ? -1 : 1);
 const OWNERS = { [A]: ["n1", "n2"], [B]: ["n2", "n3"], [C]: ["n3", "n4"] };
 const LACKS_C = { neverComplete: [positionOf(C)] };

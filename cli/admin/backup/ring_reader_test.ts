@@ -1,4 +1,4 @@
-/** The reader of an export, against members that move keys, fail, come and go at chosen moments. */
+/** Tests `RingReader` against members that move keys, fail, join and leave at chosen moments. */
 import { deepEqual, equal, rejects } from "node:assert/strict";
 import { ClusterError } from "../../../cluster/client/cluster_error.ts";
 import { NodeError } from "../../../lib/client/node_requests.ts";
@@ -33,7 +33,8 @@ Deno.test("ring reader: pages are cut at the shortest, merged, and put in ring o
   );
   deepEqual([keys, missed], [["1:1", "2-a:1", "2-b:1", "3:2", "4:2", "9:2"], {}]);
   deepEqual([done[0], done.at(-1)], [0.25, 1]);
-  // After a full page the window has three quarters of its width, and then grows by an eighth.
+  // After a full page, the next window is three quarters as wide as that page, and then grows by an
+  // eighth each time.
   const ends = members.requestsOf("n1").slice(0, 4).map(({ to }) => to?.slice(0, 3));
   deepEqual(ends, [undefined, undefined, "700", "a60"]);
   deepEqual(members.requestsOf("n1").slice(0, 3).map(({ since }) => since), [null, "n1.0", "n1.1"]);
@@ -78,7 +79,8 @@ Deno.test("ring reader: it gives up after two minutes without progress, however 
 });
 
 Deno.test("ring reader: a round in which a member has failed does not count", async () => {
-  // n2 may have dropped the tombstone, and with it n1 the value.
+  // The round must be discarded: n2 may have reaped a tombstone after n1 sent the value that it had
+  // deleted.
   const { keys, missed } = await read(({ id, nth }) => {
     if (id === "n1") return { records: nth === 1 ? [record("1")] : [] };
     return nth === 0 ? {} : { failure: DOWN };
@@ -111,7 +113,8 @@ Deno.test("ring reader: a member is asked where it first answered, until that fa
 });
 
 Deno.test("ring reader: a failing member is asked ever more rarely, the slower it is", async () => {
-  // A round takes 125 ms, and each earlier failure adds ten times as much to the pause after it.
+  // A round takes 125 ms, and each earlier failure of a member adds ten times that to the pause
+  // before it is asked again.
   const pauses = async (first?: First) => {
     const { members } = await read(
       ({ id, from }) => id === "n1" ? { ...sixteenth(from), ms: 125 } : { failure: DOWN },
@@ -199,7 +202,8 @@ Deno.test("ring reader: a damaged record needs a copy, and a sound and complete 
   await rejects(withPages(damage(null), { records: [record("5")] }), lost);
   await rejects(withPages(damage("4-a"), { ...copy, ...elsewhere }), lost);
   await rejects(withPages(damage("4-a"), { ...copy, ...damage(null) }), lost);
-  // Damage beyond the end of a window waits for its own window, which has the other copy.
+  // A damaged record beyond the window's end is judged only in its own window, where the other
+  // owner's copy appears.
   const later = await read(({ id, from }) => {
     if (id === "n1") return from <= at("4") ? damage("4-a") : {};
     return { ...copy, ...from === at("0") && { end: at("4") } };
