@@ -1,16 +1,16 @@
 /**
- * Context tokens: a causal context as an opaque text that clients keep and send back.
+ * Context tokens: a causal context as opaque text that clients keep and send back.
  *
- * A token is plain JSON and a seal, in base64url. The seal is a SipHash with 128 bits and a key that is
- * derived from the cluster's secret. So every node of the cluster can open a token of any other
- * node, and nobody else can make one. A forged clock would be worse than a wrong value, because entries
- * from the future would silently supersede writes that are yet to be made.
+ * A token is plain JSON followed by a *seal*, in base64url. The seal is a 128-bit SipHash whose key
+ * is derived from the cluster's secret. So every node of the cluster can verify any other node's
+ * tokens, and nobody else can make one. A forged clock would be worse than a wrong value, because
+ * entries from the future would silently supersede writes that are yet to be made.
  *
- * A token outlasts the secret that it was sealed with: nodes keep the derived keys of earlier secrets,
- * and pass them on to their peers. These keys open tokens and nothing else.
+ * A token stays valid after the secret has changed: nodes keep the derived keys of earlier secrets,
+ * and pass them on to their peers. Those keys verify tokens, and grant nothing else.
  *
- * The token contains the first half of its key's MD5. So a context that is sent with another key is
- * refused, instead of overwriting versions that the client has never seen.
+ * The token contains the first half of the MD5 of the key that was read. So a context that is sent
+ * with another key is refused, instead of overwriting versions that the client has never seen.
  */
 import { Buffer } from "node:buffer";
 import { createHmac, timingSafeEqual } from "node:crypto";
@@ -24,28 +24,28 @@ import { validate } from "./guards.ts";
 import { CONTEXT } from "./record_guards.ts";
 import { SIP_BYTES, SipHash } from "./sip_hash.ts";
 
-/** So many characters at the end of a token come from its seal alone. */
+/** The number of a token's last characters that serve as its ETag. They encode only the seal. */
 const TAG_CHARACTERS = 12;
 const KEY_DIGITS = 16;
 const UTF8_BYTES_MAX = 3;
 const SCRATCH_BYTES = 4_096;
-/** The keys of so many secrets are kept. A wrong token is tried with each. */
+/** The most seal keys to keep, one per secret. An invalid token is checked against all of them. */
 const KEYS_MAX = 16;
-/** The 48 bytes of a {@link SealKey}, in base64url. */
+/** Matches the text form of a {@link SealKey}: 48 bytes in base64url. */
 const KEY_TEXT = /^[A-Za-z0-9_-]{64}$/;
 
-/** The token cannot be used. The message is for the client. */
+/** The error for a context token that cannot be used. Its message is sent to the client. */
 export class TokenError extends Error {
   override name = "TokenError";
 }
 
 interface OpenedContext {
   readonly context: CausalContext;
-  /** The replica that answered the read fastest, if that chooses the coordinator of the next write. */
+  /** The replica that answered the read first, if the cluster lets it coordinate the next write. */
   readonly fastest?: NodeId;
 }
 
-/** A tuple, because field names would make every answer longer. */
+/** The JSON inside a token. It is a tuple, because field names would make every answer longer. */
 type Payload = readonly [
   key: string,
   clock: CausalContext["clock"],
@@ -54,10 +54,12 @@ type Payload = readonly [
   fastest: NodeId | 0,
 ];
 
-/** What is derived from one secret. A seal or a key tells nothing about the secret itself. */
+/** The keys for sealing that are derived from one secret. They reveal nothing about the secret. */
 class SealKey {
   readonly hash: SipHash;
-  /** Clients may still have tokens from the time of store format 1, whose seal is an HMAC. */
+  /**
+   * The key for old tokens, sealed with an HMAC. Clients may still hold some from store format 1.
+   */
   private readonly hmacKey: Buffer;
 
   constructor(readonly text: string) {
@@ -73,7 +75,10 @@ class SealKey {
     return new SealKey(bytes.toString("base64url"));
   }
 
-  /** Whether `given` is the seal of the first `length` bytes. Overwrites the bytes after them. */
+  /**
+   * True if `given` is this key's seal of the first `length` bytes. Overwrites the bytes after
+   * them.
+   */
   hasSealed(bytes: Buffer, length: number, given: Buffer): boolean {
     this.hash.append(bytes, length);
     if (timingSafeEqual(bytes.subarray(length, length + SIP_BYTES), given)) return true;
@@ -83,29 +88,29 @@ class SealKey {
 }
 
 export class ContextTokens {
-  /** The newest first. The first one seals. */
+  /** The seal keys, newest first. The first one seals new tokens, and all of them verify tokens. */
   private known: SealKey[];
   private readonly scratch = Buffer.alloc(SCRATCH_BYTES);
   private readonly givenSeal = Buffer.alloc(SIP_BYTES);
-  /** Called when {@link keys} may have changed. */
+  /** Is called whenever {@link keys} may have changed. */
   onKeys: () => void = () => {};
 
-  /** Nodes with the same secret can open each other's tokens. */
+  /** Derives the first seal key. Nodes with the same secret accept each other's tokens. */
   constructor(secret: string) {
     this.known = [SealKey.of(secret)];
   }
 
-  /** The keys that open tokens, for the disk and for peers. */
+  /** The seal keys as text, to be stored on disk and sent to peers. */
   get keys(): string[] {
     return this.known.map(({ text }) => text);
   }
 
-  /** Seals with the first of these secrets from now on. */
+  /** Adds the keys of these secrets, and seals new tokens with the first. Older keys stay valid. */
   use(secrets: readonly string[]): void {
     this.keep([...secrets.map(SealKey.of), ...this.known]);
   }
 
-  /** Adds the {@link keys} of the disk or of a peer. Ignores anything else. */
+  /** Adds seal keys that were read from disk or sent by a peer. Malformed entries are ignored. */
   learn(keys: unknown): void {
     const own = this.keys;
     const added = (Array.isArray(keys) ? keys.slice(0, KEYS_MAX) : [])
@@ -128,7 +133,9 @@ export class ContextTokens {
     return { token: this.sealText(JSON.stringify(payload)), tag };
   }
 
-  /** Throws {@link TokenError} that says what is wrong with the token. */
+  /**
+   * Verifies and decodes a token for `key`. Throws a {@link TokenError} that says what is wrong.
+   */
   open(key: string, token: string): OpenedContext {
     if (token.length > TOKEN_CHARACTERS_MAX) {
       throw new TokenError(
@@ -137,7 +144,8 @@ export class ContextTokens {
     }
     const bytes = this.roomFor(token.length);
     const end = bytes.write(token, "base64url");
-    // Each context has one valid token, so the spare bits of the last character must be zero.
+    // Re-encode and compare, so that a context has only one valid token. Otherwise the unused bits
+    // of the last character could vary.
     if (end <= SIP_BYTES || bytes.toString("base64url", 0, end) !== token) {
       const why = /^[A-Za-z0-9_-]+$/.test(token)
         ? "it was cut or changed"
@@ -165,7 +173,9 @@ export class ContextTokens {
   }
 }
 
-/** The seal is valid, but another version of this program may have used another format. */
+/**
+ * Parses a token whose seal is valid. It is still checked, as another release may have written it.
+ */
 function openPayload(key: string, plain: string): OpenedContext {
   const [k, clock, stampUs, dots, fastest] = parsed(plain);
   const context = { clock, stampUs, ...(dots === 0 ? {} : { dots }) } as CausalContext;

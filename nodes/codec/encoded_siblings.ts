@@ -1,8 +1,8 @@
-/** The coordinator of a put gives the same siblings to its disk and to its peers, and encodes them once. */
+/** A put's coordinator sends the same siblings to its disk and its peers, but encodes them once. */
 import type { Siblings } from "../../lib/dynamo/versions/versions.ts";
 import { decodedValue, isLargeValue } from "./decoded_values.ts";
 
-/** Each form is made when it is first asked for. */
+/** Caches the encoded forms of some siblings. Each form is computed on first use. */
 export class EncodedSiblings {
   readonly hasLargeValue: boolean;
   #json: string | undefined;
@@ -12,17 +12,19 @@ export class EncodedSiblings {
     this.hasLargeValue = siblings.some(({ value }) => isLargeValue(value));
   }
 
-  /** With all values in it. */
+  /** The siblings as JSON, with all values inline in base64. */
   get json(): string {
     return this.#json ??= JSON.stringify(this.siblings);
   }
 
-  /** It adds nothing to a request that brings it, whose size an injected bandwidth depends on. */
+  /**
+   * Omits this cache from a request's JSON, whose size matters under an injected bandwidth limit.
+   */
   toJSON(): undefined {
     return undefined;
   }
 
-  /** The bytes of one of the values. Nobody may change them. */
+  /** Returns the decoded bytes of one sibling's value. They are shared, and must not be changed. */
   bytesOf(value: string): Uint8Array<ArrayBuffer> {
     this.#bytes ??= new Map();
     const bytes = this.#bytes.get(value) ?? decodedValue(value);

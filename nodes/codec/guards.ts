@@ -1,22 +1,23 @@
 /**
- * Guards check that JSON from outside has the type that the code declares for it. The compiler holds
- * each guard to its type, so a field cannot be added to the type without a check:
+ * *Guards* check that JSON from outside has the type that the code declares for it. The compiler
+ * checks each guard against its type, so a field cannot be added to the type without a check:
  *
  *     interface Hint { readonly node: string; readonly since?: number }
  *     const HINT = object<Hint>({ node: TEXT, since: optional(COUNT) });
- *     validate(HINT, { node: "n1", since: -1 }, "a hint"); // "since must be a whole number from 0: it is -1"
+ *     validate(HINT, { node: "n1", since: -1 }, "a hint");
+ *     // "since must be a whole number from 0: it is -1"
  *
  * Fields that the type lacks pass unchecked, because a later release may send them.
  *
- * A schema library would do the same, but nodes start without zod, and these run for every message.
- * A guard copies nothing, and builds a text only for a value that is wrong.
+ * A schema library would do the same, but nodes start without Zod, and guards run for every
+ * message. A guard copies nothing, and builds a message only for an invalid value.
  */
 
-/** What is wrong with a value; null if it is valid. */
+/** A message that says what is wrong with a value, or null if the value is valid. */
 export type Invalid = string | null;
 
 interface Mismatch {
-  /** The way from the checked value to the wrong one, such as `.siblings[0].dot`. */
+  /** The path from the checked value to its invalid part, such as `.siblings[0].dot`. */
   readonly path: string;
   readonly problem: string;
 }
@@ -24,19 +25,20 @@ interface Mismatch {
 export interface Guard<T> {
   check(given: unknown): Mismatch | null;
   /**
-   * Never set. As T is both taken and returned, a guard fits only where exactly its type is wanted:
-   * neither one that accepts too much, nor one that would refuse a new literal or an absent field.
+   * Exists only for the compiler, and makes `Guard` invariant in T. So a guard is accepted only for
+   * exactly its type: not if it accepts too much, nor if it would refuse a new literal or an absent
+   * field.
    */
   readonly type?: (value: Filled<T>) => Filled<T>;
 }
 
-/** With every optional field present, so that two types differ even if only in such a field. */
+/** T with all optional fields required, so that types which differ only in such a field differ. */
 type Filled<T> = { readonly [Name in keyof T]-?: Filled<T[Name]> };
 
-/** A guard for each field of T. That of an optional field is made with {@link optional}. */
+/** A guard for each field of T. An optional field's guard is made with {@link optional}. */
 export type Fields<T> = { readonly [Name in keyof Required<T>]: Guard<T[Name]> };
 
-/** For each value of the field `Tag`, the guard of the other fields of that member of the union T. */
+/** The guards of a tagged union T: for each value of `Tag`, one for that member's other fields. */
 export type Variants<T extends Record<Tag, string>, Tag extends string> = {
   readonly [Each in T as Each[Tag]]: Guard<Omit<Each, Tag>>;
 };
@@ -45,7 +47,7 @@ type AnyGuard = Pick<Guard<unknown>, "check">;
 
 const LIST_ITEMS_MAX = 100_000;
 
-/** Names the first wrong field by its path, or the whole value by `subject`. */
+/** Returns a message on the first invalid field, or null. `subject` names the value as a whole. */
 export function validate(guard: AnyGuard, given: unknown, subject: string): Invalid {
   const wrong = guard.check(given);
   if (wrong === null) return null;
@@ -61,20 +63,20 @@ export function isObject(given: unknown): given is Record<string, unknown> {
   return typeof given === "object" && given !== null && !Array.isArray(given);
 }
 
-/** An untrusted value, shortened for an error message. */
+/** Returns an untrusted value as text, shortened for an error message. */
 export function shown(given: unknown): string {
   const text = typeof given === "string" ? given : JSON.stringify(given) ?? "missing";
   return text.length > 100 ? `${text.slice(0, 100)}…` : text;
 }
 
-/** Errors reach logs, and a string may be a user's value or a secret. So only its length is told. */
+/** Describes a value for a log. A string may be user data or a secret, so only its length shows. */
 function described(given: unknown): string {
   if (typeof given === "string") return `a string of length ${given.length}`;
   if (Array.isArray(given)) return `a list of length ${given.length}`;
   return isObject(given) ? "an object" : shown(given);
 }
 
-/** For a value that should be one of a few names or numbers, and so is no secret. */
+/** Shows a value in an error message. Use it only for names and numbers that cannot be secrets. */
 export function quoted(given: unknown): string {
   return typeof given === "string" ? `'${shown(given)}'` : described(given);
 }
@@ -91,7 +93,7 @@ function below(step: string, { path, problem }: Mismatch): Mismatch {
   return { path: step + path, problem };
 }
 
-/** A value that is checked as a whole. The requirement completes "… must be". */
+/** Returns a guard from a predicate. `requirement` completes the sentence "… must be". */
 export function leaf<T>(requirement: string, isValid: (given: unknown) => boolean): Guard<T> {
   return { check: (given) => isValid(given) ? null : mismatch(requirement, given) };
 }
@@ -138,7 +140,7 @@ export function nullable<T>(guard: Guard<T>): Guard<T | null> {
   return { check: (given) => given === null ? null : guard.check(given) };
 }
 
-/** Adds a rule about a value of the right type, such as the order of a list. It completes "… must". */
+/** Adds a rule to a guard, such as the order of a list. `rule` completes the sentence "… must". */
 export function refined<T>(guard: Guard<T>, rule: string, holds: (value: T) => boolean): Guard<T> {
   const broken: Mismatch = { path: "", problem: `must ${rule}` };
   return { check: (given) => guard.check(given) ?? (holds(given as T) ? null : broken) };
@@ -159,7 +161,9 @@ export function list<T>(item: Guard<T>, itemsMax: number = LIST_ITEMS_MAX): Guar
   };
 }
 
-/** A tuple cannot grow as an object can: earlier releases refuse one with a further item. */
+/**
+ * Returns a tuple's guard. Never add an item to a tuple on the wire: earlier releases refuse it.
+ */
 export function tuple<T extends readonly unknown[]>(
   items: NoInfer<Required<{ readonly [Index in keyof T]: Guard<T[Index]> }>> & readonly AnyGuard[],
 ): Guard<T> {
@@ -195,7 +199,7 @@ export function object<T>(fields: NoInfer<Fields<T>>): Guard<T> {
   };
 }
 
-/** A union of objects, which the field `tag` tells apart. */
+/** Returns the guard of a union of objects that are told apart by the field `tag`. */
 export function variants<T extends Record<Tag, string>, Tag extends string>(
   tag: Tag,
   guards: Variants<T, Tag>,
@@ -214,12 +218,15 @@ export const COUNT: Guard<number> = integer(0);
 export const TIME_MS: Guard<number> = integer(0, 8.64e15);
 export const BOOLEAN: Guard<boolean> = leaf("true or false", (given) => typeof given === "boolean");
 export const ANY_OBJECT: Guard<Readonly<Record<string, unknown>>> = leaf("an object", isObject);
-/** For a field of the type `?: true`, which is left out where it would be false. */
+/** Guards a field of the type `?: true`, which is left out instead of being false. */
 export const FLAG: Guard<true | undefined> = optional(
   leaf<true>("true or absent", (given) => given === true),
 );
 
-/** One of some names, to which a later release may add. The reader must expect any other string. */
+/**
+ * Guards a name from a set that later releases may extend. Any string passes, so code that reads
+ * the field must expect unknown names.
+ */
 export function openName<Known extends string>(): Guard<Known> {
   return { check: TEXT.check };
 }

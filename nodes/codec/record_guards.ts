@@ -1,8 +1,8 @@
 /**
- * The guards of keys, versions and contexts, as peers, backups and context tokens bring them.
+ * The guards for keys, versions and contexts that come from peers, backups and context tokens.
  *
- * They also check the order of clocks (by actor) and siblings (by dot). The core relies on that order,
- * and would compare unsorted clocks wrongly without an error.
+ * They also check the order of clocks (by actor) and siblings (by dot). The core relies on that
+ * order, and would compare unsorted clocks wrongly without any error.
  */
 import { type ClockEntry, compareDots, type Dot } from "../../lib/dynamo/versions/clock.ts";
 import type { CausalContext, Siblings, Version } from "../../lib/dynamo/versions/versions.ts";
@@ -14,12 +14,12 @@ const CLOCK_ENTRIES_LIMIT = 10_000;
 const SIBLINGS_LIMIT = 20_000;
 const KEY_CHARACTERS_LIMIT = 4_096;
 const ACTOR_CHARACTERS_MAX = 256;
-/** Base64 from this length on is validated by decoding it. */
+/** Base64 from this length on is validated by decoding it, which is faster than a regex. */
 const DECODED_CHARACTERS_MIN = 1_024;
 
-/** The id of a node or of a data directory. */
+/** Guards the id of a node or of a data directory. */
 export const ID: g.Guard<string> = g.textOfLength(1, ID_CHARACTERS_MAX);
-/** A key or a prefix. The exact length of a key is checked where a client or a backup brings it. */
+/** Guards a key or a prefix loosely. The exact limit is checked where clients and backups enter. */
 export const KEY: g.Guard<string> = g.text(
   `a string of at most ${KEY_CHARACTERS_LIMIT} characters of valid Unicode`,
   (key) => key.length <= KEY_CHARACTERS_LIMIT && key.isWellFormed(),
@@ -60,7 +60,8 @@ const VERSION = g.object<Version>({
 export const SIBLINGS: g.Guard<Siblings> = g.refined(
   g.list(VERSION, SIBLINGS_LIMIT),
   "be sorted by dot",
-  // With `vector-clock`, two copies of one version can differ by truncation and have the same dot.
+  // Equal dots are allowed: in `vector-clock` mode, truncation can make two copies of a version
+  // differ.
   inOrder((one, next) => compareDots(one.dot, next.dot) <= 0),
 );
 
@@ -76,11 +77,13 @@ function isBase64(given: string): boolean {
   return /^[\w+/]*={0,2}$/.test(given) && !given.includes("_");
 }
 
-/** For long values: measured, 2 ms for a mebibyte, where the regular expression takes 34 ms. */
+/**
+ * Validates long base64 by decoding it: 2 ms for 1 MiB, where the regular expression takes 34 ms.
+ */
 function isDecodable(base64: string): boolean {
   const padding = base64.endsWith("==") ? 2 : base64.endsWith("=") ? 1 : 0;
   try {
-    // The decoder skips spaces, and then returns fewer bytes.
+    // Compare the length too, because the decoder skips white space instead of refusing it.
     return decodedValue(base64).length === base64.length / 4 * 3 - padding;
   } catch {
     return false;

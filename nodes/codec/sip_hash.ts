@@ -1,20 +1,21 @@
 /**
  * SipHash-2-4 with 128 bits (Aumasson and Bernstein, "SipHash: a fast short-input PRF", 2012): a
- * message authentication code made for short messages. For those of about a hundred bytes it takes a
- * quarter of the time of HMAC-SHA256, because nothing has to cross from JavaScript to native code.
+ * message authentication code made for short messages. For about a hundred bytes it takes a quarter
+ * of the time of HMAC-SHA256, because nothing has to cross from JavaScript to native code.
  *
- * A 64-bit word is two integers, `l` the lower half and `h` the upper one.
+ * Each 64-bit word is held in two 32-bit integers: `l` is the lower half, and `h` the upper one.
  */
 export const SIP_BYTES = 16;
 const KEY_BYTES = 16;
-/** Rounds for each word of the message, and for each half of the result. */
+/** The number of SipHash rounds for each 64-bit word of the message. */
 const WORD_ROUNDS = 2;
+/** The number of finalisation rounds for each 64-bit half of the result. */
 const END_ROUNDS = 4;
 
 export class SipHash {
   private readonly key: readonly [number, number, number, number];
 
-  /** The key has 16 bytes. */
+  /** Takes the secret key, which must have 16 bytes. */
   constructor(key: Uint8Array) {
     if (key.length !== KEY_BYTES) {
       throw new RangeError(`A key must have ${KEY_BYTES} bytes: it has ${key.length}`);
@@ -23,7 +24,7 @@ export class SipHash {
     this.key = [word(0), word(4), word(8), word(12)];
   }
 
-  /** Hashes the first `length` bytes, and writes the result after them: {@link SIP_BYTES} more. */
+  /** Hashes the first `length` bytes, and writes the {@link SIP_BYTES} of the result after them. */
   append(bytes: Uint8Array, length: number): void {
     const [k0l, k0h, k1l, k1h] = this.key;
     let l0 = k0l ^ 0x70736575;
@@ -42,7 +43,7 @@ export class SipHash {
         const at = 8 * (round / WORD_ROUNDS);
         wordLow = wordAt(bytes, at, length);
         wordHigh = wordAt(bytes, at + 4, length);
-        // The last byte of the last word is the length.
+        // SipHash puts the message's length into the top byte of the last word.
         if (round + WORD_ROUNDS === messageRounds) wordHigh |= length << 24;
         l3 ^= wordLow;
         h3 ^= wordHigh;
@@ -92,12 +93,12 @@ export class SipHash {
   }
 }
 
-/** 1 if a sum of 32-bit words, of which `part` was one, has overflowed. */
+/** Returns the carry of a 32-bit addition, 0 or 1, given its sum and one of its operands. */
 function carry(sum: number, part: number): number {
   return (sum >>> 0) < (part >>> 0) ? 1 : 0;
 }
 
-/** The little-endian word at `at`; bytes from `end` on are 0. */
+/** Reads the little-endian 32-bit word at `at`. Bytes from `end` on count as 0. */
 function wordAt(bytes: Uint8Array, at: number, end: number): number {
   let word = 0;
   for (let i = Math.min(at + 4, end) - 1; i >= at; i--) word = (word << 8) | (bytes[i] as number);

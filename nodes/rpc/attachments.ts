@@ -1,10 +1,11 @@
 /**
- * Large values travel between nodes as bytes beside the JSON. In it, as base64, they would be a third
- * longer, and both ends would look at every character several times.
+ * Sends large values between nodes as *attachments*: raw bytes next to a message's JSON. As base64
+ * inside the JSON, they would be a third longer, and both ends would scan every character several
+ * times.
  *
- * A message in a stream is a line of JSON. Its attachments come before it: each is a record separator
- * (0x1E), which JSON never contains, the number of bytes, a line break, and the bytes. Where the JSON
- * has `"value":true`, the next attachment is meant.
+ * A message in a stream is a line of JSON, and its attachments come before that line. Each consists
+ * of a record separator (0x1E, which JSON never contains), the number of bytes, a line break, and
+ * the bytes. In the JSON, each `"value":true` refers to the next attachment.
  */
 import { Buffer } from "node:buffer";
 import { base64Bytes } from "../../lib/dynamo/versions/value_bytes.ts";
@@ -12,25 +13,25 @@ import { decodedValue, encodedValue, isLargeValue } from "../codec/decoded_value
 import type { EncodedSiblings } from "../codec/encoded_siblings.ts";
 import { LineSplitter } from "./line_splitter.ts";
 
-/** A message, and the large values that are not in its JSON, in base64. */
+/** An RPC message: its JSON text, and the large values that were taken out of it, in base64. */
 export interface Message {
   readonly text: string;
   readonly values: readonly string[];
-  /** Has the bytes of the values, if other messages need them too. */
+  /** A cache of the values' decoded bytes, if other messages carry the same values. */
   readonly encoded?: EncodedSiblings | undefined;
 }
 
 const NONE: readonly string[] = [];
 const MARK = 0x1e;
 const LINE_BREAK = 0x0a;
-/** More digits than any length has. */
+/** The most digits accepted for an attachment's length. No valid length comes close. */
 const HEADER_BYTES_MAX = 16;
 
 export function plainMessage(text: string): Message {
   return { text, values: NONE };
 }
 
-/** JSON in which `true` stands for each large value; these are added to `values`. */
+/** Returns the JSON of `given` with `true` in place of each large value, which goes to `values`. */
 export function withoutLargeValues(given: unknown, values: string[]): string {
   return JSON.stringify(given, (name, value) => {
     if (name !== "value" || typeof value !== "string" || !isLargeValue(value)) return value;
@@ -39,7 +40,7 @@ export function withoutLargeValues(given: unknown, values: string[]): string {
   });
 }
 
-/** Parses a message and puts its values back. Throws a `SyntaxError`. */
+/** Parses a message, and puts its attachments back in. Throws a `SyntaxError` for invalid JSON. */
 export function parseMessage({ text, values }: Message): unknown {
   if (values.length === 0) return JSON.parse(text);
   let next = 0;
@@ -49,17 +50,20 @@ export function parseMessage({ text, values }: Message): unknown {
   );
 }
 
-/** The length of a message with all values in its text, which is how much memory it takes. */
+/** Returns the characters of a message's text and values together, as a measure of its memory. */
 export function charactersOf({ text, values }: Message): number {
   return values.reduce((sum, value) => sum + value.length, text.length);
 }
 
-/** The size of a message on the wire. */
+/** Returns the size of a message on the wire, in bytes. */
 export function bytesOf({ text, values }: Message): number {
   return values.reduce((sum, value) => sum + base64Bytes(value), Buffer.byteLength(text));
 }
 
-/** Messages as they are written to a stream: text, and attachments between it. Nobody may change them. */
+/**
+ * Encodes messages as the chunks to write to a stream. The chunks may be shared: do not change
+ * them.
+ */
 export function piecesOf(messages: Iterable<Message>): Uint8Array[] {
   const pieces: Uint8Array[] = [];
   let text = "";
@@ -75,20 +79,20 @@ export function piecesOf(messages: Iterable<Message>): Uint8Array[] {
   return pieces;
 }
 
-/** Reads the messages of a stream, which arrives in arbitrary pieces. */
+/** Parses the messages of a stream whose bytes arrive in chunks of any size. */
 export class MessageReader {
   private readonly lines: LineSplitter;
-  /** Without `ignoreBOM`, Deno drops a U+FEFF that begins a piece, also inside a key. */
+  /** Without `ignoreBOM`, Deno would drop a U+FEFF at the start of a chunk, even inside a key. */
   private readonly decoder = new TextDecoder("utf-8", { ignoreBOM: true });
-  /** The attachments of the next message. */
+  /** The attachments received so far for the next message, in base64. */
   private values: string[] = [];
   private valuesBytes = 0;
-  /** The digits of an attachment's length so far; null outside of them. */
+  /** The digits read so far of an attachment's length. Null while no length is being read. */
   private header: string | null = null;
   private attachment: Uint8Array<ArrayBuffer> | null = null;
   private filled = 0;
 
-  /** `bytesMax`: for the text of a message, and for its attachments together. */
+  /** `bytesMax` limits a message's text, and separately the total of its attachments. */
   constructor(
     private readonly bytesMax: number,
     private readonly onMessage: (message: Message) => void,
@@ -96,14 +100,17 @@ export class MessageReader {
     this.lines = new LineSplitter(bytesMax);
   }
 
-  /** Delivers the messages that are complete with `data`. Throws if one is too long or malformed. */
+  /**
+   * Reads a chunk, and delivers the messages that it completes. Throws if one is too long or
+   * malformed.
+   */
   take(data: Uint8Array): void {
     let at = 0;
     while (at < data.length) {
       if (this.attachment !== null) at += this.fill(this.attachment, data.subarray(at));
       else if (this.header !== null) this.onHeader(data[at++] as number, this.header);
       else {
-        // The `indexOf` of a `Buffer` is a loop in JavaScript on Deno.
+        // Use the native `indexOf`, because in Deno that of a `Buffer` is a slow JavaScript loop.
         const mark = Uint8Array.prototype.indexOf.call(data, MARK, at);
         const end = mark === -1 ? data.length : mark;
         const text = this.decoder.decode(data.subarray(at, end), { stream: true });
@@ -114,7 +121,7 @@ export class MessageReader {
     }
   }
 
-  /** The stream has ended: what came after the last line break is a message too. */
+  /** Ends the stream. Any text after the last line break is delivered as a final message. */
   end(): void {
     const last = this.lines.rest();
     if (last !== "") this.deliver(last);
@@ -145,7 +152,9 @@ export class MessageReader {
     this.filled = 0;
   }
 
-  /** Copies what belongs to the attachment, and returns how much that is. */
+  /**
+   * Copies the start of `data` into the unfinished attachment. Returns the number of bytes used.
+   */
   private fill(attachment: Uint8Array<ArrayBuffer>, data: Uint8Array): number {
     const part = data.subarray(0, attachment.length - this.filled);
     attachment.set(part, this.filled);

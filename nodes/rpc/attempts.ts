@@ -1,9 +1,11 @@
 /**
- * The attempts to open a session to one peer. The first that opens or fails decides for all.
+ * Manages the concurrent attempts to open a session to one peer. The first attempt that opens or
+ * fails ends all the others.
  *
- * An attempt that hangs may be slow, or its packets may be lost in a cut. If it is slow, only waiting
- * helps. After a cut, only a new attempt is quick, as TCP waits ever longer before it repeats a packet.
- * So a new attempt begins when the latest has hung for a second, and some older ones go on beside it.
+ * An attempt that hangs may be slow, or its packets may be lost in a network partition. If it is
+ * slow, only waiting helps. After a partition, only a new attempt is quick, because TCP backs off
+ * before it resends a packet. So a new attempt begins when the latest has hung for a second, and
+ * some older ones keep running.
  */
 import type { Step } from "./http2/steps.ts";
 import type { RpcSession } from "./session.ts";
@@ -13,7 +15,7 @@ const STALLED_MS = 1_000;
 type Attempt = Pick<RpcSession, "steps" | "drop">;
 
 export class Attempts {
-  /** By {@link slotOf}. */
+  /** The attempts in progress, by the slot that {@link slotOf} assigns to each. */
   private readonly slots = new Map<number, Attempt>();
   private latest: Attempt | null = null;
   private stalledAt: Step | null = null;
@@ -21,7 +23,7 @@ export class Attempts {
 
   constructor(private readonly begin: () => Attempt) {}
 
-  /** The step that keeps a session from opening; null if there is no attempt. */
+  /** The step of connecting at which the attempts are stuck, or null if there is no attempt. */
   get slowStep(): Step | null {
     return this.stalledAt ?? this.latest?.steps.current ?? null;
   }
@@ -30,7 +32,7 @@ export class Attempts {
     return [...this.slots.values()].includes(session);
   }
 
-  /** Begins an attempt, unless the latest is still making progress. */
+  /** Begins a new attempt to connect, unless the latest one is still making progress. */
   tryAgain(): void {
     const steps = this.latest?.steps;
     if (steps !== undefined && steps.waitedMs <= STALLED_MS) return;
@@ -41,7 +43,7 @@ export class Attempts {
     replaced?.drop("a new attempt has begun");
   }
 
-  /** Ends all attempts but the one that has opened. */
+  /** Drops all attempts, except the one that has `opened`, if any. */
   end(opened?: Attempt): void {
     const others = [...this.slots.values()].filter((attempt) => attempt !== opened);
     this.slots.clear();
@@ -52,8 +54,9 @@ export class Attempts {
 }
 
 /**
- * An attempt replaces the last one of its slot, so at most four are under way. The first has no time
- * limit. Every 16th has at least 16 s, every 4th 4 s, and the others 1 s.
+ * Returns the slot of the attempt with this number. An attempt replaces the previous one in its
+ * slot, so at most four run at once. The first attempt has no time limit. Every 16th gets at least
+ * 16 s, every 4th 4 s, and the others 1 s.
  */
 function slotOf(attempt: number): number {
   return attempt === 0 ? 0 : [16, 4].find((every) => attempt % every === 0) ?? 1;

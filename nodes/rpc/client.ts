@@ -1,4 +1,4 @@
-/** Makes this node's calls to its peers, over one {@link PeerLink} for each. */
+/** Makes this node's calls to its peers, over one {@link PeerLink} for each peer. */
 import type { Boot } from "../../lib/dynamo/types/boot.ts";
 import type { Member, NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
@@ -25,10 +25,10 @@ import { refusal } from "../../lib/dynamo/types/errors.ts";
 interface RpcClientOptions {
   readonly initialConfig: InitialClusterConfig;
   readonly boot: Boot;
-  /** The current member with this id; null if there is none. */
+  /** Returns the current member with this id, or null if there is none. */
   readonly memberOf: (id: NodeId) => Member | null;
   readonly secret: string | null;
-  /** Certificates to trust beside the system's, PEM. */
+  /** Certificates to trust in addition to the system's, as PEM text. */
   readonly ca?: string | undefined;
   readonly handshake?: Handshake;
 }
@@ -46,14 +46,16 @@ export class RpcClient implements PeerCaller {
 
   constructor(private options: RpcClientOptions) {}
 
-  /** Replaces the open sessions before the peers withdraw the secret that opened them. */
+  /**
+   * Switches to new credentials, and renews the open sessions before peers revoke the old secret.
+   */
   useCredentials(secret: string | null, ca: string | undefined): void {
     if (secret === this.options.secret && ca === this.options.ca) return;
     this.options = { ...this.options, secret, ca };
     for (const { link } of this.peers.values()) link.renew();
   }
 
-  /** The membership has changed. Links to members whose addresses have changed are closed. */
+  /** Handles a change of membership by closing the links to members whose URLs have changed. */
   onMembership(): void {
     for (const [id, peer] of this.peers) {
       if (peer.url === this.options.memberOf(id)?.url) continue;
@@ -81,7 +83,7 @@ export class RpcClient implements PeerCaller {
     );
   }
 
-  /** Sums over all peers: calls, the batches in which they were written, and sessions opened. */
+  /** Totals over all peers: calls sent, batches written (`pieces`), and sessions opened. */
   get counters(): { calls: number; pieces: number; sessions: number } {
     const sum = { calls: 0, pieces: 0, sessions: 0 };
     for (const { link: { counters } } of this.peers.values()) {
@@ -96,7 +98,9 @@ export class RpcClient implements PeerCaller {
     for (const { link } of this.peers.values()) link.close();
   }
 
-  /** Makes the link at the first call to a member; null if the node is not a member. */
+  /**
+   * Creates the link to a member at the first call to it. Returns null for a non-member or self.
+   */
   private connect(id: NodeId): Peer | null {
     const { memberOf, boot } = this.options;
     const member = memberOf(id);
@@ -112,7 +116,7 @@ export class RpcClient implements PeerCaller {
     const own = { ...envelopeOf(initialConfig, boot), to: member.id };
     const link = new PeerLink({
       url: member.url,
-      // These can change from one session to the next.
+      // These are getters, because their values can change from one session to the next.
       get secret() {
         return current().secret;
       },
@@ -132,7 +136,7 @@ export class RpcClient implements PeerCaller {
   }
 }
 
-/** What is wrong with the envelope of `peer`'s answers; null if nothing is. */
+/** Returns why the envelope is not that of `peer` in this cluster, or null if it is. */
 function validatePeerEnvelope(envelope: unknown, peer: NodeId, cluster: string): string | null {
   const refused = refuseEnvelope(envelope, cluster);
   if (refused !== null) return `another cluster answers: ${refused.message}`;
@@ -140,7 +144,10 @@ function validatePeerEnvelope(envelope: unknown, peer: NodeId, cluster: string):
   return sender === peer ? null : `another node answers at this address: '${sender}'`;
 }
 
-/** Reads one reply; null if it is not JSON-RPC. */
+/**
+ * Parses one JSON-RPC reply into its id and the call's result. Returns null if it is no JSON
+ * object.
+ */
 export function readReply(message: Message): { id: number | null; answer: CallAnswer } | null {
   let json: unknown;
   try {
@@ -160,14 +167,18 @@ function readResult(result: unknown): CallAnswer {
   return { kind: "reply", reply: result as PeerReply };
 }
 
-/** A protocol error of the peer is a reply. After any other error the peer did not accept the call. */
+/**
+ * Converts a JSON-RPC error. An error of the peer's core counts as a reply. Most other errors mean
+ * that the peer did not accept the call.
+ */
 function readError({ code, message, data }: Record<string, unknown>): CallAnswer {
   if (isObject(data) && data["error"] !== undefined) {
     const invalid = validate(ERROR_DATA, data, "data");
     if (invalid !== null) return failed(`the reply is malformed: ${invalid}`);
     return { kind: "reply", reply: { ...data, status: "error" } as PeerReply };
   }
-  // A failed call would make the peer look down, though it serves all that its release knows.
+  // Report this as a reply. A failed call would make the peer look down, when it only runs an older
+  // release.
   if (code === RpcCode.unknownMethod) {
     const why = "it runs an earlier release, which lacks this call: finish the upgrade";
     return { kind: "reply", reply: { status: "error", error: refusal("unknown-method", why) } };

@@ -1,4 +1,4 @@
-/** The guards of a client's request and its answer, which travel between nodes when it is forwarded. */
+/** The guards for a client's request and its reply, which nodes exchange when they forward it. */
 import type { Span } from "../../lib/dynamo/ring/span.ts";
 import type {
   ClientReply,
@@ -13,7 +13,7 @@ import * as g from "../codec/guards.ts";
 import { BASE64, CONTENT_TYPE, CONTEXT, DOT, ID, KEY, SIBLINGS } from "../codec/record_guards.ts";
 import { POSITION, REGISTER } from "./membership_guards.ts";
 
-/** The core checks the exact range of each option. */
+/** A loose guard for a numeric request option. The core checks each option's exact range. */
 const OPTION = g.optional(g.integer(0, TIMEOUT_MS_MAX));
 const OPTIONS: g.Fields<RequestOptions> = {
   r: OPTION,
@@ -48,7 +48,7 @@ const ERROR = g.object<DynamoError>({
   registers: g.optional(g.list(REGISTER)),
 });
 
-/** Any call can be answered with this, as the data of a JSON-RPC error. */
+/** Guards the `data` of a JSON-RPC error from the core, with which any call can be answered. */
 export const ERROR_DATA: g.Guard<Omit<ErrorReply, "status">> = g.object({ error: ERROR });
 
 const TRACE = g.object<ReplicaTrace>({

@@ -1,8 +1,10 @@
 /**
- * Large values travel only where they are missing. A get asks every replica, and most have the same
- * versions as the coordinator. So where this node has large values of a key, it asks its peers for a
- * *brief* answer, which omits them, and completes it from its own disk. Only if a peer has others, it is
- * asked again for everything. The protocol core notices nothing of it.
+ * Avoids sending large values to a coordinator that already has them.
+ *
+ * A get asks every replica, and most have the same versions as the coordinator. So if this node has
+ * large values of a key, it asks its peers for a *brief* answer, which omits large values, and
+ * fills them in from its own disk. Only a peer with other versions is asked again, for its full
+ * answer. The protocol core sees none of this.
  */
 import { positionOf } from "../../lib/dynamo/ring/position.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
@@ -19,20 +21,23 @@ export type GetRequest = Extract<PeerRequest, { method: "replica.get" }> & {
 
 type RecordReply = Extract<PeerReply, { status: "record" }>;
 
-/** The number of a sibling that has an empty value instead of its own, and the length of that. */
+/** A value left out of a brief answer: the index of its sibling, and the value's base64 length. */
 export type Omission = readonly [sibling: number, characters: number];
 
 export type BriefReply = RecordReply & { readonly omitted?: readonly Omission[] };
 
-/** Shorter values cost less than finding out who has them. */
+/** Shorter values are always sent, which costs less than finding out who has them. */
 const OMITTED_CHARACTERS_MIN = 4_096;
 
-/** A disk that takes this much longer than the peer may hang. Then the peer is asked for everything, ms. */
+/**
+ * How long to wait for the local disk after the peer has answered. The disk may be hanging, so the
+ * peer is then asked for its full answer.
+ */
 const OWN_DISK_MS_MAX = 20;
 
 type OwnRecords = Pick<RecordStore, "sizeOf" | "load">;
 
-/** The reply without large values. */
+/** Returns a brief reply: large values are replaced with "", and listed in `omitted`. */
 export function briefOf(reply: PeerReply): PeerReply {
   if (reply.status !== "record") return reply;
   const omitted: Omission[] = [];
@@ -45,7 +50,7 @@ export function briefOf(reply: PeerReply): PeerReply {
   return omitted.length === 0 ? reply : { ...reply, siblings, omitted } as BriefReply;
 }
 
-/** Asks for brief answers to gets, and completes them. */
+/** A `PeerCaller` that asks for brief answers to gets, and fills in the values from local disk. */
 export class KnownValueCaller implements PeerCaller {
   constructor(private readonly peers: PeerCaller, private readonly store: OwnRecords) {}
 
@@ -78,11 +83,11 @@ export class KnownValueCaller implements PeerCaller {
     });
   }
 
-  /** This node's versions of the key; null if it has no large value. */
+  /** Starts loading this node's versions of the key. Returns null if its record is not large. */
   private ownLarge(key: string): Promise<Siblings> | null {
     const position = positionOf(key);
     if (this.store.sizeOf(key, position) < OMITTED_CHARACTERS_MIN) return null;
-    // The coordinator reads its own copy at the same time, and shares this access to the disk.
+    // The coordinator reads its own copy at the same time, so both reads share one disk access.
     return this.store.load(key, position).then(siblingsOf, () => []);
   }
 }
@@ -95,12 +100,12 @@ function isBrief(
   return outcome.kind === "reply" && (outcome.reply as BriefReply).omitted !== undefined;
 }
 
-/** The versions, or none if they do not arrive within this time. */
+/** Returns the versions, or an empty list if they do not arrive within `waitMs`. */
 async function orNone(versions: Promise<Siblings>, waitMs: number): Promise<Siblings> {
   return await waitAtMost(waitMs, versions) ?? [];
 }
 
-/** The reply with our own copies of the omitted values; null if one is missing. */
+/** Fills a brief reply's omitted values in from local versions. Returns null if one is missing. */
 function completed(brief: Required<BriefReply>, own: Siblings): CallAnswer | null {
   const { omitted, ...reply } = brief;
   const siblings = [...reply.siblings];

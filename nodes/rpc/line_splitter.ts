@@ -1,14 +1,16 @@
-/** Splits a stream of text, which arrives in arbitrary pieces, into lines. */
+/** Splits a stream of text, which arrives in chunks of any size, into lines. */
 
 export class LineSplitter {
-  /** The pieces of the unfinished line. They are joined once, at its end, to avoid copies. */
+  /** The chunks of the unfinished line. They are joined only once, at its end, to avoid copies. */
   private pieces: string[] = [];
   private length = 0;
 
-  /** `charactersMax`: the longest line that is allowed. */
+  /** `charactersMax` is the length of the longest line that is allowed. */
   constructor(private readonly charactersMax: number) {}
 
-  /** The lines that are complete with `text`, without empty ones. Throws if a line is too long. */
+  /**
+   * Takes a chunk, and returns the non-empty lines that it completes. Throws if one is too long.
+   */
   take(text: string): string[] {
     let end = text.indexOf("\n");
     if (end === -1) {

@@ -1,4 +1,4 @@
-/** The guards of what nodes know about the cluster, which they send to each other and store. */
+/** The guards for the membership state that nodes send to each other and store on disk. */
 import type {
   MemberEntry,
   MembershipDocument,
@@ -16,15 +16,17 @@ import { POSITION as POSITION_FORM, URL_CHARACTERS_MAX } from "../../lib/node_ap
 import * as g from "../codec/guards.ts";
 import { ID } from "../codec/record_guards.ts";
 
-/** Current and former members. */
+/** The most entries in a list of members, counting both current and former ones. */
 const MEMBERS_LIMIT = 10_000;
-/** Owners of one range. There are N, and more only during a transfer. */
+/** The most owners of one range. A range has N owners, and more only during a transfer. */
 const OWNERS_LIMIT = 1_000;
 const REMOVED_DATA_LIMIT = 1_000;
-/** Tokens of one node. */
+/** The most ring tokens that one node may have. */
 const TOKENS_LIMIT = 10_000;
 
-/** A digest or a name. That of a membership is empty if nothing differs from the initial one. */
+/**
+ * Guards a digest or a name. It may be empty, as is the digest of an unchanged initial membership.
+ */
 export const SHORT_TEXT: g.Guard<string> = g.textOfLength(0, 64);
 export const ZONE: g.Guard<string> = g.textOfLength(1, 64);
 export const WEIGHT: g.Guard<number> = g.refined(g.NUMBER, "be above 0", (weight) => weight > 0);
@@ -110,7 +112,10 @@ export const MEMBERSHIP: g.Guard<MembershipState> = g.object({
   restored: g.optional(RESTORED),
 });
 
-/** A node does not start on a document that fails this, so it must accept what any release has stored. */
+/**
+ * Guards the membership on disk. A node does not start if this fails, so it must accept what any
+ * release has stored.
+ */
 export const STORED_MEMBERSHIP: g.Guard<MembershipDocument> = g.object({
   state: MEMBERSHIP,
   marks: g.list(

@@ -1,9 +1,9 @@
 /**
- * The guards of peers' requests and replies. Bytes from outside are input, never an invariant, so a
- * message that does not fit its type is refused before the core sees it.
+ * The guards for peers' requests and replies. Data from the network is never trusted, so a message
+ * that does not fit its type is refused before the core sees it.
  *
- * `lib/dynamo/types/peer_messages.ts` declares the messages and says what their fields mean. A field
- * that is added there fails the type check until it has a guard here.
+ * `lib/dynamo/types/peer_messages.ts` declares the messages and says what their fields mean. A
+ * field that is added there fails the type check until it has a guard here.
  */
 import type { StateLine } from "../../lib/dynamo/gossip/gossip_core.ts";
 import {
@@ -36,12 +36,12 @@ import {
   SHORT_TEXT,
 } from "./membership_guards.ts";
 
-/** On the wire, a get and its reply have one more field each: see `known_values.ts`. */
+/** The params of any call on the wire. A get has the extra field `brief` (`known_values.ts`). */
 type Params = Exclude<Question, { method: "replica.get" }> | Omit<GetRequest, keyof Timed>;
-/** An error is no result: it travels as an error of JSON-RPC. */
+/** The result of any call on the wire. Errors are excluded, as they travel as JSON-RPC errors. */
 type Result = Exclude<PeerReply, { status: "record" | "error" }> | BriefReply;
 
-/** A node asks about one page of its disk at a time. */
+/** The most keys in one request. A node asks about one page of its disk at a time. */
 const ASKED_KEYS_LIMIT = 10_000;
 
 const isHash = (digits: string): boolean => /^[0-9a-f]{16}$/.test(digits);
@@ -72,7 +72,7 @@ const STATE_LINE = g.tuple<StateLine>([
   LIFE_FIELDS.writes,
   g.COUNT, // heartbeat
   g.integer(1), // intervalMs
-  // A settled node omits its status, because most nodes are settled and every message would have it.
+  // The status of the node's disk. It is omitted when "settled", the usual case, to save bytes.
   g.optional(g.oneOf("unconfirmed", "recovering")),
 ]);
 const TIMED = g.object<Timed>({ timeline: g.optional(g.COUNT) });

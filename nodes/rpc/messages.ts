@@ -1,13 +1,14 @@
 /**
- * The messages between nodes: JSON-RPC 2.0 (https://www.jsonrpc.org/specification) over `POST /rpc`,
- * with support for batches.
+ * The messages between nodes: JSON-RPC 2.0 (https://www.jsonrpc.org/specification) over `POST
+ * /rpc`, with support for batches.
  *
- * Every request and reply has an envelope: protocol version, cluster, sender and the sender's
- * incarnation. So a node detects that another cluster uses a peer's port, or that a peer has another
- * version. A stream sends the envelope once in each direction, in the headers of its request and
- * response. A single call has it in its params, and a reply in its result or in the error's data.
+ * Every request and reply has an *envelope*: the protocol version, the cluster, the sender and the
+ * sender's incarnation. With it, a node detects that another cluster is using a peer's port, or
+ * that a peer has another version. A stream sends the envelope once in each direction, in the
+ * headers of its request and response. A single call has it in its params, and a single reply in
+ * its result or in its error's data.
  *
- * In a stream, large values travel beside the JSON (`attachments.ts`).
+ * In a stream, large values travel as attachments next to the JSON (`attachments.ts`).
  */
 import type { Boot } from "../../lib/dynamo/types/boot.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
@@ -21,25 +22,26 @@ import * as g from "../codec/guards.ts";
 import { ID } from "../codec/record_guards.ts";
 
 /**
- * Nodes with different versions refuse each other's calls, so a cluster could not be upgraded node by
- * node across a change of it. A new method or optional field leaves it as it is.
+ * The version of the protocol between nodes. Nodes with different versions refuse each other, so
+ * changing it rules out a rolling upgrade. A new method or optional field needs no new version.
  */
 export const PROTOCOL_VERSION = 8;
 export const RPC_PATH = "/rpc";
-/** The content type of a stream: one JSON-RPC message in each line (https://jsonlines.org). */
+/** The content type of an RPC stream: one JSON-RPC message per line (https://jsonlines.org). */
 export const JSON_LINES = "application/jsonl";
-/** The header with the envelope of a stream, as JSON. */
+/** The HTTP header that carries the envelope of an RPC stream, as JSON. */
 export const ENVELOPE_HEADER = "dynamo-envelope";
 
-/** A server refuses larger batches; our client sends smaller ones. */
+/** The most calls in a JSON-RPC batch that a server accepts. Nodes themselves send fewer. */
 export const BATCH_CALLS_LIMIT = 1_024;
-/** Enough for a record with the maximum of siblings, in JSON. */
+/** The limit on one message. It fits the JSON of a record with the most siblings allowed. */
 export const RPC_BYTES_MAX = 80 * 1_048_576;
 
 /**
- * A node that stops sends an error with this id, which no call has, on each peer's stream. The peer then
- * ends its calls on that stream, and still gets all answers. So no call is on its way when the connection
- * closes. Unlike HTTP/2's GOAWAY, this passes through proxies. Earlier releases ignore it.
+ * The reserved JSON-RPC id of the error that a stopping node sends on each peer's stream. The peer
+ * then sends no more calls on that stream, but still gets all answers. So no call is in flight when
+ * the connection closes. Unlike HTTP/2's GOAWAY, this signal passes through proxies. Earlier
+ * releases ignore it.
  */
 export const STOPPING_ID = 0;
 
@@ -49,13 +51,13 @@ export const RpcCode = {
   unknownMethod: -32601,
   invalidParams: -32602,
   internal: -32603,
-  /** The node is overloaded; nothing was done. */
+  /** The node is overloaded or stopping, and has not processed the call. */
   overloaded: -32000,
   otherVersion: -32001,
   otherCluster: -32002,
-  /** The call is for another node than the one that received it. */
+  /** The call was addressed to a different node than the one that received it. */
   otherNode: -32003,
-  /** The protocol core refused; `data.error` has the reason. */
+  /** The protocol core refused the call. `data.error` has the reason. */
   refused: -32010,
 } as const;
 
@@ -64,25 +66,27 @@ export interface Envelope {
   readonly cluster: string;
   readonly sender: NodeId;
   readonly incarnation: number;
-  /** Only in a stream's request: the node that the stream is for. */
+  /** The id of the node that the caller means to reach. Only a stream's request has it. */
   readonly to?: NodeId;
 }
 
-/** What a node adds to the envelope of a stream. Each field is optional, as older nodes send none. */
+/**
+ * What a node adds to a stream's envelope about itself. All is optional, as older nodes send none.
+ */
 export interface Introduction {
-  /** Names the founding of its cluster: see `clusterIdsOf`. */
+  /** The ids that identify the founding of the sender's cluster. See `clusterIdsOf`. */
   readonly clusterIds?: readonly string[];
-  /** Where it is reached. */
+  /** The URL at which the sender can be reached. */
   readonly url?: string;
-  /** Its tunable settings. */
+  /** The sender's values of the cluster settings that can be tuned. */
   readonly settings?: Readonly<Record<string, unknown>>;
-  /** The keys that open context tokens, also those of earlier secrets. */
+  /** The sender's keys for verifying context tokens, including those of earlier secrets. */
   readonly sealKeys?: readonly string[];
-  /** The rule by which it spreads owners over zones, if its cluster has one. */
+  /** The rule by which the sender spreads owners over zones, if its cluster has one. */
   readonly zoneRule?: string | undefined;
-  /** Whom it serves at `/kv`: see `host/kv_gate.ts`. */
+  /** Which clients the sender serves at `/kv`, as a `KvAccess`. See `host/kv_gate.ts`. */
   readonly kvAccess?: string;
-  /** It names its timeline in its calls: see `recovery/timelines.ts`. */
+  /** Set if the sender names its timeline in its calls. See `recovery/timelines.ts`. */
   readonly hasTimelines?: true;
 }
 
@@ -101,16 +105,16 @@ const ENVELOPE = g.object<Envelope & Introduction>({
   hasTimelines: g.FLAG,
 });
 
-/** Introduces this node when a stream opens, and judges the node at the other end. */
+/** Introduces this node when a stream opens, and decides whether to accept the other node. */
 export interface Handshake {
   introduction(): Introduction;
-  /** Why the node that opens a stream is refused; null if it is served. */
+  /** Checks a node that is opening a stream to this one. Returns why it is refused, or null. */
   onCaller(envelope: Envelope & Introduction): string | null;
-  /** Why the node that has accepted a stream is not used; null if it is. */
+  /** Checks a node that has accepted this node's stream. Returns why not to use it, or null. */
   onCallee(envelope: Envelope & Introduction): string | null;
 }
 
-/** For a node that tells and asks nothing beyond the envelope. */
+/** A handshake that adds nothing to the envelope, and accepts every node. */
 export const NO_HANDSHAKE: Handshake = {
   introduction: () => ({}),
   onCaller: () => null,
@@ -133,7 +137,9 @@ export function envelopeOf(initialConfig: InitialClusterConfig, boot: Boot): Env
   };
 }
 
-/** The error of an envelope from outside `cluster`, or of a malformed one; null if it is valid. */
+/**
+ * Returns the error for an envelope that is malformed, or of another version or cluster; else null.
+ */
 export function refuseEnvelope(given: unknown, cluster: string): RpcError | null {
   if (!g.isObject(given)) {
     return { code: RpcCode.invalidParams, message: "params need an envelope: it is missing" };
@@ -157,7 +163,7 @@ export function refuseEnvelope(given: unknown, cluster: string): RpcError | null
   return { code: RpcCode.invalidParams, message: `the envelope's ${invalid}` };
 }
 
-/** The envelope in a stream's header; null if it is missing or not JSON. */
+/** Parses the envelope in a stream's header. Returns null if the header is missing or not JSON. */
 export function parseEnvelope(header: string | null | undefined): unknown {
   try {
     return JSON.parse(header ?? "null");
@@ -166,12 +172,12 @@ export function parseEnvelope(header: string | null | undefined): unknown {
   }
 }
 
-/** Composes the messages of one node. It writes all fields of each, so a new one needs nothing here. */
+/** Serialises a node's RPC messages. It writes all fields, so a new field needs no change here. */
 export class RpcWriter {
-  /** The envelope as a JSON member; empty in a stream. */
+  /** The text `"envelope":{…}` to insert into each message. It is empty for a stream. */
   private readonly envelope: string;
 
-  /** `envelope` is added to every message; null if the stream's header has it. */
+  /** `envelope` is added to every message. Pass null for a stream, whose header carries it. */
   constructor(envelope: Envelope | null) {
     this.envelope = envelope === null ? "" : `"envelope":${JSON.stringify(envelope)}`;
   }
@@ -187,7 +193,7 @@ export class RpcWriter {
     };
   }
 
-  /** The answer to a call. An error of the core becomes a JSON-RPC error. */
+  /** Serialises the core's reply to a call. An error of the core becomes a JSON-RPC error. */
   reply(id: string, reply: PeerReply): Message {
     if (reply.status !== "error") return this.result(id, reply);
     const { status: _, ...data } = reply;
@@ -195,7 +201,7 @@ export class RpcWriter {
     return this.error(id, { code, message: reply.error.message, data });
   }
 
-  /** A result from an object, with the envelope added. */
+  /** Serialises a successful JSON-RPC result, and adds the envelope if one is needed. */
   result(id: string, result: object): Message {
     const { text, values } = this.json(result, bringsLargeValue(result as PeerReply));
     return { text: `{"jsonrpc":"2.0","id":${id},"result":${this.enveloped(text)}}`, values };
@@ -213,7 +219,7 @@ export class RpcWriter {
     if (request.method !== "replica.put") {
       return this.json({ ...request, method: undefined }, isForwardedPut(request));
     }
-    // The siblings may be JSON already, as the disk and the other peers get them too.
+    // Reuse the siblings' cached JSON if there is any, as the disk and other peers get it too.
     const { siblings, encoded }: PutRequest = request;
     const { text, values } = encoded?.hasLargeValue === false
       ? plainMessage(encoded.json)
@@ -227,13 +233,15 @@ export class RpcWriter {
     return { text: `${rest.slice(0, -1)},"siblings":${text}}`, values };
   }
 
-  /** The JSON of an object, with the envelope as its first member. */
+  /** Inserts the envelope as the first member of an object's JSON text. */
   private enveloped(object: string): string {
     if (this.envelope === "") return object;
     return `{${this.envelope}${object === "{}" ? "" : ","}${object.slice(1)}`;
   }
 
-  /** A single call is only JSON. In a stream, whose messages have no envelope, large values are beside it. */
+  /**
+   * Serialises a value. Large values become attachments, but only in a stream, not a single call.
+   */
   private json(given: unknown, hasLarge: boolean): Message {
     if (!hasLarge || this.envelope !== "") return plainMessage(JSON.stringify(given));
     const values: string[] = [];

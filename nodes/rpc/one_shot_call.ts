@@ -1,44 +1,45 @@
 /**
- * A single call to an address that may not belong to a member, or not to a node at all: the open
- * methods of `POST /rpc`. Members call each other over `PeerLink`s.
+ * Makes a single call to an address that may not be a member's, or not a node's at all. It is for
+ * the methods of `POST /rpc` that need no envelope. Members call each other over `PeerLink`s.
  *
- * The caller waits for the name lookup, and for a limited time at each later step. A call that it has
- * given up goes on: if the answer comes after all, the link is slow, and the next call waits longer.
+ * The caller waits for the name lookup, and for a limited time at each later step. A call that has
+ * timed out continues in the background. If its answer still comes, the link is just slow, and the
+ * next call waits longer.
  */
 import { plainMessage } from "./attachments.ts";
 import { RpcCode } from "./messages.ts";
 import { RpcSession } from "./session.ts";
 import { isObject } from "../codec/guards.ts";
 
-/** How long to wait at a step, in ms, beyond twice the time of the last call. */
+/** The time limit for each step of a call. Twice the duration of the last call is added to it. */
 const STEP_MS = 5_000;
-/** How long a call goes on that was given up, in ms. */
+/** How long a call continues in the background after it has timed out. */
 const LATE_MS = 60_000;
 
-/** By URL: how long the last call took from its connection on, if it was answered, in ms. */
+/** For each URL, how long its last answered call took, without the name lookup, in ms. */
 const lastCalls = new Map<string, number>();
-/** The URLs to which a late call goes on. There is one such call at most for each. */
+/** The URLs that have a timed-out call still running. Each URL has at most one such call. */
 const late = new Set<string>();
 
 interface OneShotCallOptions {
   readonly secret: string | null;
-  /** Certificates to trust in addition to the system's, PEM. */
+  /** Certificates to trust in addition to the system's, as PEM text. */
   readonly ca?: string | undefined;
-  /** A limit for the whole call, for a caller that can do without the answer. */
+  /** A fixed time limit for the whole call, for a caller that can do without the answer. */
   readonly timeoutMs?: number;
-  /** In place of {@link STEP_MS}. */
+  /** The time limit for each step, if it should differ from {@link STEP_MS}. */
   readonly stepMs?: number;
   readonly params?: object;
 }
 
-/** Why there is no answer. The message is made to follow "Cannot …: ". */
+/** The error of a failed one-shot call. Its message is worded to follow "Cannot …: ". */
 export class OneShotCallError extends Error {
   override name = "OneShotCallError";
 
   /**
-   * `isRefusal`: asking again will not help. The node has refused, its certificate is not trusted, or
-   * the server is no node. False if nobody has answered, or if the node is starting or stopping.
-   * `data` is that of the node's error, unchecked.
+   * `isRefusal` is true if asking again will not help: the node has refused, its certificate is not
+   * trusted, or the server is not a node. It is false if nobody answered, or if the node is
+   * starting or stopping. `data` is the unchecked `data` of the node's JSON-RPC error.
    */
   constructor(
     message: string,
@@ -50,7 +51,9 @@ export class OneShotCallError extends Error {
   }
 }
 
-/** The result of a call of `method`. Throws {@link OneShotCallError}. */
+/**
+ * Calls `method` at the URL, and returns its result. Throws {@link OneShotCallError} on failure.
+ */
 export async function askNode(
   url: string,
   method: "initial-config" | "identify" | "call-back",
@@ -60,7 +63,7 @@ export async function askNode(
   return resultIn(await answerTo(call, url, options));
 }
 
-/** How long the last call to this URL took, without its name lookup; 0 if it had no answer. */
+/** Returns how long the last call to this URL took, without its name lookup; 0 if unanswered. */
 export function lastCallMs(url: string): number {
   return lastCalls.get(url) ?? 0;
 }
@@ -87,7 +90,7 @@ function answerTo(call: string, url: string, options: OneShotCallOptions): Promi
   const check = (): void => {
     const leftMs = timeoutMs === undefined ? limitMs - session.steps.waitedMs : 0;
     if (leftMs > 0) return void (timer = setTimeout(check, leftMs));
-    // Joining nodes of earlier releases go by the end of this text.
+    // Do not change the end of this text: joining nodes of earlier releases match on it.
     const reason = `waiting for the ${session.steps.current}: no answer within ${limitMs} ms`;
     reject(new OneShotCallError(reason, false));
     if (timeoutMs === undefined) lastCalls.delete(url);

@@ -1,18 +1,20 @@
-/** Calls to peers, as a host sees them: `client.ts` makes them, `nodes/faults` may stand in between. */
+/**
+ * The interface by which a host calls peers. `client.ts` implements it; `nodes/faults` wraps it.
+ */
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { PeerReply, PeerRequest } from "../../lib/dynamo/types/peer_messages.ts";
 import type { EncodedSiblings } from "../codec/encoded_siblings.ts";
 
-/** Why calls to a member's former address fail. It says nothing about the new one. */
+/** The failure reason of calls to a member's old address. It says nothing about the new address. */
 export const ADDRESS_CHANGED = "the address is no longer used";
 
-/** Begins the reason if the peer's certificate is refused, or if the peer does not speak TLS. */
+/** The prefix of a call's failure reason if the peer's certificate is refused or it lacks TLS. */
 export const TLS_FAILED = "TLS failed: ";
 
-/** Begins the reason if a call's time ran out before a connection opened. The slow step follows. */
+/** The prefix of the failure reason of a call that timed out while connecting. A step follows. */
 export const STILL_CONNECTING = "the peer could not be reached in time: waiting for the ";
 
-/** How a call ended. */
+/** The result of a call to a peer: its reply, or the reason why the call failed. */
 export type CallAnswer =
   | { readonly kind: "reply"; readonly reply: PeerReply }
   | {
@@ -22,7 +24,9 @@ export type CallAnswer =
     readonly undelivered: boolean;
   };
 
-/** A write of a replica may bring its siblings as they were encoded for the disk and other peers. */
+/**
+ * A `replica.put` that may carry its siblings' cached encoding, shared with disk and other peers.
+ */
 export type PutRequest = Extract<PeerRequest, { method: "replica.put" }> & {
   readonly encoded?: EncodedSiblings;
 };
@@ -37,7 +41,9 @@ export interface PeerCaller {
   ): void;
 }
 
-/** Fails a call that was not sent, after the caller has returned. */
+/**
+ * Fails a call that was never sent. The failure is reported in a microtask, never synchronously.
+ */
 export function refuseCall(answer: (answer: CallAnswer) => void, reason: string): void {
   queueMicrotask(() => answer({ kind: "failed", reason, undelivered: true }));
 }

@@ -1,14 +1,15 @@
 /**
- * The calls from this node to one peer.
+ * Carries the calls from this node to one peer.
  *
- * Calls are messages of one long request, and their answers come back in any order. The calls made in one
- * turn of the event loop are written as one batch, which makes many calls cheap: measured, 84 µs of
- * CPU time for a single call, 5 µs for each of 30. But while calls come one by one, each is written
- * at once: a single client's get then takes a tenth less time.
+ * Calls are messages in one long HTTP request, a *session*, and their answers come back in any
+ * order. The calls made in one turn of the event loop are written as one batch, which makes them
+ * cheap: a single call costs 84 µs of CPU time, and each of 30 only 5 µs. But while calls come one
+ * at a time, each is written at once, which makes a single client's get a tenth faster.
  *
- * When a session is silent for too long, the next calls use a new one. Measured, an old session needs
- * 1.5 s to recover from a network cut, and a new one opens in 2 ms. While a peer is stopped, no new
- * session opens. Calls to it then fail as *undelivered*, so a write can be sent to another node.
+ * When a session is silent for too long, the next calls use a new one: after a network partition,
+ * an old session needs 1.5 s to recover, and a new one opens in 2 ms. While a peer is frozen, no
+ * new session opens. Calls to it then fail as *undelivered*, so a write can be sent to another
+ * node.
  */
 import { IdTable } from "../../lib/dynamo/util/id_table.ts";
 import { bytesOf, charactersOf, type Message } from "./attachments.ts";
@@ -20,13 +21,13 @@ import type { MethodTraffic } from "./traffic.ts";
 
 export class OutgoingCall {
   readonly characters: number;
-  /** Null until the call is written. */
+  /** The session on which the call was written. Null while the call is still queued. */
   session: RpcSession | null = null;
   sentAt = 0;
 
   /**
-   * `id` is unique on a link. `deadline` is when the caller stops waiting, ms of `performance.now()`.
-   * The bytes of the peer's answer are added to `traffic`.
+   * `id` must be unique on its link. `deadline` is the `performance.now()` at which the caller
+   * stops waiting. The bytes of the peer's answer are added to `traffic`.
    */
   constructor(
     readonly id: number,
@@ -39,48 +40,52 @@ export class OutgoingCall {
   }
 }
 
-/** Reads one reply. Its id names the call that it answers; null if it has none. */
+/** Parses one reply, or returns null. `id` names the call that it answers, if the reply says. */
 type ReplyReader = (
   message: Message,
 ) => { readonly id: number | null; readonly answer: CallAnswer } | null;
 
-/** A batch ends after this many calls, or with the call that exceeds the characters. */
+/**
+ * The most calls in one batch. A batch also ends with the call that reaches the character limit.
+ */
 const BATCH_CALLS_MAX = 256;
 const BATCH_CHARACTERS_MAX = 262_144;
 /**
- * The most calls that wait for a peer, to be written or to be answered, and their characters together.
- * Further ones fail at once and are *undelivered*. A single call of any length is always taken.
+ * The most calls, and their total characters, that may be queued or unanswered for one peer.
+ * Further calls fail at once as *undelivered*. A lone call is accepted whatever its length.
  */
 const CALLS_MAX = 50_000;
 const CHARACTERS_MAX = 128 * 1_048_576;
-/** If a session with pending calls is silent for this long and two round trips, a new one is tried. */
+/** A session with pending calls is replaced if it is silent for this long plus two round trips. */
 const SILENCE_MS = 1_000;
 const SWEEP_MS = 100;
-/** How long a sweep lets answers be read. */
+/**
+ * How long a sweep for late calls is delayed, so that answers which have arrived are read first.
+ */
 const READ_MS = 10;
-/** Deno does not promise to read a socket between two timers, so a late answer gets many turns. */
+/** The extra turns that a late call's answer gets. Deno may not read sockets between two timers. */
 const READ_TURNS = 10;
-/** After a failed attempt to connect, calls wait this long and share the next attempt. */
+/** After a failed attempt to connect, calls wait this long and then share the next attempt. */
 const RECONNECT_MS = 10;
 
 export class PeerLink {
-  /** The session that has opened, and takes new calls. */
+  /** The open session that takes new calls, or null if there is none. */
   private session: RpcSession | null = null;
   private readonly attempts = new Attempts(() => this.newSession());
   private queue: OutgoingCall[] = [];
-  /** Of all calls without an answer. */
+  /** The total characters of all calls that are queued or waiting for an answer. */
   private characters = 0;
   /** Calls that were written and have no answer yet. */
   private readonly pending = new IdTable<OutgoingCall>();
-  /** Sessions that are not written to any more, but may still bring answers. */
+  /** Old sessions that take no new calls, but may still deliver answers. */
   private readonly retired = new Set<RpcSession>();
   private flushing = false;
-  /** Whether the last call was made while no other one was under way. */
+  /** True if no other call was queued or pending when the last call was made. */
   private wasLastCallAlone = false;
   private sweeper: ReturnType<typeof setTimeout> | undefined;
   private pause: ReturnType<typeof setTimeout> | undefined;
   private isClosed = false;
-  /** For `/metrics`; `pieces` counts batches. */
+  /** Counters for `/metrics`: calls sent, batches written (`pieces`), and sessions opened. */
   readonly counters = { calls: 0, pieces: 0, sessions: 0 };
 
   constructor(private readonly options: SessionOptions, private readonly read: ReplyReader) {}
@@ -108,7 +113,7 @@ export class PeerLink {
     return `calls with ${this.characters} characters wait for the peer, and ${CHARACTERS_MAX} may`;
   }
 
-  /** Makes further calls on a new session. Those under way still get their answers. */
+  /** Switches to a new session for further calls. Calls already sent still get their answers. */
   renew(): void {
     this.attempts.end();
     const { session } = this;
@@ -128,7 +133,9 @@ export class PeerLink {
     this.failQueued(reason, () => true);
   }
 
-  /** Writes at the end of this turn of the event loop, so that its calls share a batch. */
+  /**
+   * Writes the queue at the end of this turn of the event loop, so that its calls share a batch.
+   */
   private flushSoon(): void {
     if (this.flushing) return;
     this.flushing = true;
@@ -194,7 +201,7 @@ export class PeerLink {
           this.pause = setTimeout(() => this.resume(), RECONNECT_MS);
         }
         this.failPending(session, reason, undelivered);
-        // Queued calls have certainly not arrived, as no session opened for them.
+        // Queued calls were never written, so they fail as certainly undelivered.
         if (wasAttempt || (wasCurrent && undelivered)) this.failQueued(reason, () => true);
       },
     });
@@ -212,7 +219,7 @@ export class PeerLink {
     const reply = this.read(message);
     if (reply === null) return;
     if (reply.id === null) {
-      // The peer could not read a message, and does not say which one.
+      // The peer could not parse a message and cannot say which, so the whole session is dropped.
       session.drop(reply.answer.kind === "failed" ? reply.answer.reason : "a reply without an id");
       return;
     }
@@ -226,24 +233,29 @@ export class PeerLink {
   }
 
   /**
-   * Each turn of the event loop runs its due timers, and only then reads the sockets. So after a pause
-   * of the whole process, a sweep would give up on answers that have long arrived. One timer does not
-   * help: after a second pause, or a busy turn, it is due as the next turn begins. The time is taken
-   * first, as further pauses can come.
+   * Schedules a sweep for late calls, but lets the sockets be read first.
+   *
+   * Each turn of the event loop runs its due timers before it reads sockets. So after the whole
+   * process was paused, an immediate sweep would fail calls whose answers arrived long ago. One
+   * extra timer is not enough: after a second pause or a busy turn, it too is due as the next turn
+   * begins. The sweep uses the time from before these waits, because further pauses can come.
    */
   private sweepSoon(): void {
     const now = performance.now();
     this.sweeper = setTimeout(() => this.sweepAfter(READ_TURNS, now), READ_MS);
   }
 
-  /** While a call seems late, its answer gets up to so many further turns to be read. */
+  /** Sweeps, but while a call seems late, first waits up to `turns` turns for its answer. */
   private sweepAfter(turns: number, now: number): void {
     const seemsLate = [...this.pending.entries()].some(([, { deadline }]) => deadline <= now);
     if (turns === 0 || !seemsLate) return this.sweep(now);
     this.sweeper = setTimeout(() => this.sweepAfter(turns - 1, now));
   }
 
-  /** Fails late calls. It is coarse, because callers have timers of their own. */
+  /**
+   * Fails the calls whose deadlines have passed. It can be coarse, as callers have their own
+   * timers.
+   */
   private sweep(now: number): void {
     const { slowStep } = this.attempts;
     const reason = slowStep === null

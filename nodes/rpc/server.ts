@@ -1,10 +1,10 @@
 /**
  * The server side of `POST /rpc`, with two content types.
  *
- * `application/json` is one call or one batch, answered when all its calls are: for use with curl.
- * `application/jsonl` is a stream, which peers use: each line of the request is a call or a batch, and
- * each line of the response is a result, sent as soon as it is available. So a call that waits for a
- * disk, or for the timeout of a dead node, does not delay others.
+ * `application/json` is one call or one batch, answered when all its calls are done. It is meant
+ * for curl. `application/jsonl` is a stream, which peers use: each line of the request is a call or
+ * a batch, and each line of the response is a result, sent as soon as it is ready. So a call that
+ * waits for a disk, or for the timeout of a dead node, does not delay others.
  */
 import {
   DEPRECATED_INITIAL_CONFIG_METHOD,
@@ -43,12 +43,12 @@ import { type OpenStream, respondWithMessages } from "./stream.ts";
 import { isObject, shown } from "../codec/guards.ts";
 import { isPeerMethod, METHOD_NAMES, validateParams } from "./message_guards.ts";
 
-/** The limits of calls in progress, over all peers, and of their characters; others are refused. */
+/** The limits on the calls in progress from all peers, and on their total characters. */
 const RPC_CALLS_MAX = 20_000;
 const RPC_CHARACTERS_MAX = 256 * 1_048_576;
 /**
- * Screening takes as long as parsing. So a peer's stream is spared it up to the size of a full batch,
- * which is 256 KiB and one more call (`peer_link.ts`).
+ * The limits on the JSON in a peer's stream. Checking JSON's structure takes as long as parsing it,
+ * so that check is skipped up to the size of a full batch: 256 KiB plus one call (`peer_link.ts`).
  */
 const PEER_JSON: JsonForm = { ...DENSE_JSON, smallCharactersMax: 320 * 1_024 };
 const HTTP_CONFLICT = 409;
@@ -60,34 +60,34 @@ type PeerHandler = (
   answer: (reply: PeerReply) => void,
 ) => void;
 
-/** The methods that need the secret but no envelope. */
+/** The handlers of the RPC methods that need the cluster's secret but no envelope. */
 export interface OpenMethods {
-  /** The initial configuration and the current membership, for a node that wants to join. */
+  /** Returns the initial configuration and current membership, for a node that wants to join. */
   readonly initialConfig: () => object;
-  /** The identity of this node. */
+  /** Returns this node's identity, such as its id, for a member that is about to add it. */
   readonly identify: () => object;
-  /** Calls the member that the params name, and tells whether that has worked. */
+  /** Calls back the member that the params name, and reports whether that call worked. */
   readonly callBack?: (params: object) => Promise<object>;
 }
 
 type OpenMethod = "ping" | "initial-config" | "identify" | typeof DEPRECATED_INITIAL_CONFIG_METHOD;
 const OPEN_METHODS: readonly OpenMethod[] = ["ping", "initial-config", "identify"];
 
-/** The request or stream that a call belongs to. */
+/** What is known of the HTTP request or stream in which a call arrived. */
 interface CallContext {
   readonly writer: RpcWriter;
-  /** The stream's sender; null if each call has its own envelope. */
+  /** The node that opened the stream. Null if each call names its sender in its own envelope. */
   readonly from: NodeId | null;
 }
 
 export class RpcServer {
   readonly streams = new OpenStreams();
-  /** The streams with an envelope in their header. Others may be read by people. */
+  /** The open streams of peers, which have an envelope in their header, unlike those from curl. */
   private readonly peerStreams = new Set<OpenStream>();
   private callsInProgress = 0;
   private charactersInProgress = 0;
   private isStopping = false;
-  /** For single calls. In a stream the headers have the envelope. */
+  /** Writes answers with an envelope, for callers that did not send one in a stream's header. */
   private readonly writer: RpcWriter;
   private readonly bareWriter = new RpcWriter(null);
 
@@ -104,7 +104,7 @@ export class RpcServer {
     this.writer = new RpcWriter(envelope);
   }
 
-  /** Answers a request. The caller has checked the secret. */
+  /** Answers a request to `/rpc`. The cluster's secret must already have been checked. */
   async handle(request: Request): Promise<Response> {
     if (request.headers.get("content-type")?.startsWith(JSON_LINES) === true) {
       return this.stream(request);
@@ -139,7 +139,7 @@ export class RpcServer {
     // Without an envelope in the header, for example from curl, each line must have one.
     if (header === null) {
       const context = { writer: this.writer, from: null };
-      // Peers split their streams only at newlines. Other callers may use any reader of lines.
+      // Escape Unicode line ends, as a caller that is not a peer may split lines at those too.
       const onLine = (line: Message, send: (answer: Message | null) => void): void =>
         this.onMessage(line, context, (answer) => {
           send(answer && plainMessage(withEscapedLineEnds(answer.text)));
@@ -162,7 +162,7 @@ export class RpcServer {
 
   private refuseStream(given: unknown): RpcError | null {
     const envelope = given as Envelope;
-    // The name is compared last, so that the handshake hears of callers from all other clusters.
+    // Check all but the cluster's name first, so the handshake also sees callers of other clusters.
     const malformed = refuseEnvelope(given, String(envelope?.cluster));
     if (malformed !== null) return malformed;
     const otherName = refuseEnvelope(given, this.initialConfig.config.cluster);
@@ -191,7 +191,7 @@ export class RpcServer {
     this.peerStreams.clear();
   }
 
-  /** Calls `done` once, with null if there is nothing to answer. */
+  /** Handles a call or a batch. Calls `done` once, with the answer or with null if none is due. */
   private onMessage(
     message: Message,
     context: CallContext,
@@ -228,7 +228,7 @@ export class RpcServer {
     const charactersEach = Math.ceil(characters / calls.length);
     for (const call of calls) {
       this.onCall(call, charactersEach, context, (result) => {
-        // A notification gets no answer.
+        // A notification (a call without an id) has no entry in the batch's answer.
         if (result !== null) results.push(result);
         if (--missing > 0) return;
         const text = `[${results.map(({ text }) => text).join(",")}]`;
@@ -239,7 +239,7 @@ export class RpcServer {
     }
   }
 
-  /** Calls `done` once with the result; null for a notification. */
+  /** Handles one call. Calls `done` once, with the result, or with null for a notification. */
   private onCall(
     call: unknown,
     characters: number,
@@ -290,7 +290,7 @@ export class RpcServer {
     });
   }
 
-  /** Why a further call is refused. One of any length is taken where no other is in progress. */
+  /** Returns why the server has no room for a call, or null. A lone call is never too long. */
   private whyFull(characters: number): string | null {
     if (this.callsInProgress >= RPC_CALLS_MAX) {
       return `the node is overloaded: at most ${RPC_CALLS_MAX} calls can be in progress`;
@@ -300,7 +300,7 @@ export class RpcServer {
     return `the node is overloaded: calls in progress have at most ${RPC_CHARACTERS_MAX} characters`;
   }
 
-  /** Methods that need no envelope, for use with curl and for nodes that want to join. */
+  /** Answers a method that needs no envelope, as called by curl or by a node that wants to join. */
   private openMethod(
     method: OpenMethod,
     id: string,
@@ -349,8 +349,8 @@ export class RpcServer {
     if (refused !== null) return refused;
     const invalid = validateParams(method, params);
     if (invalid !== null) return { code: RpcCode.invalidParams, message: invalid };
-    // The envelope stays in the request, as removing a member would be the most expensive step here.
-    // Nobody else uses the params, so they become the request.
+    // The params object is reused as the request, since nobody else holds it. Its envelope is left
+    // in, because deleting a property would be the most expensive step here.
     params["method"] = method;
     return params as unknown as PeerRequest;
   }

@@ -1,6 +1,6 @@
 /**
- * One HTTP/2 session to a peer, with one stream that sends and receives messages (see `rpc/stream.ts`).
- * A session in an unclear state is dropped completely.
+ * One HTTP/2 connection to a peer, with one stream that sends calls and receives their answers.
+ * `rpc/stream.ts` is the other end. A session in an unclear state is dropped completely.
  */
 import { Buffer } from "node:buffer";
 import { isPassingStatus } from "../../lib/client/results.ts";
@@ -12,41 +12,51 @@ import type { Steps } from "./http2/steps.ts";
 import { ENVELOPE_HEADER, JSON_LINES, RPC_BYTES_MAX, RPC_PATH, RpcCode } from "./messages.ts";
 
 export interface SessionOptions {
-  /** `http://host:port`, or `https://…` for TLS with HTTP/2 negotiated by ALPN. */
+  /** The peer's URL: `http://host:port`, or `https://…` for TLS with HTTP/2 negotiated by ALPN. */
   readonly url: string;
   readonly secret: string | null;
-  /** Certificates to trust in addition to the system's, PEM. */
+  /** Certificates to trust in addition to the system's, as PEM text. */
   readonly ca?: string | undefined;
-  /** Our envelope, as JSON. */
+  /** This node's envelope as JSON, to be sent in the request's header. */
   readonly envelope?: string;
-  /** Checks the peer's envelope; null if it is valid. Called before any message is delivered. */
+  /**
+   * Returns why the peer's envelope is invalid, or null. It runs before any message is delivered.
+   */
   readonly validateEnvelope?: (envelope: string | undefined) => string | null;
 }
 
 interface SessionListener {
-  /** The session has opened, or its buffers have room again: it can be written to. */
+  /**
+   * Is called when the session can be written to: it has opened, or its buffers have room again.
+   */
   onWritable(): void;
   onMessage(message: Message): void;
-  /** It can no longer be written to. Messages can still arrive until {@link SessionListener.onEnd}. */
+  /** Is called when the session takes no more calls. Answers can still arrive until `onEnd`. */
   onClosing(): void;
-  /** The session has ended. `undelivered`: the peer certainly processed nothing of what was written. */
+  /**
+   * Is called when the session has ended. If `undelivered`, the peer certainly processed no call.
+   */
   onEnd(reason: string, undelivered: boolean): void;
 }
 
 const HTTP_OK = 200;
-/** With so many bytes waiting, further calls stay with the caller: it knows that they were not sent. */
+/**
+ * With this many bytes unsent, further calls stay queued in the link, where they count as unsent.
+ */
 const WAITING_BYTES_MAX = 65_536;
-/** How much of the body of a refusal is kept, in bytes. */
+/** The most bytes of an HTTP error's body that are kept, to read its reason from. */
 const REFUSAL_BYTES_MAX = 65_536;
 
 export class RpcSession {
   state: "connecting" | "open" | "closing" | "ended" = "connecting";
-  /** When data last arrived from the peer, ms of `performance.now()`. */
+  /** The `performance.now()` at which data last arrived from the peer. */
   heardAt = -Infinity;
   readonly startedAt = performance.now();
-  /** The link's round trip is at most this: the time to open, or that of the fastest answer since. */
+  /**
+   * An upper bound on the round trip: the shortest of the time to connect and each call's duration.
+   */
   roundTripMs = Infinity;
-  /** The session has ended for a reason that lasts, such as a wrong secret or certificate. */
+  /** True if the session ended for a permanent reason, such as a wrong secret or certificate. */
   wasRefused = false;
   private readonly request: Http2Request;
   private readonly messages = new MessageReader(RPC_BYTES_MAX, (message) => {
@@ -86,18 +96,18 @@ export class RpcSession {
     return this.state === "open" && !this.isFull;
   }
 
-  /** Sends messages. Allowed only while {@link isWritable}. */
+  /** Sends messages. It may be called only while {@link isWritable} is true. */
   write(messages: readonly Message[]): void {
     this.request.write(piecesOf(messages));
     this.isFull = this.request.waitingBytes >= WAITING_BYTES_MAX;
   }
 
-  /** Ends the session and everything in progress on it. */
+  /** Ends the session at once, and fails all calls in progress on it. */
   drop(reason: string): void {
     this.end(reason, this.state === "connecting");
   }
 
-  /** Stops writing. Answers to earlier calls can still arrive. */
+  /** Stops sending on this session. Answers to earlier calls can still arrive. */
   retire(reason = "the connection was replaced"): void {
     this.close(reason);
   }
@@ -153,8 +163,9 @@ export class RpcSession {
 }
 
 /**
- * Reads the body of a refusal. Only a node's own problem document or JSON-RPC error shows that no call was
- * processed. The status does not: a proxy may answer with any, after it has passed the calls on.
+ * Parses the body of an HTTP error. Only a node's own problem document or JSON-RPC error proves
+ * that no call was processed. The status does not, as a proxy may send any status after it has
+ * forwarded the calls.
  */
 function refusalIn(body: Buffer): { message: string; isDefinite: boolean } {
   try {
@@ -168,13 +179,15 @@ function refusalIn(body: Buffer): { message: string; isDefinite: boolean } {
   }
 }
 
-/** `status` is 0 without a response. */
+/** True if a session's failure is permanent. `status` is 0 if no response arrived. */
 function isLasting(status: number, error: unknown): boolean {
   if (status === 0) return isWrongServer(error);
   return status !== HTTP_OK && !isPassingStatus(status);
 }
 
-/** `error` is null if the peer has ended its response. */
+/**
+ * Returns why a session ended, in words. `error` is null if the peer ended its response normally.
+ */
 function reasonOf(error: unknown): string {
   if (error === null) return "the peer has closed the connection";
   const { code, message } = error as { code?: string; message?: string };

@@ -1,37 +1,37 @@
 /**
- * A stream of messages over one HTTP request. Each message of the body can be answered by one at any
- * later time, and the response ends after the last answer.
+ * The server's end of a stream of messages over one HTTP request. Each message in the request's
+ * body can be answered at any later time, and the response ends after the last answer.
  *
- * Measured on Deno 2.9.6: a call with its own HTTP request costs both ends 270 µs of CPU time, a
- * call on a stream 84 µs. With 10 calls in progress a call costs 10 µs, because answers that are ready
- * at the same time are written together.
+ * Streams are used because they are cheap. On Deno 2.9.6, a call with its own HTTP request costs
+ * both ends 270 µs of CPU time, and a call on a stream 84 µs. With 10 calls in progress a call
+ * costs 10 µs, because answers that are ready together are written together.
  */
 import { Buffer } from "node:buffer";
 import { type Message, MessageReader, piecesOf } from "./attachments.ts";
 import { JSON_LINES, RPC_BYTES_MAX } from "./messages.ts";
 
-/** The most bytes that are read at a time. */
+/** The size of the buffer into which the request's body is read. */
 const READ_BYTES = 65_536;
-/** With more unread bytes than this, no further calls are read from the stream. */
+/** While the caller has more bytes of answers unread than this, no further calls are read. */
 const UNREAD_BYTES_SLOW = 4 * 1_048_576;
-/** With more unread bytes than this, the stream is aborted. */
+/** If the caller leaves more bytes of answers unread than this, the stream is aborted. */
 const UNREAD_BYTES_MAX = 256 * 1_048_576;
-/** Up to this size pieces are joined: to copy them takes less time than to write them one by one. */
+/** Chunks up to this total size are joined, as copying them is faster than separate writes. */
 const JOINED_BYTES_MAX = 262_144;
 
-/** Answers a message; `send` is called once, with null if there is nothing to answer. */
+/** Handles one message, and calls `send` once: with its answer, or with null if none is due. */
 type OnMessage = (message: Message, send: (answer: Message | null) => void) => void;
 
 export interface OpenStream {
-  /** Sends a message that answers none. */
+  /** Sends a message that is not the answer to any call, such as the notice of a stop. */
   send(message: Message): void;
   end(): void;
 }
 
-/** Returns a function to call when the stream has ended. */
+/** Is called when a stream opens. Returns a function to be called when that stream has ended. */
 type OnOpen = (stream: OpenStream) => () => void;
 
-/** The response to a request whose body is `body`. */
+/** Reads messages from a request's body, and returns the response that streams their answers. */
 export function respondWithMessages(
   body: ReadableStream<Uint8Array> | null,
   onMessage: OnMessage,
@@ -49,7 +49,7 @@ export function respondWithMessages(
 
 class MessageStream implements UnderlyingDefaultSource<Uint8Array>, OpenStream {
   private controller: ReadableStreamDefaultController<Uint8Array> | null = null;
-  /** The number of unanswered messages. */
+  /** The number of messages that have been read but not yet answered. */
   private open = 0;
   private listening = true;
   private answers: Message[] = [];
@@ -77,7 +77,7 @@ class MessageStream implements UnderlyingDefaultSource<Uint8Array>, OpenStream {
     const messages = new MessageReader(RPC_BYTES_MAX, (message) => this.take(message));
     try {
       const reader = body?.getReader({ mode: "byob" });
-      // The same memory for every read: otherwise each would allocate as much.
+      // Reuse one buffer for all reads. Otherwise each read would allocate a new one.
       let memory = new ArrayBuffer(READ_BYTES);
       while (reader !== undefined && this.controller !== null) {
         const { done, value } = await reader.read(new Uint8Array(memory));
@@ -91,13 +91,15 @@ class MessageStream implements UnderlyingDefaultSource<Uint8Array>, OpenStream {
       this.listening = false;
       this.endIfDone();
     } catch {
-      // The caller disconnected or sent an endless message. The stream is closed without an error, because
-      // the server would log an error for every peer that is killed.
+      // The caller disconnected or sent an oversized message. Close the stream without an error, or
+      // the server would log one for every peer that is killed.
       this.end();
     }
   }
 
-  /** Reads no further message, and discards later answers. */
+  /**
+   * Ends the stream: sends the answers that are ready, reads no more, and discards later answers.
+   */
   end(): void {
     this.flush();
     this.controller?.close();
@@ -109,7 +111,9 @@ class MessageStream implements UnderlyingDefaultSource<Uint8Array>, OpenStream {
     this.onMessage(message, this.answered);
   }
 
-  /** One function for all messages. */
+  /**
+   * Receives each message's answer. All messages share this callback, to save a closure for each.
+   */
   private readonly answered = (answer: Message | null): void => {
     this.open--;
     if (answer !== null) this.send(answer);
@@ -120,7 +124,7 @@ class MessageStream implements UnderlyingDefaultSource<Uint8Array>, OpenStream {
     this.answers.push(answer);
     if (this.flushing) return;
     this.flushing = true;
-    // Further answers of this turn of the event loop are sent together.
+    // Flush at the end of this turn of the event loop, so that its answers are sent together.
     setImmediate(() => {
       this.flushing = false;
       this.flush();

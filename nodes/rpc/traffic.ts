@@ -1,11 +1,12 @@
 /**
- * The traffic of a node's calls to its peers, by method: JSON-RPC bytes without the overhead of HTTP/2.
- * Every message between nodes belongs to a call of one node, so the sum over all nodes is the total.
+ * Counts a node's calls to its peers and their bytes, by method, without the overhead of HTTP/2.
+ * Every message between nodes belongs to exactly one node's call, so the sum over all nodes is the
+ * cluster's total.
  */
 import type { PeerRequest } from "../../lib/dynamo/types/peer_messages.ts";
 import { bytesOf, type Message } from "./attachments.ts";
 
-/** A method. For reads and writes in the background the purpose is added. */
+/** The name under which traffic is counted: a method, plus the purpose for background calls. */
 type TrafficName = PeerRequest["method"] | `${PeerRequest["method"]}/${string}`;
 
 export interface MethodTraffic {
@@ -17,7 +18,9 @@ export interface MethodTraffic {
 export class RpcTraffic {
   private readonly byName = new Map<TrafficName, MethodTraffic>();
 
-  /** Counts a sent call. The caller adds the received bytes to the returned counters. */
+  /**
+   * Counts a sent call. Returns its method's counters, to which the caller adds the reply's bytes.
+   */
   sent(request: PeerRequest, message: Message): MethodTraffic {
     const name = nameOf(request);
     let traffic = this.byName.get(name);

@@ -1,6 +1,7 @@
 /**
- * The sending half of an HTTP/2 connection with one stream. It cuts the request's body into frames, keeps to
- * the peer's flow control (RFC 9113, section 5.2), and writes all that may be sent with one system call.
+ * The sending half of an HTTP/2 connection with one stream. It splits the request's body into
+ * frames, obeys the peer's flow control (RFC 9113, section 5.2), and writes all frames that may be
+ * sent with one system call.
  */
 import {
   Flag,
@@ -13,37 +14,39 @@ import {
 } from "./frames.ts";
 import type { Socket } from "./socket.ts";
 
-/** The first stream of a client, and the only one here. */
+/** The id of a client's first HTTP/2 stream, which is the only stream used here. */
 export const STREAM = 1;
-/** The size of each window until the receiver says otherwise, in bytes. */
+/** The size in bytes of each flow-control window, until the receiver changes it. */
 export const INITIAL_WINDOW_BYTES = 65_535;
 
 const PREFACE = new TextEncoder().encode("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
 const WRITE_BYTES = 16 * (HEADER_BYTES + PAYLOAD_BYTES_MAX);
-/** A peer that asks for answers and does not read them must not fill the memory. */
+/**
+ * The most queued control frames, so that a peer which pings but never reads cannot fill memory.
+ */
 const CONTROL_FRAMES_MAX = 1_000;
-/** Writes hardly ever wait, so all connections of a node share a few buffers. */
+/** The most write buffers kept for reuse. Writes rarely block, so all connections share a few. */
 const SPARE_BUFFERS_MAX = 4;
 const spareBuffers: Uint8Array[] = [];
 
 export class FrameWriter {
-  /** The bytes of the body that wait for the window, or for the write under way. */
+  /** The bytes of the body that are queued, waiting for flow control or for the current write. */
   waitingBytes = 0;
   private readonly body: Uint8Array[] = [];
-  /** Frames without flow control. They overtake the body. */
+  /** The queued frames other than DATA. They have no flow control, and are sent before the body. */
   private readonly control: Frame[] = [];
   private bodyState: "open" | "ending" | "ended" = "open";
   private hasSentPreface = false;
   private isWriting = false;
-  /** How many more bytes of the body the peer accepts. */
+  /** How many more bytes of the body the peer's flow control allows on the connection. */
   private connectionWindow = INITIAL_WINDOW_BYTES;
   private streamWindow = INITIAL_WINDOW_BYTES;
   private initialStreamWindow = INITIAL_WINDOW_BYTES;
 
-  /** `onWritten` is called after each write that had a part of the body. */
+  /** `onWritten` is called after each write that included a part of the body. */
   constructor(private readonly socket: Socket, private readonly onWritten: () => void) {}
 
-  /** Sends a frame other than DATA. Throws {@link Http2Error} if too many wait. */
+  /** Queues a frame other than DATA. Throws {@link Http2Error} if too many are queued. */
   send(frame: Frame): void {
     if (this.control.push(frame) > CONTROL_FRAMES_MAX) {
       throw new Http2Error("the peer does not read what it asks for");
@@ -51,7 +54,9 @@ export class FrameWriter {
     this.flush();
   }
 
-  /** Appends to the body. Nobody may change the pieces afterwards. */
+  /**
+   * Appends chunks to the request's body. They are not copied, so they must not change afterwards.
+   */
   sendBody(pieces: readonly Uint8Array[]): void {
     for (const piece of pieces) {
       this.body.push(piece);
@@ -60,20 +65,20 @@ export class FrameWriter {
     this.flush();
   }
 
-  /** Ends the body after what waits. */
+  /** Ends the request's body once all queued bytes have been sent. */
   endBody(): void {
     if (this.bodyState === "open") this.bodyState = "ending";
     this.flush();
   }
 
-  /** The peer accepts so many more bytes, on the stream or with stream 0 on the connection. */
+  /** Handles WINDOW_UPDATE: widens the stream's window, or the connection's if `stream` is 0. */
   onWindowUpdate(stream: number, bytes: number): void {
     if (stream === STREAM) this.streamWindow += bytes;
     else if (stream === 0) this.connectionWindow += bytes;
     this.flush();
   }
 
-  /** The window of an open stream changes with the setting, even to below zero (section 6.9.2). */
+  /** Applies a new initial window size to the open stream, even below zero (RFC 9113, 6.9.2). */
   onInitialWindow(bytes: number): void {
     this.streamWindow += bytes - this.initialStreamWindow;
     this.initialStreamWindow = bytes;
@@ -95,7 +100,7 @@ export class FrameWriter {
       try {
         for (let at = 0; at < end;) at += await this.socket.write(buffer.subarray(at, end));
       } catch {
-        // Nothing more is written. The reader reports the end, once it has read what has arrived.
+        // Stop writing for good. The reader reports the failure after it has read what arrived.
         return;
       }
       if (hasBody) this.onWritten();
@@ -104,7 +109,7 @@ export class FrameWriter {
     this.isWriting = false;
   }
 
-  /** Moves the frames that may be sent into the buffer. Returns their size. */
+  /** Moves the frames that may be sent into the buffer. Returns the number of bytes filled. */
   private fill(buffer: Uint8Array): number {
     let at = 0;
     if (!this.hasSentPreface) {
@@ -120,7 +125,7 @@ export class FrameWriter {
     return at;
   }
 
-  /** Null if there is nothing to send, or no room in the windows. */
+  /** Returns the body's next DATA frame, or null if nothing is queued or the windows are full. */
   private nextOfBody(): Frame | null {
     const [piece] = this.body;
     if (piece === undefined) {

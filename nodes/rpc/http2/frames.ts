@@ -22,11 +22,11 @@ export const FrameType = {
 export const Flag = { endStream: 1, ack: 1, endHeaders: 4, padded: 8, priority: 32 } as const;
 
 export const HEADER_BYTES = 9;
-/** Every peer accepts payloads of this size. */
+/** The largest frame payload that every HTTP/2 peer must accept. */
 export const PAYLOAD_BYTES_MAX = 16_384;
 const PRIORITY_BYTES = 5;
 
-/** The peer does not speak HTTP/2, or breaks its rules. */
+/** The error for a peer that does not speak HTTP/2, or that violates the protocol. */
 export class Http2Error extends Error {
   override name = "Http2Error";
   constructor(reason: string) {
@@ -41,7 +41,7 @@ export interface Frame {
   readonly payload: Uint8Array;
 }
 
-/** Writes the frame into `bytes` at `at`. Returns where it ends. */
+/** Writes the frame into `bytes` at offset `at`. Returns the offset after the frame. */
 export function writeFrame(bytes: Uint8Array, at: number, frame: Frame): number {
   const { type, flags, stream, payload } = frame;
   writeUint32(bytes, at, payload.length << 8 | type);
@@ -51,13 +51,13 @@ export function writeFrame(bytes: Uint8Array, at: number, frame: Frame): number 
   return at + HEADER_BYTES + payload.length;
 }
 
-/** Returns `bytes`. */
+/** Writes a big-endian 32-bit integer at offset `at`, and returns `bytes` for chaining. */
 export function writeUint32(bytes: Uint8Array, at: number, value: number): Uint8Array {
   for (let i = 0; i < 4; i++) bytes[at + i] = value >>> 24 - 8 * i;
   return bytes;
 }
 
-/** Reads four bytes without their first bit, which is reserved. Throws {@link Http2Error}. */
+/** Reads a 32-bit integer without its reserved top bit. Throws {@link Http2Error} if cut short. */
 export function readUint31(bytes: Uint8Array, at: number): number {
   if (at + 4 > bytes.length) throw new Http2Error("a frame is too short");
   let value = 0;
@@ -65,7 +65,9 @@ export function readUint31(bytes: Uint8Array, at: number): number {
   return value & 0x7fffffff;
 }
 
-/** The payload of DATA or HEADERS without padding and priority. Throws {@link Http2Error}. */
+/**
+ * Returns a DATA or HEADERS payload without its padding and priority. Throws if it is too short.
+ */
 export function contentOf({ type, flags, payload }: Frame): Uint8Array {
   const isPadded = (flags & Flag.padded) !== 0;
   const hasPriority = type === FrameType.headers && (flags & Flag.priority) !== 0;
@@ -76,15 +78,15 @@ export function contentOf({ type, flags, payload }: Frame): Uint8Array {
   return payload.subarray(start, end);
 }
 
-/** Finds the frames in bytes that arrive in arbitrary pieces. */
+/** Splits a stream of bytes, which arrives in chunks of any size, into HTTP/2 frames. */
 export class FrameReader {
-  /** The beginning of a frame that is not complete yet. */
+  /** The bytes received so far of an incomplete frame, or null if there is none. */
   private begun: Uint8Array | null = null;
 
-  /** A frame's payload may change once `onFrame` has returned. */
+  /** `onFrame` must copy a payload that it keeps, because the buffer is reused after it returns. */
   constructor(private readonly onFrame: (frame: Frame) => void) {}
 
-  /** Delivers the frames that are complete with `data`. Throws {@link Http2Error}. */
+  /** Reads a chunk, and delivers the frames that it completes. Throws if a frame is too large. */
   take(data: Uint8Array): void {
     let at = 0;
     while (this.begun !== null && at < data.length) {
@@ -97,7 +99,7 @@ export class FrameReader {
     if (at < data.length) this.begun = new Uint8Array(data.subarray(at));
   }
 
-  /** Delivers the complete frames from `start` on. Returns where they end. */
+  /** Delivers the complete frames from offset `start` on. Returns the offset after the last one. */
   private deliver(bytes: Uint8Array, start: number): number {
     for (let at = start;;) {
       const end = at + sizeAt(bytes, at);
@@ -113,7 +115,7 @@ export class FrameReader {
   }
 }
 
-/** The size of the frame that begins at `at`; that of a header while the header is not complete. */
+/** Returns the size of the frame at `at`, or just a header's size if its header is incomplete. */
 function sizeAt(bytes: Uint8Array, at: number): number {
   if (at + HEADER_BYTES > bytes.length) return HEADER_BYTES;
   const length = (bytes[at] as number) << 16 | (bytes[at + 1] as number) << 8 |

@@ -1,29 +1,31 @@
 /**
- * Headers as HTTP/2 sends them (HPACK, RFC 7541), as far as one request on a connection needs them.
+ * HTTP/2's header encoding (HPACK, RFC 7541), as far as a connection with one request needs it.
  *
- * HPACK's dynamic table only shortens later requests and responses, so this client announces that it has
- * none. Of the static table it knows the statuses: no other standard header of a response is of use here.
+ * HPACK's dynamic table only shortens later requests and responses, so this client announces that
+ * it has none. From the static table it knows only the statuses, because it needs no other standard
+ * header of a response.
  */
 import { Buffer } from "node:buffer";
 import { Http2Error } from "./frames.ts";
 
-/** By name, in lower case. Pseudo-headers such as `:status` come first. */
+/** Headers by lower-case name. Pseudo-headers such as `:status` must come first. */
 export type HeaderMap = ReadonlyMap<string, string>;
 
 /**
- * Sets the size of the sender's dynamic table to 0 (section 6.3), which suits every limit. A server whose
- * limit is below 4,096 demands such an update at the start of the first block (RFC 9113, section 4.3.1).
+ * The HPACK instruction that sets the sender's dynamic table to size 0 (section 6.3), which fits
+ * every limit. A server whose limit is below 4,096 requires such an update at the start of the
+ * first header block (RFC 9113, section 4.3.1).
  */
 export const NO_DYNAMIC_TABLE = Uint8Array.of(0x20);
 
-/** A literal that no proxy may add to a table, because it may be a secret (section 6.2.3). */
+/** Marks a header that no proxy may add to a table, because it may be a secret (section 6.2.3). */
 const NEVER_INDEXED = 0x10;
 const STATIC_ENTRIES = 61;
-/** Entries 8 to 14 of the static table (appendix A). */
+/** The index of the first status in HPACK's static table. Entries 8 to 14 are `STATUSES`. */
 const FIRST_STATUS = 8;
 const STATUSES = ["200", "204", "206", "304", "400", "404", "500"];
 
-/** The header block of a request. Names and values must be ASCII. */
+/** Encodes a request's headers as an HPACK block. Names and values must be ASCII. */
 export function encodeHeaders(headers: HeaderMap): Uint8Array {
   const bytes: number[] = [];
   for (const header of headers) {
@@ -33,7 +35,7 @@ export function encodeHeaders(headers: HeaderMap): Uint8Array {
   return new Uint8Array(bytes);
 }
 
-/** An integer with a prefix of seven bits (section 5.1). */
+/** Encodes a string's length as an HPACK integer with a prefix of seven bits (section 5.1). */
 function lengthOf({ length }: string): number[] {
   if (length < 127) return [length];
   const bytes = [127];
@@ -43,7 +45,8 @@ function lengthOf({ length }: string): number[] {
 }
 
 /**
- * The status of a response, and the headers whose names are spelled out. Throws {@link Http2Error}.
+ * Decodes a response's status, and the headers whose names are spelled out rather than indexed.
+ * Throws {@link Http2Error} if the block is malformed.
  */
 export function decodeHeaders(block: Uint8Array): HeaderMap {
   const headers = new Map<string, string>();
@@ -52,7 +55,7 @@ export function decodeHeaders(block: Uint8Array): HeaderMap {
     const first = reader.peek();
     const isIndexed = first >= 0x80;
     if (first >= 0x20 && first < 0x40) {
-      // The new size of the dynamic table (section 6.3).
+      // Skip an update of the dynamic table's size (section 6.3).
       reader.integer(5);
       continue;
     }
@@ -83,7 +86,7 @@ class BlockReader {
     return byte;
   }
 
-  /** Section 5.1. */
+  /** Reads an HPACK integer whose first byte holds `prefixBits` of it (RFC 7541, section 5.1). */
   integer(prefixBits: number): number {
     const prefixMax = 2 ** prefixBits - 1;
     let value = this.next() & prefixMax;
@@ -96,7 +99,7 @@ class BlockReader {
     throw new Http2Error("a number in the headers is too large");
   }
 
-  /** Section 5.2. */
+  /** Reads an HPACK string, which may be Huffman-coded (RFC 7541, section 5.2). */
   text(): string {
     const isHuffman = this.peek() >= 0x80;
     const length = this.integer(7);
@@ -114,8 +117,9 @@ class BlockReader {
 }
 
 /**
- * The Huffman code of appendix B: the symbols by the length of their code in bits. The code is canonical, so
- * this says all: codes count up, from shorter to longer ones, in the order of these symbols.
+ * HPACK's Huffman code (appendix B): the symbols, grouped by the length of their code in bits. The
+ * code is canonical, so this table determines it: codes count up, from shorter to longer ones, in
+ * the order of these symbols.
  */
 const SYMBOLS_BY_BITS: Readonly<Record<number, string>> = {
   5: "012aceiost",
@@ -148,7 +152,7 @@ const CODE_BITS_MAX = 30;
 function decodeHuffman(bytes: Uint8Array): string {
   let text = "";
   let bits = 0;
-  // How many codes of this length come before the bits that were read.
+  // The index of the bits read so far among all codes of that length.
   let rank = 0;
   for (const byte of bytes) {
     for (let bit = 7; bit >= 0; bit--) {
@@ -161,6 +165,6 @@ function decodeHuffman(bytes: Uint8Array): string {
       else throw new Http2Error("a header has an invalid Huffman code");
     }
   }
-  // What is left fills the last byte.
+  // Any remaining bits are padding that fills the last byte.
   return text;
 }

@@ -1,17 +1,22 @@
 /**
- * A POST with a small JSON answer, over the same kind of connection as the calls between nodes. Unlike
- * `fetch`, it trusts the same certificates as those calls, and never hands the secret to a proxy.
+ * Makes a POST with a JSON answer, over the same kind of connection as the calls between nodes.
+ * Unlike `fetch`, it trusts the same certificates as those calls, and never sends the secret
+ * through a proxy.
  */
 import { Buffer } from "node:buffer";
 import { Http2Error } from "./frames.ts";
 import { Http2Request } from "./request.ts";
 
-/** A plan lists every range that moves, and is far smaller. */
+/**
+ * The limit on an answer. The largest one, a plan that lists every moving range, is far smaller.
+ */
 const ANSWER_BYTES_MAX = 64 * 1_048_576;
-/** The decoder of headers leaves out standard ones, so the caller learns from the body whether it is JSON. */
+/** Every answer is labelled as JSON, because the HPACK decoder drops the real Content-Type. */
 const JSON_HEADERS = { "content-type": "application/json" };
 
-/** Like `fetch` for a POST. `ca`: certificates to trust in addition to the system's, PEM. */
+/**
+ * Makes a POST as `fetch` would. `ca` has PEM certificates to trust in addition to the system's.
+ */
 export async function post(
   url: string,
   { headers, body, signal }: RequestInit,

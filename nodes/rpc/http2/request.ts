@@ -1,13 +1,13 @@
 /**
- * One HTTP/2 request on a connection of its own (RFC 9113). Its body and the response's flow at the same
- * time, for as long as both sides like.
+ * One HTTP/2 request on a connection of its own (RFC 9113). The request's body and the response's
+ * body flow at the same time, for as long as both sides like.
  *
- * That is all that a node needs of an HTTP/2 client, and it needs little of the protocol: no table of
- * streams, no priorities, no compression of headers.
+ * A node needs no more from an HTTP/2 client, so little of the protocol is implemented: no table of
+ * streams, no priorities, and no compression of headers.
  *
- * Compared with `node:http2`, this client gives a single client 1.11 times the gets for 0.89 of the CPU
- * time. With 64 clients it only saves 6% of the CPU time. These are medians of 62 rounds on Deno 2.9.6,
- * with both clients built into three nodes and switched while they ran.
+ * `node:http2` is not used because it is slower. With this client, a single caller gets 1.11 times
+ * the gets for 0.89 of the CPU time. With 64 callers it saves only 6% of the CPU time. (Medians of
+ * 62 rounds with three nodes on Deno 2.9.6.)
  */
 import { Buffer } from "node:buffer";
 import { FrameWriter, INITIAL_WINDOW_BYTES, STREAM } from "./frame_writer.ts";
@@ -27,29 +27,32 @@ import { openSocket, TlsError } from "./socket.ts";
 import { Steps } from "./steps.ts";
 
 interface RequestOptions {
-  /** `http://host:port/path`, or `https://…` for TLS. */
+  /** The URL to post to: `http://host:port/path`, or `https://…` for TLS. */
   readonly url: URL;
-  /** Certificates to trust in addition to the system's, PEM. */
+  /** Certificates to trust in addition to the system's, as PEM text. */
   readonly ca: string | undefined;
-  /** Of a POST, without pseudo-headers. */
+  /** The request's headers, without pseudo-headers. The method is always POST. */
   readonly headers: HeaderMap;
 }
 
-/** Nothing is called after `onEnd` or {@link Http2Request.close}. */
+/** The callbacks of a request. None is called after `onEnd` or {@link Http2Request.close}. */
 interface RequestListener {
   /**
-   * The server has sent its settings, and the body can be written. A connection alone proves nothing: the
-   * kernel accepts connections for a stopped process.
+   * Is called when the server has sent its settings, and the body can be written. A TCP connection
+   * alone proves nothing, because the kernel accepts connections for a frozen process.
    */
   onOpen(): void;
-  /** A part of the body was written. */
+  /** Is called each time a part of the request's body has been written to the socket. */
   onWritten(): void;
   onResponse(status: number, headers: HeaderMap): void;
-  /** A piece of the response's body, which may change once this has returned. To throw ends the request. */
+  /** Receives a chunk of the response, valid only during the call. Throwing ends the request. */
   onData(data: Uint8Array): void;
-  /** The server is shutting down. It waits for the body to end. */
+  /** Is called when the server begins to shut down. It waits for the request's body to end. */
   onGoAway(): void;
-  /** `error` is null if the response is complete. `isRefused`: the server has processed nothing. */
+  /**
+   * Is called when the request ends. `error` is null if the response is complete. `isRefused` is
+   * true if the server has certainly processed nothing.
+   */
   onEnd(error: unknown, isRefused: boolean): void;
 }
 
@@ -57,7 +60,7 @@ const Setting = { headerTableSize: 1, enablePush: 2, initialWindowSize: 4 } as c
 const SETTING_BYTES = 6;
 const REFUSED_STREAM = 7;
 const HEADERS_BYTES_MAX = 65_536;
-/** How much of the response may be under way, in bytes: several large records. */
+/** The flow-control window for the response, in bytes. It has room for several large records. */
 const WINDOW_BYTES = 16 * 1_048_576;
 const WINDOW_UPDATE_BYTES = WINDOW_BYTES / 4;
 
@@ -68,9 +71,9 @@ export class Http2Request {
   private writer: FrameWriter | null = null;
   private isOpen = false;
   private hasResponse = false;
-  /** A header block that is not complete yet, and whether the response ends with it. */
+  /** The header block being received, if incomplete. `isLast` is true if it ends the response. */
   private block: { readonly bytes: Uint8Array; readonly isLast: boolean } | null = null;
-  /** Of the response's body, since the windows were last widened. */
+  /** The bytes of the response's body that have arrived since the last WINDOW_UPDATE was sent. */
   private receivedBytes = 0;
 
   constructor(
@@ -83,22 +86,22 @@ export class Http2Request {
     );
   }
 
-  /** The bytes of the body that wait for the window, or for the write under way. */
+  /** The bytes of the body that are queued, waiting for flow control or for the current write. */
   get waitingBytes(): number {
     return this.writer?.waitingBytes ?? 0;
   }
 
-  /** Appends to the body, from `onOpen` on. Nobody may change the pieces afterwards. */
+  /** Appends chunks to the body, after `onOpen`. They are not copied, so they must not change. */
   write(pieces: readonly Uint8Array[]): void {
     this.writer?.sendBody(pieces);
   }
 
-  /** Ends the body. The response goes on. */
+  /** Ends the request's body. The response can still continue. */
   endBody(): void {
     this.writer?.endBody();
   }
 
-  /** Closes the connection, whatever is under way. */
+  /** Closes the connection at once, discarding anything in flight. */
   close(): void {
     this.isClosed = true;
     this.closing.abort();
@@ -120,7 +123,7 @@ export class Http2Request {
       try {
         frames.take(data);
       } catch (error) {
-        // Once the request has ended, only a defect of the listener throws. That must not go unseen.
+        // After the request has ended, an error can only be a bug in the listener, so report it.
         if (this.isClosed) reportError(error);
         else this.end(error);
       }
@@ -168,7 +171,9 @@ export class Http2Request {
     }
   }
 
-  /** `lastStream`: the last one that the server may have processed. `code`: its error; 0 is none. */
+  /**
+   * Handles GOAWAY. The server processed no stream above `lastStream`. A `code` of 0 is no error.
+   */
   private onGoAway(lastStream: number, code: number): void {
     const isRefused = lastStream < STREAM;
     if (code !== 0) {
@@ -197,12 +202,12 @@ export class Http2Request {
     }
     this.block = (flags & Flag.endHeaders) === 0 ? { bytes: new Uint8Array(bytes), isLast } : null;
     if (this.block !== null) return;
-    // Later headers are trailers.
+    // Only the first final header block counts. Later ones are trailers, and are ignored.
     if (!this.hasResponse) {
       const headers = decodeHeaders(bytes);
       const status = Number(headers.get(":status"));
       if (!(status >= 100)) throw new Http2Error("the response has no status");
-      // Below 200 a status is preliminary.
+      // A 1xx status is informational, and the real response still follows.
       this.hasResponse = status >= 200;
       if (this.hasResponse) this.listener.onResponse(status, headers);
     }
@@ -221,7 +226,7 @@ export class Http2Request {
   }
 }
 
-/** Whether a request has ended because the server is not trusted, or does not speak the protocol. */
+/** True if a request failed because the server is not trusted, or does not speak TLS or HTTP/2. */
 export function isWrongServer(error: unknown): boolean {
   return error instanceof Http2Error || error instanceof TlsError;
 }

@@ -1,4 +1,4 @@
-/** A TCP connection without Nagle's algorithm, with or without TLS. */
+/** Opens a TCP connection, with or without TLS, and with Nagle's algorithm turned off. */
 import { explainTlsError } from "../../system/certificate_dates.ts";
 import { addressesOf, needsLookup, notFound } from "../../system/host_lookup.ts";
 import { isOfUnknownIssuer, requireTrusted, systemRoots, usualRoots } from "../../system/trust.ts";
@@ -6,26 +6,31 @@ import { TLS_FAILED } from "../peer_caller.ts";
 import type { Steps } from "./steps.ts";
 
 export interface Socket {
-  /** Reads until the connection ends; rejects if it breaks. `data` may change once `onData` has returned. */
+  /**
+   * Reads until the connection ends, and rejects if it breaks. `data` is valid only during
+   * `onData`.
+   */
   read(onData: (data: Uint8Array) => void): Promise<void>;
-  /** Resolves with how many of the bytes the system has taken. */
+  /**
+   * Writes bytes, and resolves with the number that the system has accepted, which may be fewer.
+   */
   write(bytes: Uint8Array): Promise<number>;
 }
 
-/** The certificate is not trusted, or the server does not speak TLS. */
+/** The error for a server whose certificate is not trusted, or that does not speak TLS. */
 export class TlsError extends Error {
   override name = "TlsError";
 }
 
-/** The certificates to trust; undefined for Deno's default roots. */
+/** Returns the certificates to trust in one attempt, or undefined for Deno's default roots. */
 type Trusted = (tls: typeof import("node:tls")) => string[] | undefined;
 
-/** A read takes at most so many bytes. A node has such a buffer for each peer. */
+/** The size of the read buffer. A node has one such buffer for each peer. */
 const READ_BYTES = 32_768;
-/** How long an address has before the host's next one is tried beside it, in ms (RFC 8305). */
+/** How long one address is tried alone before the host's next one is tried too (RFC 8305). */
 const HEAD_START_MS = 250;
 
-/** One address of a server. */
+/** One IP address of a server, with what is needed to connect to it. */
 interface Target {
   readonly hostname: string;
   readonly address: string;
@@ -35,8 +40,8 @@ interface Target {
 }
 
 /**
- * Connects to `http://host:port`, or with TLS to `https://host:port`. `ca`: certificates to trust in
- * addition to the system's, PEM. `signal` closes the connection, or ends the attempt.
+ * Connects to `http://host:port`, or with TLS to `https://host:port`. `ca` has PEM certificates to
+ * trust in addition to the system's. Aborting `signal` closes the connection, or ends the attempt.
  */
 export async function openSocket(
   url: URL,
@@ -55,7 +60,10 @@ export async function openSocket(
   });
 }
 
-/** The first connection that opens. A slow address is not given up for the next, which may not work. */
+/**
+ * Tries the addresses with staggered starts, and returns the first connection that opens. A slow
+ * address keeps being tried, because the next one may not work at all.
+ */
 async function openFirst(
   [first = "", ...rest]: readonly string[],
   signal: AbortSignal,
@@ -83,7 +91,7 @@ async function openFirst(
 
 async function openPlain({ hostname, address, port, signal }: Target): Promise<Socket> {
   const connection = await Deno.connect({ hostname: address, port, signal }).catch((error) => {
-    // Deno's message does not say which name it could not find.
+    // Replace Deno's error for a failed lookup, which does not name the host.
     throw /lookup address/.test(error.message) ? notFound(hostname) : error;
   });
   closeOn(signal, () => connection.close());
@@ -100,12 +108,13 @@ async function openPlain({ hostname, address, port, signal }: Target): Promise<S
 }
 
 async function openTrusted(target: Target, ca: string | undefined): Promise<Socket> {
-  // `node:tls` takes `ca` in place of the system's roots.
-  // Those are parsed for each connection, which then takes 32 ms of CPU time and not 3.
+  // `node:tls` uses `ca` instead of the system's roots. Try `ca` alone first, because parsing all
+  // roots raises a connection's CPU time from 3 ms to 32 ms.
   const choices: Trusted[] = ca
     ? [() => [ca], (tls) => [...usualRoots(tls), ...systemRoots(tls), ca]]
     : [() => undefined];
-  // The default roots get an attempt of their own, as those of DENO_CERT cannot be listed.
+  // The system's roots get a separate attempt, since the default ones, with DENO_CERT, cannot be
+  // listed and merged with them.
   const system = ca ? [] : systemRoots(await import("node:tls"));
   if (system.length > 0) choices.push(() => system);
   let refusal = new Error();
@@ -121,7 +130,9 @@ async function openTrusted(target: Target, ca: string | undefined): Promise<Sock
   throw new TlsError(TLS_FAILED + await explainTlsError(refusal, hostname, port, signal));
 }
 
-/** With `node:tls`, because `Deno.startTls` refuses the usual self-signed certificate, which is its own CA. */
+/**
+ * Connects with `node:tls`. `Deno.startTls` would refuse a self-signed certificate that is a CA.
+ */
 async function openTls(
   { hostname, address, port, steps, signal }: Target,
   trusted: Trusted,
@@ -143,7 +154,7 @@ async function openTls(
   );
   await Promise.race([checked, closed]).catch((error) => {
     socket.destroy();
-    // The system's codes, such as ECONNRESET or EAI_AGAIN, are those of the network.
+    // System error codes, such as ECONNRESET or EAI_AGAIN, mean a network failure, not one of TLS.
     const isOfNetwork = "syscall" in error || /^E(?!RR_|PROTO)[A-Z]+$/.test(error.code);
     throw isOfNetwork ? error : new TlsError(error.message, { cause: error });
   });
@@ -160,7 +171,7 @@ async function openTls(
   };
 }
 
-/** Closes now and throws, if the signal has come already. */
+/** Calls `close` when the signal aborts. If it has already aborted, closes at once and throws. */
 function closeOn(signal: AbortSignal, close: () => void): void {
   if (signal.aborted) close();
   signal.throwIfAborted();

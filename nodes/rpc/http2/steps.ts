@@ -1,23 +1,23 @@
-/** The steps that open a connection, timed so that a message can name the slow one. */
+/** Times the steps of opening a connection, so that a message can name the slow one. */
 import { formatSeconds } from "../../../lib/text/format.ts";
 
 const STEPS = ["name lookup", "TCP connect", "TLS handshake", "first answer"] as const;
 export type Step = typeof STEPS[number];
 
-/** A connection that takes longer to open is reported, in ms. */
+/** A connection that takes at least this long to open is reported as slow. */
 const SLOW_MS = 1_000;
 
 let report: (message: string) => void = () => {};
-/** The origins whose last connection was slow. */
+/** The origins whose last connection was slow, and has already been reported. */
 const reported = new Set<string>();
 let slowestMs = 0;
 
-/** The longest that a connection of this process has taken to open, if that was slow; otherwise 0. */
+/** Returns the longest time that any slow connection took to open, or 0 if none was slow. */
 export function slowestConnectionMs(): number {
   return slowestMs;
 }
 
-/** `listener` hears of each server's first slow connection, and again after a fast one. */
+/** Sets the listener for slow connections. A server is reported again only after a fast one. */
 export function onSlowConnections(listener: (message: string) => void): void {
   report = listener;
 }
@@ -27,7 +27,9 @@ export class Steps {
   private sinceMs = performance.now();
   private readonly tookMs = new Map<Step, number>();
 
-  /** The time in the current step, or since the connection opened. A lookup has its own time limits. */
+  /**
+   * The time since the last step began or ended. It is 0 during a lookup, which has its own limits.
+   */
   get waitedMs(): number {
     return this.current === "name lookup" ? 0 : performance.now() - this.sinceMs;
   }
@@ -36,7 +38,9 @@ export class Steps {
     return this.tookMs.get("name lookup") ?? 0;
   }
 
-  /** Never goes back: several addresses of a host are tried side by side. */
+  /**
+   * Moves on to a later step. Earlier steps are ignored, as several addresses are tried at once.
+   */
   begin(step: Step): void {
     if (STEPS.indexOf(step) <= STEPS.indexOf(this.current)) return;
     this.endStep();

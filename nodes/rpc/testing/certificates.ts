@@ -1,6 +1,6 @@
 /** Certificates for tests, made by `openssl req -x509`: each is its own CA. Valid until 2126. */
 
-/** For `localhost` and 127.0.0.1. */
+/** A self-signed certificate for `localhost` and 127.0.0.1, whose private key is `KEY`. */
 export const CERT = `-----BEGIN CERTIFICATE-----
 MIIBmzCCAUGgAwIBAgIUHhwtR9iGjUxUGXgOzeSGDwXdFzcwCgYIKoZIzj0EAwIw
 FDESMBAGA1UEAwwJbG9jYWxob3N0MCAXDTI2MTEyMjIyMTg1MloYDzIxMjYxMDI5
@@ -20,7 +20,7 @@ EKNTRYmWovyFs2LrBXUDS6UNMdeie70bBcN1SIywY38aGuJPIm9ovruJ
 -----END PRIVATE KEY-----
 `;
 
-/** No server has this one. */
+/** A certificate that no test server uses, for tests in which the wrong one is trusted. */
 export const OTHER_CERT = `-----BEGIN CERTIFICATE-----
 MIIBdzCCAR2gAwIBAgIUO0VkDmETmfqPiP9SlK+fodz+HTcwCgYIKoZIzj0EAwIw
 EDEOMAwGA1UEAwwFb3RoZXIwIBcNMjYxMjI2MDMyNjIzWhgPMjEyNjEyMDIwMzI2
@@ -32,7 +32,7 @@ MAMBAf8wCgYIKoZIzj0EAwIDSAAwRQIgOtJgXDPlDbX23nB8DvTZRavhO8HrF8tM
 oOhOZEtglLsCIQCmG6yGt54TOAnto0bE7NvjPtXWE9JrN11+RHszHgxa0g==
 -----END CERTIFICATE-----
 `;
-/** The successor of {@link CERT}, with another key. */
+/** A replacement for {@link CERT} with a different key, for tests of certificate renewal. */
 export const NEW_CERT = `-----BEGIN CERTIFICATE-----
 MIIBljCCAT2gAwIBAgIUfbk9MBA1jdea0xLmi7KfCAy0OaQwCgYIKoZIzj0EAwIw
 EjEQMA4GA1UEAwwHcmVuZXdlZDAgFw0yNjEyMjYwNzMwMzhaGA8yMTI2MTIwMjA3

@@ -1,4 +1,4 @@
-/** For tests: X.509 certificates (RFC 5280) with any dates, made without `openssl`. */
+/** Makes X.509 certificates (RFC 5280) with any dates for tests, without `openssl`. */
 import { Buffer } from "node:buffer";
 import { generateKeyPairSync, randomBytes, sign } from "node:crypto";
 
@@ -6,7 +6,7 @@ export const DAY_MS = 86_400_000;
 
 export interface TestCertificate {
   readonly name: string;
-  /** PEM. */
+  /** The certificate as PEM text. */
   readonly cert: string;
   readonly key: string;
   readonly endsAtMs: number;
@@ -14,18 +14,20 @@ export interface TestCertificate {
 
 interface CertificateOptions {
   readonly name?: string;
-  /** Without it the certificate is self-signed, and a CA, as that of `openssl req -x509`. */
+  /**
+   * The CA that signs. Without one, the result is a self-signed CA, as from `openssl req -x509`.
+   */
   readonly issuer?: TestCertificate;
   readonly isCa?: boolean;
   readonly ip?: string;
-  /** A host name that it is for, beside `ip`. */
+  /** A host name for which the certificate is valid, in addition to `ip`. */
   readonly host?: string;
-  /** As `openssl x509 -req` makes it without extensions. Its only host is its `name`. */
+  /** True for an X.509 v1 certificate, which has no extensions. Its only host is its `name`. */
   readonly isVersion1?: boolean;
   readonly curve?: string;
-  /** One more extension, as DER in hex. */
+  /** An extra X.509 extension to include, as DER in hex. */
   readonly extension?: string;
-  /** From now. */
+  /** When the certificate becomes valid, relative to the present. Negative means in the past. */
   readonly startsInMs?: number;
   readonly endsInMs?: number;
 }

@@ -1,8 +1,10 @@
 /**
- * A peer in a thread of its own, which answers only while the test's thread is paused. It posts its URL
- * and two shared counts, and then a message for each call. The test raises `allowed` to let a call be
- * answered. `answered` rises when the answer is in the caller's socket. The server does not tell when it
- * has written an answer, so a relay in front of it does the counting.
+ * A test peer in a worker thread, which can answer while the test's own thread is blocked.
+ *
+ * The worker posts its URL and two shared counters, and then one message for each call. The test
+ * raises `allowed` to let a call be answered. `answered` goes up once the answer is in the caller's
+ * socket. The server cannot report when it has written an answer, so a relay in front of it does
+ * that counting.
  */
 import { startPeer } from "./rpc_peer.ts";
 
@@ -35,5 +37,5 @@ async function relay(caller: Deno.TcpConn): Promise<void> {
 
 const listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
 post({ url: `http://127.0.0.1:${listener.addr.port}`, allowed, answered });
-// The caller may close a connection at any time.
+// Errors of a relay are ignored, because the caller may close its connection at any time.
 for await (const caller of listener) relay(caller).catch(() => {});

@@ -1,4 +1,7 @@
-/** An RPC server n2 over a real socket, with a handler of the test instead of a replica. */
+/**
+ * A test RPC server named n2, on a real socket, which calls the test's handler instead of a
+ * replica.
+ */
 import { makeInitialRing } from "../../../lib/dynamo/ring/initial_ring.ts";
 import type { Boot } from "../../../lib/dynamo/types/boot.ts";
 import { clusterConfig } from "../../../lib/dynamo/types/config.ts";
@@ -34,7 +37,7 @@ export interface PeerOptions {
 
 interface RpcPeer {
   readonly url: string;
-  /** When HTTP requests arrived, ms. */
+  /** The `performance.now()` at which each HTTP request arrived. */
   readonly requests: readonly number[];
   stopAccepting(): void;
   shutdown(): Promise<void>;
@@ -43,7 +46,7 @@ interface RpcPeer {
 export function startPeer(handler: Handler, options: PeerOptions = {}): RpcPeer {
   const bearer = new BearerCheck(SECRET);
   const requests: number[] = [];
-  // The initial configuration contains the server's port, so the server must listen before it is made.
+  // The RPC server is added later: its configuration needs the port, so listening comes first.
   const servers: RpcServer[] = [];
   const server = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen: () => {} }, (request) => {
     requests.push(performance.now());

@@ -1,14 +1,14 @@
-/** For tests: a name server that answers when it is told to, and a link with a long round trip. */
+/** Test doubles: a name server that answers on command, and a link with a long round trip. */
 import dns from "node:dns/promises";
 
 interface NameServer extends Disposable {
   /** The names that were looked up. */
   readonly asked: readonly string[];
-  /** Waits for a lookup, and ends it with these addresses, or with an error of this code. */
+  /** Waits for a lookup, and answers it with these addresses, or fails it with this error code. */
   answer(result: readonly string[] | "ENOTFOUND" | "EAI_AGAIN"): Promise<void>;
 }
 
-/** Takes the place of this process's resolver until it is disposed of. */
+/** Replaces this process's DNS resolver with a fake one, until the result is disposed of. */
 export function fakeNameServer(): NameServer {
   const { lookup } = dns;
   const asked: string[] = [];
@@ -32,13 +32,15 @@ export function fakeNameServer(): NameServer {
 }
 
 interface SlowLink extends Disposable {
-  /** The server's URL, with the link's port. */
+  /** The URL by which the server is reached through this slow link. */
   readonly url: string;
-  /** While this is true, a new connection carries nothing, and never will. */
+  /** While this is true, new connections are accepted but never carry any data. */
   isCut: boolean;
 }
 
-/** A proxy to `server` that delays all bytes by half the round trip. */
+/**
+ * Starts a TCP proxy to `server` that delays all bytes by half the round trip in each direction.
+ */
 export function slowLink(server: string, roundTripMs: number): SlowLink {
   const listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const url = new URL(server);
@@ -60,7 +62,7 @@ export function slowLink(server: string, roundTripMs: number): SlowLink {
     try {
       for await (const bytes of from.readable) later(() => writer.write(bytes));
     } catch {
-      // A reset ends the connection, as its end does.
+      // Treat a connection reset like a normal end of the connection.
     }
     later(() => writer.close());
   };

@@ -1,6 +1,9 @@
-/** For tests: CAs whose signatures Deno's `X509Certificate.verify` cannot check. Made by `openssl`, and valid until 2126. */
+/**
+ * Test CAs whose signatures Deno's `X509Certificate.verify` cannot check. They were made by
+ * `openssl`, and are valid until 2126.
+ */
 
-/** The key of each `cert` below, which is for 127.0.0.1. */
+/** The private key of every `cert` below. Each of those certificates is for 127.0.0.1. */
 export const KEY = `-----BEGIN PRIVATE KEY-----
 MIGHAgEAMBMGByqGSM49AgEGCCqGSM49AwEHBG0wawIBAQQg9gDotNU0We9KgXAv
 kyFI1I0FSmVbMuuUimiacy+mauWhRANCAARYLmRAzZcPV9+kyADlsbyUeMaCxNbu
