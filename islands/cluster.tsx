@@ -1,7 +1,7 @@
 /**
- * The page of a real cluster, as one screen: tabs to act from, the ring, a drawer with what is selected,
- * and below them plots and events. There is one model and one event stream. The server renders the same
- * tree first, so the page is useful before scripts load, and without them.
+ * The page of a real cluster, on one screen: tabs with controls, the ring, a drawer with details of
+ * the selection, and below them plots and events. It has one model and one event stream. The server
+ * renders the same tree first, so the page is useful before scripts load, and without them.
  */
 import { useComputed } from "@preact/signals";
 import type { ComponentChildren } from "preact";
@@ -42,7 +42,7 @@ export interface ClusterPageProps {
   readonly change: ChangeStart;
 }
 
-/** How often the feed shows new events: fast enough to feel live, slow enough to read. */
+/** How often the feed shows new events: often enough to feel live, and seldom enough to be read. */
 const FLUSH_MS = 200;
 
 export default function ClusterPage(props: ClusterPageProps) {
@@ -53,7 +53,7 @@ export default function ClusterPage(props: ClusterPageProps) {
     return new ClusterModel(props.cluster, api, load, keys, props.change);
   }, []);
   useEffect(() => {
-    // `/clusters/NAME#load` opens the tab.
+    // The URL's fragment selects a tab, as in `/clusters/NAME#load`.
     const tab = TABS.find((id) => `#${id}` === location.hash);
     if (tab !== undefined && hasTab(props.cluster, tab)) model.tab.value = tab;
     if (document.hidden) model.disconnected("connecting");
@@ -113,7 +113,10 @@ function Views({ model }: ModelProps) {
   );
 }
 
-/** A load would overwrite the keys of an attached cluster, and a fault would hurt its users. */
+/**
+ * True if the cluster's page has this tab. An attached cluster has no tabs for load and faults: a
+ * load would overwrite its keys, and a fault would hurt its users.
+ */
 function hasTab({ isAttached }: ClusterDetail, tab: TabId): boolean {
   return !isAttached || (tab !== "load" && tab !== "faults");
 }

@@ -1,4 +1,4 @@
-/** The running clusters, and the form that starts a new one. */
+/** The page that lists the running clusters, and has the form that starts a new one. */
 import { useSignal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
 import { ClusterActs } from "../components/cluster_acts.tsx";
@@ -11,7 +11,7 @@ import type { FieldValues } from "../contract/forms/fields.ts";
 
 export interface ClustersPageProps {
   readonly clusters: readonly ClusterSummary[];
-  /** What the form shows first. */
+  /** The initial values of the launch form. */
   readonly values: FieldValues;
   readonly problem: Problem | null;
 }

@@ -1,4 +1,4 @@
-/** Controls that need the server: disabled while it does not answer. */
+/** Wraps controls that need the server, and disables them while the server does not answer. */
 import type { ComponentChildren } from "preact";
 import type { ModelProps } from "./cluster_model.ts";
 

@@ -1,4 +1,7 @@
-/** The autoscaler: its switch, its settings, and its decisions with their reasons, newest first. */
+/**
+ * The autoscaler's panel: its switch, its settings, and its decisions with their reasons, newest
+ * first.
+ */
 import { useSignal } from "@preact/signals";
 import { SelectField } from "../../components/fields.tsx";
 import { ProblemNote } from "../../components/problem_note.tsx";
@@ -23,7 +26,7 @@ export function AutoscalePanel({ model }: ModelProps) {
   const problem = useSignal<Problem | null>(null);
   if (isAttached) return null;
   const flip = async (event: { preventDefault(): void }) => {
-    // The switch shows what the server reports.
+    // The click does not flip the switch. The switch flips when the server reports the new state.
     event.preventDefault();
     if (settings !== null) draft.value = settings;
     const answer = await model.autoscale(settings === null ? draft.value : null);

@@ -1,6 +1,6 @@
 /**
- * A change of the membership on its page: requested, shown as a plan, then committed or cancelled. The
- * event stream reports the moves that follow.
+ * The page's state of a membership change, which is requested, shown as a plan, and then committed
+ * or cancelled. The event stream reports the transfers that follow.
  */
 import { batch, signal } from "@preact/signals";
 import type { Ring } from "../../lib/dynamo/ring/ring.ts";
@@ -10,13 +10,13 @@ import type { ClusterApi, WantedChange } from "./cluster_api.ts";
 import { turnOf } from "../../components/ring/ring_geometry.ts";
 import { positionAt } from "../../components/ring/track_geometry.ts";
 
-/** A change with its plan. */
+/** A requested membership change, and the plan that the server made for it. */
 interface PlannedChange {
   readonly change: WantedChange;
   readonly plan: ChangePlan;
 }
 
-/** The state that the server rendered. */
+/** The initial state of the membership panel, as the server rendered it. */
 export interface ChangeStart {
   readonly planned: PlannedChange | null;
   readonly problem: Problem | null;
@@ -27,14 +27,14 @@ export const NO_CHANGE: ChangeStart = { planned: null, problem: null };
 export class ChangeModel {
   readonly planned;
   readonly problem;
-  /** The call in progress. */
+  /** The API request that is in progress, or null if none is. */
   readonly busy = signal<"plan" | "commit" | null>(null);
-  /** The change that was requested last. */
+  /** The membership change that the user requested last. */
   readonly requested = signal<WantedChange | null>(null);
-  /** The plan that was committed last, until the next one is requested. */
+  /** The last committed plan. It is cleared when the next change begins. */
   readonly committed = signal<ChangePlan | null>(null);
   readonly #api: ClusterApi;
-  /** Whether the committed change has moved everything that it moves. */
+  /** True once all transfers of the committed change have finished. */
   #isComplete = false;
 
   constructor(api: ClusterApi, start: ChangeStart = NO_CHANGE) {
@@ -43,14 +43,14 @@ export class ChangeModel {
     this.problem = signal(start.problem);
   }
 
-  /** Forgets plans and changes: the cluster that they were for is gone. */
+  /** Clears the plans, because the cluster that they were made for is gone. */
   forget(): void {
     this.planned.value = null;
     this.problem.value = null;
     this.committed.value = null;
   }
 
-  /** Requests the plan of the change. */
+  /** Asks the server for the plan of a membership change. */
   async plan(change: WantedChange): Promise<void> {
     if (this.busy.value !== null) return;
     batch(() => {
@@ -85,7 +85,10 @@ export class ChangeModel {
     });
   }
 
-  /** Takes in the progress of the moves. Moves after the change is complete belong to another change. */
+  /**
+   * Tracks the progress of transfers. Transfers that start after the committed change is complete
+   * belong to another change, so the committed plan is cleared.
+   */
   follow(transfers: TransfersView): void {
     const isIdle = progressOf(transfers) === null;
     if (!isIdle && this.#isComplete) this.committed.value = null;
@@ -104,7 +107,7 @@ export class ChangeModel {
   }
 }
 
-/** "n6 joins", "n2 leaves", "n7 replaces n3". */
+/** Describes a membership change, as in "n6 joins", "n2 leaves" or "n7 replaces n3". */
 export function describeChange({ act, comes, goes }: ChangePlan): string {
   switch (act) {
     case "join":
@@ -118,7 +121,10 @@ export function describeChange({ act, comes, goes }: ChangePlan): string {
   }
 }
 
-/** From whom the new owners copy. Only dead nodes are removed or replaced. */
+/**
+ * Says in a sentence where the new owners copy their data from. A removed or replaced node is
+ * always dead.
+ */
 export function describeSource({ act, goes, lost }: ChangePlan): string {
   if (act === "join" || act === "leave") {
     return "Each old owner keeps its copy until the new owner has a complete one.";
@@ -127,16 +133,19 @@ export function describeSource({ act, goes, lost }: ChangePlan): string {
   return `${goes} is dead, so the new owners copy from the other owners${where}.`;
 }
 
-/** A node's partitions before and after a change. */
+/** A node's partition counts before and after a membership change. */
 export interface BalanceRow {
   readonly id: string;
-  /** Number of partitions for which the node is first in the preference list. */
+  /** The number of partitions for which the node is first in the preference list. */
   readonly first: readonly [before: number, after: number];
-  /** Number of partitions of which the node stores a replica. */
+  /** The number of partitions of which the node stores a replica. */
   readonly replicas: readonly [before: number, after: number];
 }
 
-/** One row for each node, sorted by the number at the end of its name. */
+/**
+ * Returns one row of partition counts for each node, sorted by the number at the end of the node's
+ * name.
+ */
 export function balanceRows({ balance: { before, after } }: ChangePlan): BalanceRow[] {
   const ids = [...new Set([...Object.keys(before), ...Object.keys(after)])];
   return ids.toSorted((a, b) => numberIn(a) - numberIn(b) || (a < b ? -1 : 1)).map((id) => ({
@@ -150,21 +159,28 @@ function numberIn(id: string): number {
   return Number(/\d+$/.exec(id)?.[0] ?? 0);
 }
 
-/** How many ranges the plan changes; several owners of one range can change. */
+/**
+ * Returns how many ranges the plan changes. That can be fewer than its moves, as one range can have
+ * several.
+ */
 export function rangesTouched({ moves }: ChangePlan): number {
   return new Set(moves.map(({ range }) => range)).size;
 }
 
-/** The moves of a plan whose new owner does not own the range yet. */
+/** Returns the moves of a plan whose new owner does not own the range yet. */
 export function movesLeft({ moves }: ChangePlan, ring: Ring): RangeMove[] {
   return moves.filter(({ start, share, to }) => {
-    // The middle, because the plan may have been made for a ring with other ranges.
+    // The range is looked up by the move's midpoint, because the ring's boundaries may have changed
+    // since the plan.
     const range = ring.rangeAt(positionAt(turnOf(start) + share / 2));
     return to !== null && !ring.primaries(range).includes(to);
   });
 }
 
-/** The completed share of the moves, 0 … 1; null if nothing moves. */
+/**
+ * Returns the share of the transfers that is done, from 0 to 1, or null if no transfer is in
+ * progress.
+ */
 export function progressOf({ left, most, leaving }: TransfersView): number | null {
   if (left === 0 && leaving.length === 0) return null;
   return most === 0 ? 1 : 1 - left / most;

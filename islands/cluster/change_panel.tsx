@@ -1,6 +1,7 @@
 /**
- * Membership changes: a form that adds a node, the plan of the requested change with buttons to commit
- * or cancel it, and the progress of the moves. Without scripts the same forms post to the server.
+ * The panel for membership changes: a form that adds a node, the plan of the requested change with
+ * buttons to commit or cancel it, and the progress of the transfers. Without scripts, the same
+ * forms post to the server.
  */
 import { useEffect, useRef } from "preact/hooks";
 import { ActForm } from "../../components/act_form.tsx";
@@ -97,7 +98,7 @@ function AddForm({ model }: ModelProps) {
   );
 }
 
-/** The effects of the planned change, with buttons to commit or cancel it. */
+/** Shows the effects of the planned change, with buttons to commit or cancel it. */
 function Plan({ model, plan }: ModelProps & { readonly plan: ChangePlan }) {
   const { planId } = plan;
   const { change } = model;
@@ -186,7 +187,10 @@ function Change({ of: [before, after] }: { readonly of: readonly [number, number
   );
 }
 
-/** Progress of the committed changes, from this page or from elsewhere. */
+/**
+ * Shows the progress of committed membership changes, whether they were made on this page or
+ * elsewhere.
+ */
 function Progress({ model }: ModelProps) {
   const { transfers } = model.cluster.value;
   const committed = model.change.committed.value;

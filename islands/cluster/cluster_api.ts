@@ -1,4 +1,4 @@
-/** A client of the API of one cluster. */
+/** The page's client for the dashboard's API of one cluster. */
 import type { AutoscaleSettings } from "../../lib/autoscale/live_settings.ts";
 import type { Shape } from "../../lib/node_api/routes.ts";
 import type {
@@ -17,14 +17,14 @@ import type {
 import { type Answer, askApi, type Fetch, jsonInit } from "../../contract/ask_api.ts";
 
 export interface ReadOptions {
-  /** A node's id; undefined: any running node. */
+  /** The id of the node to ask. If undefined, any running node is asked. */
   readonly node?: string | undefined;
   readonly r?: number | undefined;
 }
 
 export interface PageQuery {
   readonly prefix: string;
-  /** Empty for the first page. */
+  /** The cursor at which the previous page of keys ended. Empty for the first page. */
   readonly after: string;
   readonly limit: number;
 }
@@ -35,11 +35,11 @@ interface WriteOptions {
   readonly context?: string | undefined;
 }
 
-/** With this header a node also reports how each replica answered. */
+/** With this header, a node answers in JSON, which includes how each replica answered. */
 const ACCEPT_JSON = { Accept: "application/json" };
 const PLAIN_TEXT = { "Content-Type": "text/plain; charset=utf-8" };
 
-/** A requested change of the membership. */
+/** A membership change that the user requests. */
 export interface WantedChange {
   readonly kind: ChangeKind;
   /** The node to remove or to replace. */
@@ -65,7 +65,7 @@ export class ClusterApi {
     return this.#call("", {});
   }
 
-  /** An act on all nodes. */
+  /** Stops or restarts all nodes. */
   actOnAll(act: ClusterAct): Promise<Answer<ClusterDetail>> {
     return this.#call(`/${act}`, { method: "POST" });
   }
@@ -78,7 +78,7 @@ export class ClusterApi {
     return this.#call(`/nodes/${encodeURIComponent(node)}/${act}`, { method: "POST" });
   }
 
-  /** Plans a change of the membership; nothing moves yet. */
+  /** Asks for the plan of a membership change. No data moves until the plan is committed. */
   planChange(change: WantedChange): Promise<Answer<ChangePlan>> {
     return this.#change(change, "plan=true");
   }
@@ -93,7 +93,7 @@ export class ClusterApi {
     return this.#call(`/plans/${encodeURIComponent(planId)}`, { method: "DELETE" });
   }
 
-  /** Gives up the lost ranges, if they are still those of the plan. */
+  /** Accepts the loss of the lost and doubtful ranges, provided that they still match `planId`. */
   acceptLoss(planId: string): Promise<Answer<unknown>> {
     return this.#call(`/accept-loss?planId=${encodeURIComponent(planId)}`, { method: "POST" });
   }
@@ -104,14 +104,17 @@ export class ClusterApi {
       case "add":
         return this.#call<ChangePlan>(`/nodes?${query}`, jsonInit("POST", { weight, zone }));
       case "remove":
-        // The page shows the plan, with what it would lose, before anything is committed.
+        // Forcing is safe here: the page shows the plan, with any data that it would lose, before
+        // the user commits.
         return this.#call<ChangePlan>(`${path}?${query}&force=true`, { method: "DELETE" });
       case "replace":
         return this.#call<ChangePlan>(`${path}/replace?${query}`, { method: "POST" });
     }
   }
 
-  /** Reads a key. For a key that is absent the problem (404) may carry a tombstone's context. */
+  /**
+   * Reads a key. An absent key yields a 404 problem, which may carry the context of its tombstone.
+   */
   get(key: string, { node, r }: ReadOptions): Promise<Answer<ReadEnvelope>> {
     return this.#call(kvPath(key, { node, r }), { headers: ACCEPT_JSON });
   }
@@ -135,17 +138,17 @@ export class ClusterApi {
     });
   }
 
-  /** Injects a fault, until it is ended. */
+  /** Injects a fault, which lasts until it is ended. */
   beginFault(order: FaultOrder): Promise<Answer<ActiveFault>> {
     return this.#call("/faults", jsonInit("POST", order));
   }
 
-  /** Ends one fault, or all. */
+  /** Ends the fault with this id, or all faults if no id is given. */
   endFaults(id?: number): Promise<Answer<unknown>> {
     return this.#call(id === undefined ? "/faults" : `/faults/${id}`, { method: "DELETE" });
   }
 
-  /** Switches the autoscaler on, or off with null. */
+  /** Turns the autoscaler on with these settings, or off if they are null. */
   autoscale(settings: AutoscaleSettings | null): Promise<Answer<unknown>> {
     return this.#call(
       "/autoscale",
@@ -157,12 +160,15 @@ export class ClusterApi {
     return this.#call("/load", jsonInit("POST", body));
   }
 
-  /** One load with its points in time. */
+  /** Fetches one load run, including its time series. */
   load(run: number): Promise<Answer<LoadRunView>> {
     return this.#call(`/load/${run}`, {});
   }
 
-  /** The loads of the dashboard's other clusters, without those of a cluster that has just ended. */
+  /**
+   * Fetches the load runs of the dashboard's other clusters, skipping any cluster that has just
+   * ended.
+   */
   async otherLoads(): Promise<readonly LoadRunView[]> {
     const listed = await askApi<{ clusters: ClusterSummary[] }>(this.#fetch, "/api/clusters");
     const others = (listed.ok ? listed.value.clusters : []).map(({ id }) => this.of(id))
@@ -171,7 +177,7 @@ export class ClusterApi {
     return answers.flatMap((answer) => answer.ok ? answer.value.runs : []);
   }
 
-  /** The API of another cluster. */
+  /** Returns a client for another cluster of the same dashboard. */
   of(clusterId: string): ClusterApi {
     return new ClusterApi(clusterId, this.#fetch);
   }
@@ -187,7 +193,7 @@ export class ClusterApi {
     return this.#call(`/load/${run}`, { method: "DELETE" });
   }
 
-  /** The URL of a file of a load's report. */
+  /** Returns the URL of one file of a load run's report. */
   loadFile(run: number, file: string): string {
     return `${this.#base}/load/${run}/files/${file}`;
   }

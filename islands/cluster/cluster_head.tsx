@@ -1,4 +1,6 @@
-/** The row above the page of a cluster: its name, its connection, its configuration, its acts. */
+/**
+ * The header of a cluster's page: the cluster's name, connection state, configuration and actions.
+ */
 import { ClusterActs } from "../../components/cluster_acts.tsx";
 import { ConfigFacts } from "../../components/config_facts.tsx";
 import { plural } from "../../lib/text/format.ts";

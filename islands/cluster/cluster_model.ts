@@ -1,6 +1,6 @@
 /**
- * The state of a cluster's page: the cluster, kept up to date by the event stream, the selected node,
- * and the actions on it. It does not use the DOM, so it can be tested as plain code.
+ * The state of a cluster's page: the cluster as the event stream reports it, the user's selection,
+ * and the actions in progress. The model does not use the DOM, so it is tested without a browser.
  */
 import { batch, computed, type ReadonlySignal, type Signal, signal } from "@preact/signals";
 import type { AutoscaleSettings } from "../../lib/autoscale/live_settings.ts";
@@ -34,30 +34,40 @@ import { evenSeats, type Seats, seatsAnywhere, seatsOnlyOf } from "../../compone
 import type { View } from "../../components/stage/views.ts";
 
 /**
- * The state of the event stream: `static` before scripts run, `connecting` from when the page is hidden
- * until its stream is open again, `lost` while the server does not answer, `gone` if it has no such
- * cluster any more.
+ * The state of the event stream:
+ *
+ * - `static`: scripts have not run yet.
+ * - `connecting`: the page was hidden, and its stream is not open again yet.
+ * - `live`: the stream is open.
+ * - `lost`: the server does not answer.
+ * - `gone`: the server answers, but this cluster has ended.
  */
 type Connection = "static" | "connecting" | "live" | "lost" | "gone";
 
-/** The connection, or why a cluster that is connected serves nothing. */
+/**
+ * The status in the page's header: the connection's state or, if connected, why the cluster serves
+ * nothing.
+ */
 type Liveness = Connection | "starting" | "failed" | "paused" | "stopped" | "down" | "unreachable";
 
-/** The tabs beside the ring; also the ids of their panels. */
+/** The ids of the tabs beside the ring, which are also the HTML ids of their panels. */
 export const TABS = ["keys", "load", "gossip", "membership", "faults"] as const;
 export type TabId = typeof TABS[number];
 
-/** The views of the picture. A page cannot see a real node's Merkle trees, and gossip has a tab. */
+/**
+ * The views of a real cluster. Anti-entropy has none, as a page cannot see Merkle trees, and gossip
+ * has a tab.
+ */
 export type ClusterView = Extract<View, "quorums" | "hashing" | "clocks">;
 
-/** What the drawer shows. */
+/** The item that the user has selected, whose details the drawer shows. */
 export type Selection =
   | { readonly kind: "node"; readonly id: NodeId }
   | { readonly kind: "key"; readonly key: string }
   | { readonly kind: "range"; readonly range: number }
   | { readonly kind: "request"; readonly waterfall: Waterfall };
 
-/** What most parts of the page are given. */
+/** The props of most components of the cluster's page. */
 export interface ModelProps {
   readonly model: ClusterModel;
 }
@@ -65,40 +75,53 @@ export interface ModelProps {
 export class ClusterModel {
   readonly cluster;
   readonly connection = signal<Connection>("static");
-  /** When the server was last heard, ms since 1970; null while it is connected. */
+  /**
+   * When the connection to the server was lost, in milliseconds since 1970. Null while connected.
+   */
   readonly lostAt = signal<number | null>(null);
-  /** Whether this is another cluster of the same name than the one that the page has shown before. */
+  /**
+   * True if the cluster that the page showed at first has been replaced by a new one with the same
+   * name.
+   */
   readonly isRenewed = signal(false);
-  /** Whether requests can reach the cluster. */
+  /** True if the page's requests can reach the cluster. */
   readonly canAct = computed(() => !["lost", "gone"].includes(this.connection.value));
   readonly liveness: ReadonlySignal<Liveness> = computed(() =>
     this.connection.value === "live" ? livenessOf(this.cluster.value) : this.connection.value
   );
-  /** Whether a load's results take most of the width, with the ring above the drawer beside them. */
+  /**
+   * True if a load's results take most of the page's width. The ring and the drawer then share one
+   * column.
+   */
   readonly isLoadWide: ReadonlySignal<boolean> = computed(() =>
     this.tab.value === "load" && this.load.shown.value !== null
   );
   readonly tab: Signal<TabId>;
   readonly view = signal<ClusterView>("quorums");
   readonly selection: Signal<Selection | null>;
-  /** The id of the selected node; null if none is, or if it is no member any more. */
+  /**
+   * The id of the selected node. Null if no node is selected, or if that node has left the cluster.
+   */
   readonly selected: ReadonlySignal<NodeId | null>;
   /** The node whose menu is open on the stage. */
   readonly menu = signal<NodeId | null>(null);
-  /** The action in progress, as `n1:kill` or `all:restart`. */
+  /** The action in progress, such as `n1:kill` or `all:restart`, or null if there is none. */
   readonly busy = signal<string | null>(null);
   readonly actProblem = signal<Problem | null>(null);
-  /** Why an act on all nodes failed. */
+  /** Why the last action on the whole cluster failed, or null if it did not. */
   readonly clusterProblem = signal<Problem | null>(null);
   readonly history = signal(NO_HISTORY);
   readonly hints: Signal<readonly HintQueue[]>;
   readonly faults: FaultsModel;
   readonly ring: ReadonlySignal<Ring | null>;
-  /** The launcher's nodes, and the other members of the ring. */
+  /** The nodes that the launcher started, followed by the ring's other members. */
   readonly ringNodes: ReadonlySignal<readonly RingNode[]> = computed(() =>
     this.ring.value === null ? [] : nodesOnRing(this.ring.value, this.cluster.value.nodes)
   );
-  /** The nodes that the page first sees stand in the order of their names, and keep their seats. */
+  /**
+   * The nodes' positions on the stage. The initial nodes are placed in name order, and a node keeps
+   * its seat.
+   */
   readonly seats: ReadonlySignal<Seats> = computed(() => {
     const ids = this.ringNodes.value.map(({ id }) => id)
       .toSorted((a, b) => a.localeCompare(b, "en", { numeric: true }));
@@ -108,7 +131,7 @@ export class ClusterModel {
   readonly selectedNode: ReadonlySignal<NodeView | null>;
   readonly feed = new FeedModel();
   readonly requests = new RequestsInMotion();
-  /** The request that is shown again slowly. */
+  /** The request that is being replayed in slow motion, or null. */
   readonly replay = signal<Replay | null>(null);
   readonly keys: KeysModel;
   readonly load: LoadModel;
@@ -135,7 +158,7 @@ export class ClusterModel {
     );
     this.load = load;
     this.keys = keys;
-    // The ring changes only while a membership change moves ranges, so it has a signal of its own.
+    // The ring state has its own signal, so that the `Ring` is rebuilt only when ranges move.
     const ringState = computed(() => this.cluster.value.ring);
     this.ring = computed(() =>
       ringState.value === null ? null : new Ring(ringState.value, this.cluster.peek().config.n)
@@ -152,7 +175,8 @@ export class ClusterModel {
       return this.cluster.value.nodes.find(({ id }) => id === selection.id) ?? null;
     });
     this.selected = computed(() => this.selectedNode.value?.id ?? null);
-    // A change of members is about partitions, and a request is about quorums.
+    // The view follows the user: partitions for the membership tab, and quorums for a key or a
+    // request.
     const leaveHashing = () => this.view.peek() === "hashing" && (this.view.value = "quorums");
     this.selection.subscribe((selection) =>
       (selection?.kind === "key" || selection?.kind === "request") && leaveHashing()
@@ -162,7 +186,10 @@ export class ClusterModel {
     );
   }
 
-  /** The event stream is open. It does not repeat the events and loads that the page has missed. */
+  /**
+   * Notes that the event stream is open. The stream does not repeat missed events, so the loads are
+   * fetched again.
+   */
   async connected(): Promise<void> {
     batch(() => {
       if (this.lostAt.value !== null) {
@@ -182,7 +209,7 @@ export class ClusterModel {
     });
   }
 
-  /** Forgets what was known of an earlier cluster of the same name. */
+  /** Clears all state that belonged to an earlier cluster with the same name. */
   #startOver(): void {
     this.isRenewed.value = true;
     this.selection.value = null;
@@ -192,7 +219,7 @@ export class ClusterModel {
     this.history.value = NO_HISTORY;
   }
 
-  /** Applies one event of the stream. */
+  /** Updates the model with one message of the event stream. */
   apply(message: LiveMessage): void {
     switch (message.event) {
       case "cluster":
@@ -264,14 +291,20 @@ export class ClusterModel {
     }
   }
 
-  /** Nodes keep calling a peer that they believe is down. The feed has already said that it is. */
+  /**
+   * True for a failed call to a peer that the caller believes is down. Nodes keep making such
+   * calls, and the feed has already reported that the peer is down.
+   */
   #isExpectedFailure(event: ProtocolEvent): boolean {
     if (event.type !== "call-failed") return false;
     const caller = this.cluster.peek().nodes.find(({ id }) => id === event.node);
     return caller?.status?.peers[event.to]?.up === false;
   }
 
-  /** A reconnected stream sends the same ring again: keep the old object, so nothing is redrawn. */
+  /**
+   * Returns the known ring object if `ring` equals it, so that nothing is redrawn when the stream
+   * reconnects.
+   */
   #newRing(ring: RingState | null): RingState | null {
     const known = this.cluster.peek().ring;
     return JSON.stringify(ring) === JSON.stringify(known) ? known : ring;
@@ -283,21 +316,23 @@ export class ClusterModel {
     this.actProblem.value = null;
   }
 
-  /** A key is being typed. A selected node, range or request gives way to it. */
+  /** Sets the key as the user types it, and deselects any selected node, range or request. */
   typeKey(key: string): void {
     this.keys.key.value = key;
     const kind = this.selection.peek()?.kind;
     if (kind !== "key") this.selection.value = null;
   }
 
-  /** Requests the plan of a membership change, where its effects are shown. */
+  /**
+   * Requests the plan of a membership change, and switches to the tab and the view that show it.
+   */
   plan(change: WantedChange): void {
     this.tab.value = "membership";
     this.view.value = "hashing";
     void this.change.plan(change);
   }
 
-  /** Switches the autoscaler on, or off with null. */
+  /** Turns the autoscaler on with these settings, or off if they are null. */
   autoscale(settings: AutoscaleSettings | null): Promise<Answer<unknown>> {
     return this.#api.autoscale(settings);
   }
@@ -322,7 +357,7 @@ export class ClusterModel {
     });
   }
 
-  /** Ends all injected faults, and lets nodes run that are paused or dead. */
+  /** Ends all injected faults, resumes paused nodes, and restarts dead ones. */
   async endAllFaults(): Promise<void> {
     await this.faults.end();
     for (const { id, state } of this.cluster.peek().nodes.filter((node) => node.isLaunched)) {
@@ -343,7 +378,10 @@ export class ClusterModel {
   }
 }
 
-/** A process that starts may have lost its disk, and a hint that is gone has been delivered. */
+/**
+ * True if copies of keys may have changed between two statuses: a new process may have lost its
+ * disk, and fewer hints mean that some were delivered.
+ */
 function mayHaveMoved(before: readonly NodeView[], after: readonly NodeView[]): boolean {
   const hintsOf = (node?: NodeView) => hintsHeld(node?.status?.hints ?? {});
   return after.some((node) => {

@@ -1,4 +1,7 @@
-/** The middle of a cluster's page: three of the front page's five views, for the key in the form. */
+/**
+ * The middle of a cluster's page: the views of quorums, hashing and clocks, for the key in the
+ * form.
+ */
 import type { ComponentChildren } from "preact";
 import { useEffect, useMemo, useRef } from "preact/hooks";
 import type { Waterfall } from "../../components/plots/waterfall.ts";
@@ -24,7 +27,7 @@ export function ClusterViews({ model }: ModelProps) {
     hashing: <PartitionsView model={model} ring={ring} place={place} />,
     clocks: <ClocksView key={key} model={model} name={key} />,
   };
-  // Without scripts all panels would be shown, and only one has a picture.
+  // Without scripts every tab's panel is visible, so only the one tab that has content is rendered.
   const ids = model.connection.value === "static" ? [view] : Object.keys(views) as ClusterView[];
   const tabs = ids.map((id) => ({ id, title: VIEW_TITLES[id], content: id === view && views[id] }));
   return (
@@ -39,7 +42,10 @@ export function ClusterViews({ model }: ModelProps) {
   );
 }
 
-/** The request that was selected among the events, or else the page's own last one of the typed key. */
+/**
+ * Returns the request to draw: the one selected in the feed, or else the page's last request for
+ * the typed key.
+ */
 function waterfallOf({ selection: { value: selection }, keys }: ClusterModel): Waterfall | null {
   if (selection?.kind === "request") return selection.waterfall;
   const own = keys.busy.value === null ? keys.waterfall.value : null;
@@ -57,11 +63,13 @@ function QuorumsView({ model, place, waterfall }: QuorumsViewProps) {
   const versions = useMemo(() => drawnVersions(model.cluster.value.config.mode, known), [known]);
   const isOwn = waterfall === keys.waterfall.value;
   const written = versions.find(({ write }) => isOwn && write === keys.written.value);
-  // Copies may have moved since the page's own request. Then only its replay shows them.
+  // If copies may have moved since the page's own request, that request is drawn only during its
+  // replay.
   const isShown = waterfall !== null && (replay !== null || !isOwn || !keys.isOutdated.value);
   const request = isShown ? { waterfall, atMs: replay?.atMs ?? Infinity, versions, written } : null;
   const frame = useRef<HTMLDivElement>(null);
-  // In a narrow window the picture may be under the sheet in which a request was selected.
+  // The picture is scrolled into view, because in a narrow window the drawer with the request may
+  // cover it.
   useEffect(() => {
     if (waterfall !== null && !isOwn) frame.current?.scrollIntoView({ block: "start" });
   }, [waterfall]);

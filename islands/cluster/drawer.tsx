@@ -1,7 +1,7 @@
 /**
- * What is selected: a node, a key, a range of the ring, or a request. With nothing selected it lists
- * the nodes, so it is never empty. On narrow windows it is a sheet that comes up from below, except for a
- * node, whose menu it would cover.
+ * The drawer shows the details of the selected node, key, range or request. With nothing selected,
+ * it lists the nodes. In a narrow window it slides up from the bottom, except for a node, whose
+ * menu it would cover.
  */
 import type { ComponentChildren } from "preact";
 import { QuietButton } from "../../components/buttons.tsx";

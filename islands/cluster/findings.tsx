@@ -1,9 +1,12 @@
-/** What `admin status` would say of the cluster, in a fold of its head. */
+/**
+ * Shows the health findings that `admin status` would print, in a collapsible part of the page's
+ * header.
+ */
 import type { Finding } from "../../lib/health/findings.ts";
 import { plural } from "../../lib/text/format.ts";
 import type { ModelProps } from "./cluster_model.ts";
 
-/** Text whose commands are in backticks. */
+/** Renders a text, and formats the parts between backticks as code. */
 export function Worded({ text }: { readonly text: string }) {
   return <>{text.split("`").map((part, i) => i % 2 === 0 ? part : <code key={i}>{part}</code>)}</>;
 }

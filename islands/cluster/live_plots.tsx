@@ -1,11 +1,14 @@
-/** The last minutes of the whole cluster, with what was done to it. */
+/** Plots the whole cluster's last minutes, with markers for faults and membership changes. */
 import { useComputed, useSignal } from "@preact/signals";
 import { type TimePlot, TimePlots } from "../../components/plots/time_plots.tsx";
 import type { Sample } from "../../contract/api.ts";
 import { formatCount, formatMs } from "../../lib/text/format.ts";
 import type { ModelProps } from "./cluster_model.ts";
 
-/** The time spans that can be shown, in minutes. The server keeps the longest. */
+/**
+ * The time spans that the user can choose, in minutes. The longest is all the history that the
+ * server keeps.
+ */
 const SPANS_MIN = [2, 5, 15] as const;
 
 export function LivePlots({ model }: ModelProps) {

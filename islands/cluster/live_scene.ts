@@ -1,6 +1,6 @@
 /**
- * A real cluster as the stage draws it. The page cannot look into the nodes, so their copies are those
- * that one request has found or stored.
+ * Builds the stage's scene for a real cluster. The page cannot look inside the nodes, so it draws
+ * only the copies that one request has found or stored.
  */
 import type { Waterfall, WaterfallBar } from "../../components/plots/waterfall.ts";
 import type { KeyOnRing, RingNode } from "../../components/ring/ring_geometry.ts";
@@ -22,7 +22,10 @@ const UNKNOWN = { ...UNKNOWN_CHIP, text: "not read here", clock: "" };
 export interface ShownRequest {
   readonly waterfall: Waterfall;
   readonly atMs: number;
-  /** The versions of its key that the page knows, and for a write the one that it made. */
+  /**
+   * The versions of the request's key that the page knows. For a write, `written` is the one that
+   * it created.
+   */
   readonly versions: readonly DrawnVersion[];
   readonly written: DrawnVersion | undefined;
 }
@@ -36,7 +39,7 @@ interface LiveState {
   readonly request: ShownRequest | null;
 }
 
-/** Without its messages. */
+/** Returns the scene without messages in flight, which the caller adds for each frame. */
 export function liveScene({ nodes, seats, place, hints, faults, request }: LiveState): Scene {
   const list = place?.preferenceList ?? [];
   const bars = request?.waterfall.bars ?? [];

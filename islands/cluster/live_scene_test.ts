@@ -16,7 +16,10 @@ const versions = drawnVersions("dvv", [
   { id: 3, dot: ["b", 1], seen: { clock: [["a", 1]] }, text: "jam", isOwn: false },
 ]);
 
-/** A get at n3, which the three owners answer after 1, 2 and 3 ms with these dots. */
+/**
+ * Builds the scene of a get at n3, which the three owners answer after 1, 2 and 3 ms with these
+ * dots.
+ */
 function afterGet(dots: unknown[], atMs = Infinity) {
   const replicas = dots.map((each, i) => ({
     node: preferenceList[i].id,

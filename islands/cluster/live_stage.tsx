@@ -1,4 +1,4 @@
-/** A real cluster on the stage, with its injected faults. */
+/** Draws a real cluster on the stage, with its injected faults and its moving messages. */
 import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import { useEffect, useMemo } from "preact/hooks";
@@ -12,7 +12,10 @@ import { liveScene, type ShownRequest } from "./live_scene.ts";
 import { liveActs } from "./nodes/live_acts.ts";
 import { movingAt } from "./requests/request_motion.ts";
 
-/** Smooth enough for dots this slow, at a third of the work of drawing every frame of the screen. */
+/**
+ * The time between animation frames. That is smooth enough for these slow dots, at a third of the
+ * work of 60 Hz.
+ */
 const FRAME_MS = 50;
 
 interface LiveStageProps extends ModelProps {
@@ -62,7 +65,10 @@ export function LiveStage(props: LiveStageProps) {
   );
 }
 
-/** The present while requests move, ms; otherwise, and with reduced motion, null. */
+/**
+ * Returns the current time in milliseconds, and re-renders on each frame, while requests are
+ * moving. Returns null otherwise, and if the user prefers reduced motion.
+ */
 function useMotion(isMoving: boolean): number | null {
   const now = useSignal<number | null>(null);
   useEffect(() => {

@@ -1,6 +1,6 @@
 /**
- * Follows the events of a cluster, and connects again by itself: the server may have gone away, or may
- * have been started again, with or without the cluster.
+ * Follows a cluster's event stream, and reconnects automatically. The server may have stopped, or
+ * may have been restarted with or without the cluster.
  */
 import { LIVE_EVENTS, type LiveMessage } from "../../contract/api.ts";
 import type { ClusterApi } from "./cluster_api.ts";
@@ -8,7 +8,7 @@ import type { ClusterModel } from "./cluster_model.ts";
 
 const RETRY_MS = 1_000;
 
-/** The part of an EventSource that is used; tests pass another one. */
+/** The part of `EventSource` that this file uses, so that tests can pass a fake. */
 export interface EventStream {
   onopen: ((event: Event) => void) | null;
   onerror: ((event: Event) => void) | null;
@@ -16,7 +16,10 @@ export interface EventStream {
   close(): void;
 }
 
-/** Returns a function that ends it. The model then waits for the next call. */
+/**
+ * Feeds the cluster's events into the model. Returns a function that closes the stream, and leaves
+ * the model "connecting" until the next call.
+ */
 export function followCluster(
   model: ClusterModel,
   api: ClusterApi,
@@ -38,12 +41,15 @@ export function followCluster(
     const opened = stream = open(api.eventsUrl);
     opened.onopen = () => void model.connected();
     opened.onerror = () => {
-      // A browser gives up for good when a server refuses once, so the next try is ours.
+      // An `EventSource` gives up for good once a server refuses it, so this code retries by
+      // itself.
       opened.close();
       if (isOver) return;
-      // The cluster may have been deleted while the page was hidden, and the dashboard still answers.
+      // If the first try after the page was hidden fails, the cluster may just be deleted. So ask
+      // at once, before reporting that the dashboard is lost.
       if (isFirstTry && model.connection.peek() === "connecting") return void tryAgain();
-      // After its end a cluster is gone, whether it was deleted or its dashboard is ending.
+      // A cluster that has ended stays "gone", whether it was deleted or its dashboard is shutting
+      // down.
       if (model.connection.peek() !== "gone") model.disconnected();
       retry = setTimeout(tryAgain, retryMs);
     };
@@ -53,7 +59,10 @@ export function followCluster(
       });
     }
   };
-  /** A stream does not tell why it was refused, so ask for the cluster first. */
+  /**
+   * Fetches the cluster, and reconnects if it exists. An `EventSource` alone does not say why it
+   * was refused.
+   */
   const tryAgain = async () => {
     isFirstTry = false;
     const answer = await api.cluster();

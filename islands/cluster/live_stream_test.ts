@@ -34,7 +34,7 @@ class FakeStream implements EventStream {
   }
 }
 
-/** A page that follows a cluster of a server which the test ends and starts. */
+/** Returns a page that follows a cluster on a fake server, which the test can stop and start. */
 function pageOf() {
   const server = { isUp: true, cluster: clusterDetail() as ClusterDetail | null };
   const streams: FakeStream[] = [];
@@ -128,7 +128,7 @@ Deno.test("a server that was started again has no such cluster, or a new one of 
   const { server, model, streams, end, nextStream, nextRequest } = pageOf();
   streams[0]?.open();
   model.keys.held.value = { key: "k", context: "old", seen: null };
-  // A dashboard that ends tells so, and then does not answer.
+  // A dashboard that shuts down sends "ended", and then stops answering.
   streams[0]?.send({ event: "ended", data: {} });
   assert.equal(model.connection.value, "gone");
   server.cluster = null;

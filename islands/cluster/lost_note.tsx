@@ -1,4 +1,7 @@
-/** The ranges that are lost or in doubt, and the way to accept their loss: shown first, then confirmed. */
+/**
+ * Warns of ranges that are lost or in doubt, and lets the user accept their loss after a
+ * confirmation.
+ */
 import { ActForm } from "../../components/act_form.tsx";
 import { formatRanges } from "../../lib/text/format.ts";
 import { Acting } from "./acting.tsx";
@@ -25,7 +28,8 @@ export function LostNote({ model }: ModelProps) {
         </p>
       </details>
       {!isAttached && (
-        // The key closes the confirmation when the ranges are other ones than it has shown.
+        // If the affected ranges change, the new `key` closes the confirmation, so the user must
+        // read it again.
         <details class="confirm" key={planId}>
           <summary>Accept the loss …</summary>
           <Acting model={model}>

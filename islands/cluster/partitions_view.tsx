@@ -1,6 +1,6 @@
 /**
- * The view of consistent hashing for a real cluster: the partitions around the stage, with what a planned
- * change would move. One can look at a part of the ring from near.
+ * The "Consistent hashing" view of a real cluster: the partitions around the stage, and those that
+ * a planned change would move. The user can zoom in on a part of the ring.
  */
 import { useEffect, useMemo, useState } from "preact/hooks";
 import { QuietButton } from "../../components/buttons.tsx";
@@ -36,7 +36,7 @@ export function PartitionsView({ model, ring, place }: PartitionsViewProps) {
     const plan = model.change.planned.value?.plan ?? model.change.committed.value;
     return plan === null ? [] : movesLeft(plan, ring);
   }, [ring, model.change.planned.value, model.change.committed.value]);
-  // A menu opens on the whole ring.
+  // A node's menu needs the whole ring, so opening a menu resets the zoom.
   useEffect(() => void (model.menu.value !== null && setZoom(WHOLE_RING)), [model.menu.value]);
   const selection = model.selection.value;
   const shares = sharesOf(ring);
@@ -96,7 +96,7 @@ export function PartitionsView({ model, ring, place }: PartitionsViewProps) {
 function ZoomButtons(
   { zoom, place, onChange }: {
     readonly zoom: RingZoom;
-    /** Where the first step goes, in turns. */
+    /** The position on the ring that the first zoom step centres on, in turns. */
     readonly place: number;
     readonly onChange: (zoom: RingZoom) => void;
   },

@@ -1,4 +1,4 @@
-/** One partition of the ring: how much of the hash space it covers, and who holds it. */
+/** Shows one partition of the ring: how much of the hash space it covers, and its owners. */
 import { Swatch } from "../../components/owner.tsx";
 import { formatShare } from "../../lib/text/format.ts";
 import type { ModelProps } from "./cluster_model.ts";
@@ -9,7 +9,7 @@ export function RangeDetails({ model, range }: ModelProps & { readonly range: nu
     return <p class="small">The ring has changed: this partition is gone.</p>;
   }
   const { start, end } = ring.range(range);
-  // A node that is no longer a member has the mark -1.
+  // A former member gets the mark -1, which has a pattern of its own.
   const markOf = (id: string) =>
     model.cluster.value.nodes.find((node) => node.id === id)?.mark ?? -1;
   return (

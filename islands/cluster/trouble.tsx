@@ -1,4 +1,7 @@
-/** What is wrong with the whole cluster or with the connection to it, and what to do: above all else. */
+/**
+ * The banners at the top of a cluster's page, which report problems of the whole cluster or of the
+ * connection.
+ */
 import type { ComponentChildren } from "preact";
 import { QuietButton } from "../../components/buttons.tsx";
 import { ProblemNote } from "../../components/problem_note.tsx";
@@ -22,7 +25,10 @@ export function Trouble({ model }: ModelProps) {
   );
 }
 
-/** The one that explains the others. */
+/**
+ * Shows only the most fundamental problem, such as a lost connection, because it would explain the
+ * others.
+ */
 function WorstTrouble({ model }: ModelProps) {
   const { id, nodes, state, isAttached } = model.cluster.value;
   const lostAt = model.lostAt.value;

@@ -1,6 +1,7 @@
 /**
- * The form that starts a cluster. It is a plain HTML form, so it works without scripts. With scripts,
- * presets fill it in place, and what the settings mean together follows as they are typed.
+ * The form that starts a cluster. It is a plain HTML form, so it works without scripts. With
+ * scripts, presets fill it without a reload, and the explanation of the settings updates as the
+ * user types.
  */
 import { useSignal } from "@preact/signals";
 import { useEffect, useRef } from "preact/hooks";
@@ -21,7 +22,7 @@ import { PRESETS, presetValues } from "../../contract/forms/presets.ts";
 import { explainQuorum } from "../../components/quorum.ts";
 
 interface LaunchFormProps {
-  /** What the server has checked, and what it found. */
+  /** The form's initial values. If the server has rejected them, `problem` says why. */
   readonly checked: FieldValues;
   readonly problem: Problem | null;
 }
@@ -33,11 +34,12 @@ export function LaunchForm({ checked, problem }: LaunchFormProps) {
   const form = useRef<HTMLFormElement>(null);
   useEffect(() => {
     if (problem === null) return;
-    // The report is beside the button that was pressed; a field that is wrong is where to go on.
+    // After a rejection, the focus goes to the first invalid field, or else to the report beside
+    // the button.
     form.current?.querySelector<HTMLElement>("[aria-invalid], .launch-report")?.focus();
   }, []);
   const found = launchErrorsOf(problem);
-  // An error of the server is about the value that it got.
+  // The server's error for a field is shown only until the user changes that field.
   const unchanged = Object.entries(found).filter(([name]) => current[name] === checked[name]);
   const shared = {
     values: current,
@@ -80,7 +82,7 @@ export function LaunchForm({ checked, problem }: LaunchFormProps) {
   );
 }
 
-/** Presets are links, so they work without scripts. */
+/** Lists the presets as links, so that they work without scripts. */
 function Presets({ onPick }: { readonly onPick: (id: string) => void }) {
   return (
     <ul class="plain presets" aria-label="Presets">

@@ -1,4 +1,4 @@
-/** What would go wrong with the settings in the launch form, while they are typed. */
+/** Validates the settings of the launch form in the browser, while the user types them. */
 import { type ClusterConfig, clusterConfig, ConfigError } from "../../lib/dynamo/types/config.ts";
 import { SpecError } from "../../lib/random/latency.ts";
 import { warningsOf, whyImpossible } from "../../lib/config/cluster_fits.ts";
@@ -6,10 +6,13 @@ import type { FieldValues } from "../../contract/forms/fields.ts";
 import { launchBodyOf } from "../../contract/forms/launch_fields.ts";
 
 interface Trouble {
-  /** No request could succeed, so the server refuses to start the cluster. */
+  /**
+   * Why no request could succeed with these settings, or null. The server refuses to start such a
+   * cluster.
+   */
   readonly impossible: string | null;
   readonly warnings: readonly string[];
-  /** By field: values that are not valid by themselves. */
+  /** The error message for each field whose value is invalid in itself. */
   readonly errors: FieldValues;
 }
 

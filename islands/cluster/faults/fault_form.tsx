@@ -1,4 +1,4 @@
-/** The form that injects a fault. It says what the fault does before it is injected. */
+/** The form that injects a fault. It describes the fault's effect before the user submits it. */
 import { ActForm } from "../../../components/act_form.tsx";
 import { DurationInput, type Option, SelectField } from "../../../components/fields.tsx";
 import type { ModelProps } from "../cluster_model.ts";
@@ -10,7 +10,7 @@ export function FaultForm({ model }: ModelProps) {
   const draft = faults.draft.value;
   const { id, nodes } = model.cluster.value;
   const ids = nodes.filter((node) => node.isLaunched).map((node) => node.id);
-  // Without scripts no field can follow the kind of fault, so all are there.
+  // Without scripts, the form cannot adapt to the chosen kind of fault, so it shows all fields.
   const isStatic = model.connection.value === "static";
   const has = (field: keyof FaultDraft) => isStatic || fieldsOf(draft.kind).includes(field);
   const choice = (

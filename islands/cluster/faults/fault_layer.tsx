@@ -1,4 +1,7 @@
-/** Injected faults on the stage: dashed lines between nodes that lose or delay messages. */
+/**
+ * Draws injected faults on the stage, as dashed lines between nodes whose messages are lost or
+ * delayed.
+ */
 import { Arrowhead } from "../../../components/stage/arrowhead.tsx";
 import { type Layout, type Way, wayPath } from "../../../components/stage/layout.ts";
 import type { FaultOrder } from "../../../contract/api.ts";
@@ -6,7 +9,10 @@ import { isSplit, ownSide } from "../../../contract/cluster/splits.ts";
 
 const isOfDisk = ({ kind }: FaultOrder) => kind.endsWith("-disk");
 
-/** A line for each link with a fault, with an arrow if only one direction has it. A split has its wall. */
+/**
+ * Draws a line for each faulty link, with an arrow if the fault is one-way. Splits are drawn
+ * elsewhere, as walls.
+ */
 export function FaultLayer({ faults, layout }: { faults: readonly FaultOrder[]; layout: Layout }) {
   const { ids } = layout;
   return (

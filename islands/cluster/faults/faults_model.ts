@@ -1,4 +1,4 @@
-/** Faults on a cluster's page: the one that is being composed, and the requests that begin and end them. */
+/** The state of the fault form on a cluster's page, and the requests that inject and end faults. */
 import { batch, computed, type ReadonlySignal, signal } from "@preact/signals";
 import type { NodeId } from "../../../lib/dynamo/types/ids.ts";
 import type { ActiveFault, FaultKind, FaultOrder, Problem } from "../../../contract/api.ts";
@@ -11,11 +11,11 @@ type Direction = NonNullable<FaultOrder["direction"]>;
 interface FaultAbout {
   readonly kind: FaultKind;
   readonly label: string;
-  /** The fields that it has besides `kind` and `node`. */
+  /** The form fields that this kind of fault has, besides `kind` and `node`. */
   readonly fields: readonly (keyof FaultDraft)[];
 }
 
-/** Every kind of fault, in the order of the choice. */
+/** Every kind of fault, in the order in which the form lists them. */
 export const FAULT_KINDS: readonly FaultAbout[] = [
   { kind: "cut", label: "cut: lose all messages", fields: ["peer", "direction"] },
   { kind: "delay", label: "delay messages", fields: ["peer", "direction", "ms"] },
@@ -25,11 +25,11 @@ export const FAULT_KINDS: readonly FaultAbout[] = [
   { kind: "failing-disk", label: "failing disk", fields: ["probability"] },
 ];
 
-/** What is chosen in the form. Fields that the kind of fault does not have are ignored. */
+/** The values of the fault form. Fields that the chosen kind of fault does not have are ignored. */
 export interface FaultDraft {
   readonly kind: FaultKind;
   readonly node: string;
-  /** Empty: all other nodes. */
+  /** The node at the other end of the link. Empty means all other nodes. */
   readonly peer: string;
   readonly direction: Direction;
   readonly ms: number;
@@ -52,7 +52,10 @@ export class FaultsModel {
   readonly problem = signal<Problem | null>(null);
   readonly #chosen = signal(FIRST_DRAFT);
 
-  /** `nodes` may change: a node that is gone is not chosen any more. */
+  /**
+   * `nodes` are the ids to choose from. If the chosen node leaves that list, the draft falls back
+   * to the first.
+   */
   constructor(
     private readonly api: ClusterApi,
     private readonly nodes: ReadonlySignal<readonly NodeId[]>,
@@ -61,7 +64,7 @@ export class FaultsModel {
       const chosen = this.#chosen.value;
       const ids = nodes.value;
       const node = ids.includes(chosen.node) ? chosen.node : ids[0] ?? "";
-      // A node has no link to itself.
+      // The peer must differ from the node, because a node has no link to itself.
       const peer = ids.includes(chosen.peer) && chosen.peer !== node ? chosen.peer : "";
       return { ...chosen, node, peer };
     });
@@ -76,13 +79,15 @@ export class FaultsModel {
     return this.#call(() => this.api.beginFault(order));
   }
 
-  /** Cuts the smaller half of the nodes off, or heals the network if it is split. */
+  /** Cuts off the smaller half of the nodes, or heals the network if it is already split. */
   toggleSplit(active: readonly ActiveFault[]): Promise<void> {
     const ids = this.nodes.value;
     return this.#splitOff(active.some(isSplit) ? [] : ids.slice(Math.ceil(ids.length / 2)), active);
   }
 
-  /** Moves a node to the other side of the split, or cuts it off alone. */
+  /**
+   * Moves a node to the other side of the split. If there is no split, cuts off that node alone.
+   */
   move(id: NodeId, active: readonly ActiveFault[]): Promise<void> {
     const far = active.filter(isSplit).flatMap(ownSide);
     return this.#splitOff(
@@ -91,7 +96,10 @@ export class FaultsModel {
     );
   }
 
-  /** The new split begins before the old ones end, so that no message slips through between them. */
+  /**
+   * Replaces the active splits with one that cuts off the nodes in `far`. The new split begins
+   * before the old ones end, so that no message gets through in between.
+   */
   async #splitOff(far: readonly NodeId[], active: readonly ActiveFault[]): Promise<void> {
     const [node, ...side] = far;
     if (node !== undefined && far.length < this.nodes.value.length) {
@@ -101,7 +109,7 @@ export class FaultsModel {
     for (const { id } of active.filter(isSplit)) await this.end(id);
   }
 
-  /** Ends one fault, or all. */
+  /** Ends the fault with this id, or all faults if no id is given. */
   end(id?: number): Promise<void> {
     return this.#call(() => this.api.endFaults(id));
   }
@@ -121,7 +129,10 @@ export function fieldsOf(kind: unknown): FaultAbout["fields"] {
   return FAULT_KINDS.find((each) => each.kind === kind)?.fields ?? [];
 }
 
-/** The fault as the API takes it, without the fields that its kind does not have. */
+/**
+ * Converts the form's values to an API request, without the fields that the kind of fault does not
+ * have.
+ */
 function orderOf(draft: FaultDraft): FaultOrder {
   const chosen = fieldsOf(draft.kind).filter((field) => draft[field] !== "")
     .map((field) => [field, draft[field]]);

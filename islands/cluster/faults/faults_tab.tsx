@@ -1,4 +1,7 @@
-/** What is out of order on purpose, each with a way to end it, and a form to inject more. */
+/**
+ * The tab that lists the active faults and stopped nodes, each with a button to undo it, and
+ * injects new faults.
+ */
 import { SecondaryButton } from "../../../components/buttons.tsx";
 import { ActForm } from "../../../components/act_form.tsx";
 import { ProblemNote } from "../../../components/problem_note.tsx";
@@ -83,7 +86,7 @@ const DOWN: { readonly [state in NodeView["state"]]?: string } = {
   crashed: "is down: it ended by itself",
 };
 
-/** A node that is paused or has no process. */
+/** Lists a node that is paused or has no process, with a button to resume or restart it. */
 function NodeItem({ model, node }: ModelProps & { readonly node: NodeView }) {
   const act: NodeAct = node.state === "paused" ? "resume" : "restart";
   return (

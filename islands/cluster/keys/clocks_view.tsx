@@ -1,4 +1,7 @@
-/** The view of vector clocks for a real cluster: the key's versions that this page has seen. */
+/**
+ * The "Vector clocks" view of a real cluster, which draws the versions of a key that this page has
+ * seen.
+ */
 import { useSignal } from "@preact/signals";
 import { useMemo } from "preact/hooks";
 import { describeNotation } from "../../../components/stage/clocks.ts";
@@ -8,7 +11,7 @@ import { VersionGraph } from "../../pictures/version_graph.tsx";
 import type { ModelProps } from "../cluster_model.ts";
 import { drawnVersions, notationOf } from "./drawn_versions.ts";
 
-/** More rows could not be read beside the panels. */
+/** The most versions that are drawn. More would be too small to read beside the panels. */
 const VERSIONS_MAX = 5;
 
 export function ClocksView({ model, name }: ModelProps & { readonly name: string }) {
@@ -20,7 +23,7 @@ export function ClocksView({ model, name }: ModelProps & { readonly name: string
     return <p class="empty">This cluster keeps no clocks: the last writer wins.</p>;
   }
   if (all.length === 0) return <p class="empty">Put or get a key to see its versions.</p>;
-  // A sibling that nothing has replaced is shown, however old it is.
+  // Replaced versions are dropped from the drawing first, so that an old sibling still shows.
   const latest = all.toSorted((a, b) =>
     Number(b.fate === "replaced") - Number(a.fate === "replaced")
   )

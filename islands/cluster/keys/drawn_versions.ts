@@ -1,4 +1,7 @@
-/** The versions of a key that this page has seen, as the stage and the graph draw them. */
+/**
+ * Converts the versions of a key that this page has seen into the form that the stage and the graph
+ * draw.
+ */
 import { type Clocked, ClockNotation, nodeOf, replaces } from "../../../components/stage/clocks.ts";
 import type { Chip } from "../../../components/stage/scene.ts";
 import type { VersionMode } from "../../../lib/dynamo/versions/versions.ts";
@@ -14,9 +17,13 @@ export function notationOf(mode: VersionMode, known: readonly KnownVersion[]): C
   return new ClockNotation(mode, known.map(clockedOf));
 }
 
-/** In the order in which the page learned of them, but none before a version that it replaces. */
+/**
+ * Returns the versions in the order in which the page learned of them, but each after those that it
+ * replaces.
+ */
 export function drawnVersions(mode: VersionMode, known: readonly KnownVersion[]): DrawnVersion[] {
-  // Real nodes do not tell timestamps, so the page cannot say which write has won by them.
+  // Real nodes do not report timestamps, so in the mode `lww` the page cannot tell which write has
+  // won.
   const isOver = (one: KnownVersion, other: KnownVersion) =>
     mode !== "lww" && one !== other && replaces(mode, clockedOf(one), clockedOf(other));
   const replaced = new Map(known.map((one) => [one, known.filter((other) => isOver(one, other))]));

@@ -1,4 +1,4 @@
-/** The key that is selected: the result of the last request for it, and how each replica answered. */
+/** Shows the result of the last request for the selected key, and how each replica answered. */
 import type { ModelProps } from "../cluster_model.ts";
 import { KeyOutcome } from "./key_outcome.tsx";
 import { RequestTimes } from "../requests/request_times.tsx";

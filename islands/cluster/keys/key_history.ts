@@ -1,6 +1,6 @@
 /**
- * The versions of each key that this page has seen, from its own reads and writes. A version is known by
- * its dot, and replaces every version that its writer had seen.
+ * Records the versions of each key that this page has seen in its own reads and writes. A version
+ * is identified by its dot, and replaces every version that its writer had seen.
  */
 import { signal } from "@preact/signals";
 import type { SeenVersions } from "../../../contract/api.ts";
@@ -8,14 +8,17 @@ import type { Dot } from "../../../lib/dynamo/versions/clock.ts";
 import { sameDot } from "../../../lib/dynamo/versions/versions.ts";
 
 export interface KnownVersion {
-  /** Numbered from 1 in the order in which the page learned of them. */
+  /**
+   * The version's number, counted from 1 in the order in which the page learned of the key's
+   * versions.
+   */
   readonly id: number;
   readonly dot: Dot;
-  /** What its writer had seen. */
+  /** The versions that this version's writer had seen. */
   readonly seen: SeenVersions;
-  /** Null for a tombstone. */
+  /** The version's value, or null for a tombstone. */
   readonly text: string | null;
-  /** Whether this page wrote it. */
+  /** True if this page wrote the version. */
   readonly isOwn: boolean;
 }
 
@@ -29,14 +32,17 @@ function covers({ clock, dots }: SeenVersions, [actor, counter]: Dot): boolean {
 }
 
 export class KeyHistory {
-  /** The key that changed last is the last one. */
+  /**
+   * The known versions by key. The most recently changed key comes last, so the first is the one to
+   * evict.
+   */
   readonly #keys = signal<ReadonlyMap<string, readonly KnownVersion[]>>(new Map());
 
   of(key: string): readonly KnownVersion[] {
     return this.#keys.value.get(key) ?? [];
   }
 
-  /** The version with that dot; null if this page has not seen it. */
+  /** Returns the key's version with this dot, or null if this page has not seen it. */
   find(key: string, dot: Dot): KnownVersion | null {
     return this.of(key).find((known) => sameDot(known.dot, dot)) ?? null;
   }
@@ -53,8 +59,9 @@ export class KeyHistory {
   }
 
   /**
-   * Notes this page's own write, which replaced `before` (null: nothing). Its client has now seen
-   * `after`: the same, and the new version. Returns that version's id; null if it cannot be told.
+   * Records a write by this page. `before` is what its context covered (null without a context),
+   * and `after` is that plus the new version. Returns the new version's id, or null if its dot
+   * cannot be determined.
    */
   noteWritten(
     key: string,
@@ -68,8 +75,8 @@ export class KeyHistory {
   }
 
   /**
-   * Notes that the key was found deleted, by a write after all that `seen` covers but itself. Returns the
-   * tombstone's id; null if it cannot be told, or is known already.
+   * Records that the key was found deleted. The tombstone is the one version in `seen` that the
+   * page does not know yet. Returns its id, or null if there is not exactly one such version.
    */
   noteAbsent(key: string, seen: SeenVersions): number | null {
     const known = seenWith(this.of(key));
@@ -95,7 +102,10 @@ export class KeyHistory {
   }
 }
 
-/** What somebody has seen who has seen these versions. */
+/**
+ * Returns everything that a reader of these versions has seen: the versions, and what their writers
+ * had seen.
+ */
 export function seenWith(
   versions: readonly { readonly dot: Dot; readonly seen: SeenVersions }[],
 ): SeenVersions {
@@ -105,7 +115,10 @@ export function seenWith(
   };
 }
 
-/** The one version in `after` that is not in `before`; null if there are several, or none. */
+/**
+ * Returns the dot of the one version that is in `after` but not in `before`, or null if there are
+ * several or none.
+ */
 function newIn(after: SeenVersions, before: SeenVersions): Dot | null {
   const found = [...after.dots ?? [], ...after.clock]
     .map(([actor, counter]): Dot => [actor, counter])

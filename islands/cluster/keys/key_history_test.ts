@@ -9,13 +9,13 @@ const version = (dot: Dot, clock: readonly Dot[], text: string) => ({ dot, seen:
 
 Deno.test("history of a key: own writes, siblings, their merge and a delete, in causal order", () => {
   const history = new KeyHistory();
-  // Two puts without a context are siblings; the second is another client's.
+  // Two puts without a context are siblings. The second comes from another client.
   history.noteWritten("k", "milk", null, { clock: [[A, 1]] });
   history.noteRead("k", [version([A, 1], [], "milk"), version([B, 1], [], "eggs")]);
   const both = { clock: [[A, 1], [B, 1]] } as const;
   history.noteWritten("k", "milk, eggs", both, { clock: [[A, 2], [B, 1]] });
   history.noteAbsent("k", { clock: [[A, 3], [B, 1]] });
-  // What is known already is not noted again.
+  // A version that is already known is not recorded again.
   history.noteAbsent("k", { clock: [[A, 3], [B, 1]] });
   const known = history.of("k");
   assert.deepEqual(known.map(({ id, text, isOwn }) => [id, text, isOwn]), [

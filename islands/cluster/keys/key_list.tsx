@@ -1,4 +1,4 @@
-/** Lists keys by prefix. Choosing one reads it. */
+/** The form that lists keys by prefix. A click on a listed key reads it. */
 import { QuietButton, SecondaryButton } from "../../../components/buttons.tsx";
 import { ProblemNote } from "../../../components/problem_note.tsx";
 import type { ModelProps } from "../cluster_model.ts";

@@ -1,4 +1,7 @@
-/** The keys that were listed by a prefix. A page may be short or empty; only `after: null` is the end. */
+/**
+ * The state of a listing of keys by prefix. A page of keys may be short or empty: only `after:
+ * null` ends the listing.
+ */
 import { signal } from "@preact/signals";
 import type { Problem } from "../../../contract/api.ts";
 import type { Answer } from "../../../contract/ask_api.ts";
@@ -6,7 +9,10 @@ import type { Shape } from "../../../lib/node_api/routes.ts";
 import { plural } from "../../../lib/text/format.ts";
 import type { PageQuery } from "../cluster_api.ts";
 
-/** One click asks for pages until it has this many further keys, or has read `PAGES_AT_ONCE`. */
+/**
+ * One click fetches pages until it has found this many more keys, or has fetched `PAGES_AT_ONCE`
+ * pages.
+ */
 const KEYS_AT_ONCE = 50;
 const PAGES_AT_ONCE = 20;
 const KEYS_MAX = 500;
@@ -15,7 +21,7 @@ interface ShownKeys extends Required<Shape<"Listing">> {
   readonly prefix: string;
   readonly problem: Problem | null;
   readonly isBusy: boolean;
-  /** This tab has sent a put or a delete with the prefix since the listing began. */
+  /** True if this page has put or deleted a key with the prefix since the listing began. */
   readonly isOutdated: boolean;
 }
 
@@ -23,7 +29,7 @@ const BEGUN = { keys: [], after: "", inDoubt: [], problem: null, isBusy: false, 
 
 export class KeyListModel {
   readonly shown = signal<ShownKeys | null>(null);
-  /** Counts the listings, so that a late answer to an earlier one is dropped. */
+  /** The number of the current listing, by which a late answer to an earlier listing is ignored. */
   #listing = 0;
 
   constructor(private readonly askPage: (query: PageQuery) => Promise<Answer<Shape<"Listing">>>) {}
@@ -69,7 +75,7 @@ export class KeyListModel {
     this.#change({ isBusy: false });
   }
 
-  /** Goes on behind the part that could not be read. */
+  /** Continues the listing after the range that could not be read. */
   async skip(): Promise<void> {
     const { problem, inDoubt = [] } = this.shown.value ?? {};
     if (problem?.range === undefined) return;
@@ -77,7 +83,10 @@ export class KeyListModel {
     await this.more();
   }
 
-  /** The rows cannot be corrected here: a failed write may take effect, and a sibling survives a delete. */
+  /**
+   * Marks the listing as outdated if it covers `key`. The page cannot correct the list itself: a
+   * failed write may still take effect, and a sibling survives a delete.
+   */
   noteWrite(key: string): void {
     if (key.startsWith(this.shown.value?.prefix ?? "")) this.#change({ isOutdated: true });
   }

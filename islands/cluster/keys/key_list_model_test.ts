@@ -2,7 +2,10 @@ import assert from "node:assert/strict";
 import { ClusterApi } from "../cluster_api.ts";
 import { KeysModel } from "./keys_model.ts";
 
-/** `answer` gets the query of each listing. Writes end without a definite outcome. */
+/**
+ * Returns a model whose listings `answer` serves, given each query. Its writes all end without a
+ * definite outcome.
+ */
 function listOf(answer: (query: URLSearchParams) => object | Promise<object>) {
   const asked: string[] = [];
   const api = new ClusterApi("a", async (url, init) => {

@@ -1,4 +1,7 @@
-/** The result of the last request: a value, siblings to reconcile, an acknowledgement, or a problem. */
+/**
+ * Shows the result of the last request: a value, siblings to reconcile, an acknowledgement, or a
+ * problem.
+ */
 import { useMemo } from "preact/hooks";
 import { ActForm, HiddenFields } from "../../../components/act_form.tsx";
 import { ProblemNote } from "../../../components/problem_note.tsx";
@@ -75,7 +78,10 @@ interface VersionProps extends ModelProps {
   readonly card: SiblingCard;
 }
 
-/** Concurrent versions side by side. Keeping one, or writing a merged value, replaces them all. */
+/**
+ * Shows concurrent versions side by side. The user replaces them all by keeping one or writing a
+ * merged value.
+ */
 function Siblings({ model, read }: ModelProps & { readonly read: ReadResult }) {
   const action = `/clusters/${model.cluster.value.id}/kv`;
   const replacing = { key: read.key, context: read.context ?? "", useContext: "on" };

@@ -1,8 +1,11 @@
-/** Where a key is on the ring, and which nodes own it. */
+/** Shows where a key is on the ring, and which nodes own it. */
 import type { ModelProps } from "../cluster_model.ts";
 import { placeOf } from "../../../components/ring/ring_geometry.ts";
 
-/** The key's position and preference list, computed in the page by the same code as in the nodes. */
+/**
+ * Shows the typed key's position and preference list, which the page computes with the nodes' own
+ * code.
+ */
 export function KeyPlace({ model }: ModelProps) {
   const ring = model.ring.value;
   const key = model.keys.key.value;

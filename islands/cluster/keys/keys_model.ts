@@ -1,6 +1,6 @@
 /**
- * The state of the key panel: the key, the result of the last request, and the context of the last
- * read. With that context a put replaces what was read instead of adding a sibling (SOSP 2007,
+ * The state of the key panel: the key, the result of the last request, and the context that it
+ * returned. With that context, a put replaces what was read instead of adding a sibling (SOSP 2007,
  * section 4.4).
  */
 import { batch, signal } from "@preact/signals";
@@ -23,7 +23,7 @@ import {
   waterfallOfReply,
 } from "../../../components/plots/waterfall.ts";
 
-/** The result of the last request. */
+/** The result of a get, put or delete by this page. */
 export type KeyRequestResult =
   | { readonly kind: "read"; readonly read: ReadResult }
   | { readonly kind: "written"; readonly method: "put" | "delete"; readonly written: WriteEnvelope }
@@ -32,15 +32,15 @@ export type KeyRequestResult =
 export interface ReadResult {
   readonly key: string;
   readonly siblings: readonly SiblingCard[];
-  /** Null: no replica that answered knows the key. */
+  /** The context to send with the next write. Null if no replica that answered knows the key. */
   readonly context: string | null;
   readonly coordinator: string | null;
   readonly replicas: readonly ReplicaTrace[];
-  /** What the context covers; null without one. */
+  /** The versions that `context` covers, or null if there is no context. */
   readonly seen: SeenVersions | null;
 }
 
-/** The context of the last request, with its key and what it covers. */
+/** The context that the last request returned, with its key and the versions that it covers. */
 interface HeldContext {
   readonly key: string;
   readonly context: string;
@@ -49,7 +49,10 @@ interface HeldContext {
 
 type Method = "get" | "put" | "delete";
 
-/** The state that the server rendered from the URL, so that the page works without scripts. */
+/**
+ * The key panel's initial state, which the server renders from the URL so that the page works
+ * without scripts.
+ */
 export interface KeysStart {
   readonly key: string;
   readonly outcome: KeyRequestResult | null;
@@ -58,10 +61,10 @@ export interface KeysStart {
 export class KeysModel {
   readonly key = signal("");
   readonly value = signal("");
-  /** Empty: the cluster's default. */
+  /** The R and W that the user has chosen, as text. Empty means the cluster's default. */
   readonly r = signal("");
   readonly w = signal("");
-  /** Empty: any running node. */
+  /** The id of the node to send requests to. Empty means any running node. */
   readonly node = signal("");
   readonly held = signal<HeldContext | null>(null);
   readonly history = new KeyHistory();
@@ -71,9 +74,12 @@ export class KeysModel {
   readonly busy = signal<Method | null>(null);
   readonly outcome = signal<KeyRequestResult | null>(null);
   readonly waterfall = signal<Waterfall | null>(null);
-  /** The id of the version that this request has written; null if it has made none that is known. */
+  /**
+   * The id in `history` of the version that the last request wrote. Null if it wrote none, or the
+   * id is unknown.
+   */
   readonly written = signal<number | null>(null);
-  /** Since that request, copies may have moved or gone. */
+  /** True if copies of keys may have moved or been lost since the last request. */
   readonly isOutdated = signal(false);
   readonly #api: ClusterApi;
   #awaited: { readonly method: Method; readonly key: string } | null = null;
@@ -87,7 +93,8 @@ export class KeysModel {
   #take(outcome: KeyRequestResult): void {
     this.outcome.value = outcome;
     if (outcome.kind === "problem") {
-      // What is drawn is of an earlier request, unless the event stream has reported this one already.
+      // The timing on show belongs to an earlier request, unless the event stream has already
+      // reported this one.
       if (this.#awaited !== null) this.waterfall.value = null;
       return;
     }
@@ -96,14 +103,15 @@ export class KeysModel {
     this.held.value = context === null ? null : { key, context, seen: seen ?? null };
     if (outcome.kind === "read") this.#noteRead(outcome.read);
     const method = outcome.kind === "read" ? "get" : outcome.method;
-    // The event stream may have reported the complete request already.
+    // The reply's partial timing must not overwrite the complete one, if the event stream has sent
+    // that already.
     const known = this.waterfall.value !== null && this.#awaited === null;
     if (coordinator !== null && replicas !== undefined && replicas.length > 0 && !known) {
       this.waterfall.value = waterfallOfReply({ method, key, coordinator, replicas });
     }
   }
 
-  /** Forgets all results: the cluster that they came from is gone. */
+  /** Clears all results, because the cluster that they came from is gone. */
   forget(): void {
     this.outcome.value = null;
     this.waterfall.value = null;
@@ -118,7 +126,7 @@ export class KeysModel {
     else if (seen !== null) this.history.noteAbsent(key, seen);
   }
 
-  /** The context that a put of the current key sends; null if none. */
+  /** Returns the context that a put of the current key would send, or null if there is none. */
   heldForPut(): HeldContext | null {
     const held = this.held.value;
     return held?.key === this.key.value ? held : null;
@@ -142,18 +150,24 @@ export class KeysModel {
     return this.#write("put", this.value.value, this.heldForPut());
   }
 
-  /** Puts as a second client would that has not read the key, and reads what that leaves. */
+  /**
+   * Puts without a context, like a second client that has not read the key. Then reads the
+   * resulting siblings.
+   */
   async putSibling(): Promise<void> {
     await this.#write("put", this.value.value, null);
     if (this.outcome.value?.kind === "written") await this.get();
   }
 
-  /** Deletes the version that was read. Without a context the coordinator reads first, then deletes. */
+  /**
+   * Deletes the versions that were last read. Without a context, the coordinator reads first, then
+   * deletes.
+   */
   remove(): Promise<void> {
     return this.#write("delete", "", this.heldForPut());
   }
 
-  /** Replaces all siblings of the last read by one value. */
+  /** Replaces all siblings of the last read with one value, and reads the key again. */
   async reconcile(value: string): Promise<void> {
     const outcome = this.outcome.value;
     if (outcome?.kind !== "read" || outcome.read.context === null) return;
@@ -193,7 +207,8 @@ export class KeysModel {
     { key, seen }: WriteEnvelope,
   ): void {
     if (seen === undefined) return;
-    // Without a context, the coordinator of a delete reads first.
+    // A delete without a context covers whatever its coordinator read first, which this page does
+    // not know.
     this.written.value = method === "delete" && held === null
       ? this.history.noteAbsent(key, seen)
       : this.history.noteWritten(key, method === "put" ? value : null, held?.seen ?? null, seen);
@@ -208,7 +223,9 @@ export class KeysModel {
     return true;
   }
 
-  /** Takes in a request event from the stream. For the page's own request it shows the waterfall. */
+  /**
+   * Handles a request event from the stream. If it is this page's own request, its timing is shown.
+   */
   observe(event: Extract<ProtocolEvent, { type: "request" }>): void {
     if (event.method !== this.#awaited?.method || event.key !== this.#awaited.key) return;
     this.#awaited = null;
@@ -216,7 +233,9 @@ export class KeysModel {
   }
 }
 
-/** The result of a get. Absence is a valid result, not a problem. */
+/**
+ * Converts the API's answer to a get into a result. An absent key is a valid result, not a problem.
+ */
 export function getResult(key: string, answer: Answer<ReadEnvelope>): KeyRequestResult {
   if (answer.ok) {
     const { context, coordinator = null, replicas = [] } = answer.value;
@@ -224,7 +243,7 @@ export function getResult(key: string, answer: Answer<ReadEnvelope>): KeyRequest
     const seen = seenWith(siblings);
     return { kind: "read", read: { key, siblings, context, coordinator, replicas, seen } };
   }
-  // The problem of an absent key may have a tombstone's context.
+  // The 404 problem of an absent key may carry the context of its tombstone.
   const problem: Problem & Partial<ReadResult> = answer.problem;
   if (problem.status !== 404 || !problem.type.endsWith(":absent")) {
     return { kind: "problem", problem };

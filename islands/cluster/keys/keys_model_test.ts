@@ -103,7 +103,7 @@ Deno.test("siblings are reconciled with the context that covers them all, then r
   });
   keys.key.value = "k";
   await keys.get();
-  // The key in the form may have changed since; the key that was read is reconciled.
+  // Reconciling writes the key that was read, even if the key in the form has changed since.
   keys.key.value = "elsewhere";
   await keys.reconcile("both");
   const put = requests.find(({ method }) => method === "PUT");
@@ -184,7 +184,7 @@ Deno.test("the page's own request gets its waterfall, whether answer or event co
   keys.key.value = "k";
   await keys.get();
   assert.equal(keys.waterfall.value?.bars.length, 3);
-  // Later requests for the same key are not the page's own.
+  // A later request for the same key is not the page's own, so it is ignored.
   keys.observe(requestEvent({ key: "k", method: "get", replicas: [] }));
   assert.equal(keys.waterfall.value?.bars.length, 3);
 });

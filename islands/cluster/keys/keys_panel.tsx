@@ -1,4 +1,6 @@
-/** Put, get and delete one key. The drawer shows the result, replica by replica. */
+/**
+ * The form that puts, gets and deletes one key. The drawer shows the result, replica by replica.
+ */
 import { ActForm, HiddenFields } from "../../../components/act_form.tsx";
 import { countOptions, SelectField } from "../../../components/fields.tsx";
 import type { ModelProps } from "../cluster_model.ts";
@@ -106,7 +108,7 @@ function KeyOptions({ model }: ModelProps) {
   );
 }
 
-/** What the two ways to put do to the versions that the key has. */
+/** Explains what "Put" and "Put as sibling" would do to the key's existing versions. */
 function ContextNote({ model }: ModelProps) {
   const held = model.keys.heldForPut();
   const meaning = model.cluster.value.config.mode === "lww"

@@ -1,17 +1,20 @@
-/** Siblings side by side: each version's value in a readable form, and ways to reconcile them. */
+/**
+ * Prepares siblings for display: makes each version's value readable, and computes their union for
+ * a merge.
+ */
 import { bytesOfBase64 } from "../../../lib/client/base64.ts";
 import type { Dot } from "../../../lib/dynamo/versions/clock.ts";
 import type { SeenVersions, SiblingView } from "../../../contract/api.ts";
 
 export interface SiblingCard {
-  /** The value, or the beginning of a binary value in hexadecimal. */
+  /** The value as text or, if it is binary, its first bytes in hexadecimal. */
   readonly text: string;
-  /** Whether `text` is the value itself, so that it can be edited and written back. */
+  /** True if `text` is the value itself, so that it can be edited and written back. */
   readonly isText: boolean;
   readonly bytes: number;
   readonly contentType: string;
   readonly dot: Dot;
-  /** What its writer had seen. */
+  /** The versions that this version's writer had seen. */
   readonly seen: SeenVersions;
 }
 
@@ -40,7 +43,10 @@ function shownValue(sibling: SiblingView): Pick<SiblingCard, "text" | "isText" |
   };
 }
 
-/** Long text with many quotation marks comes as base64, because that is shorter in JSON. */
+/**
+ * Decodes bytes as text, or returns null if they are binary. A node sends even text as base64 if
+ * that is shorter in JSON, as it is for long text with many quotation marks.
+ */
 function textIn(bytes: Uint8Array): string | null {
   try {
     const text = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(bytes);
@@ -50,7 +56,7 @@ function textIn(bytes: Uint8Array): string | null {
   }
 }
 
-/** What the siblings have in common and apart, each once. */
+/** A merged value, which contains each distinct item or line of the siblings once. */
 interface Union {
   readonly text: string;
   readonly of: "items" | "lines";
@@ -58,8 +64,8 @@ interface Union {
 }
 
 /**
- * The union of the siblings as sets: of the items where all are JSON arrays, otherwise of the lines. Null
- * if one of them is not text.
+ * Returns the union of the siblings as sets: of their items if all are JSON arrays, and otherwise
+ * of their lines. Returns null if any sibling is not text.
  */
 export function unionOf(siblings: readonly SiblingCard[]): Union | null {
   if (!siblings.every(({ isText }) => isText)) return null;

@@ -1,4 +1,4 @@
-/** The form that starts a load. What is rarely changed is folded. */
+/** The form that starts a load test. The rarely changed settings are collapsed. */
 import { ActForm } from "../../../components/act_form.tsx";
 import {
   countOptions,
@@ -50,7 +50,7 @@ export function LoadForm({ model }: ModelProps) {
   );
 }
 
-/** The props of the control for one of the model's fields. */
+/** Returns the props of the input for one field of the load form. */
 function fieldOf<Name extends keyof LoadFields>(
   load: LoadModel,
   name: Name,

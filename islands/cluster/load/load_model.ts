@@ -1,6 +1,6 @@
 /**
- * The state of the load panel: the form's fields, the runs, and which of them are shown. It keeps as
- * many runs as the server does.
+ * The state of the load panel: the form's fields, the load runs, and which of them are shown. It
+ * retains the same runs as the server.
  */
 import { batch, computed, type ReadonlySignal, signal } from "@preact/signals";
 import type { LoadRunView, Problem } from "../../../contract/api.ts";
@@ -13,19 +13,24 @@ export class LoadModel {
   readonly fields = signal<LoadFields>(LOAD_DEFAULTS);
   readonly problem = signal<Problem | null>(null);
   readonly busy = signal(false);
-  /** Folded when a load begins, to make room for its figures. */
+  /**
+   * True while the form is expanded. It collapses when a load starts, to make room for the results.
+   */
   readonly isFormOpen;
   readonly runs;
   readonly current: ReadonlySignal<LoadRunView | null>;
   readonly finished: ReadonlySignal<readonly LoadRunView[]>;
-  /** The run whose figures are shown: the selected one, otherwise the newest. */
+  /** The run whose results are shown: the selected one, or else the newest. */
   readonly shown: ReadonlySignal<LoadRunView | null>;
-  /** The run that is drawn beside it. */
+  /** The run that the shown run is compared with, or null. */
   readonly compared: ReadonlySignal<LoadRunView | null>;
-  /** The loads of other clusters that have ended with figures. */
+  /** The finished load runs of other clusters that have results to compare with. */
   readonly others = signal<readonly LoadRunView[]>([]);
   readonly #selected = signal<number | null>(null);
-  /** The number of one of this cluster's runs, or a run of another cluster. */
+  /**
+   * The user's choice for comparison: the number of a run of this cluster, or a run of another
+   * cluster.
+   */
   readonly #beside = signal<number | LoadRunView | null>(null);
   readonly #api: ClusterApi;
 
@@ -68,7 +73,7 @@ export class LoadModel {
     this.#take(await this.#api.stopLoad(run), (stopped) => this.update(stopped));
   }
 
-  /** Names a run, or keeps it. */
+  /** Renames a run, or sets whether it is kept from eviction. */
   async edit(run: number, change: { readonly name?: string; readonly kept?: boolean }) {
     this.#take(await this.#api.changeLoad(run, change), (changed) => this.update(changed));
   }
@@ -82,7 +87,7 @@ export class LoadModel {
     this.#take(await this.#api.clearLoads(), () => this.forget(cleared));
   }
 
-  /** Where a file of a run's report is. */
+  /** Returns the URL of one file of a run's report. */
   fileUrl(run: number, file: string): string {
     return this.#api.loadFile(run, file);
   }
@@ -92,7 +97,7 @@ export class LoadModel {
     await this.#complete(run);
   }
 
-  /** Draws a run beside the shown one; null: none. */
+  /** Compares the shown run with the run of this number. Null ends the comparison. */
   async compare(run: number | null): Promise<void> {
     this.#beside.value = run;
     if (run !== null) await this.#complete(run);
@@ -103,44 +108,52 @@ export class LoadModel {
       .filter(({ state, findings }) => state !== "running" && findings !== null);
   }
 
-  /** Draws one of {@link others} beside the shown run; null: none. */
+  /** Compares the shown run with one of {@link others}. Null ends the comparison. */
   async compareOther(other: LoadRunView | null): Promise<void> {
     if (other === null) return this.compare(null);
     const { id } = other.cluster;
-    // Each cluster numbers its loads from 1, so the names alone may be the same.
+    // The cluster's id is added to the name, because each cluster numbers its loads from 1.
     const chosen = { ...other, name: `${other.name} on ${id}` };
     this.#beside.value = chosen;
-    // The list has the figures. The points in time are missing only if the load is gone since.
+    // The listed run lacks its time series, so it is fetched. If it has been deleted, the listed
+    // figures remain.
     const whole = await this.#api.of(id).load(other.run);
     if (whole.ok && this.#beside.value === chosen) {
       this.#beside.value = { ...whole.value, name: chosen.name };
     }
   }
 
-  /** Asks for the points in time, which the list of all runs leaves out. */
+  /** Fetches a run's time series if it is missing, as it is in the list of all runs. */
   async #complete(run: number): Promise<void> {
     const known = this.runs.value.find((other) => other.run === run);
     if (known?.findings?.points.length !== 0) return;
     this.#take(await this.#api.load(run), (whole) => this.update(whole));
   }
 
-  /** Takes in the server's latest report on a run. */
+  /** Stores the server's latest report on a run. */
   update(run: LoadRunView): void {
     this.runs.value = withRun(this.runs.value, run);
   }
 
-  /** Asks for what happened to the loads while the page had no stream. */
+  /**
+   * Fetches the list of runs again, to catch up on events that were missed while the page had no
+   * stream.
+   */
   async catchUp(): Promise<void> {
     const before = this.runs.value;
     const answer = await this.#api.loads();
     if (!answer.ok) return;
-    // What the stream has reported meanwhile may be newer than the list.
+    // Runs that the stream reported during the fetch may be newer than the fetched list, so they
+    // take precedence.
     const reported = this.runs.value.filter((run) => !before.includes(run));
     this.refresh(reported.reduce(withRun, answer.value.runs));
     if (this.shown.value !== null) await this.#complete(this.shown.value.run);
   }
 
-  /** Takes in the list of all runs, which has the points in time of the newest only. */
+  /**
+   * Replaces the runs with the server's list. Only its newest run has a time series, so known
+   * series are retained.
+   */
   refresh(runs: readonly LoadRunView[]): void {
     const known = new Map(this.runs.value.map((run) => [`${run.run} ${run.startedAt}`, run]));
     this.runs.value = runs.map((run) => {

@@ -29,7 +29,7 @@ Deno.test("load: the list of all runs does not undo what the stream has reported
   assert.equal(load.shown.value?.state, "done");
 });
 
-/** As the list of all loads has them. */
+/** Returns a run as the list of all loads has it: without its time series. */
 function listed(run: LoadRunView): LoadRunView {
   return { ...run, findings: run.findings && { ...run.findings, points: [] } };
 }

@@ -1,4 +1,4 @@
-/** Load: put many requests on the cluster, watch them, and compare what they measured. */
+/** The "Load" tab, where the user starts a load test, watches it, and compares results. */
 import { useEffect } from "preact/hooks";
 import type { ModelProps } from "../cluster_model.ts";
 import { LoadForm } from "./load_form.tsx";

@@ -1,4 +1,7 @@
-/** One plot of a load. The page draws it, because the server is busy sending and timing the load. */
+/**
+ * One plot of a load test. The browser draws it, because the server is busy sending and timing
+ * requests.
+ */
 import { signal } from "@preact/signals";
 import { useMemo } from "preact/hooks";
 import { PlotFigure } from "../../../components/runs/plot_figure.tsx";
@@ -13,7 +16,9 @@ type Library = typeof import("../../../lib/experiments/report/plot_svg.ts");
 const WIDTH = 560;
 const library = signal<Library | "failed" | null>(null);
 
-/** The library is larger than all other scripts of the page, so it comes only when it is needed. */
+/**
+ * Loads the plotting library on demand, because it is larger than all other scripts of the page.
+ */
 export async function fetchPlotLibrary(): Promise<void> {
   library.value = await import("../../../lib/experiments/report/plot_svg.ts")
     .catch(() => "failed" as const);
@@ -47,7 +52,8 @@ function figureOf(
     note: `solid: ${run.name}, dashed: ${compared.name}`,
     names: [run.name, compared.name] as const,
   };
-  // A running load is drawn every second on the nodes' own machine: in one width, without its table.
+  // A running load is redrawn every second on the nodes' own machine. To save CPU, it gets one
+  // width and no table.
   const isLive = run.state === "running";
   const svg = plotSvg(spec, drawn, overlay, isLive && innerWidth < WIDTH ? NARROW : WIDTH);
   if (svg === null) return null;

@@ -1,4 +1,7 @@
-/** What a load has measured so far: a sentence, warnings, a plot and a table. The rest is folded. */
+/**
+ * Shows a load test's results so far: a summary, warnings, a plot and a table. Further details are
+ * collapsed.
+ */
 import { useSignal } from "@preact/signals";
 import { useEffect, useRef } from "preact/hooks";
 import { SecondaryButton } from "../../../components/buttons.tsx";
@@ -22,7 +25,7 @@ import { LoadTools } from "./load_tools.tsx";
 interface ResultsProps {
   readonly load: LoadModel;
   readonly run: LoadRunView;
-  /** No plot is drawn behind another tab. */
+  /** True if the "Load" tab is visible. No plot is drawn while it is hidden. */
   readonly isSeen: boolean;
 }
 
@@ -30,7 +33,7 @@ export function LoadResults({ load, run, isSeen }: ResultsProps) {
   const { state, failure } = run;
   const compared = isMeasured(load.compared.value) ? load.compared.value : null;
   const head = useRef<HTMLDivElement>(null);
-  // Loads are chosen below the results, which may be out of sight by then.
+  // The results are scrolled into view, because the user selects runs in a table below them.
   useEffect(() => {
     if (isSeen) head.current?.scrollIntoView({ block: "nearest" });
   }, [run.run, compared?.startedAt]);

@@ -1,4 +1,7 @@
-/** The last loads. One is shown; another can be drawn beside it. */
+/**
+ * The table of recent load runs, in which the user selects one run to show and another to compare
+ * it with.
+ */
 import { QuietButton } from "../../../components/buttons.tsx";
 import { numberColumn, Table } from "../../../components/table.tsx";
 import { describeCluster, describeQuorums } from "../../../lib/load/loaded_cluster.ts";

@@ -1,4 +1,6 @@
-/** The settings of loads, and the figures of two loads with their ratios. */
+/**
+ * Builds the tables of load runs: their settings, and the figures of two runs with their ratios.
+ */
 import type { LoadRunView } from "../../../contract/api.ts";
 import type { Cell } from "../../../lib/experiments/experiment.ts";
 import { errorPercent, type LoadTable, rounded } from "../../../lib/load/answer.ts";
@@ -35,7 +37,9 @@ const SETTINGS: readonly (readonly [name: string, of: (run: LoadRunView) => stri
   ],
 ];
 
-/** Those at the start, then those during the load. */
+/**
+ * Lists a run's faults in words: first those active at its start, then the events during the run.
+ */
 function faultsOf({ cluster: { loss, faults }, moments }: LoadRunView): string {
   const lost = loss === 0 ? [] : [`${formatShare(loss)} of the messages are lost`];
   return [...lost, ...faults, ...moments.map(({ label }) => label)].join("; ") || "none";
@@ -73,7 +77,10 @@ export function ratioTable(run: MeasuredLoad, compared: MeasuredLoad): LoadTable
   };
 }
 
-/** Null if nothing succeeded in one of the loads. */
+/**
+ * Compares two runs' throughput and p99 latency in a sentence. Returns null if either run had no
+ * success.
+ */
 export function ratioAnswer(run: MeasuredLoad, compared: MeasuredLoad): string | null {
   const rate = ratio(run.findings.all.opsPerSecond, compared.findings.all.opsPerSecond);
   const tail = ratio(run.findings.all.p99Ms, compared.findings.all.p99Ms);

@@ -1,4 +1,4 @@
-/** Name, keep, export and delete a load that has ended. */
+/** The controls that rename, keep, export and delete a finished load run. */
 import { QuietButton } from "../../../components/buttons.tsx";
 import type { LoadRunView } from "../../../contract/api.ts";
 import type { LoadModel } from "./load_model.ts";

@@ -1,4 +1,4 @@
-/** Offers the loads of the dashboard's other clusters, to draw one beside the shown load. */
+/** Offers the load runs of the dashboard's other clusters for comparison with the shown run. */
 import { useEffect } from "preact/hooks";
 import { describeQuorums } from "../../../lib/load/loaded_cluster.ts";
 import type { ModelProps } from "../cluster_model.ts";
@@ -8,7 +8,7 @@ export function OtherLoads({ model }: ModelProps) {
   const isWanted = model.tab.value === "load" && load.finished.value.length > 0;
   useEffect(() => {
     if (!isWanted) return;
-    // The other cluster's load may have run in another tab of the browser meanwhile.
+    // The list is refreshed on focus, because the user may have run a load in another browser tab.
     const look = () => void load.findOthers();
     look();
     addEventListener("focus", look);

@@ -1,4 +1,4 @@
-/** Says where the load form's first values come from, on a cluster that has a preset's settings. */
+/** Explains where the load form's initial values come from, if the cluster matches a preset. */
 import type { ClusterSummary } from "../../../contract/api.ts";
 import { presetLoadOf } from "../../../contract/forms/presets.ts";
 

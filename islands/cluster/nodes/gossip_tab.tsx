@@ -1,4 +1,6 @@
-/** What the nodes believe of each other, and how they bring replicas up to date. */
+/**
+ * The "Gossip" tab: what the nodes believe about each other, their hints, and their anti-entropy.
+ */
 import { numberColumn, Table, TableHead } from "../../../components/table.tsx";
 import { formatPhi } from "../../../lib/dynamo/gossip/down_cause.ts";
 import type { NodeView } from "../../../contract/api.ts";
@@ -14,7 +16,7 @@ import { type Exchange, lastExchanges, repairTotals } from "../../../contract/cl
 import { describeSuspicion, suspicionOf } from "../../../contract/cluster/suspicion.ts";
 
 const EXCHANGES_SHOWN = 8;
-/** Of a falling, a constant and a growing number. */
+/** The signs for a falling, a constant and a growing number, indexed by `Math.sign(change) + 1`. */
 const SIGNS = ["−", "", "+"];
 
 export function GossipTab({ model }: ModelProps) {
@@ -31,7 +33,10 @@ export function GossipTab({ model }: ModelProps) {
   );
 }
 
-/** A row for each node that believes, a column for each that is believed to be up or down. */
+/**
+ * The matrix of failure detection: each row shows whether one node believes each other node to be
+ * up.
+ */
 function Beliefs(
   { nodes, threshold }: { readonly nodes: readonly NodeView[]; readonly threshold: number },
 ) {

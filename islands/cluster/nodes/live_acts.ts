@@ -1,4 +1,6 @@
-/** What a node's menu does to a real cluster. A removal or a replacement first shows its plan. */
+/**
+ * The actions of a node's menu on a real cluster. A removal or a replacement first shows its plan.
+ */
 import type { NodeAct, NodeActs } from "../../../components/stage/node_acts.ts";
 import { allowedActs } from "../../../contract/cluster/allowed_acts.ts";
 import { lossByWipe } from "../../../contract/cluster/losses.ts";
@@ -37,7 +39,10 @@ export function liveActs(model: ClusterModel): NodeActs {
   };
 }
 
-/** Where a form without scripts posts the act, below its cluster's address. The act is its `kind`. */
+/**
+ * Returns the path, relative to the cluster's URL, to which a form without scripts posts the action
+ * as `kind`.
+ */
 export function formPathOf(act: NodeAct, id: string): string {
   if (act === "cut") return "faults";
   if (act === "remove" || act === "replace") return "plan#membership";

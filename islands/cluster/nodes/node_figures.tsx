@@ -1,4 +1,7 @@
-/** What is known of a node, each figure with its meaning: for the table of nodes and for the drawer. */
+/**
+ * The figures that are shown for a node, each with its explanation, in the table of nodes and in
+ * the drawer.
+ */
 import type { ComponentChildren } from "preact";
 import { formatPhi } from "../../../lib/dynamo/gossip/down_cause.ts";
 import type { NodeStatus, NodeView } from "../../../contract/api.ts";
@@ -16,19 +19,22 @@ import type { Suspicion } from "../../../contract/cluster/suspicion.ts";
 
 export interface NodeRow {
   readonly node: NodeView;
-  /** The node's share of the ring, 0 … 1. */
+  /** The node's share of the ring, from 0 to 1. */
   readonly share: number;
   readonly suspicion: Suspicion;
-  /** Its last status, also of a node that has stopped; null if it never sent one. */
+  /** The node's last status, even if it has stopped since. Null if it never sent one. */
   readonly status: NodeStatus | null;
-  /** Its status if it is running, or null: a node that is not running has no current figures. */
+  /**
+   * The node's status if it is running, or else null. Figures that would be out of date use this
+   * one.
+   */
   readonly current: NodeStatus | null;
 }
 
 interface NodeFigure {
   readonly name: string;
   readonly why: string;
-  /** Whether the table has a column for it; the drawer shows all. */
+  /** True if the table of nodes has a column for this figure. The drawer shows all figures. */
   readonly inTable?: boolean;
   readonly cell: (row: NodeRow) => ComponentChildren;
 }
@@ -111,7 +117,7 @@ export function nodeRows(model: ClusterModel): NodeRow[] {
   }));
 }
 
-/** Shown as number, sign, text and colour: a sign or a colour alone does not help a screen reader. */
+/** Shows a node's phi. A suspected node gets a sign and a colour, and a text for screen readers. */
 function PhiMark({ suspicion }: { readonly suspicion: Suspicion }) {
   const { phi } = suspicion;
   const figure = phi === null ? UNKNOWN : formatPhi(phi);
@@ -135,7 +141,7 @@ const GLYPHS = {
   unreachable: "?",
 } as const;
 
-/** A node's state, shown by shape, text and colour. */
+/** Shows a node's state as a symbol, a word and a colour. */
 export function StateMark({ node }: { readonly node: NodeView }) {
   return (
     <span class={`state state-${node.state}`}>

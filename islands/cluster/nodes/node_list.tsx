@@ -1,4 +1,7 @@
-/** Nodes in short: state, requests, and what the others believe. Choosing one selects it. */
+/**
+ * A compact list of the nodes, with each one's state, request rate or suspicion. A click selects a
+ * node.
+ */
 import { Swatch } from "../../../components/owner.tsx";
 import type { NodeView } from "../../../contract/api.ts";
 import { formatCount, plural } from "../../../lib/text/format.ts";

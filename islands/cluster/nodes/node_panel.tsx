@@ -1,4 +1,7 @@
-/** The selected node's figures and troubles. Its acts are in its menu, or without scripts in a form. */
+/**
+ * Shows the selected node's figures and problems. Its actions are in its menu or, without scripts,
+ * in a form.
+ */
 import { FailureText } from "../../../components/failure_text.tsx";
 import { Swatch } from "../../../components/owner.tsx";
 import { ProblemNote } from "../../../components/problem_note.tsx";
@@ -37,7 +40,10 @@ export function NodeDetails({ model, node }: NodeProps) {
   );
 }
 
-/** For pages without scripts, where no menu opens. A split needs scripts to be changed. */
+/**
+ * The node's actions as a form, for pages without scripts, where no menu opens. It cannot change a
+ * split.
+ */
 export function NodeForm({ model, node }: NodeProps) {
   const acts = liveActs(model);
   const offered = (id: string) => acts.offered(id).map((act) => act === "move" ? "cut" : act);
@@ -63,7 +69,7 @@ export function NodeForm({ model, node }: NodeProps) {
   );
 }
 
-/** Its process, what the others believe about it, and what is wrong with it. */
+/** Shows a node's process, whether other nodes suspect it, and its faults and warnings. */
 function Condition({ model, node }: NodeProps) {
   const { id, url, pid, state, status, exit } = node;
   const { nodes, faults, transfers } = model.cluster.value;

@@ -1,4 +1,6 @@
-/** The nodes as a table: state, data, and what the other nodes believe about each. */
+/**
+ * The table of nodes, with each node's state, its data, and what the other nodes believe about it.
+ */
 import { Swatch } from "../../../components/owner.tsx";
 import { numberColumn, Table } from "../../../components/table.tsx";
 import type { ModelProps } from "../cluster_model.ts";

@@ -1,6 +1,7 @@
 /**
- * The live feed: protocol events as sentences, newest first. It is bounded and updates the page in
- * batches, because a loaded cluster emits thousands of events per second and a page shows dozens.
+ * The state of the live feed, which lists protocol events as sentences, newest first. It is bounded
+ * and updates the page in batches, because a loaded cluster emits thousands of events a second and
+ * a page shows dozens.
  */
 import { signal } from "@preact/signals";
 import { DEPRECATED_EVENTS } from "../../../lib/deprecated_names.ts";
@@ -9,7 +10,10 @@ import type { ProtocolEvent } from "../../../contract/api.ts";
 import { servedUs } from "../../../components/plots/waterfall.ts";
 import { formatMs, plural } from "../../../lib/text/format.ts";
 
-/** A join in a small cluster emits 100 to 200 events; the feed should still show that it began. */
+/**
+ * The most entries in the feed. A join in a small cluster emits 100 to 200 events, and its start
+ * should still show.
+ */
 export const FEED_MAX = 300;
 
 export const FEED_KINDS = [
@@ -54,36 +58,46 @@ export const FEED_KINDS = [
 type FeedKind = typeof FEED_KINDS[number]["kind"];
 
 export interface FeedEntry {
-  /** Increases with each event; the key for rendering. */
+  /** A number that increases with each entry, and serves as its key in rendering. */
   readonly serial: number;
   readonly at: number;
   readonly node: string;
   readonly kind: FeedKind;
   readonly text: string;
   readonly event: ProtocolEvent;
-  /** The nodes that came to the same belief about a peer soon after. */
+  /**
+   * The other nodes that reported the same peer as down or up soon afterwards, and share this
+   * entry.
+   */
   readonly others: readonly string[];
 }
 
 /**
- * Of these kinds a loaded cluster emits more than anybody can read. Of each the feed takes a burst, then
- * a few for each flush, so that what is rare stays in sight.
+ * The kinds of events that are rate-limited, because a loaded cluster emits more than anybody can
+ * read. The feed accepts a burst of `BURST_MAX` of each kind, then `SAMPLE_MAX` for each flush, so
+ * that rare events stay visible.
  */
 const SAMPLED = FEED_KINDS.map(({ kind }) => kind).filter((kind) => kind !== "node");
 export const BURST_MAX = 12;
 export const SAMPLE_MAX = 3;
-/** A node that is down is called several times a second. The feed has each cause once in this time. */
+/**
+ * The feed lists a repeated failure only once in this period. A dead node is called several times a
+ * second.
+ */
 const SAME_FAILURE_MS = 10_000;
 
 const DEPRECATED_TYPES = new Set(Object.values(DEPRECATED_EVENTS));
 
 export class FeedModel {
   readonly entries = signal<readonly FeedEntry[]>([]);
-  /** Number of events that were never shown, because there were too many. */
+  /** The number of events that were never shown, because there were too many. */
   readonly dropped = signal(0);
-  /** Number of comparisons that found no difference. As lines they would push all else out of sight. */
+  /**
+   * The number of Merkle tree comparisons that found no difference. They are only counted, or they
+   * would flood the feed.
+   */
   readonly idle = signal(0);
-  /** How long the page had no stream, and so missed all events. */
+  /** The total time for which the page had no stream, and so missed all events. */
   readonly missedMs = signal(0);
   readonly paused = signal(false);
   readonly hidden = signal<ReadonlySet<FeedKind>>(new Set());
@@ -91,13 +105,16 @@ export class FeedModel {
   #pendingDropped = 0;
   #pendingIdle = 0;
   #serial = 0;
-  /** How many more events of each sampled kind are taken before the next flush. */
+  /** For each rate-limited kind, how many more events the feed accepts before the next flush. */
   readonly #room = new Map<FeedKind, number>(SAMPLED.map((kind) => [kind, BURST_MAX]));
-  /** When the feed last had a failed call, by both nodes and the reason. Without a reason: a suspicion. */
+  /**
+   * When the feed last listed a failure, by `[caller, peer, reason]`. The key `[caller, peer]`
+   * holds when the caller declared the peer down.
+   */
   readonly #failures = new Map<string, number>();
 
   add(event: ProtocolEvent): void {
-    // The same event also arrives under its current type.
+    // An event of a deprecated type is skipped, because it also arrives under its current type.
     if (DEPRECATED_TYPES.has(event.type)) return;
     if (event.type === "anti-entropy" && event.rangesDiffering === 0) {
       this.#pendingIdle++;
@@ -112,7 +129,7 @@ export class FeedModel {
     }
     const { kind, text } = describe(event);
     const room = this.#room.get(kind);
-    // Ranges change owners by the hundred; that a node joins or leaves is said once.
+    // A node's joining or leaving is never dropped, even among hundreds of events about its ranges.
     if (room !== undefined && event.type !== "member") {
       if (room === 0) {
         this.#pendingDropped++;
@@ -148,7 +165,10 @@ export class FeedModel {
     this.#pendingDropped += count;
   }
 
-  /** Shows the events since the last flush. A paused feed does not change. */
+  /**
+   * Shows the events that arrived since the last flush, unless the feed is paused, and refills the
+   * rate limits.
+   */
   flush(): void {
     for (const [kind, room] of this.#room) {
       this.#room.set(kind, Math.min(BURST_MAX, room + SAMPLE_MAX));
@@ -187,7 +207,10 @@ export class FeedModel {
   }
 }
 
-/** Every node reports that a peer is down or up. One line says it for all of them. */
+/**
+ * Adds an entry to the feed. Every node reports that a peer is down or up, so such reports merge
+ * into one entry.
+ */
 function withEntry(entries: readonly FeedEntry[], entry: FeedEntry): readonly FeedEntry[] {
   const peer = peerJudged(entry);
   const last = peer === null ? undefined : entries.find((other) => peerJudged(other) === peer);
@@ -201,7 +224,7 @@ function peerJudged({ event }: FeedEntry): string | null {
   return event.type === "node-down" || event.type === "node-up" ? event.peer : null;
 }
 
-/** An event as a sentence. A type that this page does not know is shown by name, not hidden. */
+/** Describes an event in a sentence. An event of an unknown type is shown by its type's name. */
 export function describe(event: ProtocolEvent): { kind: FeedKind; text: string } {
   switch (event.type) {
     case "request":
@@ -300,7 +323,10 @@ export function describe(event: ProtocolEvent): { kind: FeedKind; text: string }
   }
 }
 
-/** Until the node has recovered, its answer that a key is absent proves nothing. */
+/**
+ * The feed's texts for a recovering node. Until it has recovered, its answer that a key is absent
+ * proves nothing.
+ */
 const RECOVERY_CAUSES = {
   replaced: "has a new, empty disk; its answers do not count for reads until it has recovered",
   restored:

@@ -1,4 +1,4 @@
-/** The live feed of protocol events. */
+/** The panel that shows the live feed of protocol events. */
 import { useMemo } from "preact/hooks";
 import { QuietButton } from "../../../components/buttons.tsx";
 import { formatAbout, formatClock, listed, plural, wordFor } from "../../../lib/text/format.ts";
@@ -6,7 +6,7 @@ import type { ModelProps } from "../cluster_model.ts";
 import { FEED_KINDS, type FeedEntry, type FeedModel } from "./feed_model.ts";
 import { waterfallOf } from "../../../components/plots/waterfall.ts";
 
-/** More lines would cost more than they tell. */
+/** The most lines that are rendered, to limit the cost of each update. */
 const LINES_MAX = 150;
 
 export function FeedPanel({ model }: ModelProps) {
@@ -61,7 +61,7 @@ export function FeedPanel({ model }: ModelProps) {
   );
 }
 
-/** What the feed counts instead of listing it. */
+/** Says how many events the feed has left out, and why. */
 function Folded({ feed }: { readonly feed: FeedModel }) {
   const [idle, dropped] = [feed.idle.value, feed.dropped.value];
   const missed = `all events of ${formatAbout(feed.missedMs.value)}`;
@@ -78,7 +78,7 @@ function Folded({ feed }: { readonly feed: FeedModel }) {
   );
 }
 
-/** Explains what the feed will show. */
+/** The placeholder of an empty feed, which explains the kinds of events that will appear. */
 function EmptyFeed({ filtered }: { readonly filtered: boolean }) {
   if (filtered) {
     return <p class="empty">All events so far are of kinds that are switched off above.</p>;
@@ -100,7 +100,7 @@ function EmptyFeed({ filtered }: { readonly filtered: boolean }) {
   );
 }
 
-/** An entry never changes, so its line is made once. */
+/** Renders a line of the feed only once, because an entry is immutable. */
 function FeedLine({ entry, model }: ModelProps & { readonly entry: FeedEntry }) {
   return useMemo(() => <Line entry={entry} model={model} />, [entry]);
 }

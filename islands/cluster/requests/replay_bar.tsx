@@ -1,4 +1,7 @@
-/** The time bar of a real request, which shows it again slowly, or at one instant. */
+/**
+ * The time bar of a real request, with which the user replays the request slowly or stops it at an
+ * instant.
+ */
 import { useEffect, useMemo } from "preact/hooks";
 import { everyFrame } from "../../../components/motion.ts";
 import type { Waterfall } from "../../../components/plots/waterfall.ts";
@@ -9,7 +12,10 @@ import { playedOn, replayOf } from "./request_motion.ts";
 
 interface ReplayBarProps extends ModelProps {
   readonly waterfall: Waterfall;
-  /** For a write, the mark of its chip, if the page knows it. */
+  /**
+   * The number of the version that the request wrote. Undefined for a read, or if the page does not
+   * know it.
+   */
   readonly version: number | undefined;
 }
 

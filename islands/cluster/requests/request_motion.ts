@@ -1,7 +1,8 @@
 /**
- * The messages of a request, to be drawn on the ring while they move: from the client to the coordinator,
- * from there to the replicas, and back. What is known is when the coordinator asked each replica and when
- * it had the answer; that the replica got the request half way between is an assumption.
+ * Animates a request's messages on the ring: from the client to the coordinator, on to the
+ * replicas, and back. Only the coordinator's times are measured: when it asked each replica, and
+ * when it got the answer. The animation assumes that the replica received the request halfway
+ * between them.
  */
 import { signal } from "@preact/signals";
 import type { NodeId } from "../../../lib/dynamo/types/ids.ts";
@@ -9,7 +10,7 @@ import type { ProtocolEvent } from "../../../contract/api.ts";
 import { type Waterfall, waterfallOf } from "../../../components/plots/waterfall.ts";
 import { instantAt, placeOf, type Steps, stepsBetween } from "../../../components/time_scale.ts";
 
-/** Null stands for the client. */
+/** The sender or receiver of a message: a node, or null for the client. */
 type End = NodeId | null;
 
 interface RequestMessage {
@@ -21,24 +22,29 @@ interface RequestMessage {
   readonly isLost: boolean;
 }
 
-/** Times as in the waterfall: 0 is when the request reached its coordinator. */
+/**
+ * All messages of a request. Times are in milliseconds since the request reached its coordinator.
+ */
 interface RequestMotion {
   readonly kind: "get" | "put";
   readonly messages: readonly RequestMessage[];
   readonly fromMs: number;
   readonly toMs: number;
-  /** When a message sets out or arrives, or a node answers. */
+  /** The times at which a message is sent or arrives, or a node answers. */
   readonly steps: Steps;
 }
 
-/** A message at an instant. */
+/** A message in flight, with its position at one instant. */
 interface MovingMessage extends RequestMessage {
   readonly kind: "get" | "put";
-  /** The part of the way that it has come, 0 … 1. */
+  /** The share of its path that the message has travelled, from 0 to 1. */
   readonly share: number;
 }
 
-/** The client's own messages are not timed: they get this part of the whole time. */
+/**
+ * The client's messages are not timed, so each is drawn as taking this share of the request's
+ * duration.
+ */
 const CLIENT_SHARE = 0.15;
 
 const REQUEST = { isReply: false, isLost: false };
@@ -72,27 +78,32 @@ export function motionOf(waterfall: Waterfall): RequestMotion {
   return { kind: method === "get" ? "get" : "put", messages, fromMs, toMs, steps };
 }
 
-/** The messages that are on their way at that instant. */
+/** Returns the messages that are in flight at the time `ms`. */
 export function movingAt({ kind, messages }: RequestMotion, ms: number): MovingMessage[] {
   return messages.filter(({ sentMs, endMs }) => sentMs <= ms && ms < endMs).map((message) => {
     const share = (ms - message.sentMs) / (message.endMs - message.sentMs);
-    // A lost message does not reach its receiver.
+    // A lost message travels only 60% of the way to its receiver.
     return { ...message, kind, share: share * (message.isLost ? 0.6 : 1) };
   });
 }
 
-/** Requests take milliseconds: to be seen, each is shown for this long. */
+/** How long the animation of a live request lasts. The request itself takes only milliseconds. */
 const SHOWN_MS = 1_200;
-/** Under load a sample is shown; more dots would be a cloud. */
+/**
+ * The most requests that are animated at once. Under load the others are skipped, or the dots would
+ * form a cloud.
+ */
 export const AT_ONCE_MAX = 8;
 
-/** The requests that the event stream reports, while they are drawn. */
+/** The requests from the event stream that are currently being animated. */
 export class RequestsInMotion {
-  /** Whether there is something to draw. */
+  /** True while any request is being animated. */
   readonly isMoving = signal(false);
   #shown: { readonly motion: RequestMotion; readonly since: number }[] = [];
 
-  /** Instants are in ms of one clock. */
+  /**
+   * Starts to animate a request. `now` is in milliseconds, from the same clock as in calls of `at`.
+   */
   add(event: Extract<ProtocolEvent, { type: "request" }>, now: number): void {
     this.#shown = this.#shown.filter(({ since }) => now - since < SHOWN_MS);
     if (this.#shown.length >= AT_ONCE_MAX) return;
@@ -110,25 +121,28 @@ export class RequestsInMotion {
   }
 }
 
-/** A request shown again, slowly. */
+/** The state of a request's slow-motion replay. */
 export interface Replay {
   readonly waterfall: Waterfall;
   readonly motion: RequestMotion;
-  /** The instant that is shown. */
+  /** The time within the request that is currently shown. */
   readonly atMs: number;
   readonly isPlaying: boolean;
 }
 
-/** How long a replay takes. */
+/** How long the replay of a request takes in real time. */
 export const REPLAY_MS = 6_000;
 
-/** Plays from the beginning. */
+/** Returns a replay that is playing from the request's beginning. */
 export function replayOf(waterfall: Waterfall): Replay {
   const motion = motionOf(waterfall);
   return { waterfall, motion, atMs: motion.fromMs, isPlaying: true };
 }
 
-/** The replay when that much time has passed, with each step equally long; null when it is over. */
+/**
+ * Advances a replay by `passedMs` of real time, with each step taking equally long. Returns null at
+ * its end.
+ */
 export function playedOn(replay: Replay, passedMs: number): Replay | null {
   const { motion: { steps }, atMs, isPlaying } = replay;
   if (!isPlaying) return replay;

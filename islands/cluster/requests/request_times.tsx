@@ -1,4 +1,4 @@
-/** When each node answered a request. The view of quorums draws the same request. */
+/** Lists when each node answered a request. The view "Quorums and hints" draws the same request. */
 import { describeAnswer, type Waterfall } from "../../../components/plots/waterfall.ts";
 
 export function RequestTimes({ waterfall }: { readonly waterfall: Waterfall }) {
