@@ -1,4 +1,4 @@
-/** The lessons, or the exercises in which one looks for a bug, with what was answered so far. */
+/** The page that lists the lessons or the "Find the bug" exercises, with the student's progress. */
 import { useSignal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
 import { SecondaryButton } from "../components/buttons.tsx";
@@ -15,11 +15,11 @@ import {
   workFile,
 } from "./lesson/progress.ts";
 
-/** What the list shows of a lesson. */
+/** The fields of a lesson that the list shows. */
 interface LessonSummary {
   readonly id: string;
   readonly title: string;
-  /** An exercise has this in place of a picture. */
+  /** The introduction of a "Find the bug" exercise, which the list shows in place of a picture. */
   readonly intro?: string;
 }
 
@@ -34,7 +34,7 @@ export interface LearnPageProps {
   readonly assets: string;
 }
 
-/** The steps of `exercise`, by the names of their files. */
+/** The descriptions of the programming exercises of the `exercise` command, by file name. */
 const PROGRAMMING = {
   clocks: "Compare two vector clocks: is one before the other, or are they concurrent?",
   merge: "Merge the versions of two copies, and lose no write.",

@@ -1,4 +1,4 @@
-/** The page of one lesson, which can also be a teacher's own. */
+/** The page of one lesson, which is either built in or written by a teacher. */
 import { useSignal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
 import { QuietButton } from "../components/buttons.tsx";
@@ -13,7 +13,10 @@ import { type Lesson, readLesson } from "./lesson/lesson.ts";
 import { LinkError, linkLesson, readLinkedLesson } from "./time_machine/link.ts";
 
 export interface LessonPageProps extends Pick<LessonViewProps, "list" | "next" | "script"> {
-  /** Null: a lesson of a teacher's own, from a file or from the page's link. */
+  /**
+   * The built-in lesson. Null on the page for a teacher's lesson, which comes from a file or the
+   * URL.
+   */
   readonly lesson: Lesson | null;
 }
 
@@ -65,7 +68,7 @@ export default function LessonPage({ lesson, list, next, script }: LessonPagePro
           onChange={async (event) => {
             const file = event.currentTarget.files?.[0];
             if (file === undefined) return;
-            // A step in the address belongs to another lesson.
+            // The URL is cleared, because any step in it belongs to another lesson.
             history.replaceState(null, "", location.pathname);
             const chosen = await readChosenFile(file, "JSON file");
             if ("error" in chosen) problem.value = chosen.error;

@@ -1,4 +1,7 @@
-/** A student's answers as CSV. It is a file of its own, so that a lesson loads no CSV library. */
+/**
+ * Formats a student's answers as CSV. This is a separate file so that a lesson's page loads no CSV
+ * library.
+ */
 import { toCsv } from "../../lib/tables/csv.ts";
 import type { Answered } from "./progress.ts";
 

@@ -1,4 +1,7 @@
-/** The changes that a task allows. The page offers only these, and the judge refuses any other. */
+/**
+ * The changes that a task allows a student to make. The page offers only these, and `judge` rejects
+ * any other.
+ */
 import type { Fields } from "../../lib/config/fields.ts";
 import type { Fault } from "../../lib/faults/faults.ts";
 import type { Scenario } from "../../lib/simulation/scenario/scenario.ts";
@@ -18,13 +21,19 @@ export const ALL_ACTS = [...ACTS, ...TIMED_ACTS];
 export interface Control {
   readonly act: typeof ALL_ACTS[number];
   readonly nodes: readonly string[];
-  /** What a write adds; null leaves that to the simulator. */
+  /** The item that a write adds to the cart. If null, the simulator chooses one. */
   readonly item: string | null;
-  /** The number that the student chooses: a request's R or W, or how long a fault lasts. */
+  /**
+   * The number that the student may choose: a request's R or W, or a fault's duration. Null if
+   * there is none.
+   */
   readonly sets: "r" | "w" | "forMs" | null;
 }
 
-/** How many faults and operations are the lesson's own. A student's changes follow them. */
+/**
+ * How many of a scenario's faults and operations come from the lesson. Those after them are the
+ * student's.
+ */
 export type Given = Readonly<Record<"faults" | "operations", number>>;
 
 export function controlOf(fields: Fields, scenario: Scenario): Control {
@@ -43,12 +52,18 @@ export function controlOf(fields: Fields, scenario: Scenario): Control {
   };
 }
 
-/** A student's requests go to the key that the picture shows. */
+/**
+ * Returns the key for a student's requests: that of the lesson's first request, which the picture
+ * shows.
+ */
 export function keyOf(scenario: Scenario): string {
   return operationsOf(scenario).find(({ act }) => act !== "list")?.key ?? "cart";
 }
 
-/** The first change that no control could have made, in words; undefined if there is none. */
+/**
+ * Describes the student's first change that none of the controls allows. Returns undefined if all
+ * are allowed.
+ */
 export function forbiddenIn(
   scenario: Scenario,
   given: Given,

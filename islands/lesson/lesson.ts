@@ -1,7 +1,7 @@
 /**
- * A lesson: a sentence of the paper, a run, a question to answer before it is played, and what
- * happened. It is a JSON file, so a teacher can write one. An exercise "find the bug" is a lesson
- * whose nodes have a deliberate bug.
+ * The format of a lesson, which is a JSON file, so that a teacher can write one. A lesson has a
+ * quotation from the paper, a simulated run, a question to answer before the run is played, and an
+ * explanation. A "Find the bug" exercise is a lesson whose nodes have a deliberate bug.
  */
 import { Fields, ScenarioError } from "../../lib/config/fields.ts";
 import { parseScenario, type ScenarioInput } from "../../lib/simulation/scenario/scenario.ts";
@@ -35,26 +35,33 @@ export interface Lesson extends StopPlan {
   readonly minutes: number;
   readonly paper: { readonly text: string; readonly section: string } | null;
   readonly intro: string;
-  /** Checked when the lesson is read. */
+  /** The scenario of the lesson's run. `readLesson` has validated it. */
   readonly scenario: ScenarioInput;
-  /** What is drawn of the run. Without one, the stage with its partitions. */
+  /**
+   * The name of the picture that draws the run. If null, the stage is drawn with its partitions.
+   */
   readonly picture: typeof PICTURES[number] | null;
-  /** The instant that is drawn beside the question. Without one, `openingOf` chooses. */
+  /** The time in the run that is drawn beside the question. If null, `openingOf` chooses one. */
   readonly opensAtMs: number | null;
-  /** The bug that the nodes have: a name in `mutants.ts`. */
+  /**
+   * The deliberate bug that the nodes have, by its name in `mutants.ts`. Null for correct nodes.
+   */
   readonly mutant: string | null;
   readonly question: { readonly text: string } & Choice;
-  /** Shown one by one. */
+  /** The clues of a "Find the bug" exercise, which the student reveals one at a time. */
   readonly hints: readonly string[];
-  /** Shown after the answer. */
+  /** The explanation that is shown after the student has answered the question. */
   readonly explanation: string;
-  /** One thing to try afterwards, for a lesson without a task. */
+  /** A suggestion for something to try after the lesson. It is shown only if there is no `task`. */
   readonly change: string;
-  /** One thing to do afterwards, which gets a verdict. */
+  /** The task that the student does after the lesson, and that is judged. Null if there is none. */
   readonly task: Task | null;
 }
 
-/** Reads a lesson. Throws {@link ScenarioError} that names the field and what is allowed. */
+/**
+ * Validates a lesson's JSON. Throws a {@link ScenarioError} that names the wrong field and what is
+ * allowed.
+ */
 export function readLesson(input: unknown): Lesson {
   const fields = new Fields("", input);
   fields.oneOf("format", [LESSON_FORMAT]);

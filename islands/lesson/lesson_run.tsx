@@ -1,4 +1,7 @@
-/** A lesson's run: only the ring and the clients while it is watched, and all tools afterwards. */
+/**
+ * Shows a lesson's run: only the picture and the clients' log while it is watched, and all tools
+ * afterwards.
+ */
 import { useComputed } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import { LoadingState } from "../../components/states.tsx";
@@ -18,7 +21,9 @@ import { RunBar } from "../pictures/run_bar.tsx";
 import { picturedKey } from "./opening.ts";
 import { isStillPicture, Picture } from "./picture.tsx";
 
-/** More would draw the eye away from the ring. */
+/**
+ * How many requests the log shows while the run is watched. More would distract from the picture.
+ */
 const REQUESTS_SHOWN = 5;
 
 interface LessonRunProps {
@@ -76,7 +81,10 @@ export function LessonRun({ player, lesson, hidesFindings }: LessonRunProps) {
   );
 }
 
-/** Null where the task needs all tools. A question that names an instant needs only the time. */
+/**
+ * Returns the controls to offer for a lesson's task, or null to offer all tools. A question about a
+ * given time needs no controls except the time field.
+ */
 function controlsOf({ task }: Lesson): readonly Control[] | null {
   if (task?.kind === "edit") return task.allows;
   return task === null || task.atMs === null ? null : [];

@@ -1,4 +1,4 @@
-/** A lesson on one screen: its text, a step at a time, beside its run. */
+/** Shows a lesson on one screen: its text, one step at a time, beside its run. */
 import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import { useEffect, useMemo, useRef } from "preact/hooks";
@@ -18,13 +18,19 @@ import { Question } from "./question.tsx";
 
 export interface LessonViewProps {
   readonly lesson: Lesson;
-  /** It comes from a file or a link, and may have the id of a built-in lesson. */
+  /**
+   * True for a teacher's lesson from a file or a link. Such a lesson may have the id of a built-in
+   * one.
+   */
   readonly isOwn?: boolean;
-  /** Where the list of lessons is, and the next lesson of it. */
+  /**
+   * The URL of the list of lessons. `next` is the following lesson in that list, or null after the
+   * last.
+   */
   readonly list: string;
   readonly next: { readonly href: string; readonly title: string } | null;
   readonly script: string | null;
-  /** Shown below the first question. */
+  /** Extra content to show below the lesson's first question. */
   readonly children?: ComponentChildren;
 }
 
@@ -121,7 +127,10 @@ export function LessonView({ lesson, isOwn, list, next, script, children }: Less
 
 const TRY_AGAIN = { met: false, text: "Not quite. Look at the run, and try another answer." };
 
-/** Null on the server and without scripts. */
+/**
+ * Creates the lesson's player and keeps its time running. Returns null on the server and without
+ * scripts.
+ */
 function usePlayer(lesson: Lesson, script: string | null): LessonPlayer | null {
   const player = useMemo(() => {
     const machine = createMachine(script);
@@ -132,7 +141,10 @@ function usePlayer(lesson: Lesson, script: string | null): LessonPlayer | null {
   return player;
 }
 
-/** The button that led to a step is gone with the last one, so the new step takes the focus. */
+/**
+ * Moves the focus into a new step, because the button that had the focus disappears with the
+ * previous step.
+ */
 function useFocusOnChange(step: string) {
   const element = useRef<HTMLDivElement>(null);
   const last = useRef(step);
@@ -149,12 +161,12 @@ function useFocusOnChange(step: string) {
 interface ReviewProps {
   readonly lesson: Lesson;
   readonly player: LessonPlayer;
-  /** Null if a key or a link has led past the question. */
+  /** The index of the student's answer. Null if a key press or a link has skipped the question. */
   readonly chosen: number | null;
   readonly children: ComponentChildren;
 }
 
-/** The verdict on the answer, and the explanation. */
+/** Shows whether the student's answer was right, and the lesson's explanation. */
 function Review({ lesson, player, chosen, children }: ReviewProps) {
   const { question, paper, task, change } = lesson;
   const isRight = chosen === question.right;

@@ -1,4 +1,4 @@
-/** The sentence of the stop at which the run stands, and the way on. */
+/** Shows the current stop's text and the Continue button. */
 import { QuietButton } from "../../components/buttons.tsx";
 import type { LessonPlayer } from "./player.ts";
 

@@ -1,4 +1,7 @@
-/** The ways through a lesson besides its buttons: a presenter's keys, and the page's address. */
+/**
+ * Navigation through a lesson by other means than its buttons: a presenter's keys, and the page's
+ * URL.
+ */
 import { useEffect } from "preact/hooks";
 import type { LessonPlayer } from "./player.ts";
 
@@ -10,8 +13,9 @@ const MOVES: Readonly<Record<string, "forward" | "back">> = {
 };
 
 /**
- * The time machine, which appears after the last stop, has a use for the arrows too. They stay with
- * the lesson for a presenter who got there by key, until a click or the Tab key ends that.
+ * Lets the arrow and page keys move through the lesson. The time machine, which appears after the
+ * last stop, uses the arrow keys too. A presenter who got there by key keeps them for the lesson,
+ * until a click or Tab.
  */
 export function usePresenterKeys(player: LessonPlayer | null): void {
   useEffect(() => {
@@ -22,7 +26,8 @@ export function usePresenterKeys(player: LessonPlayer | null): void {
       if (key === "Tab") isPresenting = false;
       const move = MOVES[key];
       if (move === undefined || shiftKey || ctrlKey || metaKey || altKey) return;
-      // A presenter's remote must go on after a click on a picture's checkbox or knob.
+      // Form fields keep their keys, except a picture's checkbox or knob: a remote must still work
+      // after a click on those.
       const fields = `select, textarea, input:not([type=checkbox]${
         key.startsWith("Page") ? ", .picture-knob *" : ""
       })`;
@@ -42,7 +47,10 @@ export function usePresenterKeys(player: LessonPlayer | null): void {
   }, []);
 }
 
-/** The step is in the query, because the fragment may hold a teacher's lesson. */
+/**
+ * Keeps the lesson's step in the URL's query. The fragment is not free, because it may hold a
+ * teacher's lesson.
+ */
 export function useStepInAddress(player: LessonPlayer | null): void {
   useEffect(() => {
     player?.show(new URLSearchParams(location.search).get("step"));

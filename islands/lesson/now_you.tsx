@@ -1,4 +1,4 @@
-/** The task at the end of a lesson, with its verdict. */
+/** Shows the "Now you" task at the end of a lesson, and its verdict. */
 import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import { useEffect } from "preact/hooks";
@@ -31,7 +31,8 @@ export function NowYou({ task, origin, player, nextLink }: NowYouProps) {
       : { answer: task.answers[chosen.value ?? 0] ?? "" };
     if (verdict !== null && work !== null) keepAttempt(BROWSER, id, work, verdict.met, origin);
   }, [run, chosen.value, isTried]);
-  // A success is told in the past tense, so it waits until the student has seen it.
+  // The text of a success is in the past tense, so it is held back until the student has watched
+  // the run.
   const isUnfolding = task.kind === "edit" && verdict?.met === true && machine.playing.value;
   return (
     <section class="lesson-task" aria-labelledby="now-you">
@@ -61,7 +62,9 @@ export function NowYou({ task, origin, player, nextLink }: NowYouProps) {
   );
 }
 
-/** In place of the link to the next lesson, after the last one. */
+/**
+ * The links to further activities, which replace the link to the next lesson after the last one.
+ */
 export function Onward({ isInBugs }: { readonly isInBugs: boolean }) {
   return (
     <nav class="lesson-onward" aria-label="What comes next">

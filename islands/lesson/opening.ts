@@ -1,17 +1,24 @@
-/** The instant that a lesson shows beside its question: the scene is set, but nothing is decided. */
+/**
+ * Chooses the time in the run that a lesson shows beside its question: after the setup, but before
+ * the outcome.
+ */
 import type { RunView } from "../time_machine/protocol.ts";
 import { keysToShow } from "../time_machine/scene.ts";
 import type { Lesson } from "./lesson.ts";
 
-/** Trees need many keys, and the one that an owner has missed is usually written last. */
+/**
+ * Returns the key that the picture shows. For Merkle trees that is the key written last, because
+ * such a run has many keys, and the one that an owner misses usually comes last.
+ */
 export function picturedKey(picture: Lesson["picture"], run: RunView): string | undefined {
   return picture === "merkle" ? run.replication.versions.at(-1)?.key : keysToShow(run)[0];
 }
 
 /**
- * In virtual µs. Unless the lesson names the instant, it is just before the first write of the pictured
- * key is answered. A stop, or a mark other than a fault, may tell the outcome. So the opening does not
- * pass the first one, except in pictures that have nothing to draw without a version.
+ * Returns the time to show beside the question, in virtual µs. Unless the lesson sets it, it is
+ * just before the first write of the pictured key is answered. It is never later than the first
+ * stop or the first mark other than a fault, which could reveal the outcome. The exception is a
+ * picture that is empty until there is a version.
  */
 export function openingOf(
   { picture, opensAtMs }: Lesson,
@@ -24,7 +31,7 @@ export function openingOf(
   const first = versions.find(({ key }) => key === item);
   const answeredUs = operations.find(({ id }) => id === first?.write)?.endedAt ?? Infinity;
   const effectUs = marks.find(({ kind }) => kind !== "fault")?.at ?? Infinity;
-  // The picture of quorums would call that write unacknowledged.
+  // The picture of quorums includes the answer, or it would describe the write as unacknowledged.
   const setUs = picture === "quorums" ? answeredUs : answeredUs - 1;
   const atUs = Math.min(setUs, firstStopUs, effectUs - 1);
   return picture === "versions" || picture === "merkle" ? Math.max(atUs, first?.at ?? 0) : atUs;

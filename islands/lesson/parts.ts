@@ -1,10 +1,10 @@
-/** Readers of the fields that a lesson and its task have in common. */
+/** Parsers for the JSON fields that both a lesson and its task have. */
 import type { Fields } from "../../lib/config/fields.ts";
 
 export const LONG = /^.{0,2000}$/s;
 const SENTENCE = /^.{1,400}$/s;
 const TEXTS_MAX = 8;
-/** A day, which no run of a lesson reaches. */
+/** The largest time that a lesson may name: one day, which no lesson's run reaches. */
 export const MS_MAX = 86_400_000;
 
 export interface Choice {
@@ -19,7 +19,10 @@ export function choiceOf(fields: Fields): Choice {
   return { answers, right: fields.integer("right", 0, answers.length - 1) };
 }
 
-/** Work that was saved with an earlier release has the words on the left in its answers. */
+/**
+ * Patterns that turn the answer texts of earlier releases into the current ones, so that saved work
+ * still matches.
+ */
 const REWORDED: readonly (readonly [RegExp, string])[] = [
   [/to the other replicas$/, "to any of the other owners"],
   [/^16: all children of the root$/, "13: every hash in the picture"],
@@ -28,14 +31,19 @@ const REWORDED: readonly (readonly [RegExp, string])[] = [
   [/replica/g, "owner"],
 ];
 
-/** The place of a saved answer, or -1. */
+/**
+ * Returns the index of a saved answer's text among the choice's answers, or -1 if it matches none.
+ */
 export function indexOfAnswer({ answers }: Choice, saved: unknown): number {
   if (typeof saved !== "string") return -1;
   const reworded = REWORDED.reduce((text, [old, words]) => text.replace(old, words), saved);
   return answers.indexOf(answers.includes(saved) ? saved : reworded);
 }
 
-/** A lesson that was read and written again has null for what was left out. */
+/**
+ * True if a field is present and not null. A lesson that was parsed and saved again has null for
+ * omitted fields.
+ */
 export function isGiven(fields: Fields, name: string): boolean {
   return (fields.raw(name) ?? null) !== null;
 }

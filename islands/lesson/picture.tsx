@@ -1,4 +1,4 @@
-/** Draws the picture that a lesson names, from the run at the instant that is shown. */
+/** Draws the picture that a lesson names, from its run at the current time. */
 import { useMemo } from "preact/hooks";
 import type { NodeActs } from "../../components/stage/node_acts.ts";
 import { KeyChoice, RunStage } from "../time_machine/views/run_stage.tsx";
@@ -27,12 +27,18 @@ const DRAWINGS = {
   merkle: Merkle,
 };
 
-/** Whether the picture is about places on the ring alone: it has no use for messages or time. */
+/**
+ * True if the picture shows only positions on the ring, so that messages and time do not matter to
+ * it.
+ */
 export function isStillPicture(name: Name): boolean {
   return name === "hashing" || name === "tokens" || name === "walk";
 }
 
-/** What the picture needs and the run lacks; null if it can be drawn. */
+/**
+ * Returns the requirement of the picture that the run does not meet, or null if the picture can be
+ * drawn.
+ */
 function lackOf(
   name: Name,
   { processes, scenario: { config }, operations }: RunView,
@@ -54,7 +60,10 @@ interface PictureProps extends RunProps {
   readonly acts?: NodeActs;
 }
 
-/** Without a name, or where the run does not suit it, the stage with its partitions. */
+/**
+ * Draws the lesson's picture. If it names none, or the run does not suit it, draws the stage with
+ * its partitions.
+ */
 export function Picture({ lesson, machine, run, acts }: PictureProps) {
   const wanted = lesson.picture;
   const hasPaperNames = useMemo(() => /\bD[1-9]\b/.test(JSON.stringify(lesson)), [lesson]);
@@ -64,7 +73,7 @@ export function Picture({ lesson, machine, run, acts }: PictureProps) {
   const first = useMemo(() => picturedKey(name, run), [name, run]);
   const instant = frame && { run, frame, item: machine.key.value ?? first ?? "cart" };
   const Drawn = name !== null && name in DRAWINGS ? DRAWINGS[name as keyof typeof DRAWINGS] : null;
-  // Knobs that stand for the run's nodes start again when those change.
+  // This string is the picture's `key`, so that its knobs are reset when the run's nodes change.
   const nodes = isStillPicture(name)
     ? `${frame?.ring.state.members.length} ${frame?.nodes.map(({ state }) => state)}`
     : "";

@@ -1,4 +1,7 @@
-/** Where a student is in a lesson, and the playing of its run from stop to stop. */
+/**
+ * Tracks where a student is in a lesson, and plays the lesson's run from one stop to the next. A
+ * *stop* is a time at which the run pauses and a sentence is shown (`stops.ts`).
+ */
 import { batch, computed, signal } from "@preact/signals";
 import { paceOf } from "../time_machine/pace.ts";
 import type { RunView } from "../time_machine/protocol.ts";
@@ -9,27 +12,27 @@ import { type Stop, stopsOf } from "./stops.ts";
 import { judge } from "./task.ts";
 
 /**
- * A lesson goes through "ask", "watch", "review" and "task". An exercise stays in "review" until its
- * bug is named.
+ * The phases of a lesson, in order. A "Find the bug" exercise stays in "review" until the student
+ * has named the bug.
  */
 type Stage = "ask" | "watch" | "review" | "task";
 
-/** The share of a lesson's minutes in which its run moves. The rest is for reading. */
+/** The share of a lesson's stated minutes for which its run plays. The rest is left for reading. */
 const PLAYING_SHARE = 0.4;
-/** A change by hand begins within this time after the shown instant. */
+/** A student's change begins within this many virtual µs after the current time. */
 const JUST_AFTER_US = 3;
 
 export class LessonPlayer {
   readonly stage = signal<Stage>("ask");
-  /** Empty until the run is ready. */
+  /** The lesson's stops. Empty until the run is ready. */
   readonly stops = signal<readonly Stop[]>([]);
-  /** The stop that the run moves to, or stands at. */
+  /** The index of the stop that the run is playing towards, or has paused at. */
   readonly index = signal(0);
   readonly isAtStop = computed(() =>
     this.machine.at.value >= (this.stops.value[this.index.value]?.atUs ?? Infinity)
   );
 
-  /** The place in the lesson as its address names it; null at the question. */
+  /** The position in the lesson, as the URL's `step` parameter names it. Null at the question. */
   readonly step = computed(() => {
     const names = {
       ask: null,
@@ -39,12 +42,15 @@ export class LessonPlayer {
     };
     return names[this.stage.value];
   });
-  /** True once the question was left. An answer after that is no prediction. */
+  /**
+   * True once the student has moved past the question. An answer given after that is not a
+   * prediction.
+   */
   hasLeftQuestion = false;
-  /** What to do once the lesson's own run is ready. */
+  /** The action to perform as soon as the lesson's unchanged run is ready, or null. */
   private pending: ((run: RunView) => void) | null = null;
 
-  /** With `isStill`, the run jumps where it would move. */
+  /** While `isStill()` is true, the run jumps to each stop instead of playing. */
   constructor(
     readonly machine: TimeMachine,
     readonly lesson: Lesson,
@@ -52,23 +58,25 @@ export class LessonPlayer {
   ) {
     machine.speed.value = AUTOMATIC;
     machine.onRun = (run) => this.onRun(run);
-    // In a task, Play goes on from where a change has halted.
+    // In a task, the halt after a change is cleared once it is reached, so that Play continues from
+    // there.
     machine.at.subscribe((at) => {
       if (this.stage.peek() === "task" && at >= machine.haltAt) machine.haltAt = Infinity;
     });
     this.stage.subscribe((stage) => this.hasLeftQuestion ||= stage !== "ask");
-    // The sentence of a step speaks of the node that the lesson has chosen.
+    // A new step clears the selected node, because its sentence is about the node that the lesson
+    // chose.
     this.step.subscribe(() => machine.node.value = null);
     this.open();
     this.standAt(-1);
   }
 
-  /** Plays the lesson's own run from its start. */
+  /** Plays the lesson's run from its start, without the student's changes. */
   watch(): void {
     this.withOwnRun("watch", () => this.playTo(0));
   }
 
-  /** Goes to a {@link step}. Any other text changes nothing. */
+  /** Goes to the given {@link step}. An unknown value changes nothing. */
   show(step: string | null): void {
     if (/^[1-9]\d*$/.test(step ?? "")) this.standAt(Number(step) - 1);
     if (step !== "explanation" && step !== "task") return;
@@ -79,13 +87,17 @@ export class LessonPlayer {
     });
   }
 
-  /** Goes one step on, or to the end of a step that still plays. Returns false at the lesson's end. */
+  /**
+   * Goes to the next step, or to the end of a step that is still playing. Returns false at the
+   * lesson's end.
+   */
   forward(): boolean {
     const [stage, index] = [this.stage.value, this.index.value];
     if (stage === "task" || (stage === "review" && this.lesson.task === null)) return false;
     if (stage === "ask") this.watch();
     else if (stage === "review") this.enter("task");
-    // A run that cannot be executed has no stops, and must not keep the explanation back.
+    // A run that failed to execute has no stops. The student must still be able to reach the
+    // explanation.
     else if (this.machine.refusal.value !== null && this.stops.value.length === 0) {
       this.enter("review");
     } else if (!this.isAtStop.value) this.standAt(index);
@@ -94,7 +106,7 @@ export class LessonPlayer {
     return true;
   }
 
-  /** Goes to the end of the previous step. Returns false at the question. */
+  /** Goes to the end of the previous step. Returns false at the question, where there is none. */
   back(): boolean {
     const stage = this.stage.value;
     if (stage === "task") this.enter("review");
@@ -103,7 +115,7 @@ export class LessonPlayer {
     return stage !== "ask";
   }
 
-  /** Plays from the stop before this one. */
+  /** Plays the run from the previous stop to the stop at `index`. */
   playTo(index: number): void {
     const { machine } = this;
     const stops = this.stops.value;
@@ -129,14 +141,17 @@ export class LessonPlayer {
     this.restore();
   }
 
-  /** Takes back all changes by hand. Returns whether the run must be executed again for that. */
+  /**
+   * Undoes all of the student's changes. Returns true if there were any, so that the run is
+   * executed again.
+   */
   restore(): boolean {
     if (this.machine.past.value.length === 0) return false;
     this.open();
     return true;
   }
 
-  /** Shows a stop without playing. The question comes before stop 0. */
+  /** Jumps to the stop at `index` without playing. A negative index means the question. */
   private standAt(index: number): void {
     this.withOwnRun(index < 0 ? "ask" : "watch", (run) => {
       const stops = this.stops.value;
@@ -147,7 +162,10 @@ export class LessonPlayer {
     });
   }
 
-  /** Enters the stage at once, and acts as soon as the run is ready and free of changes by hand. */
+  /**
+   * Enters `stage` at once, and calls `act` as soon as the run is ready and has none of the
+   * student's changes.
+   */
   private withOwnRun(stage: Stage, act: (run: RunView) => void): void {
     batch(() => {
       this.stage.value = stage;
@@ -167,7 +185,8 @@ export class LessonPlayer {
     const { machine, lesson } = this;
     const isChanged = machine.past.value.length > 0;
     if (!isChanged) this.stops.value = stopsIn(lesson, run);
-    // A frame has the trees of the machine's key only.
+    // A frame has Merkle trees only for the machine's selected key, so this picture must select
+    // one.
     if (lesson.picture === "merkle") machine.key.value ??= picturedKey("merkle", run) ?? null;
     machine.pace.value = paceOf(
       run,
@@ -180,15 +199,17 @@ export class LessonPlayer {
   }
 
   /**
-   * A student sees what a change does without having to ask for it. Time then stands still: where the
-   * goal is reached, or else directly after the change, so that a fault is not over before the next one.
+   * Plays the effect of a student's change automatically. The run then pauses where the goal is
+   * reached, or else right after the change, so that a fault is still active when the student makes
+   * the next change.
    */
   private showChange(run: RunView): void {
     const { machine, lesson: { task } } = this;
     const isNew = (at: number) => at > machine.at.value && at < machine.at.value + JUST_AFTER_US;
     const fault = run.marks.findLast(({ kind, at }) => kind === "fault" && isNew(at));
     const first = run.operations.find(({ startedAt }) => isNew(startedAt));
-    // The put of an update begins when its get has ended.
+    // An update is a get and then a put, which starts when the get ends. The change lasts until
+    // that put ends.
     const last =
       run.operations.find(({ client, startedAt }) =>
         client === first?.client && startedAt === first.endedAt
@@ -211,7 +232,10 @@ export class LessonPlayer {
   }
 }
 
-/** At least one. Where a lesson names none, the last one comes after the last request or mark. */
+/**
+ * Returns the lesson's stops, at least one. If the lesson defines none, the last comes after the
+ * last request or mark.
+ */
 function stopsIn(lesson: Lesson, { marks, operations, shownUntil }: RunView): readonly Stop[] {
   const stops = stopsOf(lesson, marks)
     .map(({ atUs, text }) => ({ atUs: Math.min(atUs, shownUntil), text }));

@@ -1,25 +1,28 @@
 /**
- * What a student answered and did in the lessons. It stays in this browser, and can be saved as a file
- * for a teacher.
+ * Stores a student's answers and task attempts in the browser's `localStorage`, and exports them as
+ * a file for a teacher.
  */
 import type { LinkedRun } from "../time_machine/link.ts";
 
-/** Work for a teacher's own lesson is marked, so that `grade` never judges it by a built-in one. */
+/**
+ * Marks work on a teacher's own lesson, so that `grade` does not judge it by a built-in lesson with
+ * the same id.
+ */
 export interface Origin {
   readonly own?: true;
 }
 
 export interface Answered extends Origin {
   readonly lesson: string;
-  /** The text of the answer, as texts may move in their list. */
+  /** The text of the chosen answer. An index would break if a lesson's answers were reordered. */
   readonly answer: string;
   readonly isRight: boolean;
-  /** ISO 8601. */
+  /** When the answer was given, in ISO 8601. */
   readonly at: string;
   readonly hintsSeen: number;
 }
 
-/** What was done for a lesson's task: the changes of its run, or the text of the chosen answer. */
+/** A student's work on a task: the changes to the run, or the text of the chosen answer. */
 export type Work = Pick<LinkedRun, "faults" | "operations"> | { readonly answer: string };
 type Attempt = Work & Origin & { readonly lesson: string; readonly isMet?: boolean };
 
@@ -32,13 +35,16 @@ const ANSWERS_MAX = 1_000;
 /** The part of `localStorage` that is used here. */
 type Storage = Pick<globalThis.Storage, "getItem" | "setItem">;
 
-/** Where storage is blocked, naming `localStorage` throws. So it is named only inside the calls. */
+/**
+ * The browser's `localStorage`. If storage is blocked, even reading that global throws, so it is
+ * read only in the calls.
+ */
 export const BROWSER: Storage = {
   getItem: (key) => localStorage.getItem(key),
   setItem: (key, value) => localStorage.setItem(key, value),
 };
 
-/** A damaged or blocked storage counts as empty. */
+/** Returns the list that is stored under `key`. Damaged or blocked storage yields an empty list. */
 function listIn(storage: Storage, key: string): unknown[] {
   try {
     const kept: unknown = JSON.parse(storage.getItem(key) ?? "[]");
@@ -52,23 +58,25 @@ function keep(storage: Storage, key: string, list: readonly unknown[]): void {
   try {
     storage.setItem(key, JSON.stringify(list));
   } catch {
-    // A full or blocked storage must not end the lesson.
+    // The error is ignored, because a full or blocked storage must not end the lesson.
   }
 }
 
-/** All answers, the oldest first. */
+/** Returns all stored answers, oldest first. */
 export function answersIn(storage: Storage): readonly Answered[] {
   return listIn(storage, KEY).filter(isAnswered);
 }
 
-/** Returns all answers with the new one. It is also kept, if the browser allows that. */
+/** Stores a new answer, if the browser allows that, and returns all answers including it. */
 export function keepAnswer(storage: Storage, answered: Answered): readonly Answered[] {
   const all = [...answersIn(storage), answered].slice(-ANSWERS_MAX);
   keep(storage, KEY, all);
   return all;
 }
 
-/** For each task, the latest solution, or else the latest attempt. */
+/**
+ * Returns one stored attempt for each task: its latest solution, or else its latest failed attempt.
+ */
 function attemptsIn(storage: Storage): readonly Attempt[] {
   return listIn(storage, TASKS_KEY)
     .filter((each): each is Attempt => typeof (each as Attempt | null)?.lesson === "string");
@@ -78,7 +86,10 @@ export function isSolved(storage: Storage, lesson: string): boolean {
   return attemptsIn(storage).some((each) => each.lesson === lesson && each.isMet === true);
 }
 
-/** Replaces the lesson's attempt, but no solution by a failure. A run without changes is no attempt. */
+/**
+ * Stores an attempt in place of the lesson's previous one. A failure never replaces a solution, and
+ * a run without changes is not stored.
+ */
 export function keepAttempt(
   storage: Storage,
   lesson: string,
@@ -102,12 +113,18 @@ function isAnswered(value: unknown): value is Answered {
     typeof isRight === "boolean" && typeof at === "string";
 }
 
-/** The first answer counts: later ones were given after the run was seen. */
+/**
+ * Returns the student's first answer to a lesson. Only that one counts, as later ones were given
+ * after the run.
+ */
 export function firstAnswer(answers: readonly Answered[], lesson: string): Answered | undefined {
   return answers.find((answered) => answered.lesson === lesson);
 }
 
-/** The file that a student hands in. It holds no verdict: `grade` works those out. */
+/**
+ * Returns the file that a student hands in. It contains no verdicts, because `grade` computes them
+ * itself.
+ */
 export function workFile(name: string, storage: Storage): string {
   const answers = answersIn(storage).map(({ isRight: _isRight, ...answered }) => answered);
   const tasks = attemptsIn(storage).map(({ isMet: _isMet, ...attempt }) => attempt);

@@ -1,4 +1,4 @@
-/** A question with its answers as buttons, or without scripts as a list. */
+/** Shows a question with its answers as buttons or, without scripts, as a list. */
 import { SecondaryButton } from "../../components/buttons.tsx";
 
 interface QuestionProps {

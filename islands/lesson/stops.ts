@@ -1,30 +1,35 @@
-/** The moments at which a lesson's run stands still, each with one sentence. */
+/** A *stop* is a time at which a lesson's run pauses, and a sentence about it is shown. */
 import type { Mark, MarkKind } from "../../lib/simulation/time_machine/marks.ts";
 
 export interface Stop {
-  /** Virtual µs. */
+  /** The time of the stop, in virtual µs. */
   readonly atUs: number;
   readonly text: string;
 }
 
-/** The part of a lesson that decides its stops. */
+/** The fields of a lesson that determine its stops. */
 export interface StopPlan {
-  /** Without any, they are taken from the run's marks. */
+  /**
+   * The stops that the lesson defines. If there are none, stops are derived from the run's marks.
+   */
   readonly stops: readonly { readonly atMs: number; readonly text: string }[];
-  /** What happens in the run, at least once each. */
+  /** The kinds of marks that the lesson says its run contains, each at least once. */
   readonly shows: readonly MarkKind[];
 }
 
 const MARKED_STOPS_MAX = 4;
 
-/** A scenario lists a join or a leave among its faults, so in a lesson `fault` means those too. */
+/**
+ * True if the mark is of this kind. In a lesson, `fault` includes joins and leaves, as it does in a
+ * scenario.
+ */
 export function isOfKind(mark: Mark, kind: string): boolean {
   return mark.kind === kind || (kind === "fault" && mark.kind === "change");
 }
 
 /**
- * The lesson's stops in the order of time. A lesson without any stops at the first mark of each kind,
- * and the kinds that it says it shows are the last to be left out.
+ * Returns the lesson's stops in order of time. If the lesson defines none, it stops at the first
+ * mark of each kind, up to a limit. The kinds in `shows` have priority.
  */
 export function stopsOf(
   { stops, shows }: StopPlan,

@@ -1,6 +1,6 @@
 /**
- * The "Now you" of a lesson, and its verdict. A task is a change of the run that must reach a goal, or
- * a question that is answered by looking at the run.
+ * Parses and judges the "Now you" task of a lesson. A task is either an *edit*, in which the
+ * student changes the run to reach a goal, or a *question* that is answered by looking at the run.
  */
 import type { Fields } from "../../lib/config/fields.ts";
 import { parseScenario } from "../../lib/simulation/scenario/scenario.ts";
@@ -13,37 +13,46 @@ import { ALL_ACTS, type Control, controlOf, forbiddenIn, type Given } from "./co
 import { type Choice, choiceOf, isGiven, MS_MAX, sentenceOf, textsOf } from "./parts.ts";
 import { isOfKind } from "./stops.ts";
 
-/** Requests that succeeded, and the marks of a run. */
+/** What a condition can count: successful requests of a kind, or marks of a kind. */
 const FINDINGS = ["get", "put", "delete", ...MARK_KINDS] as const;
 const LIST_MAX = 8;
 const COUNT_MAX = 1_000_000;
 
-/** Something that must happen in the changed run a number of times. */
+/**
+ * A part of a task's goal: certain requests or marks must occur in the changed run a certain number
+ * of times.
+ */
 interface Condition {
   readonly find: typeof FINDINGS[number];
-  /** The node that was asked, or that the mark concerns; null for any. */
+  /** The node that the request was sent to, or that the mark concerns. Null means any node. */
   readonly node: string | null;
-  /** When the request began, or when the mark is. */
+  /** `fromMs` and `untilMs` bound the start time of the request, or the time of the mark. */
   readonly fromMs: number;
   readonly untilMs: number;
-  /** How many versions a get returned; null for any number. */
+  /** The number of versions that a get must return. Null means any number. */
   readonly versions: number | null;
-  /** A text that one of those versions contains, or their merge if the get has a rule; null for any. */
+  /**
+   * A text that one of the get's values must contain, or their merge if the get has a merge rule.
+   * Null means any.
+   */
   readonly item: string | null;
-  /** Only the student's requests count, and marks about them. */
+  /** If true, only the student's own requests count, and marks about those requests. */
   readonly yours: boolean;
-  /** Only what begins after the previous condition was met counts. */
+  /** If true, only requests and marks that begin after the previous condition was met count. */
   readonly after: boolean;
-  /** How many nodes replied to the request, and which ones may have; null for any. */
+  /**
+   * How many nodes must have replied to the request. `repliers` lists the nodes that may have. Null
+   * means any.
+   */
   readonly replies: number | null;
   readonly repliers: readonly string[] | null;
   readonly atLeast: number;
   readonly atMost: number;
-  /** The verdict while the condition does not hold. */
+  /** The verdict that is shown while this condition is not met. */
   readonly otherwise: string;
 }
 
-/** One change by hand: a request, or a disturbance of a node. */
+/** One step of a task's sample solution: a request, or a fault on a node. */
 export type Step =
   & { readonly atMs: number; readonly node: string }
   & (
@@ -60,35 +69,40 @@ export type Step =
 export type Task =
   & {
     readonly text: string;
-    /** The verdict when the task is done. */
+    /** The verdict that is shown when the task is solved. */
     readonly done: string;
-    /** The instant at which the student begins; null for where the run stands. */
+    /** The time in the run at which the student begins. If null, the run stays where it is. */
     readonly atMs: number | null;
   }
   & (
     | {
       readonly kind: "edit";
-      /** All must hold. The first that does not gives the verdict. */
+      /**
+       * The conditions, all of which must be met. The first that is not met supplies the verdict.
+       */
       readonly goal: readonly Condition[];
       readonly solution: readonly Step[];
-      /** Null allows every change. */
+      /** The changes that the student may make. Null allows every change. */
       readonly allows: readonly Control[] | null;
       readonly given: Given;
     }
-    /** `otherwise` is the verdict for a wrong answer: it says where to look. */
+    /** `otherwise` is the verdict for a wrong answer. It tells the student where to look. */
     | ({ readonly kind: "question"; readonly otherwise: string } & Choice)
   );
 
 interface Verdict {
   readonly met: boolean;
   readonly text: string;
-  /** When the last condition of an edit came to hold, virtual µs. */
+  /** For a solved edit, the time at which its last condition was met, in virtual µs. */
   readonly at?: number;
 }
 
 type JudgedRun = Pick<RunView, "scenario" | "marks" | "operations">;
 
-/** An edit is judged by the run as it is, and a question by the index of the chosen answer. */
+/**
+ * Judges a task: an edit by the student's changed run, and a question by the index of the chosen
+ * answer.
+ */
 export function judge(task: Task, run: JudgedRun, answer: number | null = null): Verdict {
   if (task.kind === "question") {
     const met = answer === task.right;
@@ -110,10 +124,10 @@ export function judge(task: Task, run: JudgedRun, answer: number | null = null):
   return { met: true, text: task.done, at: Math.max(...times) };
 }
 
-/** When each request or mark that the condition counts was over, virtual µs. */
+/** Returns the end time of each request or mark that matches the condition, in virtual µs. */
 function endsOf(condition: Condition, run: JudgedRun, sinceUs: number): number[] {
   const { find, node, fromMs, untilMs, versions, item, yours, replies, repliers } = condition;
-  // The simulator's own reads, whose client is negative, do not count.
+  // The simulator's own final reads, which have a negative client number, do not count.
   const requests = run.operations.filter(({ kind, outcome, client, returned, values, merged }) =>
     kind === find && outcome === "ok" && client >= 0 &&
     (versions === null || returned.length === versions) &&
@@ -128,7 +142,7 @@ function endsOf(condition: Condition, run: JudgedRun, sinceUs: number): number[]
   const marks = run.marks.filter((mark) => isOfKind(mark, find)).map(({ at, node, operations }) => (
     { at, end: at, node, request: run.operations.find(({ id }) => id === operations[0]) }
   ));
-  // Requests by hand come from the last client.
+  // The student's requests are those of the scenario's last client.
   const fits = (request?: OperationView) =>
     (!yours || request?.client === run.scenario.workload.clients - 1) &&
     (replies === null || request?.acks.length === replies) &&
@@ -140,7 +154,7 @@ function endsOf(condition: Condition, run: JudgedRun, sinceUs: number): number[]
   ).map(({ end }) => end);
 }
 
-/** `scenario` is the lesson's, and has been checked. */
+/** Parses a task. `scenario` is the lesson's scenario, which has already been validated. */
 export function readTask(fields: Fields, scenario: unknown = {}): Task {
   const kind = fields.oneOf("kind", ["edit", "question"]);
   const common = {
@@ -163,7 +177,8 @@ export function readTask(fields: Fields, scenario: unknown = {}): Task {
 
 function limitsOf(fields: Fields, input: unknown) {
   const scenario = parseScenario(input);
-  // A link holds a lesson as it was read, with `given`. The scenario alone decides its value.
+  // A linked lesson includes the derived field `given`. It is accepted, but recomputed from the
+  // scenario.
   fields.raw("given");
   const given = { faults: scenario.faults.length, operations: operationsOf(scenario).length };
   if (!isGiven(fields, "allows")) return { allows: null, given };

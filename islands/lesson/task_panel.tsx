@@ -1,4 +1,4 @@
-/** The controls that a task allows: a row for each act, with a button for each node. */
+/** Shows the controls that a task allows: a row for each action, with a button for each node. */
 import { useSignal } from "@preact/signals";
 import { SecondaryButton } from "../../components/buttons.tsx";
 import { countOptions, SelectField } from "../../components/fields.tsx";

@@ -1,4 +1,7 @@
-/** Whether a change did what it should. The region is always there, so that it is read aloud. */
+/**
+ * Shows whether the student has succeeded. The live region is always rendered, so screen readers
+ * announce changes.
+ */
 export function Verdict(
   { verdict }: { readonly verdict: { readonly met: boolean; readonly text: string } | null },
 ) {

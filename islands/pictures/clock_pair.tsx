@@ -1,4 +1,7 @@
-/** Two versions side by side: the writes that each includes, and what follows from that. */
+/**
+ * Compares two versions side by side: the writes that each includes, and whether one replaces the
+ * other.
+ */
 import { InlineChip } from "../../components/stage/chips.tsx";
 import { type ClockNotation, includedIn, replaces } from "../../components/stage/clocks.ts";
 import { chipName } from "../../components/stage/scene.ts";
@@ -13,7 +16,10 @@ interface PairProps {
   readonly pair: Pair;
 }
 
-/** The versions that a person has picked. Until then the latest two that conflict, or else the latest two. */
+/**
+ * Returns the versions that the user has picked. By default, the latest two that conflict, or else
+ * the latest two.
+ */
 export function pickedOf(
   mode: VersionMode,
   versions: readonly DrawnVersion[],
@@ -26,12 +32,14 @@ export function pickedOf(
   return picked.length > 0 ? picked : [...conflicts.at(-1) ?? versions.slice(-2)];
 }
 
-/** The writes that are picked after a click on this one. A third click begins a new pair. */
+/** Returns the picked writes after a click on `write`. A third click starts a new pair. */
 export function afterPick(picked: readonly number[], write: number): number[] {
   return picked.length === 1 ? [...picked.filter((each) => each !== write), write] : [write];
 }
 
-/** The pair with the version that replaces the other first; null if they are siblings. */
+/**
+ * Orders the pair so that the first version replaces the second. Returns null if they are siblings.
+ */
 function winnerFirst(mode: VersionMode, [a, b]: Pair): Pair | null {
   if (replaces(mode, b.version, a.version)) return [b, a];
   return replaces(mode, a.version, b.version) ? [a, b] : null;
@@ -54,13 +62,19 @@ export function verdictOf({ clocks, pair }: PairProps): string {
       `${other} lacks ${clocks.write(lackedByB)}.`;
 }
 
-/** A write that `other` includes and `one` does not, if possible the write that made `other`. */
+/**
+ * Returns a write that the second version includes and `one` does not, preferably the second
+ * version's own write.
+ */
 function lackedBy(one: DrawnVersion, { version: other }: DrawnVersion): ClockEntry | undefined {
   const own = includedIn(one.version);
   return [other.dot, ...other.clock].find(([actor, counter]) => !hasSeen(own, [actor, counter]));
 }
 
-/** Writes of one actor that follow each other, and which of the two versions include them. */
+/**
+ * A run of consecutive writes by one actor. `isIn` says for each of the two versions whether it
+ * includes them.
+ */
 interface Span {
   readonly from: number;
   readonly to: number;
@@ -87,7 +101,10 @@ export function ClockPair(props: PairProps) {
   );
 }
 
-/** A marked write is one that the other version lacks. */
+/**
+ * The table of each actor's writes in both versions. A write that only one version includes is
+ * highlighted.
+ */
 function WritesTable({ clocks, pair }: PairProps) {
   const rows = [...clocks.names].toSorted(([a], [b]) => clocks.compare(a, b))
     .map(([actor, name]) => ({ name, spans: spansOf(actor, pair) }))

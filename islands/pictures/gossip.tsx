@@ -1,6 +1,7 @@
 /**
- * The stage with its gossip, and what each node believes of one of them. The paper gossips membership
- * (section 4.8.1), and detects failures by failed calls (4.8.3). Heartbeats and phi are Cassandra's.
+ * Draws the stage with its gossip messages, and what each node believes about one node, the
+ * *subject*. The paper gossips membership (section 4.8.1), and detects failures by failed calls
+ * (4.8.3). Heartbeats and phi come from Cassandra.
  */
 import {
   at,
@@ -22,20 +23,27 @@ const ANSWERS = { up: "yes", down: "no", unknown: "?" } as const;
 
 interface Belief {
   readonly id: string;
-  /** Null for the subject itself. It is unknown to a node that does not count it as a member. */
+  /**
+   * This node's belief about the subject: "unknown" if it does not count the subject as a member.
+   * Null for the subject.
+   */
   readonly verdict: keyof typeof ANSWERS | null;
-  /** The subject's newest heartbeat that it has heard, and whether no node knows a newer one. */
+  /**
+   * The newest heartbeat of the subject that this node has heard. `isLatest` is true if no node
+   * knows a newer one.
+   */
   readonly heartbeat: number;
   readonly isLatest: boolean;
-  /** NaN without gossip. */
+  /** This node's suspicion of the subject. NaN if gossip is off. */
   readonly phi: number;
 }
 
-/** What each running node believes of the subject. */
+/** Returns what each running node believes about the node `subject`. */
 export function beliefsOf({ nodes }: Frame, subject: string): Belief[] {
   const of = nodes.findIndex(({ id }) => id === subject);
   const heard = nodes.map(({ beliefs }) => beliefs.heartbeat[of] ?? 0);
-  // A node counts anew after a restart, so its own heartbeat need not be the highest.
+  // The subject's own heartbeat is the latest, even if it is not the highest: a restart resets the
+  // count.
   const latest = heard[of] || Math.max(1, ...heard);
   return nodes.filter(({ state }) => state === "up").map((
     { id, beliefs: { up, phi, heartbeat } },
@@ -54,14 +62,14 @@ export function beliefsOf({ nodes }: Frame, subject: string): Belief[] {
   }));
 }
 
-/** Whether the node's join is the latest thing that was done to the cluster, by `at` (virtual µs). */
+/** True if this node's join is the scenario's latest fault or change up to `at` (virtual µs). */
 export function isNewcomer({ scenario }: RunView, at: number, id: string): boolean {
   const latest = scenario.faults.filter(({ atMs }) => atMs * 1_000 <= at)
     .toSorted((a, b) => a.atMs - b.atMs).at(-1);
   return latest?.kind === "join" && latest.node === id;
 }
 
-/** How to read the picture, and whose design it shows. */
+/** Returns the caption that explains the picture, and says which system's design it shows. */
 function legendOf({ scenario: { config } }: RunView, isJoin: boolean): string {
   if (config.gossipIntervalMs === 0) return "Gossip is off in this run. Only failed calls count.";
   return isJoin
@@ -134,13 +142,19 @@ export function Gossip({ run, frame, subject, onSubject, acts }: GossipProps) {
   );
 }
 
-/** A node that has any belief of the subject knows of its join, and is shaded as one with the news. */
+/**
+ * Converts a belief about liveness to one about a join. A node with any belief about the subject
+ * knows of its join.
+ */
 function ofMembership({ id, verdict }: Belief): Belief {
   const isLatest = verdict !== "unknown";
   return { id, verdict: verdict === "down" ? "up" : verdict, heartbeat: 0, isLatest, phi: NaN };
 }
 
-/** A node's answer outside the ring, its suspicion around its disc, and the evidence inside the ring. */
+/**
+ * Draws a node's belief: its answer outside the ring, its phi as an arc around the node, and the
+ * reason inside the ring.
+ */
 function Opinion(props: Belief & { readonly layout: Layout; readonly limit: number }) {
   const { id, verdict, isLatest, phi, layout, limit } = props;
   const scale = layout.scaleOf(id);
@@ -148,7 +162,7 @@ function Opinion(props: Belief & { readonly layout: Layout; readonly limit: numb
     const { x, y } = at(layout.turnOf(id), RING_RADIUS + outwards * scale);
     return `translate(${x} ${y}) scale(${scale})`;
   };
-  // A node also gives up on a peer when its own calls fail, however low its suspicion is.
+  // A node also marks a peer as down when its calls to it fail, however low phi is.
   const [cause, more] = phi >= limit
     ? ["silent", `phi > ${limit}`]
     : verdict === "down"

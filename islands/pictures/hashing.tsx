@@ -1,4 +1,7 @@
-/** `hash mod n` beside a ring: the keys that move when a node is added (SOSP 2007, section 4.2). */
+/**
+ * Compares `hash mod n` with a ring, by the keys that move when a node is added (SOSP 2007, section
+ * 4.2).
+ */
 import { useSignal } from "@preact/signals";
 import { pointAt, turnOf } from "../../components/ring/ring_geometry.ts";
 import { joinRing } from "../../lib/dynamo/ring/initial_ring.ts";
@@ -12,12 +15,14 @@ const NODES_MAX = 8;
 const KEYS = 20;
 const ROW_HEIGHT = 30;
 
-/** The key's MD5, scaled to 0 … 99, so that a student can check each remainder. */
+/**
+ * Returns the key's MD5 hash scaled to 0–99, so that a student can check each remainder by hand.
+ */
 function hashOf(key: string): number {
   return Math.floor(100 * turnOf(positionOf(key)));
 }
 
-/** The first of key1, key2, … that do not cover each other on the ring. */
+/** Returns the first keys of key1, key2, … that do not overlap on the ring, sorted by hash. */
 function sampleKeys(): string[] {
   const keys: string[] = [];
   for (let i = 1; keys.length < KEYS; i++) {
@@ -27,7 +32,10 @@ function sampleKeys(): string[] {
   return keys.toSorted((a, b) => hashOf(a) - hashOf(b));
 }
 
-/** Each key's node before and after the last node came, with `added` more nodes than the run has. */
+/**
+ * Returns each sample key's node before and after the last node joined, by both rules. The cluster
+ * has `added` more nodes than the run.
+ */
 export function placements({ run, frame }: Instant, added: number) {
   const { nodes, seed } = run.scenario;
   let state = ringOfTokens(frame.ring.state.tokens).state;

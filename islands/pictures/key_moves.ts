@@ -1,4 +1,4 @@
-/** The run's keys on its ring, and the copies that its latest join or leave has given a new owner. */
+/** Computes which copies of a run's keys get a new owner through the run's latest join or leave. */
 import { type Span, spanOf } from "../../components/ring/track_geometry.ts";
 import { positionOf } from "../../lib/dynamo/ring/position.ts";
 import type { Ring } from "../../lib/dynamo/ring/ring.ts";
@@ -17,23 +17,29 @@ interface KeyMove {
 }
 
 export interface KeyMoves {
-  /** All tokens that there have been, the oldest first. */
+  /** Every token that the ring has had so far, oldest first. */
   readonly everyToken: readonly Token[];
   readonly ring: Ring;
   readonly change: RingChange | undefined;
-  /** The ranges that the newcomer owns, or that the leaver owned. */
+  /** The ranges that the joining node owns, or that the leaving node owned. */
   readonly spans: readonly Span[];
-  /** How many copies there were at the change, and which of them must move. */
+  /**
+   * The number of copies that existed at the time of the change. `moves` lists those that must
+   * move.
+   */
   readonly copies: number;
   readonly moves: readonly KeyMove[];
-  /** How many would move if a key's owners began at its hash mod the number of nodes. */
+  /**
+   * The number of copies that would move if a key's first owner were its hash mod the number of
+   * nodes.
+   */
   readonly movesByMod: number;
 }
 
 /**
- * For the first `n` owners of these keys, at `at` (virtual µs). Nodes learn of a change one by one, and
- * the sides of a split may know different ones. So the ring is put together from all changes that any
- * node knows.
+ * Returns the moves among the first `n` owners of these keys, at the time `at` (virtual µs). Nodes
+ * learn of a change one by one, and the sides of a split may know different changes. So the ring is
+ * built from all changes that any node knows.
  */
 export function keyMovesOf(run: RunView, at: number, keys: readonly string[], n: number): KeyMoves {
   const { replication, processes } = run;
@@ -80,24 +86,29 @@ function movesOf(key: string, was: readonly string[], is: readonly string[]): Ke
   return is.filter((id) => !was.includes(id)).map((to, i) => ({ key, from: former[i] ?? to, to }));
 }
 
-/** Whether a message carries a copy that no client has asked for. */
+/**
+ * True if a message carries a copy that no client has asked for, as a transfer or a repair does.
+ */
 export function isTransfer(cargo: Cargo | null | undefined): boolean {
   return cargo?.operation === 0 && cargo.writes.length > 0;
 }
 
-/** The keys whose moves can be followed: the stored ones, and those whose writes the run has recorded. */
+/**
+ * Returns the keys whose moves can be drawn: those stored at the start, and those whose writes the
+ * run recorded.
+ */
 export function followedKeys({ scenario, replication }: RunView): string[] {
   const written = replication.versions.map(({ key }) => key);
   return [...new Set([...written, ...storedKeysOf(scenario.stored)])];
 }
 
-/** Whether any machine that is left has the key on its disk. */
+/** True if any remaining machine has the key on its disk. */
 export function isHeld(key: string, { run, frame }: Omit<Instant, "item">): boolean {
   const holders = holdersOf(key, frame, run.scenario.stored);
   return frame.nodes.some(({ id, state }) => state !== "gone" && holders.includes(id));
 }
 
-/** Whether the new owner has the key on its disk. */
+/** True if the move's new owner has the key on its disk. */
 export function hasArrived({ key, to }: KeyMove, { run, frame }: Omit<Instant, "item">): boolean {
   return holdersOf(key, frame, run.scenario.stored).includes(to);
 }

@@ -1,4 +1,7 @@
-/** A run's keys among its tokens: the walk of one key, and the keys that a join or a leave has moved. */
+/**
+ * Draws a run's keys and tokens on a ring, with one key's walk, and the keys that a join or a leave
+ * has moved.
+ */
 import { useMemo } from "preact/hooks";
 import { ownerClass } from "../../components/owner.tsx";
 import { bandPath, type Point, pointAt, turnOf } from "../../components/ring/ring_geometry.ts";
@@ -13,23 +16,29 @@ import { discsOf, Key, TokenRing } from "./token_ring.tsx";
 import { WalkArrow, walkOf } from "./walk.tsx";
 
 const RADIUS = { keys: 187, dots: 170, ring: 159, walk: 144, discs: 119 };
-/** With more tokens for each node, only colours and patterns tell whose they are. */
+/**
+ * Tokens are labelled with their node up to this many for each node. Beyond that, only colours
+ * identify them.
+ */
 export const TOKENS_NAMED_MAX = 2;
 const MESSAGES_MAX = 200;
 
 interface KeyRingProps extends Instant {
-  /** Each key is a dot. */
+  /** All keys to draw, each as a dot. */
   readonly keys: readonly string[];
-  /** The keys that are drawn with their names, once a node holds them. */
+  /** The keys to draw with their names, as soon as a node holds them. */
   readonly named: readonly string[];
-  /** The moves of the first owners, by which the ring is coloured, and those of all N. */
+  /**
+   * The moves of each key's first owner, which colour the ring. `all` has the moves of all N
+   * owners.
+   */
   readonly first: KeyMoves;
   readonly all: KeyMoves;
-  /** The key whose walk is drawn. It need not be stored. */
+  /** The key whose walk to its owners is drawn. It need not be stored. */
   readonly typed: string;
 }
 
-/** The ring has the same place on top as the stage. */
+/** Draws the ring of keys, rotated so that the same position is at the top as on the stage. */
 export function KeyRing(props: KeyRingProps) {
   const { run, frame, keys, named, first, all, typed } = props;
   const { ring, everyToken, moves, change } = first;
@@ -53,7 +62,7 @@ export function KeyRing(props: KeyRingProps) {
     [first, `${down}`],
   );
 
-  /** The first token of the node that the key's walk meets. */
+  /** Returns where the node's first token clockwise from the key is drawn. */
   const placeOf = (node: string, key: string): Point => {
     const own = everyToken.filter(({ owner }) => owner === node).map(({ position }) => position);
     const position = own.find((each) => each > positionOf(key)) ?? own[0] ?? positionOf(key);
@@ -129,7 +138,10 @@ export function KeyRing(props: KeyRingProps) {
   );
 }
 
-/** Neighbours are too close for a straight arrow, so it takes a loop towards the middle. */
+/**
+ * Returns a curve that loops towards the centre, because neighbours are too close for a straight
+ * arrow.
+ */
 function bentInwards(from: Point, to: Point): Way {
   const nearer = ({ x, y }: Point, share: number) => (
     { x: CENTRE + (x - CENTRE) * share, y: CENTRE + (y - CENTRE) * share }

@@ -1,6 +1,7 @@
 /**
- * The Merkle trees of two owners (section 4.7), drawn as one tree with both hashes in each node. Only the
- * way to one key is unfolded. Every other branch is a closed triangle with the number of its keys.
+ * Draws the Merkle trees of two owners (section 4.7) as one tree, with both hashes in each node.
+ * Only the path to one key is expanded. Every other branch is a triangle that shows its number of
+ * keys.
  */
 import { ChipShape } from "../../components/stage/chips.tsx";
 import type { CopyFrame } from "../../lib/simulation/time_machine/frame.ts";
@@ -20,27 +21,29 @@ import {
 const BOX = { width: 88, height: 20, gap: 12 };
 const KEY_WIDTH = 62;
 const ROOT_Y = 18;
-/** From the root to its children, and from each later row to the next. */
+/**
+ * The vertical distance from the root to its children. `STEP` is that between any two later rows.
+ */
 const FIRST_STEP = 46;
 const STEP = 69;
 const TRIANGLE_HEIGHT = 27;
-/** How far the two owners stand from the middle. */
+/** The horizontal distance of each of the two owners from the centre. */
 const OWNER_X = 182;
 const CHIP = { size: 24, max: 3 };
 const BAR = { x: 206, height: 12 };
 
 type TreeProps = Omit<Instant, "item"> & { readonly trees: Trees };
 
-/** A branch with its place in the drawing. */
+/** A branch of the tree with its position and width in the drawing. */
 interface Placed extends ComparedBranch {
   readonly x: number;
   readonly y: number;
   readonly width: number;
-  /** Whether it lies on the way to the key. */
+  /** True if the branch is on the path to the key, so it is expanded. */
   readonly isOpen: boolean;
 }
 
-/** The picture of the lessons. */
+/** The lessons' picture of Merkle trees: the compared tree, and a sentence about it. */
 export function Merkle({ run, frame }: Instant) {
   if (frame.path === null) return null;
   const trees = treesOf(run, frame, frame.path);
@@ -66,7 +69,8 @@ export function ComparedTree(props: TreeProps) {
     <Drawing words={`${words} ${tallyOf(trees).join(" ").trim()}.`} height={ownersY + 68}>
       <g class="tree">
         {rows.map((row, level) =>
-          // The lines of a row share their first part, so the open branch is drawn last.
+          // The edges of a row overlap where they start, so the expanded branch is drawn last, on
+          // top.
           row.toSorted((a, b) => Number(a.isOpen) - Number(b.isOpen)).map((branch) => (
             <TreeNode
               key={`${level} ${branch.id}`}
@@ -90,7 +94,7 @@ export function ComparedTree(props: TreeProps) {
   );
 }
 
-/** It stands on both sides of the root, where the tree leaves room. */
+/** Draws the legend on both sides of the root, where the tree leaves room. */
 function Legend({ isCompared }: { readonly isCompared: boolean }) {
   return (
     <>
@@ -109,12 +113,16 @@ function signOf(side: number): number {
   return side === 0 ? -1 : 1;
 }
 
-/** Each row lies below its parent, as far as the drawing's edges allow. */
+/**
+ * Lays out the rows of the tree. Each is centred below its parent, as far as the drawing's edges
+ * allow.
+ */
 function placed(rows: readonly Row[]): Placed[][] {
   let parentX = CENTRE;
   return rows.map(({ branches, place }, level) => {
     const full = (level === rows.length - 1 ? KEY_WIDTH : BOX.width) + BOX.gap;
-    // In a row of 8 or 16, only the open branch has room for its hashes.
+    // In a row of 8 or 16 branches, the collapsed ones shrink, so only the expanded one has room
+    // for its hashes.
     const closed = Math.min(full, (WIDTH - full) / Math.max(1, branches.length - 1));
     const total = full + closed * (branches.length - 1);
     const left = Math.max(0, Math.min(WIDTH - total, parentX - total / 2));
@@ -162,14 +170,20 @@ function TreeNode({ branch, parent, level }: NodeProps) {
   );
 }
 
-/** The line runs down between the parent's closed siblings, and only then turns to the child. */
+/**
+ * Returns the path of an edge, which runs down past the parent's collapsed siblings before it turns
+ * to the child.
+ */
 function edgeOf(parent: Placed, child: Placed, level: number): string {
   const [top, bottom] = [parent.y + BOX.height / 2, child.y - BOX.height / 2];
   const fork = level === 1 ? top : top + TRIANGLE_HEIGHT;
   return `M${parent.x} ${top}V${fork}L${child.x} ${bottom}`;
 }
 
-/** A branch that is not unfolded. Deeper ones are narrower, as they hold fewer keys. */
+/**
+ * Draws a collapsed branch as a triangle. Deeper triangles are narrower, because they hold fewer
+ * keys.
+ */
 function Closed({ branch: { x, y, width, keyCount }, level }: Omit<NodeProps, "parent">) {
   const isWide = width >= BOX.width;
   const half = isWide ? 56 - 8 * level : width / 2;
@@ -187,7 +201,7 @@ function copyOn(id: string, { frame, trees }: TreeProps): CopyFrame | undefined 
   return frame.keys.find(({ key }) => key === trees.key)?.copies.find(({ node }) => node === id);
 }
 
-/** An owner, and beside it the versions that it holds of the key. */
+/** Draws an owner, and beside it the versions of the key that it holds. */
 function Owner(props: TreeProps & { id: string; side: number; y: number }) {
   const { id, side, y, frame } = props;
   const sign = signOf(side);
@@ -215,13 +229,16 @@ interface ChipsProps extends TreeProps {
   readonly versions: Pick<CopyFrame, "values" | "writes">;
   readonly x: number;
   readonly y: number;
-  /** Which chip stands at `x`: 0 is the first, 1 the last, and 0.5 the middle of the row. */
+  /**
+   * Which part of the row of chips is at `x`: 0 for the first chip, 1 for the last, and 0.5 for the
+   * middle.
+   */
   readonly anchor: number;
 }
 
 function Chips({ run, trees, versions: { values, writes }, x, y, anchor }: ChipsProps) {
   const scenes = Scenes.of(run, trees.key);
-  // The value of a stored key has no write, and so no number.
+  // A value that was stored before the run has no write, so its chip has no number.
   const chips = writes.map((write, i) =>
     write === 0 && values[i] !== null ? { mark: -1, parents: [] } : scenes.chipOf(write)
   ).slice(-CHIP.max);
@@ -233,7 +250,10 @@ function Chips({ run, trees, versions: { values, writes }, x, y, anchor }: Chips
   );
 }
 
-/** The key on its way from one owner to the other. Once it has arrived, it rests on its arrow. */
+/**
+ * Draws the key as it travels from one owner to the other. After it has arrived, it stays on its
+ * arrow.
+ */
 function Crossing(props: TreeProps & { readonly y: number }) {
   const { frame, trees: { key, pair, crossings }, y } = props;
   const last = crossings.findLast((each) => each.key === key);
@@ -259,7 +279,7 @@ function Crossing(props: TreeProps & { readonly y: number }) {
   );
 }
 
-/** What was sent, and how many keys there are. */
+/** Returns two labels: what the comparison has sent, and how many keys the range has. */
 function tallyOf(trees: Trees): readonly [sent: string, all: string] {
   const keys = plural(trees.root.keyCount, "key");
   if (trees.comparison === undefined) return ["", `${keys} in this range`];
@@ -268,7 +288,10 @@ function tallyOf(trees: Trees): readonly [sent: string, all: string] {
   return [`Sent: ${plural(trees.hashCount, "hash", "hashes")}${records}`, `to compare ${keys}`];
 }
 
-/** Without a tree, the owners would have to send one hash for each key: that is the second bar. */
+/**
+ * Draws two bars: the hashes that were sent, and the one hash for each key that would be needed
+ * without a tree.
+ */
 function Saving({ trees, y }: { readonly trees: Trees; readonly y: number }) {
   const counts = [trees.hashCount, trees.root.keyCount];
   const unit = (WIDTH - BAR.x) / Math.max(1, ...counts);

@@ -1,4 +1,7 @@
-/** What the pictures share: the instant they draw, their frame, knobs, nodes and arrows. */
+/**
+ * The parts that the pictures of lessons and views share: their props, SVG frame, sliders, nodes
+ * and arrows.
+ */
 import type { ComponentChildren } from "preact";
 import { ownerClass } from "../../components/owner.tsx";
 import type { Point } from "../../components/ring/ring_geometry.ts";
@@ -9,19 +12,19 @@ import type { RunView } from "../time_machine/protocol.ts";
 export interface Instant {
   readonly run: RunView;
   readonly frame: Frame;
-  /** The key in view. */
+  /** The key that the picture shows. */
   readonly item: string;
 }
 
-/** Drawings are this wide, so that their text stays readable on a phone. */
+/** The width of every drawing in SVG units. It is small, so that text stays readable on a phone. */
 export const WIDTH = 400;
 export const CENTRE = WIDTH / 2;
 
 interface DrawingProps {
-  /** What the drawing shows at present, for those who cannot see it. */
+  /** A description of what the drawing currently shows, for screen readers. */
   readonly words: string;
   readonly height?: number;
-  /** It has buttons, which an image would hide from a screen reader. */
+  /** True if the drawing contains buttons, which the role "img" would hide from a screen reader. */
   readonly hasButtons?: boolean;
   readonly children: ComponentChildren;
 }
@@ -65,7 +68,7 @@ export function Knob({ label, value, values, onValue }: KnobProps) {
   );
 }
 
-/** The whole numbers `first` … `last`. */
+/** Returns the integers from `first` to `last`, inclusive. */
 export function span(first: number, last: number): number[] {
   return Array.from({ length: last - first + 1 }, (_, i) => first + i);
 }
@@ -80,7 +83,7 @@ export function Disc(props: Point & { id: string; mark: number; isDown?: boolean
   );
 }
 
-/** A line that ends in an arrowhead at `to`, coming from the direction of `from`. */
+/** Draws the path `d` with an arrowhead at `to`, which points away from `from`. */
 export function Arrow({ d, from, to }: { d: string; from: Point; to: Point }) {
   return (
     <g class="picture-arrow">

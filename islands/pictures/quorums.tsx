@@ -1,4 +1,7 @@
-/** A write and a read as two sets of nodes: in the run, and at worst for any N, R and W (section 4.5). */
+/**
+ * Shows a write and a read as two sets of nodes: those of the run, and the worst case for any N, R
+ * and W (section 4.5).
+ */
 import { useSignal } from "@preact/signals";
 import { explainQuorum } from "../../components/quorum.ts";
 import { listed } from "../../lib/text/format.ts";
@@ -8,7 +11,10 @@ import { holdersOf } from "./versions.tsx";
 const LEFT = 44;
 const N_MAX = 7;
 
-/** The latest write of the key, and the latest read that it could have reached. */
+/**
+ * Returns the nodes of the key's latest write and of the latest read after it, with a description
+ * of their overlap.
+ */
 export function quorumsOf(instant: Instant) {
   const { run, frame: { at }, item } = instant;
   const begun = run.operations.filter(({ key, startedAt }) => key === item && startedAt <= at);
@@ -17,7 +23,8 @@ export function quorumsOf(instant: Instant) {
     return { written: [], read: [], requests: [], words: "Nothing has been written yet." };
   }
   const isAcknowledged = write.endedAt <= at && write.outcome === "ok";
-  // A read that began before the acknowledgement may have asked a node before the write came.
+  // Only reads that began after the acknowledgement count. An earlier one may have reached a node
+  // before the write.
   const begunBefore = isAcknowledged ? write.begunByEnd : write.id;
   const gets = begun.filter(({ kind, id }) => kind === "get" && id > begunBefore);
   const get = gets.findLast(({ endedAt }) => endedAt <= at);
@@ -46,13 +53,19 @@ export function quorumsOf(instant: Instant) {
   return { written, read, requests, words: (first + second).trim() };
 }
 
-/** Below the stage, which has the two requests' slots. */
+/**
+ * The text and the sliders below the stage, which itself draws the quorums of the write and the
+ * read.
+ */
 export function Quorums(instant: Instant) {
   const { n, r, w, sloppy } = instant.run.scenario.config;
   return (
     <>
       <p>{quorumsOf(instant).words}</p>
-      {/* The sizes promise nothing where stand-ins count. */}
+      {
+        /* Sloppy quorums get no sliders, because R + W > N guarantees no overlap if stand-ins
+         count. */
+      }
       {!sloppy && <Sizes n={Math.min(n, N_MAX)} r={r} w={w} />}
     </>
   );
@@ -84,7 +97,10 @@ function Sizes(first: { readonly n: number; readonly r: number; readonly w: numb
   );
 }
 
-/** A column for each owner, a band for each set, and a frame where both have the owner. */
+/**
+ * Draws a column for each owner and a row for each of the two sets, and frames the owners that are
+ * in both.
+ */
 function Sets({ n, r, w }: Readonly<Record<"n" | "r" | "w", number>>) {
   const width = (WIDTH - LEFT) / n;
   const columns = span(0, n - 1);

@@ -1,4 +1,4 @@
-/** A band around the stage, with the ranges that change an owner. */
+/** Draws a band around the stage that highlights the ranges whose owners change. */
 import { useMemo } from "preact/hooks";
 import { ownerClass } from "../../components/owner.tsx";
 import { bandPath, pointAt } from "../../components/ring/ring_geometry.ts";
@@ -9,7 +9,10 @@ import { CENTRE } from "../../components/stage/layout.ts";
 import { BAND, Band, degreesOf } from "../../components/stage/partitions.tsx";
 import type { Instant } from "./parts.tsx";
 
-/** Each range, with the owner that it gains or is about to gain since the cluster was founded. */
+/**
+ * Returns each range with the owner that it has gained, or is about to gain, since the cluster was
+ * created.
+ */
 export function movesOf({ run, frame, item }: Instant) {
   const ring = new Ring(frame.ring.state, frame.ring.n);
   const first = new Ring(run.replication.firstRing, ring.n);

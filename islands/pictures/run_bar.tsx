@@ -8,7 +8,9 @@ import { AUTOMATIC, type RunProps, SPEEDS } from "../time_machine/time_machine.t
 import { instantsIn, marksIn } from "./steps.ts";
 
 interface RunBarProps extends RunProps {
-  /** The view whose changes are the steps. Null steps by all messages but gossip. */
+  /**
+   * The view whose changes are the bar's steps. If null, every message except gossip makes a step.
+   */
   readonly view: View | null;
   readonly item: string;
   readonly hasSpeed?: boolean;
@@ -24,7 +26,7 @@ export function RunBar({ machine, run, view, item, hasSpeed }: RunBarProps) {
   }, [marks, other]);
   const [at, isPlaying] = [machine.at.value, machine.playing.value];
   const toggle = () => {
-    // After the last step there is nothing left to see, so Play begins again.
+    // After the last step there is nothing left to see, so Play restarts from the beginning.
     const isOver = at >= (steps.at(-2) ?? 0) && machine.haltAt === Infinity;
     if (isOver && !isPlaying) machine.goTo(0);
     machine.playing.value = !isPlaying;

@@ -1,4 +1,7 @@
-/** What the time bar shows of a simulated run: the instants at which a view changes, and the marks. */
+/**
+ * Computes the time bar's steps and marks for a simulated run. The steps are the times at which a
+ * view changes.
+ */
 import type { View } from "../../components/stage/views.ts";
 import type { TimeMark } from "../../components/time_bar.tsx";
 import { endOf } from "../../lib/faults/faults.ts";
@@ -11,11 +14,16 @@ import { Scenes } from "../time_machine/scene.ts";
 import { isTransfer } from "./key_moves.ts";
 import { treeStepsOf } from "./trees.ts";
 
-/** The copies that are sent this long after a join or a leave belong to it, virtual µs. */
+/**
+ * Copies that are sent within this many virtual µs after a join or a leave count as its transfers.
+ */
 const TRANSFER_US = 2_000_000;
 const GOOD_NEWS: readonly MarkKind[] = ["handoff", "repair", "change"];
 
-/** In virtual µs, in any order. Without a view, a step is any message but gossip. */
+/**
+ * Returns the times at which a view changes, in virtual µs and unsorted. Without a view, all
+ * messages but gossip count.
+ */
 export function instantsIn(view: View | null, run: RunView, key: string): number[] {
   const messages = (isShown: (message: MessageView, cargo: Cargo | null) => boolean) =>
     drawnMessages(run, isShown).flatMap(({ sentAt, endedAt }) => [sentAt, endedAt]);
@@ -35,7 +43,10 @@ export function instantsIn(view: View | null, run: RunView, key: string): number
   }
 }
 
-/** The key's requests, the faults and their ends, and what else has happened to the key. */
+/**
+ * Returns the time bar's marks: the key's requests, the starts and ends of faults, and other events
+ * of the key.
+ */
 export function marksIn(view: View | null, run: RunView, key: string): TimeMark[] {
   const scenes = Scenes.of(run, key);
   const requests = actsOn(run, key).map(({ id, kind, client, startedAt: at }): TimeMark => {
@@ -58,19 +69,19 @@ export function marksIn(view: View | null, run: RunView, key: string): TimeMark[
     .toSorted((a, b) => a.at - b.at);
 }
 
-/** The clients' requests for the key. An update counts once, as its put. */
+/** Returns the clients' requests for the key. An update counts once, as its put. */
 function actsOn({ operations }: RunView, key: string): OperationView[] {
   return operations.filter((each) =>
     each.key === key && each.client >= 0 && (each.act !== "update" || each.kind === "put")
   );
 }
 
-/** When clients get their answers about the key. */
+/** Returns the times at which clients' requests for the key are answered. */
 export function answersOf(run: RunView, key: string): number[] {
   return actsOn(run, key).map(({ endedAt }) => endedAt).filter(Number.isFinite);
 }
 
-/** For each join or leave, when its copies set out, are half way, and have arrived. */
+/** Returns three times for each join or leave: when its transfers start, are half done, and end. */
 function transfersIn({ replication, cargo, messages: { sentAt, endedAt } }: RunView): number[] {
   const transfers = [...cargo.keys()].filter((i) => isTransfer(cargo[i]));
   return replication.changes.flatMap(({ at }) => {

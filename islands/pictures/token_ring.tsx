@@ -1,4 +1,7 @@
-/** The hash space as a ring, with each node at its tokens (SOSP 2007, Figure 2). */
+/**
+ * Draws the hash space as a ring, with a labelled disc for the node at each token (SOSP 2007,
+ * Figure 2).
+ */
 import { ownerClass, ownerFill, OwnerPatterns } from "../../components/owner.tsx";
 import { bandPath, type Point, pointAt, turnOf } from "../../components/ring/ring_geometry.ts";
 import { spanOf } from "../../components/ring/track_geometry.ts";
@@ -6,23 +9,24 @@ import { Ring } from "../../lib/dynamo/ring/ring.ts";
 import type { Token } from "../../lib/dynamo/ring/ring_state.ts";
 import { CENTRE, Disc, span } from "./parts.tsx";
 
-/** More discs would cover each other. */
+/** The most tokens that get a disc. More discs would overlap. */
 export const DISCS_MAX = 24;
 const DISC_ROOM = 35;
 
-/** The ring of these tokens alone: a key belongs to the first `n` nodes clockwise. */
+/** Builds a ring from these tokens, in which a key belongs to the first `n` nodes clockwise. */
 export function ringOfTokens(unsorted: readonly Token[], n: number = 1): Ring {
   const tokens = unsorted.toSorted((a, b) => turnOf(a.position) - turnOf(b.position));
   const members = [...new Set(tokens.map(({ owner }) => owner))].map((id) => ({ id, weight: 1 }));
   return new Ring({ partitioning: "random-tokens", partitions: 0, tokens, members }, n);
 }
 
-/** The places of discs, by the positions of their tokens. */
+/** The centre of each token's disc in the drawing, by the token's position on the ring. */
 type Discs = ReadonlyMap<string, Point>;
 
 /**
- * Each disc takes the free place that is nearest to its token, beside it or further in. Earlier tokens
- * choose first, so a newcomer moves nobody. `top` is the turn of the ring that is drawn on top.
+ * Places each token's disc at the nearest free spot, beside the token or further inwards. Earlier
+ * tokens are placed first, so a joining node moves no other disc. `top` is the turn of the ring
+ * that is drawn at the top.
  */
 export function discsOf(tokens: readonly Token[], radius: number, top: number = 0): Discs {
   const discs = new Map<string, Point>();
@@ -42,16 +46,22 @@ export function discsOf(tokens: readonly Token[], radius: number, top: number = 
 
 interface TokenRingProps {
   readonly ring: Ring;
-  /** Their order gives the nodes their colours. */
+  /** The ids of the nodes. A node's index in this list selects its colour. */
   readonly ids: readonly string[];
   readonly radius: number;
   readonly down?: readonly string[];
   readonly top?: number;
-  /** Without them, the discs stand on the ring while they are few. */
+  /**
+   * Where to draw the discs. By default they are drawn on the ring, or not at all if there are too
+   * many.
+   */
   readonly discs?: Discs;
 }
 
-/** Each range in the colour and pattern of the token that ends it, and a line from each token to its disc. */
+/**
+ * Draws each range in the colour and pattern of the token that ends it, and a line from each token
+ * to its disc.
+ */
 export function TokenRing({ ring, ids, radius, down = [], top = 0, discs }: TokenRingProps) {
   const tokens = ring.state.tokens.toSorted((a, b) => ids.indexOf(a.owner) - ids.indexOf(b.owner));
   const places = discs ?? discsOf(tokens.length <= DISCS_MAX ? tokens : [], radius, top);
@@ -91,7 +101,7 @@ export function TokenRing({ ring, ids, radius, down = [], top = 0, discs }: Toke
 
 interface KeyProps extends Point {
   readonly name: string;
-  /** Names the colour of its node. */
+  /** The index of the colour of the key's node. */
   readonly mark: number;
   readonly fill: "plain" | "tinted" | "filled";
 }

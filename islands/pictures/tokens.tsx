@@ -1,4 +1,7 @@
-/** Virtual nodes: each node's share of the run's ring, and of one with more tokens (section 4.2). */
+/**
+ * Illustrates virtual nodes (section 4.2): each node's share of the run's ring, and of a ring with
+ * more tokens.
+ */
 import { useSignal } from "@preact/signals";
 import { useMemo } from "preact/hooks";
 import { ownerClass, ownerFill } from "../../components/owner.tsx";
@@ -12,7 +15,7 @@ import { ringOfTokens, TokenRing } from "./token_ring.tsx";
 
 const COUNTS = span(0, 8).map((power) => 2 ** power);
 
-/** The tokens that the run's members would have drawn with `tokensPerNode` each. */
+/** Returns the tokens that the run's members would have if each had `tokensPerNode`. */
 export function tokensWith({ run, frame }: Instant, tokensPerNode: number): readonly Token[] {
   const { nodes, config, seed } = run.scenario;
   if (tokensPerNode === config.tokensPerNode) return frame.ring.state.tokens;
@@ -24,7 +27,10 @@ export function tokensWith({ run, frame }: Instant, tokensPerNode: number): read
   ).tokens.filter(({ owner }) => members.some(({ id }) => id === owner));
 }
 
-/** Each node's percentage of the ring, and what it had before others joined. */
+/**
+ * Returns each node's percentage of the ring (`is`), and its percentage before any node joined
+ * (`was`).
+ */
 export function percentages({ run }: Instant, tokens: readonly Token[]) {
   const founding = tokens.filter(({ owner }) => run.scenario.nodes.some(({ id }) => id === owner));
   const shares = sharesOf(ringOfTokens(tokens));

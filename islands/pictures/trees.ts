@@ -1,4 +1,7 @@
-/** The Merkle trees of a key's range on two owners, and how far their comparison has come. */
+/**
+ * Computes what the picture of Merkle trees shows: the trees of a key's range on two owners, and
+ * the progress of their comparison.
+ */
 import { FAN_OUT, MerkleTree, type TreeHash } from "../../lib/dynamo/repair/merkle.ts";
 import { isWithin } from "../../lib/dynamo/ring/ownership.ts";
 import { positionOf } from "../../lib/dynamo/ring/position.ts";
@@ -9,17 +12,24 @@ import type { Branch, KeyPath } from "../../lib/simulation/time_machine/key_path
 import { plural } from "../../lib/text/format.ts";
 import type { RunView } from "../time_machine/protocol.ts";
 
-/** After a record has arrived, a disk has this long to store it, virtual µs. */
+/**
+ * The time that the picture allows a disk to store a record after it has arrived, in virtual µs.
+ */
 const STORE_US = 5_000;
 
 /**
- * What the comparison knows of a branch. It is `idle` while none is in sight, and `ahead` until the
- * branch's hash has arrived. A branch that it found to differ is `found`, and later `repaired`.
+ * The state of a branch in the comparison:
+ *
+ * - `idle`: no comparison is being shown.
+ * - `ahead`: the branch's hash has not arrived yet.
+ * - `equal`: the hashes are equal.
+ * - `found`: the hashes differ.
+ * - `repaired`: the hashes were found to differ, and are equal again.
  */
 type Verdict = "idle" | "ahead" | "equal" | "found" | "repaired";
 
 export interface ComparedBranch extends Omit<Branch, "hashes"> {
-  /** Its present hash on each of the two owners. */
+  /** The branch's current hash on each of the two owners. */
   readonly hashes: readonly TreeHash[];
   readonly isEqual: boolean;
   readonly verdict: Verdict;
@@ -27,31 +37,38 @@ export interface ComparedBranch extends Omit<Branch, "hashes"> {
 
 export interface Row {
   readonly branches: readonly ComparedBranch[];
-  /** The index of the branch that leads to the key. */
+  /** The index of the branch that is on the path to the key. */
   readonly place: number;
 }
 
 export interface Trees {
   readonly key: string;
-  /** With N = 1 there is only one. */
+  /** The ids of the two owners whose trees are compared. With N = 1 there is only one. */
   readonly pair: readonly string[];
-  /** From the root to the key's leaf, and then that leaf's keys. */
+  /**
+   * One row for each level from the root to the key's leaf, and a last row with that leaf's keys.
+   */
   readonly rows: readonly Row[];
   readonly root: ComparedBranch;
-  /** The comparison that is in sight, and what it has sent so far. */
+  /**
+   * The comparison being shown, if any. `hashCount` and `crossings` are the hashes and records that
+   * it has sent so far.
+   */
   readonly comparison: Comparison | undefined;
   readonly hashCount: number;
   readonly crossings: Comparison["crossings"];
-  /** See {@link changedAt}. */
+  /** When the key's copies last came to differ, in virtual µs, or -1. See {@link changedAt}. */
   readonly since: number;
 }
 
 const followed = new WeakMap<RunView, Map<string, readonly Comparison[]>>();
 
 /**
- * The comparisons that send the key, or fail on their way to it. All owners compare at about the same
- * time, and an eye can follow only one pair. So of those that overlap, the first to deliver is taken.
- * With constant latencies they begin in the same instant. Then it is the first node's, which lessons name.
+ * Returns the comparisons to show for a key: those that send the key, or fail on the path to it.
+ * All owners compare at about the same time, but the picture shows only one pair. So among
+ * overlapping comparisons, the first to deliver the key is chosen. With constant latencies,
+ * comparisons start at the same instant. Then the first node's is chosen, which is the one that
+ * lessons mention.
  */
 function comparisonsFor(run: RunView, key: string): readonly Comparison[] {
   const known = followed.get(run)?.get(key);
@@ -70,7 +87,9 @@ function comparisonsFor(run: RunView, key: string): readonly Comparison[] {
   return taken;
 }
 
-/** Whether the comparison has asked for the key's branch on the deepest level that it has reached. */
+/**
+ * True if the comparison has asked for the key's branch at the deepest level that it has reached.
+ */
 function leadsTo(key: string, { range, descents }: Comparison, { scenario }: RunView): boolean {
   const position = positionOf(key);
   if (!isWithin(position, range.start, range.end)) return false;
@@ -81,7 +100,7 @@ function leadsTo(key: string, { range, descents }: Comparison, { scenario }: Run
   return descents.some((each) => each.level === level && each.differing.includes(index));
 }
 
-/** The instants at which the picture of that key changes, in order, in virtual µs. */
+/** Returns the times at which the picture of this key's trees changes, in order, in virtual µs. */
 export function treeStepsOf(run: RunView, key: string): number[] {
   const { operations, marks, replication, cargo, messages } = run;
   const writes = replication.versions.filter((each) => each.key === key).map(({ write, at }) => {
@@ -106,7 +125,10 @@ export function treeStepsOf(run: RunView, key: string): number[] {
     .filter((at) => at <= run.shownUntil).toSorted((a, b) => a - b);
 }
 
-/** When a write or a fault of an owner's disk last made the key's copies differ, up to `at`; or -1. */
+/**
+ * Returns the last time up to `at` when a write or an owner's disk fault made the key's copies
+ * differ, or -1.
+ */
 function changedAt(
   { replication, scenario }: RunView,
   { key, owners }: KeyPath,
@@ -121,7 +143,10 @@ function changedAt(
   return Math.max(-1, ...[...writes, ...losses].filter((each) => each <= at));
 }
 
-/** Other pairs of owners may still repair the key while the followed pair is done. */
+/**
+ * Returns when the key's repair is complete. Other pairs of owners may still be at work after this
+ * comparison ends.
+ */
 function settledAt({ replication }: RunView, key: string, { at, endedAt }: Comparison): number {
   const beside = replication.comparisons.filter((each) =>
     each.at <= endedAt && at <= each.endedAt && each.crossings.some((sent) => sent.key === key)
@@ -129,7 +154,7 @@ function settledAt({ replication }: RunView, key: string, { at, endedAt }: Compa
   return Math.max(endedAt, ...beside.map((each) => each.endedAt)) + STORE_US;
 }
 
-/** The trees at the frame's instant. `path` is that frame's. */
+/** Returns the trees at the time of a frame. `path` must be that frame's path to the key. */
 export function treesOf(run: RunView, { at }: Frame, path: KeyPath): Trees {
   const { key, owners } = path;
   const { comparison, two } = inSight(run, path, at);
@@ -147,7 +172,7 @@ export function treesOf(run: RunView, { at }: Frame, path: KeyPath): Trees {
     };
   });
   const answered = (comparison?.descents ?? []).filter(({ answeredAt }) => answeredAt <= at);
-  // The root's hash came before the first descent.
+  // The count starts at 1 for the root's hash, which was sent before the first descent.
   const hashCount = answered.reduce((sum, each) => sum + each.hashCount, comparison ? 1 : 0);
   const root = rows[0]?.branches[0] as ComparedBranch;
   return {
@@ -163,8 +188,9 @@ export function treesOf(run: RunView, { at }: Frame, path: KeyPath): Trees {
 }
 
 /**
- * The comparison to draw, and the two owners. A comparison stays in sight until the key's copies change
- * again, or its outcome is out of date. Without one, the two are those that will be compared next.
+ * Returns the comparison to draw, and its two owners. A comparison stays until the key's copies
+ * change again, or its outcome is out of date. If there is none, the two owners are those that will
+ * be compared next.
  */
 function inSight(
   run: RunView,
@@ -189,7 +215,10 @@ function inSight(
   return { comparison: undefined, two };
 }
 
-/** The ids of the branches of a row that the comparison finds to differ; null until they have arrived. */
+/**
+ * Returns the ids of the branches at `level` that the comparison finds to differ. Null until their
+ * hashes arrive.
+ */
 function foundIn(
   { descents, crossings }: Comparison,
   { rows }: KeyPath,

@@ -1,4 +1,4 @@
-/** The versions of a key as a graph, like Figure 3 of the paper (section 4.4). */
+/** Draws the versions of a key as a graph, like Figure 3 of the paper (section 4.4). */
 import { ChipShape } from "../../components/stage/chips.tsx";
 import type { Clocked } from "../../components/stage/clocks.ts";
 import { type Chip, chipName } from "../../components/stage/scene.ts";
@@ -9,34 +9,37 @@ import { Arrow, CENTRE, Drawing, span } from "./parts.tsx";
 const BOX_HEIGHT = 60;
 const ROW_HEIGHT = 88;
 const CHIP_SIZE = 28;
-/** The part of a box that its chip takes. */
+/** The width that the chip takes up in a version's box. */
 const CHIP_ROOM = CHIP_SIZE + 8;
 const FATE_CLASSES: Partial<Record<string, string>> = { replaced: "is-past", lost: "is-bad" };
 
 export interface DrawnVersion {
-  /** Tells it from the key's other versions. */
+  /** A number that identifies this version among those of its key. */
   readonly write: number;
   readonly chip: Chip;
   readonly version: Clocked;
   readonly clock: string;
   readonly coordinator: string;
-  /** What has become of it: `replaced`, `lost`, or other words, such as `on n1, n2`. */
+  /** The version's current status: "replaced", "lost", or other words, such as "on n1, n2". */
   readonly fate: string;
-  /** The first version that replaces it. */
+  /** The chip of the first version that replaces this one, if any does. */
   readonly heir: Chip | undefined;
-  /** The indexes of the versions that its writer had read. They come before it in the list. */
+  /**
+   * The list indexes of the versions that this version's writer had read. They are all lower than
+   * its own index.
+   */
   readonly parents: readonly number[];
 }
 
 interface GraphProps {
   readonly item: string;
   readonly versions: readonly DrawnVersion[];
-  /** With these, each version is a button. */
+  /** The `write` numbers of the picked versions. If `onPick` is given, each version is a button. */
   readonly picked?: readonly number[];
   readonly onPick?: (write: number) => void;
 }
 
-/** Each version stands one row below the lowest of its parents. */
+/** Returns each version's row in the graph, which is one below the lowest row of its parents. */
 function rowsOf(versions: readonly DrawnVersion[]): number[] {
   const rows: number[] = [];
   for (const { parents } of versions) {
@@ -45,7 +48,10 @@ function rowsOf(versions: readonly DrawnVersion[]): number[] {
   return rows;
 }
 
-/** More than two siblings stand in two columns, and their arrows pass through the gap between those. */
+/**
+ * Lays out the versions' boxes. More than two siblings are stacked in two columns, with their
+ * arrows in between.
+ */
 function boxesOf(versions: readonly DrawnVersion[]) {
   const numbers = rowsOf(versions);
   const rows = span(0, versions.length).map((row) => versions.filter((_, i) => numbers[i] === row));

@@ -1,4 +1,4 @@
-/** The versions of a simulated run's key, as the graph draws them. */
+/** Converts the versions of a key in a simulated run into the form that the version graph draws. */
 import { describeNotation, replaces } from "../../components/stage/clocks.ts";
 import { chipName } from "../../components/stage/scene.ts";
 import { sameDot, type Version } from "../../lib/dynamo/versions/versions.ts";
@@ -14,7 +14,10 @@ function copiesOf({ frame, item }: Instant): readonly CopyFrame[] {
   return frame.keys.find(({ key }) => key === item)?.copies ?? [];
 }
 
-/** The nodes that hold a write at present, each with the version as it has it. */
+/**
+ * Returns the nodes that currently hold the version of this write, each with its own copy of the
+ * version.
+ */
 export function holdersOf(instant: Instant, write: number) {
   const sent = instant.run.replication.versions.find((each) => each.write === write)?.version;
   const isSame = ({ value, dot }: Version) =>
@@ -24,12 +27,15 @@ export function holdersOf(instant: Instant, write: number) {
   );
 }
 
-/** The latest versions so far. `parents` leaves out what another parent had seen already. */
+/**
+ * Returns the key's latest versions so far. A version's `parents` omit any that another parent had
+ * already seen.
+ */
 export function versionsOf(instant: Instant, most: number = VERSIONS_MAX): DrawnVersion[] {
   const { run, frame, item } = instant;
   const scenes = Scenes.of(run, item);
   const all = run.replication.versions.filter(({ key, at }) => key === item && at <= frame.at);
-  // A sibling that a node still holds is shown, however old it is.
+  // Versions that no node holds are dropped first, so that an old sibling is still shown.
   const isHeld = ({ write }: typeof all[number]) => holdersOf(instant, write).length > 0;
   const latest = [...all.filter((each) => !isHeld(each)), ...all.filter(isHeld)].slice(-most);
   const sent = all.filter((each) => latest.includes(each));
@@ -41,7 +47,8 @@ export function versionsOf(instant: Instant, most: number = VERSIONS_MAX): Drawn
     );
     pasts.push(new Set(seen.flatMap((j) => [j, ...pasts[j] ?? []])));
     const holders = holdersOf(instant, write);
-    // With plain vector clocks, a version's clock changes when it gains a sibling.
+    // A holder's copy is used, because a plain vector clock changes when its version gains a
+    // sibling.
     const version = holders[0]?.version ?? made;
     const isLost = run.marks.some(({ kind, at, operations }) =>
       kind === "lost" && at <= frame.at && operations[0] === write
@@ -68,8 +75,8 @@ export function versionsOf(instant: Instant, most: number = VERSIONS_MAX): Drawn
 }
 
 /**
- * How to read the graph, and what it leaves out. A run records only its first keys and their first
- * writes, so the nodes may hold versions that the graph does not know.
+ * Returns the caption that explains the graph and says what it omits. A run records only its first
+ * keys and their first writes, so the nodes may hold versions that the graph does not know.
  */
 export function describeGraph(instant: Instant, versions: readonly DrawnVersion[]): string {
   const { run: { replication, scenario }, frame, item } = instant;
@@ -89,7 +96,7 @@ export function describeGraph(instant: Instant, versions: readonly DrawnVersion[
 }
 
 interface VersionsProps extends Instant {
-  /** The lesson's text calls the versions D1, D2 and so on, as the paper does. */
+  /** True if the lesson's text calls the versions D1, D2 and so on, as the paper does. */
   readonly hasPaperNames?: boolean;
 }
 

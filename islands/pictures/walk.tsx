@@ -1,4 +1,7 @@
-/** The preference list: the walk from a key to its owners and their stand-ins (section 4.3). */
+/**
+ * Illustrates the preference list (section 4.3): the clockwise walk from a key to its owners and
+ * their stand-ins.
+ */
 import { useSignal } from "@preact/signals";
 import { type Point, pointAt, turnOf } from "../../components/ring/ring_geometry.ts";
 import { positionOf } from "../../lib/dynamo/ring/position.ts";
@@ -8,7 +11,10 @@ import { shorten } from "../../lib/text/format.ts";
 import { Arrow, CENTRE, Drawing, type Instant, Knob, span } from "./parts.tsx";
 import { ringOfTokens, TokenRing } from "./token_ring.tsx";
 
-/** The tokens that the walk meets, until each owner is up or has a stand-in. */
+/**
+ * Returns the tokens that a walk from the key meets, with their roles, until every owner is up or
+ * has a stand-in.
+ */
 export function walkOf(state: RingState, key: string, n: number, down: readonly string[]) {
   const ring = new Ring(state, n);
   const list = ring.preferenceList(ring.rangeOfKey(key));
@@ -39,13 +45,16 @@ export function walkOf(state: RingState, key: string, n: number, down: readonly 
 
 interface WalkArrowProps {
   readonly name: string;
-  /** In turns. */
+  /** `start` and `end` are the ends of the walk on the ring, in turns. */
   readonly start: number;
   readonly end: number;
   readonly radii: readonly [label: number, ring: number, arrow: number];
 }
 
-/** From a key's label to its place on the ring, and on clockwise. It is drawn anew for each key. */
+/**
+ * Draws an arrow from a key's label to its position on the ring, and on clockwise. It restarts for
+ * each new key.
+ */
 export function WalkArrow({ name, start, end, radii }: WalkArrowProps) {
   const [label, dot, from] = radii.map((each) => pointAt(start, each, CENTRE)) as [
     Point,
