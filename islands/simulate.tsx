@@ -1,6 +1,7 @@
 /**
- * The stage, at `/` and at `/simulate`: a simulated cluster with one cart and two shoppers, or any other
- * run. The simulator runs in a worker of this page, with the real nodes' protocol code.
+ * The front page, at `/` and at `/simulate`. It shows a simulated cluster with one cart and two
+ * shoppers, or any other run. The simulator runs in a worker of this page, with the real nodes'
+ * protocol code.
  */
 import { useEffect, useMemo } from "preact/hooks";
 import { QuietButton, SecondaryButton } from "../components/buttons.tsx";
@@ -17,10 +18,13 @@ import { createMachine, MachineView, useTicks } from "./time_machine/views/machi
 import { EXAMPLES } from "./time_machine/examples.ts";
 
 export interface SimulatePageProps {
-  /** The address of the worker's script; null without scripts. */
+  /** The URL of the worker's script. Null if the page is served without scripts. */
   readonly script: string | null;
   readonly isDrawerOpen: boolean;
-  /** A real cluster of this dashboard, with the URL of a node that runs, or why it did not start. */
+  /**
+   * A real cluster of this dashboard to link to, with the URL of a running node, or the reason why
+   * it did not start.
+   */
   readonly cluster: {
     readonly id: string;
     readonly url: string | null;
@@ -47,7 +51,8 @@ export default function SimulatePage({ script, isDrawerOpen, cluster }: Simulate
     );
   }
   const { stage, stage: { machine } } = address;
-  // A file or a link may have replaced the example that was chosen last.
+  // The example is identified by the run's name, because a file or a link may have replaced the one
+  // that was chosen.
   const example = EXAMPLES.find(({ scenario }) => scenario.name === run.scenario.name);
   const examples = (
     <ul class="plain presets examples" aria-label="Examples">

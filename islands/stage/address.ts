@@ -1,4 +1,7 @@
-/** The page's address says what is on the stage: a plot, an example, or the run of a link. */
+/**
+ * Keeps the front page and its URL in step. The URL holds a script, the id of an example, or a
+ * linked run.
+ */
 import { signal } from "@preact/signals";
 import { EXAMPLES } from "../time_machine/examples.ts";
 import { LinkError, linkTo, readLink } from "../time_machine/link.ts";
@@ -8,10 +11,15 @@ import { FIRST_VIEW, readView } from "./views.ts";
 
 export class Address {
   readonly isDrawerOpen = signal(false);
-  /** The address of what is shown. A jump within the page changes the address, but not this. */
+  /**
+   * The URL part that describes what is shown. A link within the page changes the URL, but not this
+   * value.
+   */
   private shown: string | null = null;
 
-  /** `hasDrawerOpen`: this page's drawer is open unless the address says otherwise. */
+  /**
+   * `hasDrawerOpen` is true if this page's drawer is open by default, when the URL does not say.
+   */
   constructor(readonly stage: CartStage, private readonly hasDrawerOpen: boolean) {
     stage.onPlot = () => this.push(this.query);
     stage.onView = () => this.replace();
@@ -23,7 +31,10 @@ export class Address {
     this.replace();
   }
 
-  /** Shows what the address says, also after Back and Forward. Returns what ends that. */
+  /**
+   * Shows what the URL describes, at once and after each Back or Forward. Returns a function that
+   * stops this.
+   */
   follow(): () => void {
     const show = () => void this.show();
     show();
@@ -41,7 +52,10 @@ export class Address {
     this.go(this.query);
   }
 
-  /** The plot with its view and its drawer. What is as on a fresh page is left out. */
+  /**
+   * The query for the current script, view and drawer state. Values that a fresh page has are left
+   * out.
+   */
   private get query(): string {
     const [view, isOpen] = [this.stage.view.peek(), this.isDrawerOpen.peek()];
     const parts = [
@@ -52,7 +66,7 @@ export class Address {
     return parts.length === 0 ? "" : `?${parts.join("&")}`;
   }
 
-  /** The address of another run, with the view that is shown. */
+  /** Returns the query `search` with its `view` parameter set to the current view. */
   private withView(search: string): string {
     const given = new URLSearchParams(search);
     const view = this.stage.view.peek();
@@ -61,7 +75,10 @@ export class Address {
     return given.size === 0 ? "" : `?${given}`;
   }
 
-  /** For what changes only the look: Back goes past it. */
+  /**
+   * Updates the URL without a new history entry, so that Back skips changes of the view or the
+   * drawer.
+   */
   private replace(): void {
     const isOwn = this.stage.isOwn.peek();
     const address = isOwn ? this.query : this.withView(location.search) + location.hash;
@@ -69,7 +86,10 @@ export class Address {
     this.shown = present();
   }
 
-  /** A run that is too large for a link still gets its step in the history. */
+  /**
+   * Adds a history entry with a link to the run. A run that is too large for a link still gets an
+   * entry.
+   */
   private async pushLink(): Promise<void> {
     const { linked } = this.stage.machine;
     const fragment = linked && await linkTo(linked);
@@ -84,7 +104,8 @@ export class Address {
   }
 
   private async show(): Promise<void> {
-    // Links to the form that starts a cluster. A static site has none.
+    // `#start` redirects to the form that starts a cluster, unless this is a static site, which has
+    // none.
     const launcher = document.querySelector<HTMLAnchorElement>("nav a[href$='/clusters']");
     if (location.hash === "#start" && launcher !== null) {
       return location.replace(`${launcher.href}#start`);

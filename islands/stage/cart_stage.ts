@@ -1,6 +1,7 @@
 /**
- * The front page's state: a plot, and the time machine that runs it. An act adds to the plot and runs it
- * again; then time passes until all is at rest. The same machine also shows other runs.
+ * The front page's state: a script (`script.ts`), and the time machine that runs it. Each action of
+ * the user is appended to the script, which is then simulated again and played until its effects
+ * have settled. The same machine also shows other runs, such as examples and files.
  */
 import { batch, computed, signal } from "@preact/signals";
 import type { NodeActs } from "../../components/stage/node_acts.ts";
@@ -25,7 +26,10 @@ import {
 import { actOf, REST_MS, Staging } from "./scenario.ts";
 import { EXAMPLE_US, FIRST_VIEW, paceIn, VIEWS } from "./views.ts";
 
-/** Another run is played to its first faults and anomalies, and to its end, within this time. */
+/**
+ * The most real time for playing a run that is not the script's: its first faults and anomalies,
+ * and its end.
+ */
 const OTHER_RUN_MS = 40_000;
 const ROUND_US = 100_000;
 
@@ -33,28 +37,39 @@ export class CartStage {
   readonly plot = signal(FIRST_PLOT);
   readonly staging = computed(() => new Staging(this.plot.value));
   readonly view = signal<View>(FIRST_VIEW);
-  /** The key whose walk is drawn in place of the shown one. It outlasts its view. */
+  /** The key that the user has typed in the hashing view, or null. It survives a change of view. */
   readonly typed = signal<string | null>(null);
-  /** The writes whose clocks are compared. They outlast their view too. */
+  /** The writes whose clocks the user has picked to compare. They survive a change of view. */
   readonly picked = signal<readonly number[]>([]);
-  /** False while the machine shows another run, or this one with changes from the debugger. */
+  /**
+   * True if the machine shows the script's run. False for any other run, or after changes in the
+   * debugger.
+   */
   readonly isOwn = computed(() => this.machine.isOf(this.staging.value.scenario));
-  /** The run before the last turn of a knob, while no act has followed. */
+  /**
+   * The run and the knobs from before the last change of a knob, for comparison. Null after any
+   * action.
+   */
   readonly previous = signal<{ readonly run: RunView; readonly knobs: Knobs } | null>(null);
-  /** Why the last act was not done. */
+  /** A message that says why the last action was refused, or null. */
   readonly notice = signal<string | null>(null);
-  /** Is told of each plot that a person has made. */
+  /** Is called whenever the user has changed the script. */
   onPlot: ((plot: Plot) => void) | null = null;
-  /** Is told of each run of a file, or that the debugger or an explanation has changed. */
+  /**
+   * Is called when a run comes from a file, or was changed by the debugger or by an explanation's
+   * remedy.
+   */
   onChanged: (() => void) | null = null;
-  /** Is told when a person has chosen a view. */
+  /** Is called when the user has chosen a view. */
   onView: (() => void) | null = null;
-  /** The instant that was left for an explanation, virtual µs. */
+  /**
+   * The time to return to when the open explanation is closed, in virtual µs. Null if none is open.
+   */
   private left: number | null = null;
-  /** What was asked for while a run was being executed. */
+  /** The user's actions that wait for the current simulation to finish. */
   private readonly waiting: (() => void)[] = [];
 
-  /** With `isStill`, time jumps where it would pass. */
+  /** If `isStill` is true, time jumps instead of playing, for users who prefer reduced motion. */
   constructor(readonly machine: TimeMachine, private readonly isStill: boolean) {
     machine.onRun = (run, isByHand) => {
       if (isByHand && this.isOwn.value) this.onPlot?.(this.plot.value);
@@ -63,20 +78,23 @@ export class CartStage {
     };
     machine.onExplained = () => this.replay();
     machine.shownKey.subscribe(() => this.typed.value = null);
-    // Play goes on from where time has halted.
+    // A pause clears the halting time, so that Play continues from where the run stopped.
     machine.playing.subscribe((isPlaying) => {
       if (!isPlaying) machine.haltAt = Infinity;
     });
   }
 
-  /** Shows the plot at rest. A fresh one plays its first write. */
+  /** Shows a script's run at its end. The initial script instead plays its first write. */
   show(plot: Plot): void {
     this.previous.value = null;
     const isFresh = plot.acts === FIRST_PLOT.acts;
     this.open(plot, isFresh ? lastActAt(plot) : restOf(plot));
   }
 
-  /** The run and the instant stay. Only the quorums' picture can show what an explanation speaks of. */
+  /**
+   * Switches the view, keeping the run and the time. An open explanation closes: only the quorums
+   * view can draw it.
+   */
   showView(view: View): void {
     const run = this.machine.main.value;
     if (run === null || view === this.view.value) return;
@@ -86,23 +104,29 @@ export class CartStage {
     else if (this.isOwn.value) this.setPace(run);
   }
 
-  /** Replaces the plot by the view's example, and plays what follows the first write. */
+  /**
+   * Replaces the script with the current view's example, and plays everything after the first
+   * write.
+   */
   playExample(): void {
     const plot = readPlot(VIEWS[this.view.value].plot);
     this.previous.value = this.machine.node.value = null;
     this.open(plot, EXAMPLE_US);
-    // The state of the replaced run must not be drawn with the words of this one.
+    // The old frame is cleared, so that it is not drawn with the new run's captions.
     this.machine.frames.main.value = null;
     this.onPlot?.(plot);
   }
 
-  /** With the same knobs. */
+  /** Resets the script to its first write, and keeps the knobs. */
   startAgain(): void {
     this.show({ ...this.plot.value, acts: FIRST_PLOT.acts });
     this.onPlot?.(this.plot.value);
   }
 
-  /** The same acts happen with other knobs. If the last one is a shopper's, it is played again. */
+  /**
+   * Runs the same actions with changed knobs. If the last action is a shopper's request, it is
+   * played again.
+   */
   turn(turn: Partial<Knobs>): void {
     this.whenReady((run) => {
       const { knobs, acts } = this.plot.value;
@@ -115,7 +139,7 @@ export class CartStage {
     });
   }
 
-  /** Acts that lie ahead of the present are dropped. */
+  /** Adds an action at the current time. Any later actions of the script are dropped. */
   act(kind: Act["kind"], of = ""): void {
     this.whenReady((run) => {
       const atMs = Math.floor(this.timeFor(of, run) / 1_000) + 1;
@@ -125,7 +149,8 @@ export class CartStage {
         this.notice.value = "This run is as long as it can be. Start again.";
         return;
       }
-      // Counts are compared to show what a knob does, and an act would get the knob blamed.
+      // The comparison of counts ends, because this action's effects would be mistaken for the
+      // knob's.
       this.previous.value = null;
       const sloppy = knobs.sloppy && !(kind === "split" && this.mayTurnSloppyOff);
       this.open({ knobs: { ...knobs, sloppy }, acts }, atMs * 1_000);
@@ -134,19 +159,24 @@ export class CartStage {
   }
 
   /**
-   * A hint would repair the cart before any tree is compared, so in that view a split turns Sloppy off.
-   * It does not after earlier faults, whose outcome that would change.
+   * True if a split should also turn Sloppy off. In the anti-entropy view, a hint would repair the
+   * cart before any tree is compared. After earlier faults Sloppy stays on, because turning it off
+   * would change their outcome.
    */
   get mayTurnSloppyOff(): boolean {
     const { faults = [] } = this.staging.value.scenario;
     return this.view.value === "anti-entropy" && faults.length === 0;
   }
 
-  /** What must be done first if "Split, add, heal" is to end in a comparison, in sentences. */
+  /**
+   * The instructions, if any, that the user must follow first for "Split, add, heal" to end in a
+   * tree comparison.
+   */
   get beforeComparison(): string {
     const { knobs: { n, sloppy }, acts } = this.plot.value;
     const { members, running } = this.staging.value.at((acts.at(-1)?.atMs ?? 0) + REST_MS);
-    // A new start has no faults, so its split turns Sloppy off.
+    // Starting again also solves Sloppy: a fresh script has no faults, so its split turns Sloppy
+    // off.
     const first = running.length < members.length
       ? "Start again. "
       : sloppy && !this.mayTurnSloppyOff
@@ -155,7 +185,10 @@ export class CartStage {
     return n === 1 ? `${first}Raise N. ` : first;
   }
 
-  /** What a node's menu does: it adds to the plot, or else edits the scenario of another run. */
+  /**
+   * Returns the actions of a node's menu. They add to the script or, for any other run, edit its
+   * scenario.
+   */
   actsOn(run: RunView): NodeActs {
     if (!this.isOwn.value) return lastingActs(this.machine, run);
     return {
@@ -169,12 +202,18 @@ export class CartStage {
     else acceptLoss(this.machine);
   }
 
-  /** The plot's acts in words. Another run has none, and is told by its marks. */
+  /**
+   * The captions of the script's actions. Undefined for any other run, whose marks supply its
+   * captions.
+   */
   get happenings(): readonly Happening[] | undefined {
     return this.isOwn.value ? this.staging.value.happenings : undefined;
   }
 
-  /** The present, virtual µs. What is explained lies in the past, and is only visited. */
+  /**
+   * The current time in virtual µs. An explanation rewinds the machine temporarily, which does not
+   * change this time.
+   */
   get now(): number {
     const { why, at } = this.machine;
     return why.value === null ? at.value : Math.max(this.left ?? 0, at.value);
@@ -200,7 +239,10 @@ export class CartStage {
     this.onRun(machine.main.value as RunView);
   }
 
-  /** A client waits longer than {@link REST_MS} for a node that is paused. */
+  /**
+   * The time at which the script's effects have settled, in virtual µs. A request to a paused node
+   * can outlast {@link SETTLE_MS}.
+   */
   private get rest(): number {
     const ends = (this.machine.main.value?.operations ?? [])
       .filter(({ key, client }) => key === CART && client >= 0)
@@ -213,8 +255,9 @@ export class CartStage {
   }
 
   /**
-   * Idle time is being skipped anyway, so an act waits for its end. It comes at once only where it can
-   * meet something: traffic, or a request of somebody else. While time stands still, it comes then.
+   * Returns the time for a new action. While idle time is being skipped, the action goes to the end
+   * of that time. It goes to the current time if it can overlap with traffic or another client's
+   * request, or if time is paused. A shopper whose request is still open always waits.
    */
   private timeFor(actor: string, { operations }: RunView): number {
     const { now, machine } = this;
@@ -223,7 +266,7 @@ export class CartStage {
     ).map(({ client }) => SHOPPERS[client]);
     const isBusy = open.some((name) => name === actor);
     const isSkipping = machine.playing.value && machine.why.value === null && !this.hasTraffic;
-    // The trees show no requests, so nobody who clicks there means to meet one.
+    // The anti-entropy view shows no requests, so a click there is not meant to overlap with one.
     const mayMeet = open.length > 0 && this.view.value !== "anti-entropy";
     return isBusy || (isSkipping && !mayMeet) ? Math.max(now, this.rest) : now;
   }
@@ -268,7 +311,7 @@ export class CartStage {
     this.machine.pace.value = paceIn(this.view.value, run, this.staging.value, this.rest);
   }
 
-  /** Plays the requests that an explanation speaks of, and nothing else. */
+  /** Replays only the requests that the open explanation mentions. */
   private replay(): void {
     const { machine } = this;
     const [asked, run] = [machine.why.value, machine.main.value];
@@ -294,7 +337,10 @@ function lastActAt({ acts }: Plot): number {
   return (acts.at(-1)?.atMs ?? 0) * 1_000;
 }
 
-/** When the last act has played out, virtual µs. The next act then comes on a round number. */
+/**
+ * Returns when the last action has settled, in virtual µs. It is 1 µs early, so the next action
+ * gets a round time.
+ */
 function restOf(plot: Plot): number {
   return lastActAt(plot) + REST_MS * 1_000 - 1;
 }

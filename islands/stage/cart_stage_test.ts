@@ -8,7 +8,7 @@ import { figuresOf } from "./figures.ts";
 import { ACTS_MAX, FIRST_PLOT, PlotError, queryOf, readPlot, turned } from "./plot.ts";
 import { staged } from "./testing/time_machine.ts";
 
-/** The page after these clicks, such as `split add.Ann`. */
+/** Returns the front page after these clicks, such as `split add.Ann`. */
 async function after(clicks: string, query = "", isStill = true) {
   const { stage, machine, settled } = await staged(query, isStill);
   const click = async (more: string) => {
@@ -31,7 +31,7 @@ async function after(clicks: string, query = "", isStill = true) {
     const { sentences, remedy } = machine.why.value.explanation;
     return [...sentences.map(({ text }) => text), remedy?.text].join(" ");
   };
-  /** Lets the page play until it stands still. Returns the real time that this takes, ms. */
+  /** Plays the page until it pauses. Returns the real time that this takes, in milliseconds. */
   const watch = async () => {
     let ms = 0;
     for (; machine.playing.value; ms += 50) machine.tick(50);

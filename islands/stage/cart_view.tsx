@@ -1,4 +1,7 @@
-/** One cart and two shoppers: knobs, the picture, the shoppers, and a drawer with all the rest. */
+/**
+ * The layout of the front page: the knobs, the picture, the two shoppers, and a drawer with the
+ * time machine's tools.
+ */
 import type { ComponentChildren } from "preact";
 import { useRef } from "preact/hooks";
 import { QuietButton } from "../../components/buttons.tsx";
@@ -16,11 +19,11 @@ import { VIEWS } from "./views.ts";
 interface CartViewProps {
   readonly stage: CartStage;
   readonly run: RunView;
-  /** Of the drawer. */
+  /** True if the drawer is open. */
   readonly isOpen: boolean;
   readonly onToggle: () => void;
   readonly head: ComponentChildren;
-  /** The line that leads from the first view to a real cluster. */
+  /** The link to a real cluster, which is shown in the first view. */
   readonly onward: ComponentChildren;
   readonly examples: ComponentChildren;
 }
@@ -33,7 +36,8 @@ export function CartView({ stage, run, isOpen, onToggle, head, onward, examples 
   const isExplaining = machine.why.value !== null;
   const close = () => {
     stage.closeWhy();
-    // The button is hidden until the page is drawn again.
+    // The focus returns to the "Why?" button after the next render, because the button is hidden
+    // until then.
     requestAnimationFrame(() => (asker.current as HTMLElement | null)?.focus());
   };
   const isChanged = queryOf(stage.plot.value) !== queryOf(FIRST_PLOT);
@@ -82,7 +86,10 @@ export function CartView({ stage, run, isOpen, onToggle, head, onward, examples 
   );
 }
 
-/** What has caused a problem may be far below, in the drawer. */
+/**
+ * Scrolls a problem's message into view, because the control that caused it may be far below, in
+ * the drawer.
+ */
 function reveal(element: HTMLElement | null): void {
   element?.scrollIntoView({ block: "nearest" });
 }

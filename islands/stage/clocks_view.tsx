@@ -1,4 +1,4 @@
-/** The view of vector clocks: a key's versions as a graph, and two of them compared. */
+/** The "Vector clocks" view: a key's versions as a graph, and a comparison of two of them. */
 import { chipName } from "../../components/stage/scene.ts";
 import { listed } from "../../lib/text/format.ts";
 import { afterPick, ClockPair, pickedOf } from "../pictures/clock_pair.tsx";
@@ -9,10 +9,13 @@ import { Scenes } from "../time_machine/scene.ts";
 import { faultsTold } from "../time_machine/story.ts";
 import { Caption, type ViewProps } from "./view_parts.tsx";
 
-/** More rows could not be read on a laptop. */
+/** The most versions that are drawn. More would be too small to read on a laptop. */
 const VERSIONS_MAX = 6;
 
-/** The newest version in words, if its write has succeeded and nothing has been done since. */
+/**
+ * Describes the write of the newest version. Returns null if it did not succeed, or anything has
+ * happened since.
+ */
 function describeWrite(props: ViewProps, versions: readonly DrawnVersion[]): string | null {
   const { stage, run, frame, item } = props;
   const newest = versions.at(-1);

@@ -1,4 +1,7 @@
-/** What all clients have met so far, beside what they met with the knobs as they were before. */
+/**
+ * The table that counts the outcomes of all requests so far, beside the counts from before the last
+ * change of a knob.
+ */
 import { useComputed } from "@preact/signals";
 import { QuietButton } from "../../components/buttons.tsx";
 import type { RunView } from "../time_machine/protocol.ts";
@@ -6,7 +9,7 @@ import type { CartStage } from "./cart_stage.ts";
 import { figuresOf } from "./figures.ts";
 import { describeKnobs } from "./plot.ts";
 
-/** While time passes, they are counted again after this much of it, virtual µs. */
+/** While the run plays, the counts are updated at this interval, in virtual µs. */
 const COUNT_US = 20_000;
 
 export function Counts({ stage, run }: { readonly stage: CartStage; readonly run: RunView }) {

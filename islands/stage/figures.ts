@@ -1,4 +1,7 @@
-/** What the clients of a run have met up to an instant, each with the latest example. */
+/**
+ * Counts the outcomes of a run's requests up to a time. Each count has an example for its "Why?"
+ * button.
+ */
 import type { Mark, MarkKind } from "../../lib/simulation/time_machine/marks.ts";
 import { quantileOf } from "../../lib/stats/intervals.ts";
 import { formatCount, formatMs } from "../../lib/text/format.ts";
@@ -18,7 +21,7 @@ const COUNTED: readonly (readonly [kind: MarkKind, name: string, about: string])
   ["lost", "Lost", "acknowledged writes that are gone"],
 ];
 
-/** `at` is in virtual µs. */
+/** Returns the counts of outcomes and the p99 latency up to `at`, in virtual µs. */
 export function figuresOf({ operations, marks }: RunView, at: number): readonly Figure[] {
   const served = operations
     .filter(({ client, outcome, endedAt }) => client >= 0 && outcome === "ok" && endedAt <= at);

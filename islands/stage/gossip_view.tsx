@@ -1,10 +1,16 @@
-/** The view of gossip: what all believe of one node, and beside it whom each has given up. */
+/**
+ * The "Gossip" view: what all nodes believe about one node, and a panel of the peers that each
+ * believes are down.
+ */
 import { listed } from "../../lib/text/format.ts";
 import { beliefsOf, Gossip, isNewcomer } from "../pictures/gossip.tsx";
 import { faultsTold } from "../time_machine/story.ts";
 import { Caption, type ViewProps } from "./view_parts.tsx";
 
-/** The node that was chosen, or else the one that the latest fault has hit. */
+/**
+ * Returns the node that the view asks about: the selected one, or else the one that the latest
+ * fault has hit.
+ */
 function subjectOf({ stage, run, frame }: ViewProps): string {
   const hit = run.scenario.faults.filter(({ atMs }) => atMs * 1_000 <= frame.at)
     .toSorted((a, b) => a.atMs - b.atMs)
@@ -16,7 +22,10 @@ function subjectOf({ stage, run, frame }: ViewProps): string {
   ) ?? "";
 }
 
-/** A caption counts more nodes than this. The panel names them all. */
+/**
+ * A caption names at most this many nodes, and otherwise gives their number. The panel names them
+ * all.
+ */
 const NAMED_MAX = 6;
 
 const some = (ids: readonly string[]) =>

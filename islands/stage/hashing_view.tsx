@@ -1,4 +1,7 @@
-/** The view of consistent hashing: the ring with the run's keys or its partitions, and the counts. */
+/**
+ * The "Consistent hashing" view: the ring with the run's keys or partitions, and a panel with
+ * shares and moves.
+ */
 import { useMemo } from "preact/hooks";
 import { QuietButton } from "../../components/buttons.tsx";
 import { ownerFill } from "../../components/owner.tsx";
@@ -21,12 +24,18 @@ import { RunStage } from "../time_machine/views/run_stage.tsx";
 import { spacedKeys } from "./stock.ts";
 import { Caption, type ViewProps } from "./view_parts.tsx";
 
-/** More nodes would cover each other, and a run does not record where more keys are. */
+/**
+ * The largest run that is drawn as a ring of keys. More nodes would overlap, and more keys are not
+ * recorded.
+ */
 const KEY_RING_MAX = { nodes: 12, writtenKeys: 100, storedKeys: STORED_MAX };
-/** Longer names do not fit into a key's circle. */
+/** The longest key name that fits into a key's circle. */
 const NAME_MAX = 3;
 
-/** Whether tokens alone place the keys, and the run is small enough to follow each key. */
+/**
+ * True if the run can be drawn as a ring of keys: tokens alone place the keys, and the run is small
+ * enough.
+ */
 function hasKeyRing({ scenario, processes, operations }: RunView): boolean {
   const { config, nodes, spares, stored } = scenario;
   const written = new Set(operations.filter(({ kind }) => kind === "put").map(({ key }) => key));
@@ -36,13 +45,16 @@ function hasKeyRing({ scenario, processes, operations }: RunView): boolean {
     (stored?.keys ?? 0) <= KEY_RING_MAX.storedKeys;
 }
 
-/** The moves of each key's first owner, and of all its N owners. */
+/** The moves of each key's first owner (`first`), and of all its N owners (`all`). */
 interface Moves extends Readonly<Record<"first" | "all", KeyMoves>> {
   readonly keys: readonly string[];
   readonly named: readonly string[];
 }
 
-/** Null without a ring of keys. Frames come many times a second, and the ring hardly ever changes. */
+/**
+ * Returns the keys' moves, or null if the run has no ring of keys. They are memoised, as the ring
+ * rarely changes.
+ */
 function useMoves({ run, frame, item }: Instant): Moves | null {
   const change = run.replication.changes.findLast(({ at }) => at <= frame.at);
   return useMemo(() => {
@@ -88,7 +100,10 @@ export function HashingPicture(props: ViewProps) {
   );
 }
 
-/** A join or a leave that was ordered, and that no node has taken up; null if there is none. */
+/**
+ * Describes a join or a leave that was requested but that no node has started. Returns null if
+ * there is none.
+ */
 function describeWaiting({ run: { scenario, replication }, frame }: Instant): string | null {
   const begun = replication.changes.filter(({ at }) => at <= frame.at);
   for (const fault of scenario.faults.filter(({ atMs }) => atMs * 1_000 <= frame.at)) {
@@ -105,7 +120,8 @@ function describeChange({ first: { change, moves }, all }: Moves, instant: Insta
   const { member, isJoin } = change;
   const others = listed([...new Set(moves.map(({ from, to }) => isJoin ? from : to))].toSorted());
   const keys = `the ${plural(moves.length, "key")} just before it`;
-  // With several owners, the neighbour has its copies both before and after the change.
+  // With N > 1, the text does not say "takes from": the neighbour holds copies before and after the
+  // change.
   const what = moves.length === 0
     ? "none of these keys lies just before it"
     : all.ring.n > 1
@@ -123,7 +139,10 @@ function describeChange({ first: { change, moves }, all }: Moves, instant: Insta
   return `${member} ${isJoin ? "joins" : "leaves"}, and ${what}.${rest}`;
 }
 
-/** The tokens change at once, but a range keeps its old owners until its copies have moved. */
+/**
+ * Says which nodes own a key. Tokens change at once, but a range keeps its old owners until its
+ * copies have moved.
+ */
 function describeOwners(key: string, planned: Ring, present: Ring): string {
   const [is, will] = [present.primariesOfKey(key), planned.primariesOfKey(key)];
   const owners = will.every((id) => is.includes(id))
@@ -192,7 +211,8 @@ function Shares({ run, acts, ring }: ViewProps & { readonly ring: Ring }) {
                   aria-label={`Remove ${id}`}
                   disabled={!acts?.offered(id).includes("remove")}
                   onClick={({ currentTarget }) => {
-                    // The row goes, and must not take the focus with it.
+                    // The focus moves to the table first, because this button's row is about to
+                    // disappear.
                     currentTarget.closest("table")?.focus({ preventScroll: true });
                     acts?.apply("remove", id);
                   }}
@@ -212,7 +232,7 @@ interface BarProps {
   readonly name: string;
   readonly share: number;
   readonly text: string;
-  /** For a node, the number of its colour and pattern. */
+  /** The index of the node's colour and pattern, if the bar belongs to a node. */
   readonly mark?: number;
 }
 

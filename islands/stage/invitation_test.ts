@@ -1,4 +1,6 @@
-/** The invitation of the anti-entropy view, "Split, add, heal", must end in a comparison. */
+/**
+ * Following the anti-entropy view's prompt, "Split, add, heal", must end in a comparison of trees.
+ */
 import assert from "node:assert/strict";
 import { staged } from "./testing/time_machine.ts";
 import { VIEWS } from "./views.ts";

@@ -1,4 +1,7 @@
-/** The knobs of the stage, and the acts that are not those of a shopper or a node. */
+/**
+ * The front page's controls: the knobs that set the cluster's parameters, and the buttons for
+ * splits and joins.
+ */
 import { useComputed } from "@preact/signals";
 import { SecondaryButton } from "../../components/buttons.tsx";
 import { Knob } from "../pictures/parts.tsx";
@@ -21,7 +24,9 @@ const STEPPERS = {
 
 const TOKENS = [1, 2, 4, 8, 16];
 
-/** The knobs of the chosen view. An open drawer adds {@link MoreKnobs}. */
+/**
+ * Shows the knobs and buttons that suit the current view. An open drawer adds {@link MoreKnobs}.
+ */
 export function Knobs({ stage, hasDrawer }: KnobProps & { readonly hasDrawer: boolean }) {
   const now = () => stage.now / 1_000;
   const isSplit = useComputed(() => stage.staging.value.at(now()).farSide.length > 0).value;
@@ -33,7 +38,8 @@ export function Knobs({ stage, hasDrawer }: KnobProps & { readonly hasDrawer: bo
     view === "hashing",
     view === "anti-entropy",
   ];
-  // A join is sent to all nodes at once, so only after a split is anything left for gossip to spread.
+  // The gossip view offers a join only during a split. Otherwise all nodes hear of it at once,
+  // without gossip.
   const hasJoin = isHashing || hasDrawer || (view === "gossip" && isSplit);
   return (
     <div class="knobs">
@@ -72,7 +78,10 @@ export function Knobs({ stage, hasDrawer }: KnobProps & { readonly hasDrawer: bo
   );
 }
 
-/** On its own, so that the switch is not drawn back to off while the changed run is being executed. */
+/**
+ * The switch for background traffic. It is its own component so that it does not flick back off
+ * during the simulation.
+ */
 function Traffic({ stage }: KnobProps) {
   const isOn = useComputed(() => stage.staging.value.hasTraffic(stage.now / 1_000)).value;
   return (
@@ -116,7 +125,10 @@ export function MoreKnobs({ stage }: KnobProps) {
   );
 }
 
-/** A number field whose spin buttons are large enough for a finger. Keys use the field's arrows. */
+/**
+ * A number input with spin buttons large enough for a finger. Keyboard users have the input's own
+ * arrow keys.
+ */
 function Stepper({ stage, field }: KnobProps & { readonly field: keyof typeof STEPPERS }) {
   const [name, about] = STEPPERS[field];
   const value = stage.plot.value.knobs[field];

@@ -1,4 +1,8 @@
-/** What has been done on the stage: its knobs, and its acts in the order of time. The address holds both. */
+/**
+ * A *script* records what the user has done on the front page: the *knobs*, which are the cluster's
+ * settings, and the actions in order of time. The page's URL holds the script, and `scenario.ts`
+ * turns it into a scenario.
+ */
 import { plural } from "../../lib/text/format.ts";
 import { SHOPPERS } from "../time_machine/client_names.ts";
 
@@ -8,15 +12,16 @@ export interface Knobs {
   readonly r: number;
   readonly w: number;
   readonly sloppy: boolean;
-  /** The mean time of a message between nodes, ms. */
+  /** The mean latency of a message between nodes, in milliseconds. */
   readonly latency: number;
-  /** How many tokens each node has: its virtual nodes. */
+  /** The number of tokens, or virtual nodes, of each node. */
   readonly tokens: number;
-  /** Whether there are other keys before the first act. */
+  /** True if the cluster holds other keys than the cart before the first action. */
   readonly stock: boolean;
   /**
-   * Whether those keys are on the disks from the start, with trees small enough to draw. It implies
-   * `stock`. Without it clients write them, as in released links.
+   * True if the other keys are on the disks from the start, with Merkle trees small enough to draw.
+   * It implies `stock`. If false, clients write those keys during the run, as links from earlier
+   * releases expect.
    */
   readonly stored: boolean;
 }
@@ -26,10 +31,10 @@ const OF_NODES = ["crash", "restart", "pause", "resume", "move", "wipe", "remove
 const OTHERS = ["split", "heal", "join", "traffic", "quiet", "accept"] as const;
 
 export interface Act {
-  /** Whole virtual ms. */
+  /** The time of the action, in whole virtual milliseconds. */
   readonly atMs: number;
   readonly kind: (typeof OF_SHOPPERS | typeof OF_NODES | typeof OTHERS)[number];
-  /** The shopper's name or the node's id; otherwise empty. */
+  /** The shopper's name or the node's id that the action applies to. Empty for other actions. */
   readonly of: string;
 }
 
@@ -38,7 +43,10 @@ export interface Plot {
   readonly acts: readonly Act[];
 }
 
-/** The nodes have found each other by the time of the first write. */
+/**
+ * The script of a fresh page. Its one write comes late enough for the nodes to have found each
+ * other.
+ */
 export const FIRST_PLOT: Plot = {
   knobs: {
     nodes: 5,
@@ -54,7 +62,10 @@ export const FIRST_PLOT: Plot = {
   acts: [{ atMs: 300, kind: "add", of: "Ann" }],
 };
 export const KNOBS_MAX = { nodes: 9, n: 9, r: 9, w: 9, latency: 50, tokens: 16 } as const;
-/** Each act runs all earlier ones again, and somebody waits for that. */
+/**
+ * The most actions in a script. Each new action simulates all earlier ones again, while the user
+ * waits.
+ */
 export const ACTS_MAX = 100;
 export const AT_MS_MAX = 600_000;
 
@@ -62,7 +73,10 @@ export class PlotError extends Error {
   override name = "PlotError";
 }
 
-/** The knobs after a turn. The others give way, so that R and W are at most N, and N at most the nodes. */
+/**
+ * Returns the knobs with a change applied. The other knobs adapt, so that R and W are at most N,
+ * and N at most the nodes.
+ */
 export function turned(knobs: Knobs, turn: Partial<Knobs>): Knobs {
   const n = Math.min(
     turn.n ?? Math.max(knobs.n, turn.r ?? 0, turn.w ?? 0),
@@ -80,7 +94,10 @@ export function describeKnobs({ nodes, n, r, w, sloppy, latency, tokens }: Knobs
     (tokens > 1 ? `, ${tokens} tokens` : "");
 }
 
-/** `?w=3&acts=200.add.Ann_2200.split`. What {@link readPlot} assumes is left out. */
+/**
+ * Returns a script's query, such as `?w=3&acts=200.add.Ann_2200.split`, without the defaults of
+ * {@link readScript}.
+ */
 export function queryOf(plot: Plot): string {
   const entriesOf = ({ knobs, acts }: Plot) => ({
     ...knobs,
@@ -95,11 +112,12 @@ export function queryOf(plot: Plot): string {
     Object.entries(entries).filter(([name, value]) => value !== usual[name]);
   if (differingFrom(fresh).length === 0) return "";
   const changed = differingFrom({ ...fresh, stock: stored || !hasActs, stored: false });
-  // An empty address would stand for the first plot, whose keys are stored.
+  // The query must not be empty here, because that would mean the fresh script, which has
+  // `stored=true`.
   return `?${changed.map((entry) => entry.join("=")).join("&") || "stock=true"}`;
 }
 
-/** Throws {@link PlotError}, which names the part that is wrong. */
+/** Parses the script in a URL's query. Throws a {@link ScriptError} that names the invalid part. */
 export function readPlot(query: string): Plot {
   const given = new URLSearchParams(query);
   const turn: Record<string, number | boolean> = {};
@@ -111,7 +129,8 @@ export function readPlot(query: string): Plot {
     }
     turn[name] = Number(text);
   }
-  // Other keys change the latencies that a run draws, so a link has only those that it asks for.
+  // A link gets other keys only if it asks for them, because they would change its run's random
+  // latencies.
   const isFresh = ["acts", ...Object.keys(FIRST_PLOT.knobs)].every((name) => !given.has(name));
   const switches = { sloppy: true, stock: !given.has("acts"), stored: isFresh };
   for (const [name, assumed] of Object.entries(switches)) {

@@ -1,4 +1,7 @@
-/** The scenario that a plot stands for. The same plot always gives the same run. */
+/**
+ * Turns the front page's script into a scenario for the simulator. The same script always gives the
+ * same run.
+ */
 import type { NodeAct } from "../../components/stage/node_acts.ts";
 import type { Fault } from "../../lib/faults/faults.ts";
 import { SeededRandom } from "../../lib/random/seeded.ts";
@@ -14,16 +17,22 @@ import type { Act, Knobs, Plot } from "./plot.ts";
 import { STOCK, STORED } from "./stock.ts";
 
 export const MACHINES_MAX = 12;
-/** After an act, requests have timed out and failures have been noticed within this time, ms. */
+/**
+ * Within this time after an action, its requests have timed out and its failures have been
+ * detected.
+ */
 export const REST_MS = 2_000;
-/** With this seed, the one token of each of n1 to n9 follows the cart in that order, as in Figure 2. */
+/**
+ * With this seed and one token each, n1 to n9 follow the cart on the ring in that order, as in the
+ * paper's Figure 2.
+ */
 const SEED = 190_204;
 const STOCK_AT_MS = 200;
 const ITEMS = "milk bread eggs tea rice jam figs salt oats nuts corn peas soup oil".split(" ");
-/** Background clients have few keys, so that their requests meet. */
+/** The background traffic. It uses few keys, so that its requests conflict. */
 const TRAFFIC = { forMs: 8_000, clients: 6, keys: 4, perSecond: 75, updates: 0.2 };
 
-/** A tree with four children to a node can be drawn. */
+/** Merkle trees get four children for each node, so that they are narrow enough to draw. */
 const STORED_KNOBS = { treeFanOut: 4 };
 
 const TOLD: Partial<Readonly<Record<Act["kind"], string>>> = {
@@ -37,11 +46,14 @@ const TOLD: Partial<Readonly<Record<Act["kind"], string>>> = {
 };
 
 export class Staging {
-  /** The founders in the order of the cart's preference list, and then those that join. */
+  /**
+   * The ids of all nodes: the initial ones in the order of the cart's preference list, then those
+   * that join.
+   */
   readonly ids: string[];
-  /** The acts in words, without those of the shoppers. */
+  /** A caption for each action of the script, except the shoppers' requests. */
   readonly happenings: Happening[] = [];
-  /** When background clients are at work, ms. */
+  /** The periods in which background traffic is on. */
   readonly traffic: { fromMs: number; toMs: number }[] = [];
   readonly scenario: ScenarioInput;
   private faults: readonly Fault[] = [];
@@ -55,7 +67,8 @@ export class Staging {
     this.walk = new CartWalk(CART, knobs, SEED);
     this.ids = [...this.walk.order];
     for (const [i, { atMs, of }] of joins.entries()) {
-      // A newcomer's name decides its tokens, and links without a name expect s1, s2 and so on.
+      // A joining node's name determines its tokens. Links that give no name expect s1, s2 and so
+      // on.
       const wanted = of || `s${i + 1}`;
       const node = this.ids.includes(wanted) ? this.newcomer : wanted;
       this.ids.push(node);
@@ -67,7 +80,7 @@ export class Staging {
     this.scenario = this.scenarioUntil(lastMs + 2 * REST_MS, this.ids.slice(knobs.nodes));
   }
 
-  /** The name for the next node that joins. */
+  /** An unused name for the next node that joins. */
   get newcomer(): string {
     let number = this.ids.length + 1;
     while (this.ids.includes(`n${number}`)) number++;
@@ -87,14 +100,16 @@ export class Staging {
   }
 
   /**
-   * The nodes in the order that shoppers and splits go by. Links of release 0.4.0 have no stock, and keep
-   * their runs, in which that order ignores joins and leaves.
+   * The order of nodes from which shoppers and splits choose. Links from release 0.4.0 have no
+   * `stock`. To keep their runs the same, their order ignores joins and leaves.
    */
   private get order(): readonly string[] {
     return this.knobs.stock ? this.walk.order : this.ids;
   }
 
-  /** An act that a turned knob has made impossible is left out. */
+  /**
+   * Adds an action to the scenario. An action that a changed knob has made impossible is skipped.
+   */
   private apply({ atMs, kind, of }: Act): void {
     const now = this.at(atMs);
     for (const id of now.members) this.walk.join(id);
@@ -124,7 +139,10 @@ export class Staging {
     }
   }
 
-  /** It begins at the last owner, so that both sides have a copy of the cart where that can be. */
+  /**
+   * Returns the nodes that a split cuts off. They start at the last owner, so both sides have the
+   * cart if possible.
+   */
   private smallerHalf(members: readonly string[]): string[] {
     const size = members.length >> 1;
     const first = Math.min(Math.max(1, this.knobs.n - 1), members.length - size);
@@ -152,7 +170,10 @@ export class Staging {
     });
   }
 
-  /** Each key has a client of its own, so that all are stored at once. */
+  /**
+   * Adds the puts that store the other keys. Each key has its own client, so that all are stored at
+   * once.
+   */
   private stock(atMs: number): void {
     const { running } = this.at(atMs);
     this.happenings.push({ at: atMs * 1_000, text: `Other clients store ${STOCK.length} keys.` });
@@ -167,7 +188,10 @@ export class Staging {
     })));
   }
 
-  /** They come at random, whatever the answers, and a balancer sends each to a node that runs. */
+  /**
+   * Returns the background requests. They arrive at random times in an open loop, each at a random
+   * running node.
+   */
   private background(): ScriptedOperation[] {
     return this.traffic.flatMap(({ fromMs, toMs }) => {
       const random = SeededRandom.from("traffic");
@@ -214,7 +238,7 @@ export class Staging {
       ...stored && { knobs: STORED_KNOBS, stored: STORED },
       workload: {
         kind: "script",
-        // One more, for requests by hand in the debugger.
+        // The one extra client is for the requests that the user adds in the debugger.
         clients: SHOPPERS.length + (this.writesStock ? STOCK.length : TRAFFIC.clients) + 1,
         operations: [...this.requests, ...this.background()],
       },
@@ -225,7 +249,10 @@ export class Staging {
   }
 }
 
-/** To cut a node off is to move it across a split that is not there yet. */
+/**
+ * Converts a menu action to a script's action. "cut" is a "move" across a split that does not exist
+ * yet.
+ */
 export function actOf(act: NodeAct): Act["kind"] {
   return act === "cut" ? "move" : act as Act["kind"];
 }

@@ -1,4 +1,7 @@
-/** The two shoppers: what each has last written or read, and what each can do. */
+/**
+ * Shows the two shoppers, each with the result of their last request and buttons to add an item or
+ * read.
+ */
 import { useComputed } from "@preact/signals";
 import { QuietButton, SecondaryButton } from "../../components/buttons.tsx";
 import { InlineChip } from "../../components/stage/chips.tsx";

@@ -1,4 +1,7 @@
-/** The view of anti-entropy: its example, the cases beside it, and random runs against the nodes' trees. */
+/**
+ * Tests the anti-entropy view: its example, variations of it, and random runs against the nodes'
+ * own trees.
+ */
 import assert from "node:assert/strict";
 import { h } from "preact";
 import { render } from "preact-render-to-string";
@@ -14,7 +17,9 @@ const SPLIT = "acts=300.add.Ann_2300.split";
 const STRICT = "sloppy=false&stored=true";
 const EXAMPLE = `${STRICT}&${SPLIT}_4300.add.Ann_6300.heal`;
 
-/** Runs the plot, with these fields of its scenario replaced. Times are in virtual µs. */
+/**
+ * Runs a script, with the scenario fields that `change` returns replaced. Times are in virtual µs.
+ */
 async function viewed(query: string, change = (_scenario) => ({}), item = "cart") {
   const staged = new Staging(readPlot(query)).scenario;
   const server = new TimelineServer();

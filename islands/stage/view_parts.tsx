@@ -1,4 +1,7 @@
-/** What the five views share. They serve the front page's run, and any other in the time machine. */
+/**
+ * The props and parts that the five views share. The views draw the front page's run, or any other
+ * run.
+ */
 import type { NodeActs } from "../../components/stage/node_acts.ts";
 import type { Instant } from "../pictures/parts.tsx";
 import type { Side } from "../time_machine/protocol.ts";
@@ -7,9 +10,9 @@ import type { CartStage } from "./cart_stage.ts";
 export interface ViewProps extends Instant {
   readonly stage: CartStage;
   readonly side: Side;
-  /** The run beside a changed one takes no acts. */
+  /** The actions of the nodes' menus. Undefined for the run that is only shown for comparison. */
   readonly acts: NodeActs | undefined;
-  /** What last happened to the key or the cluster, in a sentence. */
+  /** A sentence about the latest event of the key or the cluster. */
   readonly news: string;
 }
 

@@ -1,4 +1,7 @@
-/** The five views as tabs over the time bar, and the panel that a view has beside its picture. */
+/**
+ * Shows the five views as tabs above the time bar, and the panel that some views have beside their
+ * picture.
+ */
 import type { FunctionComponent } from "preact";
 import { useMemo } from "preact/hooks";
 import { type View, VIEW_TITLES } from "../../components/stage/views.ts";
@@ -30,7 +33,8 @@ export function ViewTabs({ stage, run, hasSpeed }: RunViewProps & { readonly has
   const { machine } = stage;
   const view = stage.view.value;
   const item = machine.shownKey.value ?? CART;
-  // Hashing has a field for any key, and gossip is about none.
+  // Two views have no key selector: hashing has a text field for any key, and gossip concerns no
+  // key.
   const hasKeyChoice = view !== "hashing" && view !== "gossip" &&
     !(stage.isOwn.value && item === CART);
   const draw = (side: Side, each: RunView) => (
@@ -66,7 +70,7 @@ export function ViewPanel(props: RunViewProps) {
   return Part === undefined ? null : <AtInstant {...props} side="main" Part={Part} />;
 }
 
-/** Only this is drawn again while time passes. */
+/** Renders a view at the current frame. Only this component is re-rendered while the run plays. */
 function AtInstant(
   { Part, ...props }: RunViewProps & { readonly Part: Part; readonly side: Side },
 ) {

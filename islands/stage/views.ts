@@ -1,4 +1,7 @@
-/** The five views on the front page: their invitations, examples and pace. */
+/**
+ * Defines for each of the front page's five views its prompt, its example, and the pace at which it
+ * plays.
+ */
 import type { View } from "../../components/stage/views.ts";
 import { span } from "../pictures/parts.tsx";
 import { answersOf, instantsIn } from "../pictures/steps.ts";
@@ -11,12 +14,13 @@ import { REST_MS, type Staging } from "./scenario.ts";
 const OPENING = "stored=true&acts=300.add.Ann";
 
 /**
- * Where an example begins to play: just before its own first act, at 2300 ms. The pace gives the next
- * µs a whole look, so that the visitor sees the cluster before anything happens to it.
+ * The time at which an example starts to play, just before its first own action at 2300 ms. The
+ * pace holds the next µs for a full step, so that the visitor sees the cluster before anything
+ * happens to it.
  */
 export const EXAMPLE_US = 2_299_998;
 
-/** An example is a plot like any visitor's, in the form of an address. */
+/** Each view's prompt and example. An example is an ordinary script, written as a URL query. */
 export const VIEWS = {
   "quorums": {
     invitation: "Click a node.",
@@ -47,22 +51,27 @@ export const VIEWS = {
 
 export const FIRST_VIEW: View = "quorums";
 
-/** Throws `PlotError` for a view that does not exist. */
+/** Returns the view that a URL's query names. Throws `ScriptError` if there is no such view. */
 export function readView(query: string): View {
   const name = new URLSearchParams(query).get("view") ?? FIRST_VIEW;
   if (Object.hasOwn(VIEWS, name)) return name as View;
   throw wrong("view", `one of ${Object.keys(VIEWS).join(", ")}`, name);
 }
 
-/** The real time to take in one event, and to read its sentence too, ms. */
+/**
+ * The real time for which one step is shown. `READ_MS` is that of a step with a sentence to read.
+ */
 const LOOK_MS = 1_500;
 const READ_MS = 2_200;
-/** The gossip that is seen in one {@link LOOK_MS}, virtual µs. */
+/** The virtual µs of gossip that are played in one {@link STEP_MS}. */
 const GOSSIP_US = 150_000;
-/** After so many looks, all nodes have noticed a fault. */
+/** The number of steps of gossip after which all nodes have noticed a fault. */
 const GOSSIP_LOOKS = 6;
 
-/** Slow where the view has something to show. `rest` is when the last act has played out, virtual µs. */
+/**
+ * Returns a pace that is slow where the view has something to show. `rest` is when the script has
+ * settled (virtual µs).
+ */
 export function paceIn(view: View, run: RunView, staging: Staging, rest: number): Pace {
   const acts = staging.happenings.map(({ at }) => at);
   const requests = run.operations.filter(({ key, client }) => key === CART && client >= 0);
@@ -70,7 +79,7 @@ export function paceIn(view: View, run: RunView, staging: Staging, rest: number)
   const answers = answersOf(run, CART);
   switch (view) {
     case "quorums": {
-      // In an example one act follows another, so time halts for a look just before each.
+      // In an example the actions follow each other at once, so the run pauses briefly before each.
       const starts = requests.filter(({ kind }) => kind === "get").map(({ startedAt }) =>
         startedAt
       );

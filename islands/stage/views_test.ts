@@ -1,4 +1,6 @@
-/** The five views: their examples, and random runs against the state of the nodes themselves. */
+/**
+ * Tests the five views: their examples, and random runs against the state of the nodes themselves.
+ */
 import assert from "node:assert/strict";
 import { h } from "preact";
 import { render } from "preact-render-to-string";
@@ -257,7 +259,10 @@ Deno.test("views: after joins and leaves, shoppers ask owners, and a split parts
   }
 });
 
-/** Each holds one view against a simulation at the same instant, and counts what it has met. */
+/**
+ * Each check compares one view with a simulation at the same time, and counts the cases that it has
+ * covered.
+ */
 const CHECKS = {
   quorums(instant, { machines }, meet) {
     for (const { id, copy, repairedBy } of sceneOf(instant).nodes) {

@@ -1,4 +1,4 @@
-/** The words of "Why?" for plots of the front page. `why_is_true_long_test.ts` checks drawn ones. */
+/** Tests the wording of "Why?" for fixed scripts. `why_is_true_long_test.ts` checks random ones. */
 import assert from "node:assert/strict";
 import { parseScenario } from "../../lib/simulation/scenario/scenario.ts";
 import { Timeline } from "../../lib/simulation/time_machine/timeline.ts";
@@ -6,7 +6,7 @@ import { whyOf } from "../time_machine/server.ts";
 import { readPlot } from "./plot.ts";
 import { Staging } from "./scenario.ts";
 
-/** The answer about the last request of a shopper, or about the mark of that kind. */
+/** Returns the explanation of a shopper's last request, or of the mark of this kind. */
 function answerTo(acts: string, kind?: string, stock = true): string {
   const { scenario } = new Staging(readPlot(`?stock=${stock}&acts=300.add.Ann_${acts}`));
   const timeline = Timeline.start(parseScenario(scenario));
@@ -85,7 +85,8 @@ Deno.test("why: a race is not blamed on a crash that only shifts its timing", ()
 });
 
 Deno.test("why: a cause that holds only with this run's latencies is not claimed", () => {
-  // n5 owns no copy of the cart. Its crash only shifts the draws of a race, which some runs then lose.
+  // n5 owns no copy of the cart. Its crash only shifts the random draws of a race, which some runs
+  // then lose.
   const causes = [3200, 3900].map((atMs) =>
     answerTo(`800.crash.n5_${atMs}.add.Ann_${atMs + 35}.read.Bob&r=1&w=1&latency=50`, "stale")
   );

@@ -1,7 +1,7 @@
 /**
- * Every sentence of "Why?" is held against random runs of the stage. The evidence is the raw messages,
- * the disks, the clients' history, and runs from the start: never the records that the sentences are
- * made from.
+ * Checks every sentence of "Why?" against random runs of the front page. The evidence is the raw
+ * messages, the disks, the clients' history, and fresh runs: never the records that the sentences
+ * are made from.
  */
 import assert from "node:assert/strict";
 import { SeededRandom } from "../../lib/random/seeded.ts";
@@ -62,7 +62,7 @@ function finished(scenario: unknown): Timeline {
   return timeline;
 }
 
-/** The same request in a run whose script has the same entries: the nth of its client and key. */
+/** Finds the same request in another run of the same script: the nth of its client and key. */
 function sameIn(other: Timeline, timeline: Timeline, operation) {
   const isFirstHalf = ({ act, kind }) => act !== "update" || kind === "get";
   const first = isFirstHalf(operation)
@@ -85,7 +85,7 @@ function sameIn(other: Timeline, timeline: Timeline, operation) {
 const isStale = (run: Timeline, read) =>
   run.marks.some(({ kind, operations }) => kind === "stale" && operations[0] === read.id);
 
-/** What the coordinator has sent to a replica for this request, or for a later one of its key. */
+/** Returns the coordinator's calls to a replica for this request, or for a later one of its key. */
 function callsOf({ recorder }: Timeline, operation, at: string, node: string) {
   const { key, kind, startedAt } = operation;
   return recorder.messages.filter(({ from, to, sentAt, content }) =>
@@ -138,7 +138,7 @@ function checkDeed(timeline: Timeline, operation, at: string, name: string, deed
   assert.ok(answers.some(fits), `${name} ${deed}`);
 }
 
-/** What each form of sentence claims. A sentence of any other form fails the test. */
+/** Returns what each form of sentence claims. A sentence of any other form fails the test. */
 function claimsOf(timeline: Timeline, explanation, sentence) {
   const { things, scenario, operations, finished: { driver: { history } } } = timeline;
   const labelOf = (each) =>
@@ -178,7 +178,7 @@ function claimsOf(timeline: Timeline, explanation, sentence) {
               const calls = callsOf(timeline, operation, at, node).filter(({ sentAt, content }) =>
                 sentAt <= operation.endedAt && [undefined, "replicate"].includes(content.purpose)
               );
-              // A get looks like any other of its key.
+              // The messages of a get cannot be told from those of other gets of its key.
               const others = operations.filter((each) =>
                 each !== operation && each.key === operation.key && each.kind === operation.kind &&
                 each.startedAt <= operation.endedAt && each.endedAt >= operation.startedAt
@@ -272,12 +272,12 @@ function claimsOf(timeline: Timeline, explanation, sentence) {
         assert.equal(node, first.acks.at(-1));
       },
     ],
-    // `checkCause` and `checkNamedFaults` check these.
+    // `checkCause` and `checkNamedFaults` check the sentences about causes.
     [/^(?:A cause|A possible cause|One of the causes): /, () => {}],
   ]);
 }
 
-/** The answer names the faults of its evidence, and all that the remedy's run has changed. */
+/** Checks that the cause names the faults in its evidence, and all that its remedy changed. */
 function checkCause({ scenario, history }: Timeline, kind: string, explanation): void {
   const { cause, remedy, operations } = explanation;
   if (kind === "served") {
@@ -307,7 +307,7 @@ function checkCause({ scenario, history }: Timeline, kind: string, explanation):
   assert.equal(/waited for only|all owners/.test(answer), differs(({ options }) => options.r));
 }
 
-/** A run of the remedy from its start does not have what was explained. */
+/** Checks that the explained event does not happen in a fresh run of the remedy. */
 function checkRemedy(timeline: Timeline, kind: string, { operations, remedy }): void {
   const other = finished(remedy.scenario);
   const { history } = timeline.finished.driver;
@@ -323,7 +323,7 @@ function checkRemedy(timeline: Timeline, kind: string, { operations, remedy }): 
   }
 }
 
-/** The slots of a request that was served are full from its answer on, and never before. */
+/** Checks that a served request's slots are full from its answer on, and never before. */
 function checkSlots(timeline: Timeline, operation): void {
   const record = timeline.requests.of(operation.id);
   if (operation.outcome === "ok") assert.ok(record?.isHeard);
@@ -342,7 +342,7 @@ function checkSlots(timeline: Timeline, operation): void {
   if (isAnswered) assert.ok(filled(Infinity).every(({ node }) => operation.acks.includes(node)));
 }
 
-/** What a shopper's read is said to show is so, and nothing of these kinds goes unsaid. */
+/** Checks that each anomaly reported for a shopper's read is real, and that none is missed. */
 function checkSurprises(timeline: Timeline, read): void {
   const { history, operations } = timeline;
   const cause = new Surprises(timeline, new RequestWords(timeline, SHOPPERS)).of(read).join(" ");

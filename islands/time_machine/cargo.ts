@@ -1,9 +1,15 @@
-/** What a message is about: its key, its client's request, and the versions in it. */
+/**
+ * Extracts a message's payload: the key, the client request that it serves, and the versions that
+ * it carries.
+ */
 import type { RecordedMessage } from "../../lib/simulation/time_machine/recorder.ts";
 import type { Timeline } from "../../lib/simulation/time_machine/timeline.ts";
 import type { Cargo } from "./protocol.ts";
 
-/** The fields that requests and replies have in common. A forward wraps another of them. */
+/**
+ * The fields that requests and replies have in common. A forwarded message wraps another in
+ * `request` or `reply`.
+ */
 interface Content {
   readonly key?: string;
   readonly value?: string;

@@ -1,6 +1,7 @@
 /**
- * The order in which the cart's walk meets the nodes. A scenario must name the node that each shopper
- * asks before it is run, so this draws the tokens as the nodes will if one change follows another.
+ * Predicts the cart's preference list. A scenario must name each shopper's node before it is run.
+ * So this class draws the same tokens as the nodes will, provided that membership changes do not
+ * overlap.
  */
 import { diceOf } from "../../lib/dynamo/membership/membership_plan.ts";
 import { joinRing, makeInitialRing } from "../../lib/dynamo/ring/initial_ring.ts";
@@ -30,7 +31,7 @@ export class CartWalk {
     return this.ring.preferenceList(this.ring.rangeOfKey(this.key));
   }
 
-  /** Does nothing for a member. */
+  /** Adds a node to the ring, unless it is already a member. */
   join(id: string): void {
     const { ring, knobs: { n, tokens } } = this;
     if (this.order.includes(id)) return;

@@ -1,7 +1,10 @@
-/** What the clients of a run are called. */
+/** The names that pages show for the clients of a run. */
 import type { Scenario } from "../../lib/simulation/scenario/scenario.ts";
 
-/** The name of the front page's scenario. Its shoppers keep their names in its files and links. */
+/**
+ * The name of the front page's scenario. It identifies that scenario in files and links, so its
+ * shoppers keep their names.
+ */
 export const CART_SCENARIO = "one cart and two shoppers";
 export const CART = "cart";
 export const SHOPPERS = ["Ann", "Bob"] as const;

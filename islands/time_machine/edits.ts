@@ -1,7 +1,7 @@
 /**
- * What a person does to a run by hand, as edits of its scenario. Each adds one fault or one request
- * at the end of the scenario's list, so the latest can be taken back. An edit near the end of
- * the run makes the run longer.
+ * The user's changes to a run, as edits of its scenario. Each edit appends one fault or one request
+ * to the scenario's list, so the latest can be undone. An edit near the end of the run makes the
+ * run longer.
  */
 import type { Fault } from "../../lib/faults/faults.ts";
 import type { MessageLeg } from "../../lib/random/latency.ts";
@@ -10,15 +10,15 @@ import { operationsOf } from "../../lib/simulation/scenario/script.ts";
 import { withRoomFor } from "../../lib/simulation/time_machine/room.ts";
 import type { ScriptedOperation } from "../../lib/simulation/workload/workload_plan.ts";
 
-/** The acts on a node that end by themselves, after a time. */
+/** The actions on a node whose faults end by themselves after a set time. */
 export const TIMED_ACTS = ["crash", "pause", "cut", "wipe", "clock"] as const;
 type TimedAct = typeof TIMED_ACTS[number];
 
-/** How long an act on a node lasts, unless a person chooses another time. */
+/** The default duration of a fault that the user adds to a node. */
 export const FAULT_MS = 200;
 const CLOCK_MS = 60_000;
 
-/** The fault of an act on a node, from `atMs` for `forMs`. */
+/** Returns the fault for an action on a node, which starts at `atMs` and lasts `forMs`. */
 export function nodeFault(
   act: TimedAct,
   node: string,
@@ -41,7 +41,10 @@ export function nodeFault(
   }
 }
 
-/** Long enough for the instant of one message, short enough to spare the others. */
+/**
+ * The duration of a fault on one message: one virtual µs, so that it misses messages sent at other
+ * times.
+ */
 const INSTANT_MS = 0.001;
 
 interface SentMessage {
@@ -51,7 +54,10 @@ interface SentMessage {
   readonly sentAt: number;
 }
 
-/** Limits a fault to what `from` sends to `to` at the instant in which the message was sent. */
+/**
+ * Returns the fields that limit a fault to messages on the same link and leg, sent at the same
+ * instant as this one.
+ */
 function limitsOf({ from, to, leg, sentAt }: SentMessage) {
   return { from: [from], to: [to], legs: [leg], atMs: sentAt / 1_000, forMs: INSTANT_MS };
 }
@@ -60,7 +66,7 @@ export function dropMessage(message: SentMessage): Fault {
   return { kind: "loss", probability: 1, ...limitsOf(message) };
 }
 
-/** The message takes `byMs` longer. */
+/** Returns a fault that delays this message by `byMs`. */
 export function delayMessage(message: SentMessage, byMs: number): Fault {
   return { kind: "delay", latency: `${byMs}`, ...limitsOf(message) };
 }
@@ -69,7 +75,10 @@ export function withFault(scenario: Scenario, fault: Fault): Scenario {
   return withRoomFor({ ...scenario, faults: [...scenario.faults, fault] }, fault);
 }
 
-/** Adds a request. Requests by hand come from a client of their own, so contexts are its own too. */
+/**
+ * Adds the user's request to a scenario. Such requests come from a client of their own, with its
+ * own contexts.
+ */
 export function withRequest(
   scenario: Scenario,
   request:
@@ -83,7 +92,9 @@ export function withRequest(
   return withRoomFor({ ...scenario, workload: { ...workload, operations } }, operation);
 }
 
-/** Whether the second scenario is the first with more faults and requests, and no other change. */
+/**
+ * True if the second scenario is the first with faults and requests appended, and no other change.
+ */
 export function onlyAdds(first: Scenario, second: Scenario): boolean {
   const faults = second.faults.slice(first.faults.length);
   const added = operationsOf(second).slice(operationsOf(first).length);

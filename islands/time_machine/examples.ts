@@ -1,10 +1,10 @@
-/** Short runs to begin with. Each shows one idea of the paper. */
+/** The time machine's example runs. Each is short, and shows one idea of the paper. */
 import type { ScenarioInput } from "../../lib/simulation/scenario/scenario.ts";
 
 interface Example {
   readonly id: string;
   readonly title: string;
-  /** What to look for. */
+  /** A description of what to watch for in the run. */
   readonly about: string;
   readonly scenario: ScenarioInput;
 }

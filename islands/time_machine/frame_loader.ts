@@ -1,11 +1,14 @@
-/** Gets the frames of the shown instant from the worker, for the main run and the one beside it. */
+/**
+ * Fetches frames from the worker, for the main run and the run beside it. A *frame* is a run's
+ * state at one time.
+ */
 import type { ReadonlySignal, Signal } from "@preact/signals";
 import type { Frame } from "../../lib/simulation/time_machine/frame.ts";
 import type { Calls } from "../../lib/worker_calls.ts";
 import type { RunView, Side } from "./protocol.ts";
 import type { TimelineServer } from "./server.ts";
 
-/** The latest question for a frame. It is open until its answer is shown. */
+/** The latest request for a frame. `isOpen` is true until that frame is shown. */
 interface Question {
   readonly at: number;
   readonly key: string | null;
@@ -14,7 +17,10 @@ interface Question {
 
 const NOT_ASKED: Question = { at: -1, key: null, isOpen: false };
 
-/** The signals of the time machine that frames depend on, and those that they fill. */
+/**
+ * The time machine's signals that the loader reads, and those that it sets (`frames` and
+ * `happened`).
+ */
 interface Shown extends Readonly<Record<Side, Signal<RunView | null>>> {
   readonly at: Signal<number>;
   readonly shownKey: ReadonlySignal<string | null>;
@@ -29,12 +35,15 @@ export class FrameLoader {
 
   constructor(private readonly shown: Shown, private readonly worker: Calls<TimelineServer>) {}
 
-  /** Another run is ready, so frames that are still to come do not count. */
+  /** Discards the pending requests, because their frames belong to a run that has been replaced. */
   reset(): void {
     this.asked = { main: NOT_ASKED, other: NOT_ASKED };
   }
 
-  /** Asks for the state at the shown instant and for the shown key, one question at a time. */
+  /**
+   * Requests the frame for the current time and key, unless it is shown or another request is still
+   * pending.
+   */
   look(): void {
     for (const side of ["main", "other"] as const) {
       const asked = this.asked[side];
@@ -60,7 +69,8 @@ export class FrameLoader {
       if (side === "main") this.shown.happened.value = view.happened;
       this.look();
     };
-    // While time passes, a frame waits for the next tick: then the page is drawn once, not twice.
+    // While the run plays, a frame waits for the next tick, so that the page is rendered once
+    // instead of twice.
     if (this.shown.playing.value) this.arrived.push(show);
     else show();
   }

@@ -1,13 +1,15 @@
-/** The instants at which anything happens: messages, disk accesses, timers, faults. */
+/**
+ * Lists the times at which anything happens in a run: messages, disk accesses, timers and faults.
+ */
 import { lastIndexWhere } from "../../lib/dynamo/util/search.ts";
 import { stepSentence } from "../../lib/simulation/time_machine/message_words.ts";
 import type { Recorder } from "../../lib/simulation/time_machine/recorder.ts";
 import type { Things } from "../../lib/simulation/time_machine/things.ts";
 
-/** What one instant is told to have in it, at most. */
+/** The most events that are described for one instant. */
 const HAPPENED_MAX = 5;
 
-/** Virtual µs, each once and in order. */
+/** Distinct times in ascending order, in virtual µs. */
 export type Instants = Float64Array<ArrayBuffer>;
 
 export function instantsOf({ steps, messages, notes }: Recorder): Instants {
@@ -17,7 +19,7 @@ export function instantsOf({ steps, messages, notes }: Recorder): Instants {
   return sorted.filter((at, i) => at !== sorted[i - 1] && at !== Infinity);
 }
 
-/** What the nodes had to react to at this instant, and faults, in words. */
+/** Describes the faults and the events that nodes handled at exactly the time `at`. */
 export function happenedAt({ steps, notes }: Recorder, at: number, things: Things): string[] {
   const texts: string[] = [];
   for (let i = firstFrom(notes.length, (i) => notes[i]?.at ?? 0, at); notes[i]?.at === at; i++) {
@@ -32,7 +34,7 @@ export function happenedAt({ steps, notes }: Recorder, at: number, things: Thing
   return more > 0 ? [...texts.slice(0, HAPPENED_MAX), `and ${more} more`] : texts;
 }
 
-/** The first index whose time is not before `at`, in a list that is ordered by time. */
+/** Returns the first index whose time is not before `at`, in a list that is sorted by time. */
 export function firstFrom(length: number, timeOf: (index: number) => number, at: number): number {
   return lastIndexWhere(length, (i) => timeOf(i) < at) + 1;
 }

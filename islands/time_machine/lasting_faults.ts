@@ -1,19 +1,28 @@
-/** The acts of a node's menu and of the split's button, as faults that last until an act undoes them. */
+/**
+ * Turns the actions of a node's menu and of the split button into faults that last until another
+ * action ends them.
+ */
 import type { NodeAct } from "../../components/stage/node_acts.ts";
 import { DURATION_MS_MAX, endOf, type Fault, isStopped } from "../../lib/faults/faults.ts";
 
 const WIPED_DOWN_MS = 200;
 
-/** A scenario's faults at one instant. Each change returns the new list. */
+/**
+ * A scenario's faults as they stand at one time. The object is immutable: each change returns a new
+ * list of faults.
+ */
 export class LastingFaults {
-  /** `ids`: all machines of the scenario, also those that have not joined yet. */
+  /** `ids` are all machines of the scenario, including those that have not joined yet. */
   constructor(
     private readonly faults: readonly Fault[],
     private readonly ids: readonly string[],
     private readonly atMs: number,
   ) {}
 
-  /** The machines that have been told to join by now, or never had to be, and not to leave. */
+  /**
+   * The machines that are members at this time: initial nodes and those told to join, unless told
+   * to leave.
+   */
   get members(): string[] {
     const isOut = ({ kind, atMs }: Fault) =>
       kind === "join"
@@ -22,18 +31,21 @@ export class LastingFaults {
     return this.ids.filter((id) => !this.faults.some((fault) => isOf(id, fault) && isOut(fault)));
   }
 
-  /** The members that answer. */
+  /** The members that are neither down nor paused. */
   get running(): string[] {
     return this.members.filter((id) => !isStopped(this.faults, id, this.atMs));
   }
 
-  /** The nodes that a split has cut off. */
+  /** The nodes that the current split has cut off. Empty if the network is not split. */
   get farSide(): readonly string[] {
     const split = this.active.findLast((fault) => fault.kind === "partition");
     return split?.groups.slice(1).flat() ?? [];
   }
 
-  /** What can be done to the node. `n` is the cluster's N, so many members must stay. */
+  /**
+   * Returns the actions that a node's menu offers. A node can be removed only if `n` members would
+   * remain.
+   */
   offered(node: string, n: number): NodeAct[] {
     const has = (isMeant: (fault: Fault) => boolean) =>
       this.active.some((fault) => isOf(node, fault) && isMeant(fault));
@@ -70,7 +82,8 @@ export class LastingFaults {
       case "wipe":
         return [...ending(isPause), { kind: "wipe", node, atMs, downMs: WIPED_DOWN_MS }];
       case "remove":
-        // A node that runs hands its data over. One that does not is given up, with its data.
+        // A running node leaves and hands over its data. A stopped node is removed by force, and
+        // its data is given up.
         return isStopped(faults, node, atMs)
           ? [...faults, { kind: "remove", node, atMs, force: true }]
           : [...faults, { kind: "leave", node, atMs, ends: true }];
@@ -81,7 +94,10 @@ export class LastingFaults {
     }
   }
 
-  /** With none or all of the members, the network is whole. Nodes that join later are on the near side. */
+  /**
+   * Returns the faults with the current split replaced by one that cuts off `far`. If `far` has no
+   * members or all of them, the network heals. Nodes that join later are on the near side.
+   */
   splitOff(far: readonly string[]): Fault[] {
     const others = this.endingNow(({ kind }) => kind === "partition");
     if (far.length === 0 || this.members.every((id) => far.includes(id))) return others;

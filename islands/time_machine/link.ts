@@ -1,53 +1,63 @@
 /**
- * A run as a link. The fragment of the page's address holds the scenario as it was opened, what was
- * added by hand, the instant, and the trace hash: who opens the link sees the same run, or is told
- * that another version of this program made it.
+ * Encodes runs, lessons and workbench questions in a URL's fragment. A run's link holds the
+ * scenario as it was opened, the user's additions, the time, and the trace hash. Whoever opens the
+ * link sees the same run, or is told that another version of this program made it.
  */
 import type { Fault } from "../../lib/faults/faults.ts";
 import type { ScriptedOperation } from "../../lib/simulation/workload/workload_plan.ts";
 
 export interface LinkedRun {
-  /** As it was opened: an object, or the text of a file. */
+  /** The scenario as it was opened: an object, or the text of a file. */
   readonly scenario: unknown;
   readonly faults: readonly Fault[];
   readonly operations: readonly ScriptedOperation[];
-  /** The bug that the nodes have, by its name in `mutants.ts`; null if they are correct. */
+  /**
+   * The deliberate bug that the nodes have, by its name in `mutants.ts`. Null for correct nodes.
+   */
   readonly mutant: string | null;
-  /** Virtual µs. */
+  /** The time in the run to show, in virtual µs. */
   readonly at: number;
   readonly traceHash: string;
-  /** The key of a request that ends `at`. It is followed, and the answer is explained. */
+  /**
+   * The key of a request that ends at the time `at`. The page shows that key, and explains the
+   * request's answer.
+   */
   readonly key?: string;
 }
 
-/** Browsers and chat programs cut longer links off. */
+/** The longest fragment that is generated. Browsers and chat programs truncate longer links. */
 export const LINK_CHARACTERS_MAX = 8_192;
 const RUN = "#run=";
 const QUESTION = "#question=";
 const LESSON = "#lesson=";
-/** A small link can unpack to much text. */
+/** The limit on a link's decompressed size, because a small link can expand to a huge text. */
 const TEXT_BYTES_MAX = 10 * 2 ** 20;
 
 export class LinkError extends Error {
   override name = "LinkError";
 }
 
-/** The fragment with its `#`; null if it would be too long. */
+/**
+ * Returns the URL fragment, with its `#`, that holds a run. Returns null if it would be too long.
+ */
 export function linkTo(run: LinkedRun, charactersMax?: number): Promise<string | null> {
   return packed(RUN, run, charactersMax);
 }
 
-/** The same for a lesson. */
+/** Returns the URL fragment that holds a lesson, or null if it would be too long. */
 export function linkLesson(lesson: unknown): Promise<string | null> {
   return packed(LESSON, lesson);
 }
 
-/** The lesson of a fragment, not yet checked; null if there is none in it. Throws {@link LinkError}. */
+/**
+ * Returns the unvalidated lesson in a URL fragment, or null if it has none. Throws {@link
+ * LinkError} if it is damaged.
+ */
 export function readLinkedLesson(fragment: string): Promise<unknown> {
   return unpacked(LESSON, fragment);
 }
 
-/** The same two for a question of the workbench. */
+/** Returns the URL fragment that holds a workbench question, or null if it would be too long. */
 export function linkQuestion(question: unknown): Promise<string | null> {
   return packed(QUESTION, question);
 }
@@ -56,7 +66,10 @@ export function readLinkedQuestion(fragment: string): Promise<unknown> {
   return unpacked(QUESTION, fragment);
 }
 
-/** The run of a fragment; null if there is none in it. Throws {@link LinkError}. */
+/**
+ * Returns the run in a URL fragment, or null if it has none. Throws {@link LinkError} if it is
+ * damaged.
+ */
 export async function readLink(fragment: string): Promise<LinkedRun | null> {
   const run = await unpacked(RUN, fragment);
   if (run === null || isLinkedRun(run)) return run;

@@ -1,4 +1,4 @@
-/** A listing in the time machine is neither a write nor a request for a key. */
+/** The time machine must treat a listing neither as a write nor as a request for one key. */
 import assert from "node:assert/strict";
 import { h } from "preact";
 import { render } from "preact-render-to-string";

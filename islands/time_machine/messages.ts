@@ -1,31 +1,44 @@
 /**
- * All messages of a run in columns, in the order in which they were sent. A run has up to a million:
- * columns are posted between threads without copying, and searched while the run is played.
+ * Stores all messages of a run in columns (typed arrays), in the order in which they were sent. A
+ * run has up to a million messages. Columns can be posted between threads without copying, and
+ * searched while the run plays.
  */
 import type { RecordedMessage } from "../../lib/simulation/time_machine/recorder.ts";
 import { firstFrom } from "./instants.ts";
 
-/** What a message is about. */
+/**
+ * The kinds of messages. "request" is any message from or to a client, and the others are between
+ * nodes.
+ */
 const MESSAGE_KINDS = ["request", "get", "put", "repair", "gossip", "other"] as const;
 type MessageKind = typeof MESSAGE_KINDS[number];
 
 export interface MessageColumns {
-  /** Virtual µs. */
+  /** When each message was sent, in virtual µs. */
   readonly sentAt: Float64Array<ArrayBuffer>;
-  /** Infinite while a message is on its way. */
+  /**
+   * When each message arrived or was lost, in virtual µs. Infinity for a message that is still in
+   * flight.
+   */
   readonly endedAt: Float64Array<ArrayBuffer>;
-  /** Indexes of the processes: 0 are the clients, then the nodes. */
+  /**
+   * Each message's sender, as an index of `RunView.processes`: 0 is the clients, and the nodes
+   * follow.
+   */
   readonly from: Uint16Array<ArrayBuffer>;
   readonly to: Uint16Array<ArrayBuffer>;
-  /** Indexes of {@link MESSAGE_KINDS}. */
+  /** Each message's kind, as an index of {@link MESSAGE_KINDS}. */
   readonly kind: Uint8Array<ArrayBuffer>;
   readonly isReply: Uint8Array<ArrayBuffer>;
   readonly isLost: Uint8Array<ArrayBuffer>;
-  /** The latest end of this message and all earlier ones. */
+  /**
+   * For each message, the latest `endedAt` of it and all earlier messages. This lets a backward
+   * search stop early.
+   */
   readonly latestEnd: Float64Array<ArrayBuffer>;
 }
 
-/** One row. */
+/** One message, read from the columns. */
 export interface MessageView {
   readonly index: number;
   readonly from: number;
@@ -37,7 +50,10 @@ export interface MessageView {
   readonly isLost: boolean;
 }
 
-/** The message that reaches the clients at this instant; null if none does. */
+/**
+ * Returns the index of the message that reaches a client at exactly this time, or null if none
+ * does.
+ */
 export function answerAt({ endedAt, to }: MessageColumns, at: number): number | null {
   const index = endedAt.findIndex((each, i) => each === at && to[i] === 0);
   return index < 0 ? null : index;
@@ -74,7 +90,9 @@ export function columnsOf(
   return columns;
 }
 
-/** The buffers to hand over when the columns are posted. */
+/**
+ * Returns the columns' buffers, to be transferred when the columns are posted to another thread.
+ */
 export function buffersOf(columns: MessageColumns): ArrayBuffer[] {
   return Object.values(columns).map(({ buffer }) => buffer);
 }
@@ -93,7 +111,9 @@ function kindOf({ content, leg, from, to }: RecordedMessage): MessageKind {
   return "other";
 }
 
-/** Replies to background messages are told apart by their status. */
+/**
+ * Returns a message's method. A reply has none, so the method is inferred from the reply's status.
+ */
 function methodOf(content: unknown): string {
   if (typeof content !== "object" || content === null) return "";
   if ("method" in content) return `${content.method}`;
@@ -115,35 +135,41 @@ export function messageAt(columns: MessageColumns, index: number): MessageView {
   };
 }
 
-/** The median time of a message between two nodes, virtual µs. */
+/** Returns the median latency of a message between two nodes, in virtual µs. */
 export function typicalUsOf({ sentAt, endedAt, from, to }: MessageColumns): number {
   const times = endedAt.map((at, i) => from[i] && to[i] ? at - (sentAt[i] as number) : 0)
     .filter((us) => us > 0 && Number.isFinite(us)).sort();
   return times[times.length >> 1] ?? 1_000;
 }
 
-/** The network drops a message as it is sent. To be seen, it gets the time of a typical one. */
+/**
+ * Gives a dropped message a typical duration, so that it can be seen. The simulator drops it as it
+ * is sent.
+ */
 export function asDrawn(message: MessageView, typicalUs: number): MessageView {
   const isDropped = message.isLost && message.endedAt === message.sentAt;
   return isDropped ? { ...message, endedAt: message.sentAt + typicalUs } : message;
 }
 
-/** How far a message has come at an instant, 0 … 1. One that never ends stops half way. */
+/**
+ * Returns the share of its path that a message has travelled at `at`. A message that never ends
+ * stays at 0.5.
+ */
 export function progressOf({ sentAt, endedAt, isLost }: MessageView, at: number): number {
   if (!Number.isFinite(endedAt)) return 0.5;
   const share = endedAt === sentAt ? 1 : (at - sentAt) / (endedAt - sentAt);
-  // A lost message does not reach its receiver.
+  // A lost message travels only 60% of the way to its receiver.
   return Math.min(1, Math.max(0, share)) * (isLost ? 0.6 : 1);
 }
 
-/** The first message that was sent after `at`. */
+/** Returns the index of the first message that was sent after `at`. */
 export function firstSentAfter({ sentAt }: MessageColumns, at: number): number {
   return firstFrom(sentAt.length, (i) => sentAt[i] as number, Math.floor(at) + 1);
 }
 
 /**
- * Messages whose time overlaps the window from `from` to `to` (virtual µs), the latest first, at
- * most `most`.
+ * Returns up to `most` messages that are in flight at some time from `from` to `to` (virtual µs),
+ * the latest first.
  */
 export function messagesWithin(
   columns: MessageColumns,
@@ -153,7 +179,7 @@ export function messagesWithin(
 ): MessageView[] {
   const found: MessageView[] = [];
   for (let i = firstSentAfter(columns, to) - 1; i >= 0 && found.length < most; i--) {
-    // No earlier message is still on its way.
+    // The search can stop, because this message and all earlier ones ended before the window.
     if ((columns.latestEnd[i] as number) < from) break;
     if ((columns.endedAt[i] as number) >= from) found.push(messageAt(columns, i));
   }

@@ -1,4 +1,4 @@
-/** Where a run comes from: what was opened, and the changes since. */
+/** Records how a run came about: the scenario that was opened, and the user's changes since. */
 import type { Scenario } from "../../lib/simulation/scenario/scenario.ts";
 import { operationsOf } from "../../lib/simulation/scenario/script.ts";
 import { onlyAdds } from "./edits.ts";
@@ -9,28 +9,34 @@ export const BY_HAND = "The run with your change";
 export const EARLIER = "The earlier run";
 
 export interface Origin {
-  /** A file's text, or a scenario. */
+  /** The scenario that was opened: the text of a file, or an object. */
   readonly source: unknown;
   readonly link: Omit<LinkedRun, "scenario">;
-  /** What the run is called beside another one. */
+  /** The run's title when it is shown beside another run. */
   readonly title: string;
-  /** The runs before each change, for undoing. */
+  /** The undo stack: the scenario and the title from before each change. */
   readonly past: readonly { readonly scenario: Scenario; readonly title: string }[];
 }
 
-/** Whether a person has opened a file, and not a link. Only a file is a text without a trace hash. */
+/**
+ * True if the user opened a file, and not a link. Only a file's source is text and has no trace
+ * hash.
+ */
 export function isFile({ source, link }: Origin): boolean {
   return typeof source === "string" && link.traceHash === "";
 }
 
-/** What a link needs to arrive at the scenario. */
+/**
+ * Returns the parts of a link that reproduce the scenario: its source, and the user's additions.
+ */
 export function linkedPartsOf(
   scenario: Scenario,
   { source, link, past }: Origin,
 ): Omit<LinkedRun, "at" | "traceHash"> {
   const { mutant } = link;
   const opened = past[0]?.scenario ?? scenario;
-  // A remedy changes or removes what was there, so its link needs the whole scenario.
+  // An explanation's remedy changes or removes parts of the scenario, so its link needs the whole
+  // scenario.
   if (!onlyAdds(opened, scenario)) return { scenario, mutant, faults: [], operations: [] };
   return {
     scenario: source,

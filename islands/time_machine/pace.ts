@@ -1,35 +1,45 @@
 /**
- * How fast a run is played when nobody has chosen a speed. A message should take long enough to be
- * followed by eye, but most of a run is waiting, or traffic like the traffic before it. So waiting
- * is cut short, and a long stretch is fast-forwarded until shortly before the stop that ends it.
+ * A *pace* is the varying speed at which a run is played if the user has not chosen a fixed one. A
+ * message should take long enough for the eye to follow, but most of a run is waiting, or
+ * repetitive traffic. So waits are cut short, and a long segment is fast-forwarded until shortly
+ * before the stop that ends it.
  */
 import { asDrawn, messageAt, type MessageView } from "./messages.ts";
 import type { Cargo, RunView } from "./protocol.ts";
 
-/** Real time for a typical message between two nodes, and for the longest wait, ms. */
+/**
+ * The real time that a typical message between nodes takes on screen. `WAIT_MS` is the most that a
+ * wait takes.
+ */
 const MESSAGE_MS = 1_200;
 const WAIT_MS = 350;
-/** Real time for a typical message of a request that is followed, ms. */
+/** The real time that a typical message takes on screen if only some requests are followed. */
 const FOLLOWED_MS = 650;
-/** Virtual seconds in a real second. */
+/** The speed during background traffic, in virtual seconds for each real second. */
 const LIVELY_SPEED = 0.2;
-/** Real time from one stop to the next, and the share of it for fast-forwarding. */
+/**
+ * The most real time from one stop to the next. `FORWARD_SHARE` of that time goes to
+ * fast-forwarding.
+ */
 const STRETCH_MS_MAX = 12_000;
 const FORWARD_SHARE = 0.2;
 
-/** A part of the run that is played at one speed. It begins where the last one ends. */
+/** A part of the run that is played at one speed. Each span begins where the previous one ends. */
 interface Span {
-  /** Virtual µs. */
+  /** `from` and `to` are the span's ends, in virtual µs. */
   readonly from: number;
   readonly to: number;
-  /** The real time that it takes. */
+  /** The real time that playing the span takes. */
   readonly ms: number;
   readonly isForwarded: boolean;
 }
 
 export type Pace = readonly Span[];
 
-/** `stops`: virtual µs, in order, the last one where playing ends. It takes at most `totalMs`. */
+/**
+ * Returns a pace that takes at most `totalMs`. `stops` are ascending times in virtual µs, the last
+ * being the end.
+ */
 export function paceOf(run: RunView, stops: readonly number[], totalMs: number): Pace {
   const messages = drawnMessages(run, () => true);
   const msOf: Tempo = (us, isBusy) =>
@@ -41,8 +51,8 @@ export function paceOf(run: RunView, stops: readonly number[], totalMs: number):
 }
 
 /**
- * The pace at which only some messages are followed by eye, and all other time is skipped. After a stop
- * of which `isLively` holds, that time passes at a steady speed instead.
+ * Returns a pace that is slow for the messages that `isFollowed` selects, and skips all other time.
+ * After a stop for which `isLively` is true, that other time passes at a steady speed instead.
  */
 export function paceFollowing(
   run: RunView,
@@ -65,13 +75,18 @@ export function paceFollowing(
   });
 }
 
-/** The pace that takes `ms` of real time from each of the instants (virtual µs) to the next. */
+/**
+ * Returns a pace that takes `ms` of real time from each of the instants (virtual µs) to the next.
+ */
 export function paceThrough(instants: readonly number[], ms: number): Pace {
   const stops = [...new Set(instants)].toSorted((a, b) => a - b);
   return stops.map((to, i) => ({ from: stops[i - 1] ?? -1, to, ms, isForwarded: false }));
 }
 
-/** The chosen messages that end, each with the time for which it is drawn. */
+/**
+ * Returns the messages that `isChosen` selects, with their durations as drawn. Those that never end
+ * are left out.
+ */
 export function drawnMessages(
   { messages, cargo, typicalUs }: RunView,
   isChosen: (message: MessageView, cargo: Cargo | null) => boolean,
@@ -82,10 +97,16 @@ export function drawnMessages(
     .filter(({ endedAt }) => Number.isFinite(endedAt));
 }
 
-/** The real time for so much virtual time, with or without a message on its way. */
+/**
+ * Converts a virtual duration to real milliseconds. `isBusy` is true if a message is in flight
+ * during it.
+ */
 type Tempo = (us: number, isBusy: boolean) => number;
 
-/** A span from each sending or arrival to the next one. */
+/**
+ * Divides the time from `from` to `to` into spans, with a new one whenever a message is sent or
+ * arrives.
+ */
 function spansOf(all: readonly MessageView[], from: number, to: number, msOf: Tempo): Span[] {
   const messages = all.filter(({ sentAt, endedAt }) => sentAt < to && endedAt > from);
   const changes = messages.flatMap(({ sentAt, endedAt }) => [
@@ -106,10 +127,13 @@ function spansOf(all: readonly MessageView[], from: number, to: number, msOf: Te
   return spans;
 }
 
-/** Keeps the speed of the last spans, which lead up to the stop, and fast-forwards the others. */
+/**
+ * Fits spans into a budget: keeps the speed of the last spans before the stop, and fast-forwards
+ * the others.
+ */
 function shortened(spans: readonly Span[], budgetMs: number): readonly Span[] {
   const totalMs = spans.reduce((sum, { ms }) => sum + ms, 0);
-  // A stretch that is only a little too long is better seen whole.
+  // Spans that take at most twice the budget are all sped up evenly, so that nothing is skipped.
   if (totalMs <= 2 * budgetMs) {
     return spans.map((span) => ({ ...span, ms: span.ms * Math.min(1, budgetMs / totalMs) }));
   }
@@ -124,7 +148,7 @@ function shortened(spans: readonly Span[], budgetMs: number): readonly Span[] {
   return [forwarded, ...spans.slice(last + 1)];
 }
 
-/** The instant that is shown `ms` of real time after `at`. */
+/** Returns the virtual time that is reached by playing for `ms` of real time from `at`. */
 export function advanced(pace: Pace, at: number, ms: number): number {
   for (const span of pace) {
     if (span.to <= at) continue;

@@ -1,4 +1,6 @@
-/** What the time machine's worker returns to its page. All of it can be posted. */
+/**
+ * The types that the time machine's worker returns to its page. All can be sent with `postMessage`.
+ */
 import type { Scenario } from "../../lib/simulation/scenario/scenario.ts";
 import type { Frame } from "../../lib/simulation/time_machine/frame.ts";
 import type { Mark } from "../../lib/simulation/time_machine/marks.ts";
@@ -9,97 +11,123 @@ import type { Instants } from "./instants.ts";
 import type { MessageColumns } from "./messages.ts";
 
 /**
- * There can be two futures: the run, and after a fork the run as it would have been without the
- * latest changes.
+ * One of the two runs that the time machine can hold: the main run and, after a fork, the run
+ * without the latest changes.
  */
 export type Side = "main" | "other";
 
-/** The finished run, or the reason why it was refused. Null if another run has taken its place. */
+/**
+ * A finished run, or the reason why its scenario was refused. Null if a newer run has superseded
+ * it.
+ */
 export type RunOutcome = RunView | string | null;
 
-/** A finished run. */
+/** A finished run, with everything that the page needs to draw it except the frames. */
 export interface RunView {
   readonly scenario: Scenario;
-  /** The clients, then the nodes in the order of the frames. */
+  /**
+   * The names of the processes: "clients" first, then the nodes in the order in which frames list
+   * them.
+   */
   readonly processes: readonly string[];
   /**
-   * The end of the part that is shown, virtual µs: until all faults are ended for good. What follows
-   * only shows that the replicas become equal.
+   * The end of the part of the run that is shown, in virtual µs: the time at which all faults end
+   * for good. The rest of the run only checks that the replicas converge.
    */
   readonly shownUntil: number;
   readonly marks: readonly Mark[];
   readonly messages: MessageColumns;
-  /** A few words for each message, by its index. A long run has them only for its beginning. */
+  /**
+   * A short label for each message, by its index. In a long run, only the first messages have one.
+   */
   readonly labels: readonly string[];
-  /** Likewise what each message is about; null if that is neither a key nor a listing. */
+  /**
+   * The payload of each message that has a label, by its index. Null if it concerns no key and no
+   * listing.
+   */
   readonly cargo: readonly (Cargo | null)[];
-  /** The median time of a message between two nodes, virtual µs. */
+  /** The median latency of a message between two nodes, in virtual µs. */
   readonly typicalUs: number;
   readonly instants: Instants;
   readonly traceHash: string;
   readonly events: number;
-  /** The asserted checks that failed, in words. */
+  /** A description of each failed check. */
   readonly violations: readonly string[];
-  /** The known holes that it has met, in words. */
+  /** A description of each known hole of the design that the run has hit. */
   readonly holes: readonly string[];
-  /** How many of the scenario's stored keys were lost, as its faults allow. They have no marks. */
+  /**
+   * How many of the keys stored at the start were lost, as the faults allow. These losses have no
+   * marks.
+   */
   readonly storedLost: number;
   readonly operations: readonly OperationView[];
   readonly replication: Replication;
 }
 
+/**
+ * What a message is about: its key, the client request that it serves, and the versions that it
+ * carries.
+ */
 export interface Cargo {
-  /** Null for the messages of a listing. */
+  /** The key that the message concerns. Null for the messages of a listing. */
   readonly key: string | null;
-  /** The client's request that it serves; 0 for repairs and handoffs. */
+  /** The id of the client request that the message serves, or 0 for repairs and handoffs. */
   readonly operation: number;
-  /** The puts whose versions it carries; 0 for a tombstone. */
+  /** The ids of the puts whose versions the message carries. A tombstone has the id 0. */
   readonly writes: readonly number[];
 }
 
-/** A client's request. */
+/** A client's request in a simulated run, with its outcome. */
 export interface OperationView {
   readonly id: number;
   readonly act: Act | "list";
   readonly kind: "get" | "put" | "delete" | "list";
-  /** A listing has none, so the views of one key leave it out. */
+  /** The request's key. A listing has none, so the views of one key leave listings out. */
   readonly key?: string;
-  /** For a listing, in words: the keys that it asks for, and its page if it got one. */
+  /**
+   * For a listing, descriptions of the keys that it asked for, and of the page that it got, if any.
+   */
   readonly listing?: { readonly asked: string; readonly page: string | undefined };
-  /** For writes: the writes that its client had seen. */
+  /** For a write, the ids of the writes that its client had seen. */
   readonly parents: readonly number[];
-  /** For reads: the writes that were returned. */
+  /** For a read, the ids of the writes whose versions it returned. */
   readonly returned: readonly number[];
   readonly startedAt: number;
   readonly endedAt: number;
-  /** How many operations had begun when this one ended. It orders those of one microsecond. */
+  /**
+   * How many operations had begun when this one ended. This orders events within the same
+   * microsecond.
+   */
   readonly begunByEnd: number;
   readonly node: string;
   readonly outcome: string;
-  /** Negative for the simulator's own reads after the end of the faults. */
+  /**
+   * The index of the client. It is negative for the simulator's own reads after the faults have
+   * ended.
+   */
   readonly client: number;
-  /** The names of what it wrote, or of what it read. */
+  /** The readable names of the values that the request wrote or read. */
   readonly values: readonly string[];
-  /** For a get with a rule: the one value that its client makes of those. */
+  /** For a get with a merge rule, the single value that its client merged the siblings into. */
   readonly merged?: { readonly rule: CartRule; readonly value: string };
-  /** Nodes that acknowledged a write, or answered a read. */
+  /** The nodes that acknowledged the write, or answered the read. */
   readonly acks: readonly string[];
   readonly reason: string | null;
-  /** Its R or W. */
+  /** The number of answers that the request needed: its R or W. */
   readonly needed: number;
   readonly record: RequestRecord | null;
 }
 
-/** One message in words. */
+/** A description of one message, with the chain of events that caused it. */
 export interface MessageStory {
   readonly text: string;
   readonly lost: string | null;
-  /** What led to it, the latest cause first. */
+  /** The events that led to the message, the latest first. */
   readonly causes: readonly { readonly at: number; readonly text: string }[];
 }
 
 export interface FrameView {
   readonly frame: Frame;
-  /** What happened at that very instant. */
+  /** Descriptions of the events at exactly the frame's time. */
   readonly happened: readonly string[];
 }

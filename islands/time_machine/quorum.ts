@@ -1,10 +1,12 @@
-/** A simulated request's quorum, from its record. */
+/** Computes the quorum of a simulated request for the stage, from the request's record. */
 import { quorumAt } from "../../components/stage/quorum.ts";
 import type { Chip, Quorum } from "../../components/stage/scene.ts";
 import type { RequestRecord } from "../../lib/simulation/time_machine/request_records.ts";
 import type { OperationView } from "./protocol.ts";
 
-/** The request at `at` (virtual µs). It must have a record. */
+/**
+ * Returns the request's quorum at the time `at` (virtual µs). `operation.record` must not be null.
+ */
 export function quorumOf(
   operation: OperationView,
   at: number,

@@ -1,4 +1,4 @@
-/** The requests of the clients in words, as far as they have come at an instant. */
+/** Describes the clients' requests, and their results up to a given time, for the clients' log. */
 import { quotedValues } from "../../lib/simulation/time_machine/things.ts";
 import { clientName } from "./client_names.ts";
 import type { OperationView, RunView } from "./protocol.ts";
@@ -8,14 +8,17 @@ const RULES = { latest: "last writer wins", union: "the union", set: "the set" }
 interface RequestLine {
   readonly id: number;
   readonly key: string | undefined;
-  /** When it was sent, virtual µs. */
+  /** When the request was sent, in virtual µs. */
   readonly at: number;
   readonly request: string;
   readonly result: string;
   readonly state: "waiting" | "ok" | "failed";
 }
 
-/** The latest `most` requests that had begun at `at` (virtual µs), and how many came before them. */
+/**
+ * Describes the latest `most` requests that had begun by `at` (virtual µs), and counts the earlier
+ * ones.
+ */
 export function requestLines(
   { operations, scenario }: Pick<RunView, "operations" | "scenario">,
   at: number,

@@ -1,4 +1,4 @@
-/** A simulated run at one instant, as the stage draws it. */
+/** Builds the stage's scene for a simulated run at a given time. */
 import { ClockNotation } from "../../components/stage/clocks.ts";
 import {
   type Chip,
@@ -19,12 +19,12 @@ import { quorumOf } from "./quorum.ts";
 import { type Seating, seatingOf } from "./seating.ts";
 
 const KEYS_MAX = 200;
-/** More at once would be a cloud. */
+/** The most messages that are drawn at once. More would merge into a cloud. */
 const FLIGHTS_MAX = 120;
 const QUORUMS_MAX = 2;
 const TOMBSTONE: Chip = { mark: 0, text: "(deleted)", parents: [], writer: "" };
 
-/** The keys that can be looked at. The first one is shown unless another is chosen. */
+/** Returns the keys that the user can choose to show. The first is the default. */
 export function keysToShow({ marks, operations, scenario }: RunView): string[] {
   const first = marks.find(({ kind }) => kind === "hint") ??
     marks.find(({ key }) => key !== undefined);
@@ -34,17 +34,17 @@ export function keysToShow({ marks, operations, scenario }: RunView): string[] {
 }
 
 interface SceneOptions {
-  /** The requests whose quorums are drawn, in place of the latest ones. */
+  /** The ids of the requests whose quorums are drawn. By default, the latest requests are drawn. */
   readonly requests?: readonly number[] | undefined;
-  /** Leaves out the messages of all else. */
+  /** If true, only the messages of `requests` are drawn. */
   readonly areAlone?: boolean;
-  /** Leaves out the messages that are about no key and no request, such as gossip. */
+  /** If true, messages that concern no key and no request, such as gossip, are not drawn. */
   readonly isQuiet?: boolean;
-  /** Nodes to mark, because they differ from those of another run. */
+  /** The nodes to highlight because they differ from the same nodes in another run. */
   readonly differing?: ReadonlySet<string>;
 }
 
-/** The scenes of one run, seen from one key. */
+/** Builds the scenes of one run as they concern one key. */
 export class Scenes {
   private static readonly made = new WeakMap<RunView, Map<string | null, Scenes>>();
   readonly clocks: ClockNotation;
@@ -54,7 +54,10 @@ export class Scenes {
   private walk = { version: "", owners: [] as readonly string[], list: [] as readonly string[] };
   private seated: { readonly present: string; readonly seating: Seating } | null = null;
 
-  /** The same object for all who draw that run and key, many times a second. */
+  /**
+   * Returns the cached instance for a run and a key, because several components need it many times
+   * a second.
+   */
   static of(run: RunView, key: string | null): Scenes {
     const ofRun = Scenes.made.get(run) ?? new Map<string | null, Scenes>();
     const scenes = ofRun.get(key) ?? new Scenes(run, key);
@@ -85,11 +88,13 @@ export class Scenes {
   }
 
   chipOf(write: number): Chip {
-    // A long run lists only its first requests.
+    // A long run lists only its first requests, so a write with a higher id is unknown.
     return this.chips.get(write) ?? (write > this.run.operations.length ? UNKNOWN_CHIP : TOMBSTONE);
   }
 
-  /** `at` is in virtual µs, and may be a little ahead of the frame. */
+  /**
+   * Returns the scene at the time `at` (virtual µs), which may be slightly later than the frame's.
+   */
   sceneOf(frame: Frame, at: number, options: SceneOptions = {}): Scene {
     const shown = this.shownRequests(at, options.requests);
     const { seats, keyTurn } = this.seatingIn(frame);
@@ -117,13 +122,19 @@ export class Scenes {
     return this.seated.seating;
   }
 
-  /** Beside the shoppers, other clients have no place on the stage. */
+  /**
+   * Returns the index of a request's client on the stage. If there are shoppers, other clients are
+   * not drawn: null.
+   */
   private clientOf({ client }: Pick<OperationView, "client">): number | null {
     if (this.shoppers.length === 0) return 0;
     return client >= 0 && client < this.shoppers.length ? client : null;
   }
 
-  /** The latest request of each of the last two clients that have reached a coordinator. */
+  /**
+   * Returns the requests whose quorums are drawn: at most two, the latest of each client, once at a
+   * coordinator.
+   */
   private shownRequests(at: number, only: readonly number[] | undefined): OperationView[] {
     const begun = this.requests.filter(({ id, startedAt }) =>
       startedAt <= at && (only?.includes(id) ?? true)
@@ -133,7 +144,8 @@ export class Scenes {
       : [...new Map(begun.map((each) => [each.client, each])).values()];
     const shown = latest.filter(({ record }) => record !== null && record.begunAt <= at)
       .toSorted((a, b) => a.id - b.id).slice(-QUORUMS_MAX);
-    // An ended request stays only where its client is to be seen beside it.
+    // A finished request other than the last stays only if it was asked for, or if its shopper is
+    // drawn.
     const mayStay = only !== undefined || this.shoppers.length > 0;
     return shown.filter(({ endedAt }, i) => mayStay || i === shown.length - 1 || at < endedAt);
   }
@@ -146,7 +158,8 @@ export class Scenes {
   ): SceneNode[] {
     const { owners, list } = this.walkIn(frame);
     const copies = frame.keys.find(({ key }) => key === this.key)?.copies;
-    // A frame of very many keys lists only some.
+    // A frame with very many keys lists only some, so a missing key does not prove that no node has
+    // it.
     const isKnown = copies !== undefined || frame.keyCount === frame.keys.length;
     const standIns = shown.flatMap(({ record }) => record?.replicas ?? [])
       .filter(({ isOwner, askedAt }) => !isOwner && askedAt <= at).map(({ node }) => node);
@@ -177,7 +190,10 @@ export class Scenes {
     });
   }
 
-  /** They stay in sight until the next read or fault. */
+  /**
+   * Returns the read repairs to draw at this time. Each stays until the key's next read or the next
+   * fault.
+   */
   private readRepairsAt(at: number): RunView["replication"]["readRepairs"] {
     const since = Math.max(
       this.requests.findLast(({ kind, startedAt }) => kind === "get" && startedAt <= at)
@@ -189,7 +205,10 @@ export class Scenes {
     );
   }
 
-  /** Frames come many times a second, and the ring hardly ever changes. */
+  /**
+   * Returns the key's owners and preference list. They are cached, because the ring rarely changes
+   * between frames.
+   */
   private walkIn({ ring: { version, state, n } }: Frame): Scenes["walk"] {
     if (this.key === null || version === this.walk.version) return this.walk;
     const ring = new Ring(state, n);
@@ -197,7 +216,10 @@ export class Scenes {
     return this.walk = { version, owners: ring.primaries(range), list: ring.preferenceList(range) };
   }
 
-  /** A node that was told to leave may not have heard of it, so the scenario is asked. */
+  /**
+   * Returns a node's state as a word. Joins and leaves come from the scenario, as the node may not
+   * know of them yet.
+   */
   private stateOf(node: NodeFrame, at: number, list: readonly string[]): string {
     if (node.state !== "up") return node.state;
     const told = this.run.scenario.faults.findLast((fault) =>
@@ -208,7 +230,7 @@ export class Scenes {
     return told !== undefined && this.key !== null && !list.includes(node.id) ? "joining" : "up";
   }
 
-  /** The siblings of a copy of this key. */
+  /** Returns the siblings in a node's copy of the key, as chips with their clocks. */
   versionsIn({ siblings, writes, values }: CopyFrame): Copy["versions"] {
     return (siblings ?? []).map((version, i) => ({
       ...version.value === null ? TOMBSTONE : this.chips.get(writes[i] ?? 0) ?? UNKNOWN_CHIP,
@@ -264,10 +286,11 @@ export class Scenes {
   }
 }
 
-/** Nodes that are in another state, or hold other data, in two runs. */
+/** Returns the nodes whose state or data differ between two runs' frames for the same time. */
 export function differingNodes(one: Frame | null, other: Frame | null): ReadonlySet<string> {
   if (one === null || other === null || one.at !== other.at) return new Set();
-  // Values are compared by name, because their bytes and stamps follow the numbers of the requests.
+  // Values are compared by name, because their bytes and timestamps depend on request ids, which
+  // can differ.
   const held = (frame: Frame, node: string) =>
     JSON.stringify([
       frame.nodes.find(({ id }) => id === node)?.state,

@@ -1,4 +1,7 @@
-/** The seats of a run's nodes. A join adds one, and a node that has left keeps its own. */
+/**
+ * Assigns the seats of a run's nodes on the stage. A join adds a seat, and a node that has left
+ * keeps its seat.
+ */
 import { turnOf } from "../../components/ring/ring_geometry.ts";
 import type { Scene } from "../../components/stage/scene.ts";
 import {
@@ -13,17 +16,23 @@ import type { Token } from "../../lib/dynamo/ring/ring_state.ts";
 import { CART, shoppersOf } from "./client_names.ts";
 import type { RunView } from "./protocol.ts";
 
-/** The key's label needs this much room between two nodes, in turns. */
+/** The gap that the key's label needs between two nodes, in turns. */
 const KEY_ROOM = 0.12;
 
 export type Seating = Pick<Scene, "seats" | "keyTurn">;
 
-/** The place of the hash space that pictures have on top, in turns: the shoppers' cart, or else 0. */
+/**
+ * Returns the ring position that pictures show at the top, in turns: the cart's if there are
+ * shoppers, or else 0.
+ */
 export function topOf({ scenario }: RunView): number {
   return shoppersOf(scenario).length > 0 ? turnOf(positionOf(CART)) : 0;
 }
 
-/** `present` are the machines that have been started so far. */
+/**
+ * Returns the nodes' seats and the key's position. `present` are the machines that have been
+ * started so far.
+ */
 export function seatingOf(run: RunView, present: readonly string[], key: string | null): Seating {
   const { firstRing: { partitioning, members, tokens }, changes } = run.replication;
   const joins = changes.filter(({ isJoin, member }) => isJoin && present.includes(member));
@@ -33,8 +42,8 @@ export function seatingOf(run: RunView, present: readonly string[], key: string 
     return { seats: seatsOnlyOf(present, seats), keyTurn: null };
   }
 
-  // Each node has one token, so the nodes can stand in the order of the ring. A newcomer runs a moment
-  // before it has a token, and waits in the seat that the token will give it.
+  // Each node has one token, so the nodes are seated in ring order. A joining node starts just
+  // before it has a token, and is already drawn in the seat that its token will give it.
   const top = topOf(run);
   const every = [...tokens];
   let seats = evenSeats(ownersFrom(top, every));
@@ -47,19 +56,25 @@ export function seatingOf(run: RunView, present: readonly string[], key: string 
   return { seats, keyTurn: next === undefined ? null : gapBefore(next, seats) };
 }
 
-/** The spares in the order in which they are started, so that an earlier one never has to move. */
+/**
+ * Returns the joining nodes in the order in which they start, so that a later one never moves an
+ * earlier one.
+ */
 function startsOf({ scenario }: RunView): string[] {
   return scenario.faults.toSorted((a, b) => a.atMs - b.atMs)
     .flatMap((fault) => fault.kind === "join" ? [fault.node] : []);
 }
 
-/** The nodes in the order in which a walk from that turn meets their tokens. */
+/** Returns the nodes in the order in which a clockwise walk from `turn` meets their tokens. */
 function ownersFrom(turn: number, tokens: readonly Token[]): string[] {
   const wayTo = ({ position }: Token) => (turnOf(position) - turn + 1) % 1;
   return [...new Set(tokens.toSorted((a, b) => wayTo(a) - wayTo(b)).map(({ owner }) => owner))];
 }
 
-/** The middle of the gap before the node's seat; null if the key's label would not fit there. */
+/**
+ * Returns the middle of the gap before the node's seat, or null if the key's label would not fit
+ * there.
+ */
 function gapBefore(id: string, seats: Seats): number | null {
   const ids = [...seats.keys()];
   const [last, own = 0] = [seats.get(ids[ids.indexOf(id) - 1] ?? ""), seats.get(id)];

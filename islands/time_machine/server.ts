@@ -1,4 +1,4 @@
-/** The worker's side of the time machine: it runs scenarios and answers questions about them. */
+/** The time machine's worker, which runs scenarios and answers the page's questions about them. */
 import { happenedAt, instantsOf } from "./instants.ts";
 import { ConfigError } from "../../lib/dynamo/types/config.ts";
 import { mutantNamed } from "../../lib/simulation/mutants/mutants.ts";
@@ -42,16 +42,19 @@ import type {
   Side,
 } from "./protocol.ts";
 
-/** Events between two looks at the messages of the page. */
+/** How many events are simulated before the worker checks for new calls from the page. */
 const EVENTS_AT_ONCE = 20_000;
 const CAUSES_MAX = 12;
 const TRACE_ENTRIES_MAX = 1_000_000;
 const LABELS_MAX = 100_000;
 const OPERATIONS_MAX = 20_000;
 
-/** A scenario, as the text of its file or as an object, with what was added by hand. */
+/**
+ * A scenario, as the text of its file or as an object, with the faults and requests that the user
+ * added.
+ */
 type Opened = Omit<LinkedRun, "at" | "traceHash">;
-/** Is told how far a run has come, virtual µs. */
+/** Is called with the virtual time that a simulation has reached, in µs. */
 type OnProgress = (at: number) => void;
 
 export class TimelineServer {
@@ -67,12 +70,15 @@ export class TimelineServer {
     );
   }
 
-  /** Runs an edited scenario. With `fork`, the run so far stays as the other side. */
+  /**
+   * Runs an edited scenario. If `fork` is true, the previous run is kept as the "other" side for
+   * comparison.
+   */
   edit(scenario: Scenario, fork: boolean, onProgress?: OnProgress): Promise<RunOutcome> {
     return this.run(() => this.edited(scenario), fork, onProgress);
   }
 
-  /** Forgets the other side. */
+  /** Drops the run that was kept for comparison. */
   join(): void {
     this.other = null;
   }
@@ -80,7 +86,8 @@ export class TimelineServer {
   frame(side: Side, shownAt: number, key: string | null = null): FrameView | null {
     const timeline = this[side];
     if (timeline === null) return null;
-    // The last instant shows the faults of the run, not the healing that follows it.
+    // The final frame is taken 1 µs early, so that it shows the run's faults before they are all
+    // healed.
     const at = shownAt === timeline.healedAt ? shownAt - 1 : shownAt;
     return {
       frame: { ...timeline.frameAt(at, key), at: shownAt },
@@ -88,7 +95,7 @@ export class TimelineServer {
     };
   }
 
-  /** The main run's trace in a format that other tools read. */
+  /** Returns the main run's trace in a format that other tools read. */
   trace(format: ExportFormat): string {
     if (this.main === null) throw new TimelineError("There is no run to trace");
     const tracer = new TraceMemory(TRACE_ENTRIES_MAX);
@@ -96,18 +103,20 @@ export class TimelineServer {
     return exportTrace(format, tracer.entries);
   }
 
-  /** Why one of the main run's marks happened. */
+  /**
+   * Explains why the main run's mark at `index` happened. Returns null if there is no such mark.
+   */
   explain(index: number): Explanation | null {
     const mark = this.main?.marks[index];
     return this.main && mark ? whyOf(this.main).explain(mark) : null;
   }
 
-  /** How one of the main run's requests was served, and what took the time. */
+  /** Explains how a request of the main run was served, and where its time went. */
   explainServed(operation: number): Explanation | null {
     return this.main && whyOf(this.main).served(operation);
   }
 
-  /** One of the main run's messages in words. */
+  /** Describes the main run's message at `index`, and what caused it. */
   describe(index: number): MessageStory | null {
     const message = this.main?.recorder.messages[index];
     return this.main && message ? storyOf(message, this.main.things) : null;
@@ -118,7 +127,7 @@ export class TimelineServer {
     return this.main?.edited(parsed) ?? Timeline.start(parsed);
   }
 
-  /** Runs to the end, unless another run is begun meanwhile. */
+  /** Simulates a run to its end. Returns null if another run is started meanwhile. */
   private async run(
     start: () => Timeline,
     fork: boolean,
@@ -129,7 +138,7 @@ export class TimelineServer {
       const timeline = start();
       while (!timeline.advance(EVENTS_AT_ONCE)) {
         onProgress?.(timeline.endAt);
-        // Lets calls of the page in.
+        // Yields to the event loop, so that the page's calls are handled.
         await new Promise((resolve) => setTimeout(resolve, 0));
         if (this.runs !== run) return null;
       }
@@ -151,7 +160,10 @@ export function whyOf(timeline: Timeline): Why {
   return new Why(timeline, shoppersOf(scenario), reroutingOf(scenario));
 }
 
-/** The options for nodes with that bug; null for correct nodes. */
+/**
+ * Returns the simulation options that give the nodes the named bug. If `name` is null, the nodes
+ * are correct.
+ */
 function bugOf(name: string | null): { readonly createHook?: () => FaultHook } {
   if (name === null) return {};
   const mutant = mutantNamed(name);
@@ -166,7 +178,7 @@ function scenarioOf({ scenario, faults, operations }: Opened): Scenario {
   if (faults.length + operations.length === 0) return opened;
   const { workload } = opened;
   const listed = workload.kind === "script" ? workload.operations : [];
-  // Parsed again: a link may hold anything.
+  // The result is validated again, because the faults and operations of a link may hold anything.
   const changed = parseScenario({
     ...opened,
     faults: [...opened.faults, ...faults],
@@ -243,7 +255,8 @@ function storyOf(message: RecordedMessage, things: Things): MessageStory {
       cause = cause.sentBy;
     } else {
       const { node, at } = cause;
-      // An arrival says the same as the message that follows.
+      // A step that a message caused is skipped, because that message, which is listed next, says
+      // the same.
       if (cause.cause === null || !("sentBy" in cause.cause)) {
         causes.push({ at, text: `${node}: ${stepSentence(cause, things)}` });
       }

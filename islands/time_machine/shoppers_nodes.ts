@@ -1,4 +1,7 @@
-/** Which node a shopper asks. That depends on the faults, so a replay with other faults must ask anew. */
+/**
+ * Chooses the node that a shopper sends a request to. The choice depends on the faults, so a replay
+ * with other faults must choose again.
+ */
 import type { Scenario } from "../../lib/simulation/scenario/scenario.ts";
 import { operationsOf } from "../../lib/simulation/scenario/script.ts";
 import type { ScriptedOperation } from "../../lib/simulation/workload/workload_plan.ts";
@@ -7,8 +10,9 @@ import { CART, SHOPPERS, shoppersOf } from "./client_names.ts";
 import { LastingFaults } from "./lasting_faults.ts";
 
 /**
- * Ann begins at the first owner and Bob at the last, and each takes the next node that runs. A split has
- * Ann on its near side and Bob on its far one. `order` is that of the cart's walk.
+ * Returns the node that a shopper asks. Ann starts at the cart's first owner and Bob at its last,
+ * and each takes the next running node. In a split, Ann stays on the near side and Bob on the far
+ * side. `order` is the cart's preference list.
  */
 export function nodeOfShopper(
   shopper: string,
@@ -24,8 +28,9 @@ export function nodeOfShopper(
 }
 
 /**
- * Returns what adapts a changed copy of the scenario: its shoppers ask the nodes that they would choose
- * among its faults. A request that `original` sends elsewhere, such as one made by hand, keeps its node.
+ * Returns a function that adapts a changed copy of the scenario, so that its shoppers ask the nodes
+ * that they would choose under its faults. A request that `original` sends to another node, as the
+ * user's own may be, keeps its node.
  */
 export function reroutingOf(original: Scenario): (changed: Scenario) => Scenario {
   const isChosen = operationsOf(original).map((each) => each.node === choiceIn(original, each));
@@ -40,7 +45,10 @@ export function reroutingOf(original: Scenario): (changed: Scenario) => Scenario
   };
 }
 
-/** Null for any request but a shopper's for the cart. */
+/**
+ * Returns the node that a shopper would choose for this request. Null unless it is a shopper's
+ * request for the cart.
+ */
 function choiceIn(scenario: Scenario, { client, key, atUs }: ScriptedOperation): string | null {
   const shopper = shoppersOf(scenario)[client];
   if (shopper === undefined || key !== CART) return null;
@@ -49,7 +57,8 @@ function choiceIn(scenario: Scenario, { client, key, atUs }: ScriptedOperation):
   const knobs = { nodes: nodes.length, n: config.n, tokens: config.tokensPerNode };
   const walk = new CartWalk(CART, knobs, seed);
   const founders = walk.order;
-  // A file with the name of the front page's scenario may have any nodes.
+  // A file may have the name of the front page's scenario but other nodes. Then no choice can be
+  // predicted.
   if (nodes.some(({ id }) => !founders.includes(id))) return null;
   const begun = faults.filter((fault) => fault.atMs <= atMs).toSorted((a, b) => a.atMs - b.atMs);
   for (const fault of begun) {

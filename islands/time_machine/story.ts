@@ -1,4 +1,4 @@
-/** One sentence for each thing that happens to a key, to stand below the stage. */
+/** Builds the captions below the stage: one sentence for each event that concerns a key. */
 import type { Mark } from "../../lib/simulation/time_machine/marks.ts";
 import { silenceOf } from "../../lib/simulation/time_machine/request_records.ts";
 import { quotedValues } from "../../lib/simulation/time_machine/things.ts";
@@ -7,7 +7,7 @@ import { clientName } from "./client_names.ts";
 import type { OperationView, RunView } from "./protocol.ts";
 
 export interface Happening {
-  /** Virtual µs. */
+  /** When the event happened, in virtual µs. */
   readonly at: number;
   readonly text: string;
 }
@@ -16,7 +16,10 @@ const FAULTS = ["fault", "change"];
 const ROUTINE = ["handoff", "repair"];
 const LOSSES = ["lost", "returned"];
 
-/** The run's faults, joins and leaves, or the `acts` that are told in their place. */
+/**
+ * Returns captions for the run's faults, joins and leaves. If `acts` is given, it is returned
+ * instead.
+ */
 export function faultsTold({ marks }: RunView, acts?: readonly Happening[]): readonly Happening[] {
   return acts ??
     marks.filter(({ kind }) => FAULTS.includes(kind)).map(({ at, text }) => ({
@@ -25,20 +28,25 @@ export function faultsTold({ marks }: RunView, acts?: readonly Happening[]): rea
     }));
 }
 
-/** In the order of time. `acts` are told in place of the run's faults. */
+/**
+ * Returns all captions for a key in order of time. If `acts` is given, it replaces the captions of
+ * the run's faults.
+ */
 export function storyOf(
   run: RunView,
   key: string | null,
   acts?: readonly Happening[],
 ): Happening[] {
-  // Repairs that name no key are told unless clients keep other keys changing.
+  // Repairs that name no key are included, unless clients update other keys, which they might
+  // concern.
   const isAlone = run.operations.every((each) => each.key === key || each.act !== "update");
   const marks = run.marks.filter((mark) =>
     [...ROUTINE, ...LOSSES].includes(mark.kind) &&
     (mark.key === key || (mark.key === undefined && isAlone))
   ).map((mark) => ({ at: mark.at, text: `${lossOf(mark, run) ?? mark.text}.`, kind: mark.kind }));
   const requests = run.operations.filter((each) => each.key === key && each.client >= 0);
-  // Routine would sound like good news after a loss, until the key is written again.
+  // After a loss, routine repairs get no caption until the key is written again, as they would
+  // sound like good news.
   const isAfterLoss = (at: number) =>
     marks.some((loss) =>
       LOSSES.includes(loss.kind) && loss.at <= at &&
@@ -58,7 +66,10 @@ function lossOf({ kind, operations: [id = 0] }: Mark, run: RunView): string | nu
   return `${name}’s write of ${quotedValues(write.values)} is lost: no node has it any more`;
 }
 
-/** What a client would want to know of an ended request by `at`; null if all is as it should be. */
+/**
+ * Returns the mark, up to `at`, that shows a finished request was lost, stale, refused or had
+ * siblings. Null if none.
+ */
 export function troubleOf(
   { id, outcome, returned }: OperationView,
   { marks }: RunView,
@@ -81,13 +92,14 @@ function toldOf(operation: OperationView, run: RunView): Happening[] {
   const end = endOf(operation, name, run);
   const late = (record?.isHeard ? record.replicas : []).filter(({ outcome }) => outcome === "late")
     .toSorted((a, b) => a.endedAt - b.endedAt);
-  // The get of an update is followed by its put, which is the news by then.
+  // The get of an update has no captions for late answers, because by then its put is being shown.
   const isFollowed = act === "update" && kind === "get";
   const lates = isFollowed ? [] : late.map((replica, i) => ({
     at: Math.max(endedAt, replica.endedAt),
     text: `${end}; ${listed(late.slice(0, i + 1).map((each) => each.node))} answered late.`,
   }));
-  // These sentences would hide that of a repair, which comes while the answers arrive.
+  // A read repair happens while answers arrive, so these captions would hide its own. They mention
+  // it instead.
   const ends = [{ at: endedAt, text: `${end}.` }, ...lates].map(({ at, text }) => {
     const repaired = run.replication.readRepairs.filter((each) =>
       kind === "get" && each.key === key && each.from === record?.coordinator &&

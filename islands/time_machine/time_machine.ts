@@ -1,6 +1,9 @@
 /**
- * The time machine's state in the page: the run, the instant that is shown, and what is selected.
- * The worker executes runs; this decides what to ask it for.
+ * The time machine's state in the page: the run, the time that is shown, and the user's selections.
+ * A worker simulates the runs (`server.ts`), and this class decides what to ask it for.
+ *
+ * A *frame* is the state of all nodes at one time. A *mark* is a notable event, such as a fault or
+ * a stale read. A *fork* keeps the previous run beside a changed one, for comparison.
  */
 import { batch, computed, type Signal, signal } from "@preact/signals";
 import type { Fault } from "../../lib/faults/faults.ts";
@@ -23,7 +26,7 @@ import { keysToShow } from "./scene.ts";
 import type { TimelineServer } from "./server.ts";
 import { answerAt } from "./messages.ts";
 
-/** Virtual seconds in a real second. */
+/** The fixed playback speeds that the user can choose, in virtual seconds for each real second. */
 export const SPEEDS: readonly number[] = [
   0.001,
   0.002,
@@ -41,7 +44,7 @@ export const SPEEDS: readonly number[] = [
   100,
   1_000,
 ];
-/** In place of a speed: the run is played at its pace. */
+/** The value of `speed` that plays the run at its automatic pace instead of a fixed speed. */
 export const AUTOMATIC = 0;
 const US_PER_MS = 1_000;
 export const UNCHANGED = {
@@ -57,25 +60,28 @@ const QUESTIONS: Partial<Record<Mark["kind"], string>> = {
   refused: "Why did this request fail?",
   lost: "Why is this write lost?",
 };
-/** A longer pause of the page does not make the run jump. */
+/**
+ * The most real time that one tick counts, so that the run does not jump after the page has
+ * stalled.
+ */
 const TICK_MS_MAX = 100;
 
 interface Selected {
   readonly message: number;
-  /** Null until the worker has described it. */
+  /** The message's description. Null until the worker has sent it. */
   readonly story: MessageStory | null;
 }
 
 interface Asked {
   readonly request: number;
   readonly title: string;
-  /** When it happened, virtual µs. */
+  /** When the event in question happened, in virtual µs. */
   readonly at: number;
-  /** Null until the worker has answered. */
+  /** The answer to the question. Null until the worker has sent it. */
   readonly explanation: Explanation | null;
 }
 
-/** What most parts of the page are given: the time machine, and the run that they show. */
+/** The props of most of the page's components: the time machine, and the run that they show. */
 export interface RunProps {
   readonly machine: TimeMachine;
   readonly run: RunView;
@@ -83,58 +89,69 @@ export interface RunProps {
 
 export class TimeMachine {
   readonly main = signal<RunView | null>(null);
-  /** After a fork: the run without the latest changes. */
+  /** After a fork, the run without the latest changes. Null if there is no comparison. */
   readonly other = signal<RunView | null>(null);
   readonly frames: Readonly<Record<Side, Signal<Frame | null>>> = {
     main: signal(null),
     other: signal(null),
   };
-  /** The instant that is shown, virtual µs. */
+  /** The time in the run that is shown, in virtual µs. */
   readonly at = signal(0);
-  /** What happened at the instant of the main frame, in words. */
+  /** Descriptions of the events at exactly the time of the main run's frame. */
   readonly happened = signal<readonly string[]>([]);
   readonly speed = signal(AUTOMATIC);
-  /** Null where no automatic speed is offered. */
+  /** The pace at which the run plays at automatic speed. Null until the page has set one. */
   readonly pace = signal<Pace | null>(null);
-  /** Playing ends here, virtual µs. */
+  /** The time at which playing pauses, in virtual µs. */
   haltAt = Infinity;
-  /** Is told of each run that is ready, and whether a change, its undoing or a file has made it. */
+  /**
+   * Is called when a run is ready. `isByHand` is true if it results from an edit, an undo or an
+   * opened file.
+   */
   onRun: ((run: RunView, isByHand: boolean) => void) | null = null;
   onExplained: (() => void) | null = null;
   readonly playing = signal(false);
-  /** How far a run has come that is being executed, virtual µs; null if none is. */
+  /**
+   * The virtual time, in µs, that the simulation in progress has reached. Null if none is in
+   * progress.
+   */
   readonly progress = signal<number | null>(null);
   readonly refusal = signal<string | null>(null);
   readonly node = signal<string | null>(null);
-  /** The key that a person has chosen; null until then. */
+  /** The key that the user has chosen, or null if the default is shown. */
   readonly key = signal<string | null>(null);
-  /** The keys that can be chosen. */
+  /** The keys of the main run that the user can choose. */
   readonly keys = computed(() => this.main.value === null ? [] : keysToShow(this.main.value));
-  /** The key that the pictures show; null in a run without keys. */
+  /** The key that the pictures show. Null if the run has no keys. */
   readonly shownKey = computed(() => this.key.value ?? this.keys.value[0] ?? null);
   readonly message = signal<Selected | null>(null);
   readonly why = signal<Asked | null>(null);
   readonly titles = signal<Readonly<Record<Side, string>>>({ main: AS_IT_WAS, other: AS_IT_WAS });
-  /** That of the main run. */
+  /** How the main run came about: its source and its edits. */
   private readonly origin = signal<Origin>({
     source: null,
     link: UNCHANGED,
     title: AS_IT_WAS,
     past: [],
   });
-  /** That of the run that is being executed, or else of the main one. */
+  /** The origin of the run that is being simulated, or else that of the main run. */
   private readonly wanted = signal(this.origin.value);
   readonly past = computed(() => this.wanted.value.past);
-  /** Whether the next change keeps the run so far, to compare the two. */
+  /** True if the next edit keeps the current run beside the new one, for comparison. */
   readonly forking = signal(false);
-  /** Whether the link's run had another trace hash: another version of this program made it. */
+  /**
+   * True if the run's trace hash differs from its link's, so another version of this program made
+   * the link.
+   */
   readonly differs = signal(false);
-  /** Says that another release saved the file that was opened; otherwise null. */
+  /** A note that the opened file was saved by another release, or null. */
   readonly releaseNote = signal<string | null>(null);
   private runs = 0;
   private requests = 0;
   private readonly loader: FrameLoader;
-  /** Where to go when the run that is being opened is ready. */
+  /**
+   * The time to go to when the run that is being opened is ready. Null if no run is being opened.
+   */
   private goal: number | null = null;
 
   constructor(private readonly worker: Calls<TimelineServer>) {
@@ -145,21 +162,21 @@ export class TimeMachine {
   // Runs ------------------------------------------------------------------------------------------
 
   /**
-   * Opens a scenario: its file's text, or the object itself. A link also has what was added by hand,
-   * the instant to show (virtual µs), and the trace hash to expect.
+   * Opens a scenario, given as its file's text or as an object. `link` adds the user's faults and
+   * requests, the time to show (virtual µs), and the trace hash to expect.
    */
   open(scenario: unknown, link: Omit<LinkedRun, "scenario"> = UNCHANGED): void {
     this.key.value = typeof link.key === "string" ? link.key : null;
     void this.start({ source: scenario, link, title: AS_IT_WAS, past: [] });
   }
 
-  /** Whether the main run, or the one that is being executed, is this scenario without changes. */
+  /** True if the main run, or the run that is being simulated, is this scenario without edits. */
   isOf(scenario: unknown): boolean {
     return [this.origin.value, this.wanted.value]
       .some(({ source, past }) => source === scenario && past.length === 0);
   }
 
-  /** The run as it can be linked to; null while there is none. */
+  /** The data for a link to the main run at the current time. Null while there is no run. */
   get linked(): LinkedRun | null {
     const run = this.main.value;
     if (run === null) return null;
@@ -171,7 +188,7 @@ export class TimeMachine {
     this.edit((scenario) => withFault(scenario, fault));
   }
 
-  /** Sends a request at the instant that is shown. */
+  /** Adds a client request to the scenario, just after the current time. */
   addRequest(act: Act, key: string, node: string, item = "", options = {}): void {
     const atUs = Math.round(this.at.value) + 1;
     this.edit((scenario) =>
@@ -179,12 +196,15 @@ export class TimeMachine {
     );
   }
 
-  /** The run's trace as a file for other tools. */
+  /** Returns the run's trace as the text of a file for other tools. */
   trace(format: ExportFormat): Promise<string> {
     return this.worker.trace(format);
   }
 
-  /** Shows the run that has confirmed the explanation beside this one. */
+  /**
+   * Opens the explanation's remedy, a run in which the event does not happen, beside the current
+   * run.
+   */
   showRemedy(): void {
     const asked = this.why.value;
     const remedy = asked?.explanation?.remedy;
@@ -204,25 +224,31 @@ export class TimeMachine {
     void this.start({ ...origin, title: last.title, past }, last.scenario);
   }
 
-  /** Stops comparing. */
+  /** Closes the run that is shown for comparison. */
   join(): void {
     this.other.value = null;
     this.frames.other.value = null;
     void this.worker.join();
   }
 
-  /** Changes the scenario. The change can be undone. A run that is being opened takes none. */
+  /**
+   * Edits the scenario and simulates it again. The edit can be undone. It is ignored while a run is
+   * being opened.
+   */
   edit(change: (scenario: Scenario) => Scenario, title?: string): void {
     const [origin, run, fork] = [this.origin.value, this.main.value, this.forking.value];
     if (run === null || this.goal !== null) return;
-    // Without a comparison, changes by hand are what has happened.
+    // Outside a comparison, an edited run keeps the title "As it happened".
     const isPlain = !fork && this.other.value === null && origin.title === AS_IT_WAS;
     title ??= isPlain ? AS_IT_WAS : BY_HAND;
     const past = [...origin.past, { scenario: run.scenario, title: origin.title }];
     void this.start({ ...origin, title, past }, change(run.scenario), fork);
   }
 
-  /** Executes the `edited` scenario, or else opens the origin's source. Only the latest run counts. */
+  /**
+   * Simulates the `edited` scenario, or else the origin's source. The result is ignored if a newer
+   * run has started.
+   */
   private async start(origin: Origin, edited?: Scenario, fork = false): Promise<void> {
     const run = ++this.runs;
     const { faults, operations, mutant } = origin.link;
@@ -262,7 +288,8 @@ export class TimeMachine {
     const { source, link, title, past } = origin;
     const titles = this.titles.value;
     if (this.goal !== null) this.join();
-    // A title changes together with its picture, so frames that are still to come do not count.
+    // The old run moves aside with its current frame, so that each title appears together with its
+    // own picture.
     if (fork) {
       this.other.value = this.main.value;
       this.frames.other.value = this.frames.main.value;
@@ -276,7 +303,8 @@ export class TimeMachine {
     this.progress.value = null;
     if (past.length === 0) {
       this.differs.value = link.traceHash !== "" && link.traceHash !== view.traceHash;
-      // A link has the trace hash, which tells for certain.
+      // Only a file gets this note. A link has a trace hash, which shows for certain whether the
+      // run differs.
       this.releaseNote.value = isFile(origin)
         ? releaseNote(parseJsonText(`${source}`, "the scenario file"))
         : null;
@@ -295,11 +323,12 @@ export class TimeMachine {
     this.loader.look();
   }
 
-  /** Lets `ms` of real time pass. */
+  /** Advances the playing run by `ms` of real time, and shows any frames that have arrived. */
   tick(ms: number): void {
     batch(() => {
       this.loader.showArrived();
-      // Time waits for a changed run, so that none of the change's effect is missed.
+      // Time does not advance during a simulation, so that the user misses none of an edit's
+      // effects.
       if (!this.playing.value || this.progress.value !== null) return;
       const [at, speed, passed] = [this.at.value, this.speed.value, Math.min(ms, TICK_MS_MAX)];
       const next = speed === AUTOMATIC
@@ -312,7 +341,7 @@ export class TimeMachine {
 
   // Selecting -------------------------------------------------------------------------------------
 
-  /** Goes to the mark and asks why it happened. */
+  /** Goes to a mark, and asks the worker why it happened. Null closes the explanation. */
   askWhy(mark: Mark | null): void {
     const index = mark === null ? -1 : this.main.value?.marks.indexOf(mark) ?? -1;
     if (mark === null || index === -1) {
@@ -323,7 +352,7 @@ export class TimeMachine {
     void this.worker.explain(index).then(onAnswer);
   }
 
-  /** Goes to the end of a request that was served, and asks what took the time. */
+  /** Goes to the end of a successful request, and asks the worker how it was served. */
   askWhyServed({ id, key, kind, endedAt }: OperationView): void {
     const onAnswer = this.ask(
       `Why did this ${kind === "get" ? "read" : kind === "list" ? "listing" : "write"} succeed?`,
@@ -333,7 +362,10 @@ export class TimeMachine {
     void this.worker.explainServed(id).then(onAnswer);
   }
 
-  /** Shows the question. Returns a function that shows its answer, if the question is still open. */
+  /**
+   * Shows a "Why?" question. Returns a function that shows its answer, if that question is still
+   * open by then.
+   */
   private ask(title: string, at: number, key?: string): (answer: Explanation | null) => void {
     this.playing.value = false;
     if (key !== undefined) this.key.value = key;

@@ -50,7 +50,7 @@ Deno.test("time machine: a change by hand is the same run as its scenario from a
   assert.equal(machine.at.value, 400_000);
   assert.equal(changed.traceHash, runScenario(changed.scenario).traceHash);
   assert.notEqual(changed.traceHash, run.traceHash);
-  // The run without the changes is still there, until it is closed.
+  // The run without the changes stays until the comparison is closed.
   assert.equal(machine.other.value?.traceHash, run.traceHash);
   assert.equal(machine.frames.other.value?.nodes[2]?.state, "up");
   machine.goTo(450_000);

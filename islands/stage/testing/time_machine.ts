@@ -5,7 +5,10 @@ import { CartStage } from "../cart_stage.ts";
 import { readPlot } from "../plot.ts";
 import { workerOnThread } from "./worker_on_thread.ts";
 
-/** A time machine whose worker runs in this thread, and what it takes to wait for it. */
+/**
+ * Returns a time machine whose worker runs in this thread, and a function that waits until it is
+ * idle.
+ */
 export function timeMachine(server = new TimelineServer()) {
   const machine = new TimeMachine(connect<TimelineServer>(workerOnThread(server)).calls);
   const settled = async () => {
@@ -17,7 +20,10 @@ export function timeMachine(server = new TimelineServer()) {
   return { machine, settled };
 }
 
-/** The front page at that address, without a browser. With `isStill`, as with reduced motion. */
+/**
+ * Opens the front page with this query, without a browser. `isStill` simulates a preference for
+ * reduced motion.
+ */
 export async function staged(query = "", isStill = true) {
   const { machine, settled } = timeMachine();
   const stage = new CartStage(machine, isStill);

@@ -1,6 +1,6 @@
 import { serve } from "../../../lib/worker_calls.ts";
 
-/** A worker that serves `api` in this thread. */
+/** Returns a fake `Worker` that serves `api` in this thread. */
 export function workerOnThread(api: object): Worker {
   const [worker, scope] = [new EventTarget(), new EventTarget()];
   const postTo = (target: EventTarget) => (data: unknown) =>

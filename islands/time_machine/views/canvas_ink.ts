@@ -1,4 +1,4 @@
-/** The page's colours for drawings on a canvas, which style sheets do not reach. */
+/** Reads the page's CSS colours for drawing on a canvas, where style sheets do not apply. */
 export type Ink = Readonly<Record<keyof typeof VARIABLES, string>>;
 
 const VARIABLES = {
@@ -11,7 +11,10 @@ const VARIABLES = {
   bad: "--bad",
 };
 
-/** Read for every drawing: the system's theme may change at any time. */
+/**
+ * Returns the current colours. Call it for every drawing, because the system's theme may change at
+ * any time.
+ */
 export function inkOf(element: Element): Ink {
   const style = getComputedStyle(element);
   return Object.fromEntries(

@@ -1,11 +1,14 @@
-/** Words on a canvas that never cover each other: a label without room is left out. */
+/**
+ * Draws labels on a canvas so that they never overlap. A label for which there is no room is left
+ * out.
+ */
 import type { Point } from "../../../components/ring/ring_geometry.ts";
 import type { Ink } from "./canvas_ink.ts";
 
 const HEIGHT = 14;
 const CHARACTERS_MAX = 40;
 
-/** A rectangle, by its centre. */
+/** A rectangle whose `x` and `y` are its centre. */
 interface Box extends Point {
   readonly width: number;
   readonly height: number;
@@ -13,11 +16,14 @@ interface Box extends Point {
 
 export interface Label {
   readonly text: string;
-  /** Where its centre may be, the best place first. */
+  /** The candidate positions for the label's centre, the best first. */
   readonly places: readonly Point[];
 }
 
-/** Earlier labels get their room first. All stay between `left` and `right`, in CSS pixels. */
+/**
+ * Draws the labels between `left` and `right`, in CSS pixels. Earlier labels have priority for
+ * space.
+ */
 export function drawLabels(
   context: CanvasRenderingContext2D,
   ink: Ink,

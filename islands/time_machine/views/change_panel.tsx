@@ -1,4 +1,7 @@
-/** Changes by hand at the shown instant. Each is an edit of the scenario, and can be taken back. */
+/**
+ * The "Change" tab, where the user adds requests and faults at the current time. Each edit can be
+ * undone.
+ */
 import { useSignal } from "@preact/signals";
 import { QuietButton, SecondaryButton } from "../../../components/buttons.tsx";
 import { DurationInput, SelectField } from "../../../components/fields.tsx";
@@ -45,7 +48,7 @@ export function ChangePanel({ machine, run }: RunProps) {
   );
 }
 
-/** The shown instant, which can be typed. */
+/** An input that shows the current time in the run, and jumps to a time that the user types. */
 export function TimeField({ machine, run }: RunProps) {
   const typed = useSignal<string | null>(null);
   const endMs = run.shownUntil / 1_000;
@@ -147,7 +150,7 @@ function RequestForm({ machine, node }: { readonly machine: TimeMachine; readonl
   );
 }
 
-/** The selected message in words, what caused it, and what can be done to it. */
+/** Describes the selected message and its causes, with buttons to lose or delay it. */
 export function MessagePanel({ machine, run }: RunProps) {
   const selected = machine.message.value;
   if (selected === null) return null;

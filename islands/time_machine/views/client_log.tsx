@@ -1,4 +1,4 @@
-/** What the clients have written and read up to the shown instant, each with its result. */
+/** The log of the clients' requests up to the current time, each with its result. */
 import { useComputed } from "@preact/signals";
 import { useEffect, useRef } from "preact/hooks";
 import { QuietButton } from "../../../components/buttons.tsx";
@@ -11,7 +11,8 @@ const LINES_MAX = 50;
 export function ClientLog(
   { machine, run, linesMax = LINES_MAX }: RunProps & { readonly linesMax?: number },
 ) {
-  // The list is drawn again only when a request begins or ends, not for every frame.
+  // The log depends on the last start or end of a request, so that it is not re-rendered for every
+  // frame.
   const lastChange = useComputed(() => {
     const now = machine.at.value;
     let last = -1;

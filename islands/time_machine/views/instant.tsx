@@ -1,7 +1,10 @@
 import { formatMs } from "../../../lib/text/format.ts";
 import type { TimeMachine } from "../time_machine.ts";
 
-/** The shown instant, in words. On its own, so that only it is drawn again while time passes. */
+/**
+ * Shows the current time in the run. It is its own component, so that only it is re-rendered while
+ * the run plays.
+ */
 export function Instant({ machine }: { readonly machine: TimeMachine }) {
   return <>{formatMs(machine.at.value / 1_000)}</>;
 }

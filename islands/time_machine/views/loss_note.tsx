@@ -1,4 +1,6 @@
-/** Says below the stage that ranges are lost or in doubt, and offers what an operator can do. */
+/**
+ * The warning below the stage that ranges are lost or in doubt, with a button to accept the loss.
+ */
 import { QuietButton } from "../../../components/buttons.tsx";
 import type { Frame } from "../../../lib/simulation/time_machine/frame.ts";
 import { listed, plural, wordFor } from "../../../lib/text/format.ts";

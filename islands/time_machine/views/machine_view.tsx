@@ -1,4 +1,4 @@
-/** A run with everything to look at it: picture, panels, space-time diagram. */
+/** The time machine's layout: a run's picture, the panels beside it, and the space-time diagram. */
 import { untracked, useSignal, useSignalEffect } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef } from "preact/hooks";
@@ -22,17 +22,20 @@ import { WhyPanel } from "./why_panel.tsx";
 const SPANS_MS: readonly number[] = [2, 5, 10, 20, 50, 100, 200, 500, 1_000, 5_000];
 const SPAN_MS = 20;
 
-/** A time machine with its worker. Null on the server and without scripts. */
+/** Creates a time machine and starts its worker. Returns null on the server and without scripts. */
 export function createMachine(script: string | null): TimeMachine | null {
   if (typeof document === "undefined" || script === null) return null;
   return new TimeMachine(connect<TimelineServer>(new Worker(script, { type: "module" })).calls);
 }
 
-/** Lets the machine's time pass while it plays. At rest the page asks for no frame of the screen. */
+/**
+ * Advances the machine on every animation frame while it plays. A paused page requests no animation
+ * frames.
+ */
 export function useTicks(machine: TimeMachine | undefined): void {
   useSignalEffect(() => {
     if (machine?.playing.value) return everyFrame((ms) => machine.tick(Math.max(0, ms)));
-    // A state that arrived just before the halt still waits to be shown.
+    // One last tick shows any frame that arrived just before the pause.
     untracked(() => machine?.tick(0));
     return undefined;
   });
@@ -42,7 +45,7 @@ interface SidesProps extends RunProps {
   readonly draw: (side: Side, run: RunView) => ComponentChildren;
 }
 
-/** The run's picture, and after a fork the same picture of the other run beside it. */
+/** Draws the run's picture and, after a fork, the same picture of the other run beside it. */
 export function Sides({ machine, run, draw }: SidesProps) {
   const other = machine.other.value;
   if (other === null) return <>{draw("main", run)}</>;
@@ -62,24 +65,27 @@ export function Sides({ machine, run, draw }: SidesProps) {
 }
 
 interface MachineProps extends RunProps {
-  /** Given on a lesson's page. */
+  /** The options for a lesson's page. Absent on other pages. */
   readonly lesson?: InLesson;
-  /** The picture with its time bar. A drawer has none, and leaves explanations to its page too. */
+  /**
+   * The picture with its time bar. It is absent in the front page's drawer, which then shows no
+   * explanations either.
+   */
   readonly picture?: ComponentChildren;
-  /** What the picture needs beside it. */
+  /** Extra content to show beside the picture, such as a view's panel. */
   readonly aside?: ComponentChildren;
   readonly onCloseWhy?: () => void;
 }
 
 /**
- * Reads no signal that changes with each frame: only the parts that show time are drawn again while
- * it passes.
+ * Lays out the time machine. It reads no signal that changes with each frame, so that only the
+ * parts that depend on time are re-rendered while the run plays.
  */
 export function MachineView({ machine, run, lesson, picture, aside, onCloseWhy }: MachineProps) {
   const other = machine.other.value;
   const isDrawer = picture === undefined;
   const top = useRef<HTMLDivElement>(null);
-  // A comparison is read from its first title on.
+  // When a comparison opens, the page scrolls up to the title of its first run.
   useEffect(() => {
     const isAbove = (top.current?.getBoundingClientRect().top ?? 0) < 0;
     if (other !== null && isAbove && !isDrawer) top.current?.scrollIntoView();
@@ -128,7 +134,7 @@ function Panels({ lesson, ...shown }: RunProps & { readonly lesson: InLesson | u
   return (
     <Tabs
       label="The run"
-      // Outside a lesson, the view of gossip shows the beliefs.
+      // Only lessons have the "Beliefs" tab. Elsewhere, the gossip view shows the same.
       tabs={tabs.filter(({ id }) => id !== "beliefs" || lesson !== undefined)}
       selected={tab.value}
       onSelect={(id) => tab.value = id}
@@ -164,7 +170,7 @@ function Diagram({ machine, run }: RunProps) {
   );
 }
 
-/** What happened at the instant at which the time stands still. */
+/** Describes the events at the current time, while the run is paused. */
 function Happened({ machine }: { readonly machine: TimeMachine }) {
   return (
     <p class="time-happened" aria-live="polite">
@@ -176,8 +182,8 @@ function Happened({ machine }: { readonly machine: TimeMachine }) {
 const IN_FLIGHT_MAX = 24;
 
 /**
- * The messages of this instant as buttons, for those who cannot click a line. While time passes nobody
- * can click them either.
+ * Lists the messages in flight as buttons, for users who cannot click a line in the diagram. The
+ * list is hidden while the run plays, because it would change too fast.
  */
 function InFlight({ machine, run }: RunProps) {
   if (machine.playing.value) return <p class="in-flight">Pause to choose a message from a list.</p>;

@@ -1,4 +1,7 @@
-/** What a node's menu does to a run that is not the front page's own. Each act edits its scenario. */
+/**
+ * The actions of a node's menu in any run other than the front page's script. Each action edits the
+ * scenario.
+ */
 import type { NodeActs } from "../../../components/stage/node_acts.ts";
 import { withRoomFor } from "../../../lib/simulation/time_machine/room.ts";
 import { FAULT_MS, nodeFault, TIMED_ACTS } from "../edits.ts";
@@ -6,10 +9,13 @@ import { LastingFaults } from "../lasting_faults.ts";
 import type { RunView } from "../protocol.ts";
 import type { TimeMachine } from "../time_machine.ts";
 
-/** The next whole µs, in ms: the shown instant has happened. */
+/**
+ * Returns the time for an edit, in milliseconds: 1 µs after the current time, whose events have
+ * already happened.
+ */
 const nextMs = (machine: TimeMachine) => (Math.round(machine.at.peek()) + 1) / 1_000;
 
-/** Faults that last until they are undone. */
+/** Returns the menu actions whose faults last until the user undoes them. */
 export function lastingActs(machine: TimeMachine, { scenario, processes }: RunView): NodeActs {
   const now = () => new LastingFaults(scenario.faults, processes.slice(1), nextMs(machine));
   return {
@@ -23,13 +29,16 @@ export function lastingActs(machine: TimeMachine, { scenario, processes }: RunVi
   };
 }
 
-/** Does what `admin accept-loss` does, at the instant that is shown. */
+/** Adds the equivalent of `admin accept-loss` to the run at the current time. */
 export function acceptLoss(machine: TimeMachine): void {
   machine.addFault({ kind: "accept-loss", atMs: nextMs(machine) });
   machine.goTo(nextMs(machine) * 1_000);
 }
 
-/** Short faults, as a lesson's judge expects them. `isAllowed` is asked for each act and node. */
+/**
+ * Returns menu actions whose faults last `forMs`, as lessons' tasks expect. `isAllowed` filters
+ * them for each node.
+ */
 export function timedActs(
   machine: TimeMachine,
   { processes }: RunView,

@@ -1,4 +1,4 @@
-/** What the time machine shows beside the ring: events, keys, beliefs. */
+/** The time machine's tabs "Events", "Keys" and "Beliefs", beside the picture. */
 import { useComputed } from "@preact/signals";
 import { QuietButton } from "../../../components/buttons.tsx";
 import { DataTable } from "../../../components/data_table.tsx";
@@ -12,7 +12,7 @@ import type { RunView } from "../protocol.ts";
 import { Scenes } from "../scene.ts";
 import type { RunProps, TimeMachine } from "../time_machine.ts";
 
-/** The sign and the name of each kind of mark. */
+/** The symbol and the name of each kind of mark. */
 const MARK_SIGNS: Readonly<Record<MarkKind, readonly [sign: string, name: string]>> = {
   fault: ["!", "fault"],
   stale: ["‹", "stale read"],
@@ -30,10 +30,10 @@ const MARK_SIGNS: Readonly<Record<MarkKind, readonly [sign: string, name: string
 const MARKS_SHOWN_MAX = 200;
 const SELF_EXPLAINING: readonly MarkKind[] = ["fault", "change", "hint", "handoff", "repair"];
 
-/** Everything worth a look, each with a button that goes there. */
+/** Lists the run's notable events, each as a button that jumps to it. */
 export function MarksPanel({ machine, run }: RunProps) {
   const { marks } = run;
-  // The last marks before this instant, and the next ones.
+  // The list is limited to the marks just before and after the current time.
   const past = useComputed(() => marks.filter(({ at }) => at <= machine.at.value).length);
   const middle = past.value;
   const from = Math.max(0, Math.min(middle - 100, marks.length - MARKS_SHOWN_MAX));
@@ -149,7 +149,10 @@ function KeyItem({ item: { key, owners, copies, isEqual }, run, isOnly }: KeyIte
   );
 }
 
-/** Who believes what of whom: rows believe, columns are believed in. */
+/**
+ * The matrix of failure detection: each row shows what one node believes about the node in each
+ * column.
+ */
 export function BeliefsPanel({ machine }: { readonly machine: TimeMachine }) {
   const frame = machine.frames.main.value;
   if (frame === null) return null;

@@ -1,4 +1,6 @@
-/** The run as a whole: its link, its file, and what the checkers found. */
+/**
+ * The time machine's "Run" tab: the results of the checks, and ways to link, save and open a run.
+ */
 import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import { QuietButton, SecondaryButton } from "../../../components/buttons.tsx";
@@ -18,12 +20,14 @@ import { useEffect } from "preact/hooks";
 
 const FILE = "run.json";
 
-/** How the time machine differs on a lesson's page. */
+/** The options with which a lesson's page adapts the time machine. */
 export interface InLesson {
-  /** Keeps back what the checks found, which would solve an exercise. */
+  /**
+   * If true, the checks' findings are hidden, because they would give away an exercise's solution.
+   */
   readonly hidesFindings: boolean;
   readonly firstTab: string | null;
-  /** The only tool, in place of the tabs and the diagram. */
+  /** A panel to show in place of the tabs and the space-time diagram. */
   readonly panel?: ComponentChildren;
 }
 
@@ -31,7 +35,10 @@ interface RunPanelProps extends RunProps {
   readonly lesson: InLesson | undefined;
 }
 
-/** Puts the run and its instant into the page's address. A lesson's address always opens the lesson. */
+/**
+ * A button that puts the run and its time into the page's URL. In a lesson it shows a link instead,
+ * because a lesson's URL always opens the lesson.
+ */
 function LinkButton(
   { machine, isInLesson = false }: { readonly machine: TimeMachine; readonly isInLesson?: boolean },
 ) {

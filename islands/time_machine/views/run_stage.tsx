@@ -1,4 +1,4 @@
-/** A simulated run on the stage, at the instant that its time machine shows. */
+/** Draws a simulated run on the stage, at its time machine's current time. */
 import type { ComponentChildren } from "preact";
 import { useMemo } from "preact/hooks";
 import { spanOf } from "../../../components/ring/track_geometry.ts";
@@ -15,18 +15,21 @@ import { LossNote } from "./loss_note.tsx";
 interface RunStageProps extends RunProps {
   readonly side?: Side;
   readonly acts?: NodeActs | undefined;
-  /** Without it, a loss is only shown. */
+  /**
+   * Is called when the user accepts a loss of ranges. If absent, a loss is shown without that
+   * button.
+   */
   readonly onAcceptLoss?: (() => void) | undefined;
-  /** `partitions` draws the hash space around the nodes. */
+  /** What to draw over the stage. The value "partitions" draws the hash space around the nodes. */
   readonly layer?: "partitions" | ((layout: Layout) => ComponentChildren) | undefined;
   readonly hasBand?: boolean;
-  /** A caption. */
+  /** A caption to show below the stage. */
   readonly children?: ComponentChildren;
-  /** The requests whose quorums are drawn, in place of the latest ones. */
+  /** The ids of the requests whose quorums are drawn. By default, the latest requests are drawn. */
   readonly requests?: readonly number[] | undefined;
-  /** The key to show, in place of the one that the time machine follows. */
+  /** The key to show. By default, it is the time machine's `shownKey`. */
   readonly item?: string | null;
-  /** Leaves out gossip and the other messages that are about no key. */
+  /** If true, gossip and other messages that concern no key are not drawn. */
   readonly isQuiet?: boolean;
 }
 
@@ -73,7 +76,7 @@ export function RunStage(props: RunStageProps) {
   );
 }
 
-/** Nothing while the run has only one key. */
+/** A select for the key that the pictures show. It renders nothing if the run has only one key. */
 export function KeyChoice({ machine }: { readonly machine: TimeMachine }) {
   const shown = machine.shownKey.value;
   const keys = [...new Set([...machine.keys.value, shown ?? ""])];

@@ -1,6 +1,6 @@
 /**
- * A space-time diagram (Lamport, 1978) around the shown instant: time runs to the right, each process
- * has a line, and each message goes from one line to another.
+ * A space-time diagram (Lamport, 1978) around the current time. Time runs to the right, each
+ * process has a horizontal line, and each message is an arrow from one line to another.
  */
 import { useEffect, useRef } from "preact/hooks";
 import { chipClass } from "../../../components/stage/chips.tsx";
@@ -23,7 +23,7 @@ const MESSAGES_SHOWN_MAX = 3_000;
 const HIT_DISTANCE = 9;
 
 interface SpaceTimeProps extends RunProps {
-  /** The time that the drawing spans, µs. */
+  /** The length of time that the diagram covers, in virtual µs. */
   readonly spanUs: number;
 }
 
@@ -82,7 +82,10 @@ const timeAt = (x: number, { from, spanUs, width }: Scale) =>
   from + Math.max(0, x - LABELS) / (width - LABELS) * spanUs;
 const yOf = (process: number, { lane }: Scale) => TOP + (process + 0.5) * lane;
 
-/** The ends of a message's line. A message that is still on its way ends at the edge. */
+/**
+ * Returns the end points of a message's line. A message that is still in flight ends beyond the
+ * right edge.
+ */
 function lineOf(message: MessageView, scale: Scale) {
   const end = Math.min(message.endedAt, scale.from + 2 * scale.spanUs);
   return {
@@ -95,9 +98,9 @@ function lineOf(message: MessageView, scale: Scale) {
 
 interface Moment extends Scale {
   readonly run: RunView;
-  /** The key that the page follows. */
+  /** The key that the page shows, or null. */
   readonly item: string | null;
-  /** Virtual µs. */
+  /** The current time in the run, in virtual µs. */
   readonly at: number;
   readonly selected: number | null;
 }
@@ -152,7 +155,10 @@ function draw(context: CanvasRenderingContext2D, props: Moment): void {
   drawLabels(context, ink, labelsOf(messages, props), { left: LABELS, right: width });
 }
 
-/** As on the stage, a message has the colour of the newest version that it carries of the page's key. */
+/**
+ * Returns a message's colour. As on the stage, it is that of the newest version of the shown key in
+ * the message.
+ */
 function colourOf(
   { index, isLost }: MessageView,
   { run, item }: Moment,
@@ -166,7 +172,10 @@ function colourOf(
   return style.getPropertyValue(`--${chipClass(chip)}`) || ink.text;
 }
 
-/** The selected message comes first, and then those nearest to the instant, as room is scarce. */
+/**
+ * Returns the messages' labels in order of priority: the selected message, then those nearest to
+ * the current time.
+ */
 function labelsOf(messages: readonly MessageView[], moment: Moment): Label[] {
   const { run, at, selected } = moment;
   const distance = ({ index, sentAt, endedAt }: MessageView) =>
@@ -174,7 +183,7 @@ function labelsOf(messages: readonly MessageView[], moment: Moment): Label[] {
   return messages.filter(({ index }) => run.labels[index])
     .toSorted((a, b) => distance(a) - distance(b)).slice(0, LABELLED_MAX).map((message) => {
       const { x1, y1, x2, y2 } = lineOf(message, moment);
-      // Between two lanes, where the label hides no arrow's end.
+      // A label goes halfway between two process lines, where it hides no end of an arrow.
       const gaps = Math.max(1, Math.abs(message.to - message.from));
       const places = Array.from({ length: gaps }, (_, i) => (i + 0.5) / gaps)
         .map((share) => ({ x: x1 + (x2 - x1) * share, y: y1 + (y2 - y1) * share }));
@@ -215,7 +224,10 @@ function arrowHead(
   context.fill();
 }
 
-/** The index of the message that is drawn nearest to the place; null if none is near. */
+/**
+ * Returns the index of the message whose line is nearest to a point, or null if none is close
+ * enough.
+ */
 function nearest(
   messages: readonly MessageView[],
   { x, y }: { readonly x: number; readonly y: number },

@@ -1,4 +1,7 @@
-/** Why something happened, told from the run itself, and the run that has confirmed its cause. */
+/**
+ * The "Why?" panel, which explains an event from the run's evidence, and offers a run in which it
+ * does not happen.
+ */
 import { useEffect, useRef } from "preact/hooks";
 import { QuietButton, SecondaryButton } from "../../../components/buttons.tsx";
 import { formatMs } from "../../../lib/text/format.ts";
@@ -12,7 +15,7 @@ interface WhyProps {
 export function WhyPanel({ machine, onClose = () => machine.askWhy(null) }: WhyProps) {
   const asked = machine.why.value;
   const panel = useRef<HTMLElement>(null);
-  // In a narrow window it opens below the fold.
+  // The panel is scrolled into view, because in a narrow window it opens off screen.
   useEffect(() => void panel.current?.scrollIntoView({ block: "nearest" }), [asked?.request]);
   if (asked === null) return null;
   const { title, explanation } = asked;
