@@ -9,7 +9,7 @@ Deno.test("every valid choice of N, R and W is explained, and no other", () => {
     explainQuorum(3, 1, 3)?.failures ?? "",
     /2 can be down for reads and none for writes/,
   );
-  // A key of three nodes has three replicas, whatever N says.
+  // On three nodes a key has only three replicas, even if N is higher.
   assert.equal(explainQuorum(5, 2, 2, 3)?.overlapping, true);
   assert.match(explainQuorum(5, 2, 2, 3)?.rule ?? "", /= 4 > 3, the owners on 3 nodes/);
   assert.match(explainQuorum(5, 3, 2, 3)?.failures ?? "", /none can be down for reads and 1 for/);

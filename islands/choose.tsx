@@ -1,4 +1,7 @@
-/** How many nodes, and which N, R and W. The model answers at once; the simulation runs in the page. */
+/**
+ * The page that recommends a number of nodes, and N, R and W. An analytic model answers at once,
+ * and a simulation in the browser then tests that answer.
+ */
 import { useSignal } from "@preact/signals";
 import type { JSX } from "preact";
 import { useEffect, useMemo } from "preact/hooks";
@@ -22,11 +25,11 @@ import { formatAbout } from "../lib/text/format.ts";
 export interface ChoosePageProps {
   readonly values: FieldValues;
   readonly view: ChoiceView;
-  /** Null without scripts. */
+  /** The URLs of the workers' scripts. Null if the page is served without scripts. */
   readonly scripts: RunScripts | null;
 }
 
-/** Waits for the end of the typing. */
+/** How long typing must pause before the answer is recomputed. */
 const ANSWER_AFTER_MS = 400;
 const MEASURED = { latency: "inside a zone", zoneLatency: "between zones" };
 
@@ -35,7 +38,8 @@ export default function ChoosePage(first: ChoosePageProps) {
   const values = useSignal(first.values);
   const answered = useSignal({ values: first.values, view: first.view });
   const change = (name: string, value: string) => values.value = { ...values.value, [name]: value };
-  // A static site has rendered the page without its query.
+  // The form is filled from the URL's query, because a static site renders the page without that
+  // query.
   useEffect(() => void (values.value = valuesOf(FIELDS, new URLSearchParams(location.search))), []);
   useEffect(() => {
     simulation.forget();

@@ -1,4 +1,7 @@
-/** Two runs of an experiment: their plots over each other, and what differs. */
+/**
+ * The page that compares two runs of an experiment: it overlays their plots, and lists what
+ * differs.
+ */
 import type { ComparisonView, RunView } from "../contract/run_api.ts";
 import { formatAbout, formatCount, plural } from "../lib/text/format.ts";
 import { DataTable } from "../components/data_table.tsx";
@@ -93,7 +96,8 @@ function differenceSentence(
   if (first === undefined) {
     return `All ${formatCount(compared)} figures that both runs have are equal.`;
   }
-  // A row has its settings, and then the figure's name, both values and the change.
+  // The last four cells of a row are the figure's name, both values and the change. The rest are
+  // its settings.
   const place = first.slice(0, -4).map((value, i) => `${heads[i]}: ${value}`).join("; ");
   const [figure, a, b] = first.slice(-4).map((value) => value ?? "missing");
   return `“${figure}” is ${a} in ${heads.at(-3)} and ${b} in ${heads.at(-2)}${

@@ -1,6 +1,6 @@
 /**
- * An experiment: its question, the form that runs it, and its runs so far. The form is made from the
- * declarations of the parameters and works without scripts.
+ * The page of one experiment: its question, the form that runs it, and its runs so far. The form is
+ * generated from the declarations of the parameters, and works without scripts.
  */
 import type { JSX } from "preact";
 import { useMemo } from "preact/hooks";
@@ -24,7 +24,10 @@ export interface ExperimentPageProps {
   readonly picture: Picture | null;
   readonly start: RunFormStart;
   readonly runs: readonly RunView[];
-  /** Without a dashboard, runs go on in the page; null with one. */
+  /**
+   * The scripts that run experiments in the browser on a static site. Null if a dashboard runs
+   * them.
+   */
   readonly scripts: RunScripts | null;
 }
 
@@ -40,7 +43,7 @@ const ENGINES: Readonly<Record<Engine, readonly [title: string, why: string]>> =
   model: ["Model", "A closed form or random draws, without the protocol. The fastest."],
 };
 
-/** Waits for the end of the typing. */
+/** How long typing must pause before the form's values are checked. */
 const CHECK_AFTER_MS = 250;
 
 export default function ExperimentPage(
@@ -130,7 +133,10 @@ function RunForm({ model }: { readonly model: RunFormModel }): JSX.Element {
   );
 }
 
-/** A problem that belongs to a field is shown there. */
+/**
+ * Returns the problem to show above the result, or null if all of its errors are shown at their
+ * fields.
+ */
 function generalProblem(model: RunFormModel) {
   const problem = model.problem.value;
   const names = new Set(model.fields.map(({ name }) => name));

@@ -1,4 +1,4 @@
-/** The catalogue: each experiment as a question with the shape of its answer. */
+/** The catalogue page, which shows each experiment as a question with a thumbnail of its result. */
 import { useSignal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
 import { ExperimentPicture } from "../components/runs/experiment_picture.tsx";
@@ -12,7 +12,10 @@ import { RunsApi } from "./experiments/runs_api.ts";
 interface ExperimentsPageProps {
   readonly chapters: readonly ChapterView[];
   readonly runs: readonly RunView[];
-  /** Whether runs are kept. On a static site they go on in the page, and are gone with it. */
+  /**
+   * True if a dashboard stores the runs. On a static site they run in the browser, and end with the
+   * page.
+   */
   readonly keepsRuns: boolean;
 }
 
@@ -90,7 +93,7 @@ function Card({ experiment }: { readonly experiment: ExperimentCard }) {
   );
 }
 
-/** The running run and those that wait, in their order. */
+/** Lists the current run and the queued runs, in the order in which they will run. */
 function OpenRuns({ runs }: { readonly runs: readonly RunView[] }) {
   return (
     <section class="callout open-runs" aria-labelledby="open-runs-title">

@@ -1,6 +1,7 @@
 /**
- * Which N, R and W suit these latencies? PBS (Bailis et al., VLDB 2012) predicts how stale reads are
- * and how long requests take. Works without scripts: the server answers then.
+ * The PBS page, which finds the N, R and W that suit given latencies. PBS (Bailis et al., VLDB
+ * 2012) predicts how stale reads are and how long requests take. Without scripts, the server
+ * computes the answer.
  */
 import type { JSX } from "preact";
 import { useEffect, useMemo } from "preact/hooks";
@@ -33,13 +34,13 @@ import { workbenchQuestion } from "./pbs/workbench_question.ts";
 
 export interface PbsPageProps {
   readonly state: PbsState;
-  /** Null when the question has errors. */
+  /** The answer and plots that the server computed. Null if the form has errors. */
   readonly view: PbsView | null;
-  /** What was wrong with pasted samples. */
+  /** Why the latency samples that were posted cannot be read, or null. */
   readonly samplesError: string | null;
-  /** What was read from pasted samples. */
+  /** A summary of the latency samples that were posted, or null if none were read. */
   readonly samplesSummary: string | null;
-  /** The addresses of the workers' scripts; null without scripts. */
+  /** The URLs of the workers' scripts. Null if the page is served without scripts. */
   readonly scripts: { readonly trials: string; readonly services: string } | null;
 }
 
@@ -57,7 +58,8 @@ export default function PbsPage(
     [],
   );
   useEffect(() => {
-    // A static site has rendered the page without its query.
+    // The form is filled from the URL's query, because a static site renders the page without that
+    // query.
     const { values, chosen } = stateAt(new URL(location.href));
     void session.choose(chosen);
     void session.ask(values);
@@ -106,7 +108,7 @@ export default function PbsPage(
   );
 }
 
-/** The link in the address bar always shows what is on the page. */
+/** Writes the page's state into its URL, so that the URL is always a link to what is shown. */
 function keepAddress({ values, chosen }: PbsSession): void {
   const address = pbsAddress({ values: values.value, chosen: chosen.value });
   history.replaceState(null, "", address);

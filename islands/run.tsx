@@ -1,4 +1,4 @@
-/** One run: its progress, its report, and what can be done with it. */
+/** The page of one run: its progress, its report, and the actions on it. */
 import { useEffect, useMemo } from "preact/hooks";
 import { ActForm } from "../components/act_form.tsx";
 import { ProblemNote } from "../components/problem_note.tsx";
@@ -18,7 +18,7 @@ export interface RunPageProps {
   readonly run: RunView;
   readonly question: string;
   readonly report: ReportView | null;
-  /** Other runs of the same experiment with a result, newest first. */
+  /** The other runs of the same experiment that have a result, newest first. */
   readonly others: readonly RunView[];
 }
 
@@ -86,7 +86,10 @@ function NoReport({ run }: { readonly run: RunView }) {
   return <EmptyState title="No point is done yet">Resume the run to get a result.</EmptyState>;
 }
 
-/** Forms, so that they work without scripts. */
+/**
+ * The buttons that stop, resume or repeat a run. They are forms and links, so they work without
+ * scripts.
+ */
 function RunActions({ model }: { readonly model: RunModel }) {
   const run = model.run.value;
   const busy = model.busy.value;
@@ -115,7 +118,7 @@ function RunActions({ model }: { readonly model: RunModel }) {
   );
 }
 
-/** The form with the values of this run. */
+/** Returns the URL of the experiment's form, filled in with this run's values. */
 function formUrlOf({ links, engine, seed, set }: RunView): string {
   const url = links.experiment;
   if (url.includes("?")) return url;
@@ -146,17 +149,22 @@ function CompareForm(
   );
 }
 
-/** Follows the run until it ends. Returns a function that stops that. */
+/**
+ * Feeds the run's events into the model until the run ends. Returns a function that closes the
+ * stream.
+ */
 function follow(model: RunModel): () => void {
   const stream = new EventSource(`/api/runs/${model.run.peek().id}/events`);
   stream.addEventListener("run", (message) => {
     const run = JSON.parse(message.data) as RunView;
-    // The server ends the stream; without this, the browser would connect again.
+    // The server ends the stream of a finished run. Unless it is closed here, the browser
+    // reconnects.
     if (!isOpen(run.state)) stream.close();
     model.apply(run);
   });
   stream.onerror = () => {
-    // A refused stream does not tell why. The run may have been deleted while the page was hidden.
+    // A refused stream gives no reason, so the run is fetched. It may have been deleted while the
+    // page was hidden.
     if (stream.readyState === EventSource.CLOSED) void model.refresh();
   };
   return () => stream.close();

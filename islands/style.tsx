@@ -1,4 +1,7 @@
-/** The parts that all pages share, each in its states. A new part belongs here too. */
+/**
+ * The style guide at `/style`, which shows every shared component in each of its states. Add new
+ * components here.
+ */
 import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import { QuietButton, SecondaryButton } from "../components/buttons.tsx";
@@ -207,7 +210,7 @@ const MARKS: readonly TimeMark[] = [
   { at: 3_000, kind: "repair", text: "n3 runs again" },
 ];
 
-/** Nothing plays here, so Play only shows its two states. */
+/** Shows the time bar. There is no run, so Play only toggles the button. */
 function TimeBarPart() {
   const [at, isPlaying] = [useSignal(310), useSignal(false)];
   return (
@@ -225,7 +228,7 @@ function TimeBarPart() {
   );
 }
 
-/** Two minutes of a cluster that never was. */
+/** Shows the time plots with two minutes of made-up data. */
 function TimePlotsPart() {
   const from = Date.UTC(2026, 0, 1, 12);
   const seconds = Array.from({ length: 121 }, (_, i) => i);

@@ -78,9 +78,9 @@ Deno.test("zoom: in steps to a place and back, along the ring, with the ranges i
   assert.ok(seen.includes(64) && seen.length < 20, seen.join());
   assert.deepEqual(zoomed(near, false, 0), WHOLE_RING);
   assert.ok(moved({ factor: 4, turn: 0.01 }, false).turn > 0.9);
-  // Too many to name.
+  // With 1,024 ranges, too many are in view to label any.
   assert.deepEqual(rangesInView(new Ring(ringState(1_024), 3), near), []);
-  // Over the top of the ring.
+  // A view across the top of the ring has both the last range and the first.
   const top = rangesInView(ring, { factor: 8, turn: 0 }).map(({ range }) => range);
   assert.ok(top.includes(127) && top.includes(0), top.join());
 });

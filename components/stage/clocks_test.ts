@@ -9,7 +9,7 @@ import {
 import { SeededRandom } from "../../lib/random/seeded.ts";
 import { ClockNotation, replaces } from "./clocks.ts";
 
-// As text, the later life of n2 sorts first.
+// The actor ids are chosen so that n2's later actor sorts first as text.
 const [N2, N2_LATER, N10] = ["n2/wxs17sb2/1-67t8c.1", "n2/a/1-b.1", "n10/e/1-c.4"];
 
 Deno.test("clocks: one notation has short names, gaps, and primes in the order of time", () => {

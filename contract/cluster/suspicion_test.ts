@@ -43,7 +43,7 @@ Deno.test("suspicions and hints are described in a phrase", () => {
     "all 4 other nodes believe it is down (phi 9.0: no heartbeat)",
   );
   assert.equal(describe(["n1", "n3"], 2), "n1 and n3 believe it is down (phi 9.0: no heartbeat)");
-  // A refused call is evidence at once: phi had no part in it.
+  // A refused call marks a node down at once, so the text does not mention phi.
   assert.equal(describe(["n1"], 4, ["refused"]), "n1 believes it is down (a call was refused)");
   assert.equal(
     describe(["n1", "n3"], 4, ["unanswered", "silent"]),

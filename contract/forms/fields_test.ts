@@ -24,7 +24,7 @@ Deno.test("a submitted form is read with its declarations", () => {
   const read = (form: string) => valuesOf(FIELDS, new URLSearchParams(form));
   assert.deepEqual(read(""), defaultsOf(FIELDS));
   assert.deepEqual(read("nodes=+7+&repairs=&repairs=a&repairs=c"), { nodes: "7", repairs: "a,c" });
-  // All check boxes are empty, which is not the default.
+  // An empty value means that no box is checked, which differs from the default.
   assert.deepEqual(read("repairs="), { nodes: "5", repairs: "" });
   assert.deepEqual(read("other=1"), { nodes: "5", repairs: "a" });
 });

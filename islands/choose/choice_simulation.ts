@@ -1,4 +1,7 @@
-/** The simulation that tests the advice. It starts by itself unless it is large. */
+/**
+ * Runs the simulation that tests the advice of `/choose`. It starts automatically unless it would
+ * take long.
+ */
 import { batch, signal } from "@preact/signals";
 import type { Problem } from "../../contract/api.ts";
 import type { FieldValues } from "../../contract/forms/fields.ts";
@@ -9,7 +12,10 @@ import type { RunRequest } from "../experiments/runs_api.ts";
 export class ChoiceSimulation {
   readonly outlook = signal<RunOutlook | null>(null);
   readonly problem = signal<Problem | null>(null);
-  /** The page's runs, but null while their run and report belong to an earlier question. */
+  /**
+   * The page's runs, once they simulate the current question. Null while they belong to an earlier
+   * one.
+   */
   readonly started = signal<PageRuns | null>(null);
   #request: RunRequest | null = null;
 

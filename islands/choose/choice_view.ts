@@ -1,4 +1,7 @@
-/** The form of `/choose`, and what the page shows for its values. */
+/**
+ * Declares the form of `/choose`, and computes the advice that the page shows for the form's
+ * values.
+ */
 import {
   changedValues,
   type FieldDeclaration,
@@ -22,7 +25,7 @@ export type ChoiceView =
   | {
     readonly answer: string;
     readonly command: string | null;
-    /** Asks the same question in a terminal, and tries the answer on real processes. */
+    /** The shell command that asks the same question and verifies the answer on real processes. */
     readonly verify: string;
     readonly parts: readonly SummaryPart[];
     readonly assumptions: readonly string[];

@@ -1,12 +1,15 @@
-/** What the form that starts a run does in a browser. */
+/**
+ * The browser behaviour of the form that starts a run: checking while the user types, and
+ * submitting.
+ */
 import { useEffect, useRef } from "preact/hooks";
 import type { RunFormModel } from "./run_form_model.ts";
 
-/** Asks what the run would do when `question` has changed, and the typing has ended for `afterMs`. */
+/** Calls `model.check()` whenever `question` has changed and then stayed the same for `afterMs`. */
 export function useCheck(model: RunFormModel, question: unknown, afterMs: number): void {
   const checked = useRef(question);
   useEffect(() => {
-    // The server has checked what the page shows at first.
+    // The form's initial values need no check, because the server has already checked them.
     if (checked.current === question) return;
     checked.current = question;
     const timer = setTimeout(() => void model.check(), afterMs);

@@ -1,4 +1,7 @@
-/** The form that runs an experiment: its values, their errors, and what the run would do. */
+/**
+ * The state of the form that runs an experiment: its values, their errors, and a preview of the
+ * run.
+ */
 import { batch, computed, type ReadonlySignal, signal } from "@preact/signals";
 import type { Engine } from "../../lib/experiments/experiment.ts";
 import {
@@ -11,17 +14,17 @@ import type { Problem } from "../../contract/api.ts";
 import type { ExperimentView, RunOutlook, RunView } from "../../contract/run_api.ts";
 import type { RunRequest, RunStarter } from "./runs_api.ts";
 
-/** What the server has found out before the form is shown. */
+/** The result of the server's check of the form's initial values. */
 export interface KnownAnswer {
   readonly outlook: RunOutlook | null;
   readonly problem: Problem | null;
 }
 
-/** What the form shows first. */
+/** The form's initial state, as the server rendered it. */
 export interface RunFormStart extends KnownAnswer {
   readonly engine: Engine;
   readonly seed: string;
-  /** By field. */
+  /** The values of the parameters, by field name. */
   readonly values: FieldValues;
 }
 
@@ -35,7 +38,7 @@ export class RunFormModel {
   readonly outlook;
   readonly problem;
   readonly busy = signal(false);
-  /** The request that `outlook` is about. */
+  /** The request that was checked last, which `outlook` describes. */
   readonly checked;
   #asked = 0;
 
@@ -64,7 +67,10 @@ export class RunFormModel {
     this.values.value = { ...this.values.value, [name]: value };
   }
 
-  /** Asks the server what the run would do. Only the answer to the latest question counts. */
+  /**
+   * Asks the server for a preview of the run. The answer is ignored if a newer check has started
+   * meanwhile.
+   */
   async check(): Promise<void> {
     const asked = ++this.#asked;
     const request = this.request.peek();
@@ -77,14 +83,16 @@ export class RunFormModel {
     });
   }
 
-  /** Starts the run. Returns it if it has a page of its own; null also if it was refused. */
+  /**
+   * Starts the run and returns it. Returns null if the run was refused, or has no page of its own.
+   */
   async start(): Promise<RunView | null> {
     if (this.busy.value) return null;
     this.busy.value = true;
     const answer = await this.api.start(this.request.peek());
     const run = answer.ok ? answer.value : null;
     batch(() => {
-      // Until that page is there, the form cannot be sent again.
+      // The form stays busy until the run's page has loaded, so that it cannot be submitted twice.
       this.busy.value = run !== null;
       this.problem.value = answer.ok ? null : answer.problem;
     });

@@ -1,4 +1,4 @@
-/** One run and its report, which grows while the run goes on. */
+/** The state of a run's page: the run, and its report, which grows as points finish. */
 import { signal } from "@preact/signals";
 import type { Answer } from "../../contract/ask_api.ts";
 import type { Problem } from "../../contract/api.ts";
@@ -20,7 +20,10 @@ export class RunModel {
     this.report = signal(report);
   }
 
-  /** Takes in the run's latest state. The report follows when points have been added. */
+  /**
+   * Stores the run's latest state, and reloads the report if points have finished or the state has
+   * changed.
+   */
   apply(run: RunView): void {
     const before = this.run.peek();
     this.run.value = run;
@@ -51,7 +54,9 @@ export class RunModel {
     if (answer.ok) this.apply(answer.value);
   }
 
-  /** One request at a time; what changes meanwhile is loaded by the next one. */
+  /**
+   * Fetches the report, one request at a time. A change during a request causes one more request.
+   */
   async #load(): Promise<void> {
     this.#hasChanged = true;
     if (this.#isLoading) return;

@@ -8,7 +8,7 @@ import { RunFormModel } from "./run_form_model.ts";
 import { RunModel } from "./run_model.ts";
 import { RunsApi } from "./runs_api.ts";
 
-/** Answers each request when the test says so. */
+/** Returns a fake API that answers each request only when the test tells it to. */
 function manualApi() {
   const asked: { readonly url: string; readonly body: string; answer(value: unknown): void }[] = [];
   const api = new RunsApi((url, init) =>

@@ -1,4 +1,4 @@
-/** A client of the API of experiments and their runs. */
+/** The page's client for the dashboard's API of experiment runs. */
 import type { Engine } from "../../lib/experiments/experiment.ts";
 import { type Answer, askApi, type Fetch, jsonInit } from "../../contract/ask_api.ts";
 import type { ReportView, RunOutlook, RunView } from "../../contract/run_api.ts";
@@ -7,17 +7,17 @@ import type { Result } from "../../lib/experiments/report/result.ts";
 const FOLLOW_MS = 500;
 
 export interface RunRequest {
-  /** A name of the catalogue, or an experiment as data. */
+  /** The name of an experiment in the catalogue, or the JSON definition of a user's experiment. */
   readonly experiment: unknown;
   readonly engine?: Engine;
   readonly seed?: string;
   readonly set?: Readonly<Record<string, string>>;
 }
 
-/** Who can say what a run would do, and start it. */
+/** Previews and starts runs. Both the dashboard's API and the in-browser runner implement this. */
 export interface RunStarter {
   outlook(request: RunRequest): Promise<Answer<RunOutlook>>;
-  /** Null for a run that has no page of its own. */
+  /** Starts a run. The value is null for a run in the browser, which has no page of its own. */
   start(request: RunRequest): Promise<Answer<RunView | null>>;
 }
 
@@ -28,7 +28,7 @@ export class RunsApi implements RunStarter {
     return this.#ask("");
   }
 
-  /** What the run would do. */
+  /** Asks for a preview of the run, without starting it. */
   outlook(request: RunRequest): Promise<Answer<RunOutlook>> {
     return this.#ask("?plan=true", jsonInit("POST", request));
   }
@@ -41,7 +41,7 @@ export class RunsApi implements RunStarter {
     return this.#ask(`/${id}`);
   }
 
-  /** The run's states until it has ended, or until the dashboard does not tell. */
+  /** Polls a run, and yields each answer until the run has ended or a request fails. */
   async *follow(id: string): AsyncGenerator<Answer<RunView>> {
     for (;;) {
       const answer = await this.find(id);

@@ -1,4 +1,7 @@
-/** The way from another page's answer to the workbench, or the reason why there is none. */
+/**
+ * A link that opens another page's question in the workbench, or the reason why that is not
+ * possible.
+ */
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { STATED_TITLE, type StatedQuestion } from "../../lib/experiments/experiment.ts";
@@ -7,7 +10,8 @@ import { linkQuestion } from "../time_machine/link.ts";
 export function WorkbenchLink(
   { stated }: { readonly stated: StatedQuestion | null | undefined },
 ): JSX.Element | null {
-  // Packing takes a moment, in which the link must not lead to the previous question.
+  // The link is built asynchronously. It is stored with its question's text, so that an outdated
+  // link is never shown.
   const text = JSON.stringify(stated);
   const [packed, setPacked] = useState<{ text: string; fragment: string | null }>();
   useEffect(() => {

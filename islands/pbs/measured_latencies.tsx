@@ -1,6 +1,6 @@
 /**
- * Takes latencies that somebody measured: pasted, chosen or dropped as a file. They become a latency
- * spec, so that the page's address holds them.
+ * A form for measured latencies, which the user pastes, opens or drops as a file. They are
+ * converted to a latency spec, so that they fit into the page's URL.
  */
 import { useSignal } from "@preact/signals";
 import { DECIMAL_MARKS, TIME_SPANS } from "../../lib/tables/measurements.ts";
@@ -12,7 +12,7 @@ import { useId } from "preact/hooks";
 interface MeasuredLatenciesProps {
   readonly title?: string;
   readonly error: string | null;
-  /** What the server has read, for a browser without scripts. */
+  /** The server's summary of the samples that a browser without scripts has posted, or null. */
   readonly summary: string | null;
   readonly onSpec: (latency: string) => void;
 }

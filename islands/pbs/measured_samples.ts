@@ -1,4 +1,4 @@
-/** Measured latencies, as text, as the latency spec that all forms take. */
+/** Converts a text of measured latencies to a latency spec, which all forms accept. */
 import { measuredSpec } from "../../lib/wars/measured_spec.ts";
 import { DECIMAL_MARKS, TIME_SPANS } from "../../lib/tables/measurements.ts";
 import { describeSamples, readSamples, SamplesError } from "../../lib/readers/latencies/samples.ts";
@@ -14,7 +14,10 @@ const WAYS_OUT = {
   decimal: "Choose under “Decimal mark”",
 };
 
-/** `fields` are the form's `unit`, `column`, `decimal` and `times`; each may be empty. */
+/**
+ * Returns the spec and a summary of the samples, or an error message. `fields` holds the form's
+ * `unit`, `column`, `decimal` and `times`, each of which may be empty.
+ */
 export function latencyFromSamples(
   text: string,
   fields: FieldValues,

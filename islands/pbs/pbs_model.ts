@@ -1,7 +1,7 @@
 /**
- * The PBS page: which R and W suit these latencies? The question is a set of form fields, and the
- * page's address holds them, so that a link shows the same answer. The server answers with the
- * first trials, the browser refines them.
+ * The question and the answer of the PBS page. The question is a set of form fields, which the URL
+ * holds, so that a link shows the same answer. The server computes a first answer from a few
+ * trials, and the browser refines it.
  */
 import { OWN_COORDINATOR } from "../../lib/wars/advice.ts";
 import {
@@ -28,9 +28,9 @@ import {
 } from "../../contract/forms/fields.ts";
 import { formatCount, formatMs } from "../../lib/text/format.ts";
 
-/** Trials for the first answer: in a tenth of a second. */
+/** The number of trials for the first answer, which takes about a tenth of a second. */
 export const FIRST_TRIALS = 100_000;
-/** Trials of the refined answer. */
+/** The number of trials for the refined answer. */
 export const REFINED_TRIALS = 2_000_000;
 export const SEED = 1;
 const N_MAX = 10;
@@ -102,7 +102,10 @@ export const MODEL_FIELDS: readonly FieldDeclaration[] = [
 ];
 
 const PBS_FIELDS: readonly FieldDeclaration[] = [...TARGET_FIELDS, ...MODEL_FIELDS];
-/** What an address means by a field that it leaves out. Shared links rely on these defaults. */
+/**
+ * The fields with the defaults that apply if a URL omits them. Shared links rely on these, so they
+ * must not change.
+ */
 const ADDRESS_FIELDS = PBS_FIELDS.map((field) =>
   field.name === "read" ? { ...field, default: "10" } : field
 );
@@ -110,20 +113,23 @@ const ADDRESS_FIELDS = PBS_FIELDS.map((field) =>
 export interface PbsQuestion {
   readonly n: number;
   readonly legs: Legs;
-  /** The legs as they were entered. */
+  /** The latency spec as the user entered it. `legs` is its parsed form. */
   readonly latency: string;
   readonly coordinator: WarsCoordinator;
   readonly target: Target;
 }
 
-/** The page's state, in its address: the fields, and the quorum that is looked at. */
+/** The page's state, which its URL holds: the form's values, and the selected quorum. */
 export interface PbsState {
   readonly values: FieldValues;
-  /** Null: the suggested one. */
+  /** The R and W that the user has selected. If null, the suggested ones are shown. */
   readonly chosen: Quorum | null;
 }
 
-/** Without a query of its own, the page opens on its fields' defaults. An empty query is a shared link. */
+/**
+ * Returns the state for a URL. Without any of this page's parameters, it has the form's defaults. A
+ * URL that ends in a bare "?" is a shared link, and gets the defaults of links.
+ */
 export function stateAt({ href, searchParams }: URL): PbsState {
   const names = ["r", "w", ...PBS_FIELDS.map(({ name }) => name)];
   const hasQuery = /^[^#?]*\?(#|$)/.test(href) || names.some((name) => searchParams.has(name));
@@ -143,7 +149,7 @@ export function pbsState(query: URLSearchParams): PbsState {
   return { values, chosen: isChosen ? { r: r as number, w: w as number } : null };
 }
 
-/** The address of a state, relative to the page. Fields at their defaults are left out. */
+/** Returns the relative URL of a state. Fields at their defaults are left out. */
 export function pbsAddress({ values, chosen }: PbsState): string {
   const query = new URLSearchParams(changedValues(ADDRESS_FIELDS, values));
   if (query.has("consistent")) query.set("consistent", withoutPercent(values["consistent"]));
@@ -151,7 +157,7 @@ export function pbsAddress({ values, chosen }: PbsState): string {
     query.set("r", `${chosen.r}`);
     query.set("w", `${chosen.w}`);
   }
-  // A question mark at the end of a link is easily lost.
+  // The query is never left empty, because a "?" at the end of a link is easily lost.
   return query.size === 0 ? `?n=${values["n"]}` : `?${query}`;
 }
 
@@ -159,7 +165,7 @@ function withoutPercent(text = ""): string {
   return text.trim().replace(/\s*%$/, "");
 }
 
-/** The question that the fields ask, or what is wrong with them. */
+/** Parses the form's values into a question, or returns an error message for each invalid field. */
 export function questionOf(
   values: FieldValues,
 ): { readonly question: PbsQuestion } | { readonly errors: FieldValues } {
@@ -216,7 +222,10 @@ function legsOf(latency: string, errors: Record<string, string>): Legs | null {
   }
 }
 
-/** Nodes of the cluster that is simulated or started: some of them do not store a given key. */
+/**
+ * Returns the size of the cluster to simulate or start for this N: large enough that some nodes do
+ * not own a key.
+ */
 export function nodesFor(n: number): number {
   return Math.max(5, n + 1);
 }
@@ -229,29 +238,38 @@ interface CurvePoint {
 }
 
 export interface QuorumCurve extends Quorum {
-  /** The share of reads that see the write, by the time since its answer, ms. */
+  /**
+   * The share of reads that see the write (`y`), by the milliseconds since the write was answered
+   * (`x`).
+   */
   readonly staleness: readonly CurvePoint[];
 }
 
-/** One quorum in detail. */
+/** The selected quorum's staleness curve and latency curves. */
 interface QuorumDetail extends QuorumCurve {
-  /** The latency in ms that a share of requests does not exceed, by that share. */
+  /**
+   * The latency of reads in milliseconds (`y`) at each quantile (`x`). `writes` has the same for
+   * writes.
+   */
   readonly reads: readonly CurvePoint[];
   readonly writes: readonly CurvePoint[];
 }
 
-/** Plain data: the server sends it with the page. */
+/** The model's answer. It is plain data, because the server sends it with the page. */
 export interface PbsAnswer {
   readonly trials: number;
-  /** Row by row: R from 1 to N, and in it W from 1 to N. */
+  /** The figures of every R and W from 1 to N, sorted by R and then by W. */
   readonly quorums: readonly QuorumFigures[];
   readonly suggested: Quorum;
   readonly detail: QuorumDetail;
-  /** The fastest quorums that can be stale, the suggested one, and the one in detail. */
+  /**
+   * The staleness curves to plot: of the fastest quorums that can be stale, the suggested one, and
+   * the selected one.
+   */
   readonly curves: readonly QuorumCurve[];
 }
 
-/** Shares at which latencies are shown, evenly spaced in the number of nines. */
+/** The quantiles at which latencies are plotted, evenly spaced in their number of nines. */
 const SHARES: readonly number[] = Array.from({ length: 61 }, (_, i) => 1 - 10 ** (-i / 20));
 const CURVE_POINTS = 80;
 
@@ -278,8 +296,9 @@ export function answerOf(tally: WarsTally, target: Target, chosen: Quorum | null
 }
 
 /**
- * Times that cover the rise of the quorum's curve, or that of the stalest one if it is flat. They
- * are closest at the start, where curves are steepest.
+ * Returns the times at which to sample the staleness curves. They cover the rise of this quorum's
+ * curve or, if it is flat, that of R = W = 1. They are densest at the start, where curves are
+ * steepest.
  */
 function timesOf(tally: WarsTally, quorum: Quorum, { afterMs }: Target): number[] {
   const visibleMs = tally.tVisibilityMs(quorum, 0.999) || tally.tVisibilityMs({ r: 1, w: 1 }, 0.99);
@@ -292,7 +311,10 @@ function curveOf(tally: WarsTally, quorum: Quorum, times: readonly number[]): Qu
   return { ...quorum, staleness: times.map((t) => ({ x: t, y: consistent(t) })) };
 }
 
-/** Half the width of the widest 95% interval of the consistent shares, in percentage points. */
+/**
+ * Returns half the width of the widest 95% confidence interval of a consistent share, in percentage
+ * points.
+ */
 export function uncertaintyOf({ quorums, trials }: PbsAnswer): number {
   const spread = Math.max(...quorums.map(({ pConsistent: p }) => p * (1 - p)), 1 / trials);
   return 100 * 1.96 * Math.sqrt(spread / trials);
@@ -305,7 +327,7 @@ const LIMITS = {
   write: ({ writeMs }: QuorumFigures) => `1 write in 1,000 takes longer than ${formatMs(writeMs)}`,
 };
 
-/** The answer in a sentence or two. */
+/** Says in a sentence or two which R and W meet the target, or come closest. */
 export function verdictOf({ quorums, suggested }: PbsAnswer, target: Target): string {
   const name = `R = ${suggested.r}, W = ${suggested.w}`;
   const figures = quorums.find(({ r, w }) => r === suggested.r && w === suggested.w);
@@ -321,11 +343,11 @@ export function verdictOf({ quorums, suggested }: PbsAnswer, target: Target): st
   return `No R and W meet the target. ${name} comes closest: ${missed.join(", and ")}.`;
 }
 
-/** "99.95%": enough digits to tell 99.9% from 99.99%. */
+/** Formats a share such as "99.95%", with enough digits to tell 99.9% from 99.99%. */
 export function percent(share: number): string {
   if (share >= 1) return "100%";
   const digits = share > 0.999 ? 3 : share > 0.99 ? 2 : 1;
-  // Rounding must not turn a chance of stale reads into certainty.
+  // A share below 1 is never rounded up to 100%, which would hide the chance of a stale read.
   const rounded = Math.min(100 * share, 100 - 10 ** -digits);
   return `${Number(rounded.toFixed(digits))}%`;
 }

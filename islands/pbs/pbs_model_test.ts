@@ -32,7 +32,7 @@ Deno.test("pbs page: its address holds the whole state, without defaults", () =>
   for (const address of ["?n=3", "?read=&latency=exp%280.2%29&n=5&r=2&w=1", "?consistent=99"]) {
     assert.equal(pbsAddress(pbsState(new URLSearchParams(address))), address);
   }
-  // A quorum beyond N is no choice.
+  // An R or W above N does not select a quorum.
   assert.equal(pbsState(new URLSearchParams("n=3&r=4&w=1")).chosen, null);
 });
 

@@ -1,4 +1,7 @@
-/** The plots of the PBS page. The server or a worker draws them, as the library is large. */
+/**
+ * Draws the plots of the PBS page. This runs on the server or in a worker, because the plotting
+ * library is large.
+ */
 import { plotViews } from "../../contract/report_views.ts";
 import type { PlotView } from "../../contract/run_api.ts";
 import type { PlotSpec, Row } from "../../lib/experiments/experiment.ts";
@@ -7,12 +10,15 @@ import type { Target } from "../../lib/wars/quorum_choice.ts";
 import type { Quorum } from "../../lib/wars/wars.ts";
 import type { PbsAnswer, QuorumCurve } from "./pbs_model.ts";
 
-/** A plot and a table stand side by side. */
+/** The width of a plot in pixels, so that a plot and a table fit side by side. */
 const WIDTH = 480;
 
 const nameOf = ({ r, w }: Quorum): string => `R=${r} W=${w}`;
 
-/** Staleness, then latency. `simulated` is a check of the quorum in detail. */
+/**
+ * Returns the staleness plot and the latency plot. `simulated` is the selected quorum's curve from
+ * a simulation.
+ */
 export function pbsPlots(
   answer: PbsAnswer,
   target: Target,

@@ -1,12 +1,18 @@
-/** What a worker does for the PBS page, which loads neither the simulator nor the plots' library. */
+/**
+ * The functions that the PBS page calls in a worker, so that the page loads no simulator or
+ * plotting library.
+ */
 import { simulateTimedReads } from "../../lib/experiments/engines/simulated_timed_reads.ts";
 import { shareWithin } from "../../lib/experiments/workload/timed_reads.ts";
 import { nodesFor, type PbsQuestion, type QuorumCurve, SEED } from "./pbs_model.ts";
 import { pbsPlots } from "./pbs_plots.ts";
 
-/** Puts of the check. Its points are then accurate to about a percentage point. */
+/**
+ * The number of puts in a check by simulation, which makes its points accurate to about a
+ * percentage point.
+ */
 const CHECK_TRIALS = 8_000;
-/** The check reads at every tenth point of the model's curve. */
+/** The check by simulation reads at the time of every tenth point of the model's curve. */
 const CHECK_STRIDE = 10;
 
 /** Measures the staleness curve with the real protocol code, in the simulator. */

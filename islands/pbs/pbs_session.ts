@@ -1,6 +1,6 @@
 /**
- * What the PBS page does in the browser: it answers each change of the question at once, and then
- * refines the answer in the background.
+ * The state of the PBS page in the browser. It answers each change of the question at once, and
+ * then refines the answer in the background.
  */
 import { type Signal, signal } from "@preact/signals";
 import { runWarsOnWorkers } from "../../lib/wars/pool.ts";
@@ -21,34 +21,36 @@ import {
 } from "./pbs_model.ts";
 import type { PBS_SERVICES } from "./pbs_services.ts";
 
-/** Starts the page's workers. */
+/** The functions that start the page's two kinds of workers. */
 interface PbsWorkers {
   readonly trials: () => Worker;
   readonly services: () => Worker;
 }
 
-/** An answer with its plots, and the fields that it answers. */
+/** An answer with its plots, and the form's values that it was computed for. */
 export interface PbsView {
   readonly values: FieldValues;
   readonly answer: PbsAnswer;
   readonly plots: readonly PlotView[];
 }
 
-/** More workers would start later than one is done. */
+/**
+ * The most workers for the trials. With more, the first would be done before the last had started.
+ */
 const WORKERS_MAX = 4;
 
 export class PbsSession {
   readonly values: Signal<FieldValues>;
   readonly chosen: Signal<Quorum | null>;
-  /** The last valid answer stays until there is a new one. */
+  /** The answer that is shown. The last valid one stays until a new one is ready. */
   readonly view: Signal<PbsView | null>;
-  /** Whether better figures are on their way. */
+  /** True while more trials are running to refine the answer. */
   readonly refining = signal(false);
-  /** The progress of a check by simulation, from 0 to 1; null if none runs. */
+  /** The progress of a check by simulation, from 0 to 1, or null if none is running. */
   readonly progress = signal<number | null>(null);
-  /** Why the last run or check failed. */
+  /** Why the last run of trials or the last check failed, or null. */
   readonly failure = signal<string | null>(null);
-  /** The trials of the present fields. */
+  /** The results of the trials for the form's current values. Null until the first are done. */
   private tally: WarsTally | null = null;
   private simulated: QuorumCurve | null = null;
   private drawing: Connection<typeof PBS_SERVICES> | null = null;
@@ -67,7 +69,7 @@ export class PbsSession {
     await this.show();
   }
 
-  /** Takes the fields' values, and runs the trials: a few, then many. */
+  /** Stores the form's values, and runs trials for them: first a few, then many. */
   async ask(values: FieldValues): Promise<void> {
     this.values.value = values;
     this.endCheck();
@@ -109,7 +111,10 @@ export class PbsSession {
     });
   }
 
-  /** The worker answers in order, so the last view is that of the last call. */
+  /**
+   * Computes and draws the answer. The worker replies in order, so the view ends up as that of the
+   * last call.
+   */
   private async show(): Promise<void> {
     const values = this.values.value;
     const asked = questionOf(values);
@@ -126,7 +131,7 @@ export class PbsSession {
     this.view.value = { values, answer, plots };
   }
 
-  /** Simulates the quorum that is shown. */
+  /** Checks the model by simulating the selected quorum with the real protocol. */
   async startCheck(): Promise<void> {
     const asked = questionOf(this.values.value);
     const detail = this.view.value?.answer.detail;

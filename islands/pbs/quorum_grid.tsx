@@ -1,4 +1,4 @@
-/** All R and W of one N, each with its figures and whether it meets the target. */
+/** The table of all R and W for one N, each with its figures and whether it meets the target. */
 import { Table } from "../../components/table.tsx";
 import { formatMs } from "../../lib/text/format.ts";
 import { missedLimits, type QuorumFigures, type Target } from "../../lib/wars/quorum_choice.ts";
@@ -8,14 +8,16 @@ import { type PbsAnswer, percent } from "./pbs_model.ts";
 interface QuorumGridProps {
   readonly answer: PbsAnswer;
   readonly target: Target;
-  /** The address of the page with this quorum chosen. */
+  /** Returns the URL of the page with this quorum selected. */
   readonly addressOf: (quorum: Quorum) => string;
   readonly onChoose: (quorum: Quorum) => void;
 }
 
 const MISSES = { consistent: "stale", read: "slow", write: "slow" };
 
-/** The model gives no time to a request that needs only the coordinator's own copy. */
+/**
+ * Formats a latency. The model gives 0 ms to a request that needs only the coordinator's own copy.
+ */
 const timeOf = (ms: number): string => ms === 0 ? "no wait" : formatMs(ms);
 
 export function QuorumGrid({ answer, target, addressOf, onChoose }: QuorumGridProps) {
@@ -56,7 +58,7 @@ interface CellProps {
   readonly onChoose: () => void;
 }
 
-/** A link, so that a choice works without scripts. */
+/** The cell of one R and W. It is a link, so that selecting it works without scripts. */
 function Cell({ figures, target, isSuggested, isChosen, address, onChoose }: CellProps) {
   const { r, w, meets, pConsistent } = figures;
   const misses = new Set(missedLimits(figures, target).map((limit) => MISSES[limit]));

@@ -1,10 +1,13 @@
-/** The quorums of the PBS page's plot, as a question for the workbench. */
+/** Builds a question for the workbench that simulates the quorums in the PBS page's plot. */
 import { TIMEOUT_MS_MAX } from "../../lib/dynamo/types/config.ts";
 import { forAllMessages } from "../../lib/random/latency.ts";
 import { hasTies } from "../../lib/wars/advice.ts";
 import { nodesFor, type PbsAnswer, type PbsQuestion } from "./pbs_model.ts";
 
-/** With a longer p99.9, the usual timeout could cut off a tail that the model has. */
+/**
+ * If any p99.9 latency exceeds this, the timeout is raised, or it could cut off a tail that the
+ * model has.
+ */
 const SLOW_MS = 250;
 
 export function workbenchQuestion(
@@ -15,7 +18,7 @@ export function workbenchQuestion(
   const stale = curves.map(({ staleness: [first] }, i) =>
     `${Number((100 - 100 * (first?.y ?? 1)).toPrecision(2))}% at ${quorums[i]}`
   );
-  // If every node owns every key, a client that keeps its node keeps its coordinator.
+  // To keep the same coordinator, each client sticks to one node, and every node owns every key.
   const isSticky = coordinator === "same-replica";
   const isSlow = figures.some(({ readMs, writeMs }) => Math.max(readMs, writeMs) > SLOW_MS);
   const reading = [
@@ -35,7 +38,7 @@ export function workbenchQuestion(
     disk: { load: "0", store: "0" },
     network: { latency: forAllMessages(latency) },
     workload: {
-      // In five runs, these are enough gets and puts for a p99.9.
+      // Over five runs, this many operations give enough gets and puts for a p99.9.
       operations: 5_000,
       rate: 100,
       acts: { put: 1 },

@@ -1,4 +1,7 @@
-/** A run that goes on in the page, on a site without a dashboard: its progress and its report. */
+/**
+ * Shows the progress and the report of an experiment that runs in the browser, on a site without a
+ * dashboard.
+ */
 import { useEffect, useRef } from "preact/hooks";
 import { SecondaryButton } from "../../../components/buttons.tsx";
 import { Report } from "../../../components/runs/report.tsx";
@@ -7,15 +10,18 @@ import { saveText } from "../../../components/save_file.ts";
 import { commandLine } from "../../../lib/text/command.ts";
 import { PageRuns } from "./session.ts";
 
-/** The addresses of the scripts that run experiments in a page. */
+/** The URLs of the worker scripts that run experiments in the browser. */
 export interface RunScripts {
   readonly runs: string;
   readonly points: string;
-  /** Of this program; reports name it. */
+  /** The version of Dynamo Simulator, which reports record. */
   readonly version: string;
 }
 
-/** The report's links begin with this. They lead nowhere: the file is made when one is clicked. */
+/**
+ * The prefix of the report's download links. No server has these files: each is generated when it
+ * is clicked.
+ */
 const FILES = "#file/";
 const TYPES: Readonly<Record<string, string>> = {
   html: "text/html",
@@ -24,27 +30,34 @@ const TYPES: Readonly<Record<string, string>> = {
   svg: "image/svg+xml",
 };
 
-/** Null where there is a dashboard, and while the page is rendered without a browser. */
+/**
+ * Returns the object that runs experiments in the browser. Returns null on a dashboard, and in
+ * server-side rendering.
+ */
 export function createPageRuns(scripts: RunScripts | null): PageRuns | null {
   if (scripts === null || typeof document === "undefined") return null;
   const { runs, points, version } = scripts;
   return new PageRuns(
     () => new Worker(runs, { type: "module" }),
-    // A worker's own address is the base of those that it starts.
+    // The URL is made absolute, because a worker resolves relative URLs against its own.
     { points: new URL(points, location.href).href, version },
   );
 }
 
 interface PageRunProps {
   readonly runs: PageRuns | null;
-  /** For a run that starts by itself. The page then does not scroll to it. */
+  /**
+   * The heading of a run that starts automatically. If it is given, the page does not scroll to the
+   * run.
+   */
   readonly title?: string;
 }
 
 export function PageRunView({ runs, title: ownTitle }: PageRunProps) {
   const title = useRef<HTMLHeadingElement>(null);
   const isRunning = runs?.run.value?.state === "running";
-  // On a narrow screen, the run may be started from a field far below it.
+  // The run is scrolled into view, because on a narrow screen the form that started it may be far
+  // below.
   useEffect(() => {
     if (ownTitle === undefined && isRunning) title.current?.scrollIntoView({ block: "nearest" });
   }, [isRunning]);

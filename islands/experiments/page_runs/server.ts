@@ -1,6 +1,6 @@
 /**
- * The worker's side of runs in a page: what the dashboard does for experiments, without its store and
- * without real processes. It starts further workers, which compute the points.
+ * The worker that runs experiments in the browser. It does the dashboard's job, but without storage
+ * and without real processes. It starts further workers, which compute the points.
  */
 import { estimateMs } from "../../../lib/experiments/estimate.ts";
 import type { Prepared } from "../../../lib/experiments/experiment.ts";
@@ -22,24 +22,27 @@ import type { ReportView, RunOutlook, RunShare } from "../../../contract/run_api
 import { fieldErrorsOf, planOf } from "../../../contract/run_request.ts";
 import type { RunRequest } from "../runs_api.ts";
 
-/** Drawing the plots takes time from the points. */
+/**
+ * The least time between two interim reports, because drawing their plots takes CPU time from the
+ * run.
+ */
 const REPORT_EVERY_MS = 1_000;
 
-/** A run in the page: there is at most one, and a new one takes its place. */
+/** The state of a run in the browser. There is at most one run, and a new one replaces it. */
 export interface PageRun {
   readonly state: "running" | "stopped" | "done" | "failed";
   readonly progress: RunShare;
-  /** Why it failed; null if it did not. */
+  /** Why the run failed, or null if it did not fail. */
   readonly failure: string | null;
-  /** Repeats the run on the command line. */
+  /** The shell command that repeats the run. */
   readonly command: string;
 }
 
-/** What the worker must know before it can start a run. */
+/** The settings that the worker needs from the page before it can start a run. */
 export interface RunSetting {
-  /** The address of the script that computes points. */
+  /** The URL of the worker script that computes points. */
   readonly points: string;
-  /** Of this program. */
+  /** The version of Dynamo Simulator, which reports record. */
   readonly version: string;
 }
 
@@ -65,7 +68,10 @@ export class RunServer {
     this.started?.stop.abort();
   }
 
-  /** Gives the outlook first. If the request is not refused, runs it in place of the present run. */
+  /**
+   * Passes the request's preview to `onOutlook`. If the request is valid, runs it in place of the
+   * current run.
+   */
   async run(
     request: RunRequest,
     { points: script, version }: RunSetting,
@@ -96,7 +102,7 @@ export class RunServer {
     };
     const tell = (change: Partial<PageRun>) => {
       run = { ...run, ...change };
-      // Another run may have taken its place.
+      // A run that has been replaced by a newer one reports nothing more.
       if (this.started === started) onRun(run);
     };
     let reportedMs = performance.now();
@@ -175,12 +181,14 @@ function outlookOf(request: RunRequest): Answer<RunOutlook> {
   }
 }
 
-/** One core is left for the page. */
+/**
+ * Returns how many workers to start: at most one for each task, leaving one core free for the page.
+ */
 function workersFor({ pointCount, runCount }: Prepared): number {
   return Math.min(pointCount * runCount, Math.max(1, navigator.hardwareConcurrency - 1));
 }
 
-/** Null before the first point. */
+/** Returns the result of the points that are done, or null if none is. */
 function resultSoFar({ plan, prepared, points, startedAt, version }: Started): Result | null {
   if (points.length === 0) return null;
   return resultOf(prepared, points, {

@@ -1,6 +1,6 @@
 /**
- * Experiments that run in the page, where there is no dashboard to run them. Answers questions as the
- * dashboard's API does, so that the forms are the same.
+ * The page's client of the worker that runs experiments on a static site. It has the same interface
+ * as the dashboard's API, so that the same forms work with both.
  */
 import { signal } from "@preact/signals";
 import type { Answer } from "../../../contract/ask_api.ts";
@@ -14,14 +14,14 @@ export class PageRuns implements RunStarter {
   readonly report = signal<ReportView | null>(null);
   #worker: Connection<RunServer> | null = null;
 
-  /** The worker is started by the first question: its script is large. */
+  /** The worker is started only on the first call, because its script is large. */
   constructor(private readonly newWorker: () => Worker, private readonly setting: RunSetting) {}
 
   outlook(request: RunRequest): Promise<Answer<RunOutlook>> {
     return this.#ask((calls) => calls.outlook(request)).catch(failureAnswer);
   }
 
-  /** Resolves when the run begins or is refused. */
+  /** Starts a run. Resolves as soon as the run has begun or has been refused. */
   start(request: RunRequest): Promise<Answer<null>> {
     const { promise, resolve } = Promise.withResolvers<Answer<null>>();
     const onOutlook = (answer: Answer<RunOutlook>): void => {
@@ -39,12 +39,16 @@ export class PageRuns implements RunStarter {
     if (this.#worker !== null) this.#ask((calls) => calls.stop()).catch(() => {});
   }
 
-  /** A file of the report; null if there is none with that name. */
+  /**
+   * Returns the content of one of the report's files, or null if there is no file with that name.
+   */
   file(name: string): Promise<string | null> {
     return this.#ask((calls) => calls.file(name)).catch(() => null);
   }
 
-  /** A failure ends the worker and its run. The next question starts a new worker. */
+  /**
+   * Calls the worker. A failure ends the worker and its run, and the next call starts a new worker.
+   */
   async #ask<T>(call: (calls: Calls<RunServer>) => Promise<T>): Promise<T> {
     const worker = this.#worker ??= connect<RunServer>(this.newWorker());
     try {
