@@ -1,4 +1,6 @@
-/** What requests with the default quorums meet in each range, by the members' reports. */
+/**
+ * Works out from the members' reports in which ranges gets and puts with the default quorums fail.
+ */
 import type { ClusterConfig } from "../dynamo/types/config.ts";
 import type { NodeId } from "../dynamo/types/ids.ts";
 import {
@@ -14,19 +16,29 @@ export const QUORUM_SETTINGS = ["r", "w", "pr", "pw", "sloppy"] as const;
 export type Quorums = Pick<ClusterConfig, typeof QUORUM_SETTINGS[number]>;
 
 export interface Cost {
-  /** Gets fail there. Lost ranges are not among them, as they return what they have. */
+  /**
+   * The ranges in which gets fail. Lost ranges are not listed, because a get there still returns
+   * the values that the owners have.
+   */
   readonly unreadable: readonly RangeView[];
-  /** Puts fail there. */
+  /** The ranges in which puts fail. */
   readonly unwritable: readonly RangeView[];
-  /** Gets succeed only with stand-ins, which lack the older data. */
+  /**
+   * The ranges in which gets reach R replies only with the help of stand-ins. A stand-in lacks the
+   * older data, so such a get may miss a write.
+   */
   readonly unsure: readonly RangeView[];
 }
 
-/** A member in these conditions still answers the gets of its peers, and in the others their puts too. */
+/** The conditions in which a member still answers its peers' gets, but cannot store their puts. */
 const READ_ONLY: readonly Condition[] = ["store-gone", "storage-failing", "copies-refused"];
+/** The conditions in which a member answers both the gets and the puts of its peers. */
 const SERVING: readonly (Condition | null)[] = [null, "recovering", "withheld", "claimed"];
 
-/** `isReached`: whether the coordinator's calls get through to a member. */
+/**
+ * Returns the ranges in which requests with the given quorums fail. `isReached` says whether the
+ * coordinator's calls get through to a member.
+ */
 export function costOf(
   view: ClusterView,
   { r, w, pr, pw, sloppy }: Quorums,
@@ -51,14 +63,18 @@ export function costOf(
     if (taking < pw || replicas(taking, writers) < w) cost.unwritable.push(range);
     if (lost.has(start)) continue;
     const counting = primaries.filter((id) => readers.includes(id) && isComplete(id, range)).length;
-    // Only an owner has the older keys, and only it can say that one is absent.
+    // A get needs at least one owner: only an owner has the older keys, and can say that a key
+    // is absent.
     if (counting < Math.max(1, pr) || replicas(counting, readers) < r) cost.unreadable.push(range);
     else if (counting < r) cost.unsure.push(range);
   }
   return cost;
 }
 
-/** A disk that is being refilled counts for a range once it has copied from all other owners. */
+/**
+ * Returns a function that says whether a range is complete on a member's disk. On a disk that is
+ * being refilled, a range is complete once it has been copied from all its other owners.
+ */
 function completeIn({ members }: ClusterView): (id: NodeId, range: RangeView) => boolean {
   const lacks = lackingIn(members);
   return (id, { start, primaries }) => {

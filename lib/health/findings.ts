@@ -1,6 +1,9 @@
 /**
- * From what the members report to what an operator is told: each thing once, the gravest first, with what
- * it costs now, its cause, and one next step (`steps.ts`).
+ * Turns the members' reports into the findings that an operator reads.
+ *
+ * A *finding* describes one problem of the cluster: which requests fail because of it, its cause,
+ * and one next step (`steps.ts`). Each problem is reported once, however many members show it, and
+ * the gravest comes first. A finding is *grave* if it makes the cluster unhealthy.
  */
 import type { NodeId } from "../dynamo/types/ids.ts";
 import { formatRanges, formatShare, listed, plural } from "../text/format.ts";
@@ -15,34 +18,47 @@ import { cautionOf, type StopVerdict, stopVerdict } from "./stopping.ts";
 export interface Finding {
   readonly code: FindingCode;
   readonly nodes: readonly NodeId[];
-  /** The part of the ring that it costs now, 0 to 1. */
+  /** The part of the ring that the problem affects at present, from 0 to 1. */
   readonly share: number;
   readonly text: string;
-  /** Commands are in backticks, and an alternative begins a new line. */
+  /**
+   * The next step, in words. Commands are in backticks, and each alternative step begins a new
+   * line.
+   */
   readonly next: string;
-  /** False for a warning, in spite of which the cluster is healthy. */
+  /** True if the problem makes the cluster unhealthy; false if the finding is only a warning. */
   readonly grave: boolean;
 }
 
-/** All that `admin status` and `admin safe-to-stop` conclude. */
+/** The conclusions that `admin status` and `admin safe-to-stop` draw from one set of reports. */
 export interface Judgement {
   readonly findings: Finding[];
   readonly onStopping: (id: NodeId) => StopVerdict;
 }
 
+/** A finding whose next step has not been chosen yet. */
 type Seen = Omit<Finding, "next">;
 
 const ORDER = Object.keys(STEPS) as FindingCode[];
-/** These come first whatever they cost now, as a step for another finding could lose data. */
+/**
+ * The codes that are listed first even if they affect no requests yet, because following the step
+ * of another finding before them could lose data.
+ */
 const URGENT = ORDER.slice(0, ORDER.indexOf("ranges-lost"));
-/** The warnings that are findings as they stand. Those of `GRAVE` make the cluster unhealthy. */
+/**
+ * The codes of members' warnings that become findings unchanged, and make the cluster unhealthy.
+ */
 const GRAVE: readonly FindingCode[] = ["other-cluster", "transfer-stalled"];
+/** The codes of members' warnings that become findings unchanged, and leave the cluster healthy. */
 const HARMLESS = ORDER.slice(ORDER.indexOf("certificate-expired"));
 
 /**
- * The cluster is healthy if none is grave: no range is lost or in doubt, removed nodes are made up for,
- * every member serves with all its data and reaches the others, transfers go on, and no second cluster is
- * in sight. Then any one disk may be replaced.
+ * Returns the findings, the gravest first. The cluster is healthy if no finding is grave, and any
+ * one disk may then be replaced. Healthy means all of this:
+ *
+ * - No range is lost or in doubt, and the ranges of removed nodes have been copied again.
+ * - Every member serves with all its data, and reaches the other members.
+ * - No transfer is stalled, and no member is in contact with a second cluster.
  */
 export function findingsOf(view: ClusterView, asker: Asker): Finding[] {
   return judge(view, asker).findings;
@@ -74,7 +90,7 @@ export function gravityOf(code: FindingCode): "always" | "sometimes" | "never" {
   return code in SILENCES ? "sometimes" : "never";
 }
 
-/** What is known when nobody reports. */
+/** The only finding that can be made if no member answers at all. */
 export const NO_ANSWER: Finding = {
   code: "down",
   nodes: [],
@@ -86,7 +102,10 @@ export const NO_ANSWER: Finding = {
   grave: true,
 };
 
-/** The simulator asks this often, and a member's condition needs no words to be grave. */
+/**
+ * True if no finding is grave. The simulator calls this often, so the members' conditions are
+ * checked first: any condition is grave, and checking one builds no text.
+ */
 export function isHealthy(view: ClusterView, asker: Asker): boolean {
   return [...view.members.values()].every((report) => conditionOf(report) === null) &&
     !findingsOf(view, asker).some(({ grave }) => grave);
@@ -126,7 +145,10 @@ function ownedBy(nodes: readonly NodeId[], { ranges }: ClusterView): RangeView[]
   return ranges.filter(({ primaries }) => primaries.some((id) => nodes.includes(id)));
 }
 
-/** What keeps members from serving. Each range that fails is told once, with its first cause. */
+/**
+ * Returns the findings about members that cannot serve. Each range in which requests fail is
+ * counted in one finding only, that of its first cause.
+ */
 function outages(it: Situation): Seen[] {
   const { view, asker: { config } } = it;
   const causes = [...conditions(it), ...shortages(it)];
@@ -138,14 +160,16 @@ function outages(it: Situation): Seen[] {
     it.membersIn("claimed").length === 0 &&
     it.membersIn(null, "recovering", "copies-refused").length > 0;
   const found = causes.map(({ code, nodes, cause, details }, i): Seen => {
-    // A range can also fail for want of stand-ins, or of members at all.
+    // The last cause takes all remaining ranges: a range whose own owners are well can still
+    // fail because the cluster has too few stand-ins or members.
     const isOwn = (range: RangeView): boolean =>
       !told.has(range) &&
       (i === causes.length - 1 || range.primaries.some((id) => nodes.includes(id)));
     const [gets, puts] = [all.unreadable.filter(isOwn), all.unwritable.filter(isOwn)];
     const failing = [...new Set([...gets, ...puts])];
     for (const range of failing) told.add(range);
-    // A claimed member still gets requests for its keys, which then fail with any quorum.
+    // A claimed member still receives requests for its keys, and those requests fail whatever
+    // their quorum is.
     const exposed = code === "claimed" ? ownedBy(nodes, view) : [];
     const cost = failures(gets, puts, "cannot") || exposed.length > 0 &&
         `requests can fail for ${formatShare(shareOf(exposed))} of the keys`;
@@ -169,7 +193,10 @@ function failures(gets: readonly RangeView[], puts: readonly RangeView[], verb: 
   return `${unread} of the keys ${verb} be read${puts.length > 0 ? also : ""}`;
 }
 
-/** `isAlone`: no finding of another kind makes requests fail. */
+/**
+ * Returns the sentences that say which requests still work. They claim that gets or puts work only
+ * if `isAlone`, which means that no finding of another kind makes requests fail.
+ */
 function whatWorks(cost: Cost, isAlone: boolean, it: Situation): string {
   const { unreadable, unwritable, unsure } = cost;
   const { r } = it.asker.config;
@@ -187,8 +214,8 @@ function whatWorks(cost: Cost, isAlone: boolean, it: Situation): string {
 }
 
 /**
- * The members through which more requests fail than `usual` says. Such a member still answers clients,
- * but is refused by its peers, or has higher quorums than the others.
+ * Returns the members through which more requests fail than the cost `usual` says. Such a member
+ * still answers clients, but its peers refuse it, or it has higher quorums than the others.
  */
 function worseCoordinators(usual: Cost, { view, asker }: Situation): NodeId[] {
   const failing = ({ unreadable, unwritable }: Cost): number =>
@@ -204,19 +231,25 @@ function worseCoordinators(usual: Cost, { view, asker }: Situation): NodeId[] {
 }
 
 interface Cause extends Pick<Seen, "code" | "nodes"> {
-  /** Without a full stop. */
+  /** The cause as a clause that can follow "because", without a full stop. */
   readonly cause: string;
   readonly details: readonly (string | false)[];
 }
 
-/** The warnings that say more about a condition, where they have other codes than it. */
+/**
+ * For a member's condition, the codes of the warnings that its finding quotes. A condition that is
+ * not listed quotes the warnings with its own code.
+ */
 const EVIDENCE: Partial<Record<FindingCode, readonly string[]>> = {
   refused: ["peer-unreachable"],
   withheld: ["not-ready"],
   recovering: [],
 };
 
-/** A node that runs, and still gives no report. */
+/**
+ * The reasons why a member gives no report although a node runs at its address. Each completes a
+ * sentence that begins with the member's id.
+ */
 const SILENCES = {
   "displaced": "has a node of another cluster at its address",
   "certificate-expired": "has an expired certificate",
@@ -229,7 +262,7 @@ function conditions(it: Situation): Cause[] {
   const codeOf = (id: NodeId): FindingCode | null => {
     const report = members.get(id) ?? null;
     if (report === null) return it.asker.silences?.get(id)?.code ?? "down";
-    // The other owners of its ranges have them, and it has yet to copy them.
+    // A member is behind if it has yet to copy ranges that their other owners have.
     const { neverComplete = [], ranges = 0 } = report.recovery;
     const isBehind = ranges > 0 || neverComplete.some((start) => !lost.has(start));
     return conditionOf(report) ?? (isBehind ? "recovering" : null);
@@ -291,7 +324,10 @@ function progress(nodes: readonly NodeId[], { view }: Situation): string | false
   );
 }
 
-/** Owners that a removal has taken away, or that the cluster never had. */
+/**
+ * Returns the causes for which ranges have fewer than N owners: a member was removed, or the
+ * cluster has fewer than N members.
+ */
 function shortages(it: Situation): Cause[] {
   const { view: { ranges, members }, asker: { config: { n } } } = it;
   const lost = new Set(it.losses.lost.starts);
@@ -315,7 +351,10 @@ function shortages(it: Situation): Cause[] {
   );
 }
 
-/** What a cut costs depends on the member that a client asks, so the worst one is told. */
+/**
+ * Returns the finding about members that do not reach each other. Which requests fail depends on
+ * the member that a client asks, so the finding reports the worst member.
+ */
 function cuts(it: Situation): Seen[] {
   const { view, asker: { config }, oneWayCuts: oneWay } = it;
   const said = [...it.cuts].map(([id, peers]) =>
@@ -352,7 +391,8 @@ function keyLimits(it: Situation): Seen[] {
 }
 
 function warnings(it: Situation): Seen[] {
-  // The finding of a member that is claimed or refused, or owns lost ranges, explains some of its warnings.
+  // Some warnings only follow from a graver finding about the same member, and are left out. For
+  // example, a member that owns lost ranges also lags.
   const explained: Partial<Record<FindingCode, readonly NodeId[]>> = {
     "other-cluster": it.membersIn("claimed"),
     "secret-refused": it.membersIn("refused"),

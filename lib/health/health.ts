@@ -1,6 +1,7 @@
 /**
- * What the members' reports say of the ranges: which are lost or in doubt, and which need a member.
- * `admin`, the dashboard and the simulator share this, and the simulator holds it against the disks.
+ * Works out from the members' reports which ranges are lost or in doubt, which condition each
+ * member is in, and whether the ranges can do without a member. `admin`, the dashboard and the
+ * simulator share this code, and the simulator checks its conclusions against the simulated disks.
  */
 import type { Position } from "../dynamo/ring/position.ts";
 import type { Ring } from "../dynamo/ring/ring.ts";
@@ -10,12 +11,18 @@ import type { MemberStatus, NodeId } from "../dynamo/types/ids.ts";
 import { compareText } from "../dynamo/util/compare.ts";
 import type { WarningCode } from "./warnings.ts";
 
-/** What a member says of itself. Nodes of earlier releases leave out the optional fields. */
+/**
+ * The state that a member reports about itself. Nodes of earlier releases leave out the optional
+ * fields.
+ */
 export interface MemberReport {
   readonly ready: boolean;
-  /** Names its data directory. */
+  /** The id of the member's data directory. */
   readonly dataId?: string | undefined;
-  /** Its own status in its own view; null on an empty disk that has not heard of its cluster. */
+  /**
+   * The member's status in its own view of the membership. Null if the member has an empty disk,
+   * and has not heard from its cluster yet.
+   */
   readonly memberStatus?: MemberStatus | null | undefined;
   readonly recovery: {
     readonly status: string;
@@ -29,30 +36,39 @@ export interface MemberReport {
     readonly doubtful?: readonly Position[] | undefined;
     readonly missing?: readonly DiskName[] | undefined;
   };
-  /** The last restore that its disk has been through. */
+  /** The last restore that the member's disk has been through. */
   readonly restore?: { readonly name: string; readonly at?: string | undefined } | undefined;
-  /** True while its store takes no new key, not even from other replicas. */
+  /** True while the member's store accepts no new key, not even from other replicas. */
   readonly refusesCopies?: boolean | undefined;
-  /** True while another cluster lists it as a member, and may have keys that it calls absent. */
+  /**
+   * True while another cluster lists this node as a member. That cluster may have keys for which
+   * this node would answer "absent".
+   */
   readonly claimed?: boolean | undefined;
   readonly kvAccess?: string | undefined;
   readonly warnings?: readonly string[] | undefined;
-  /** The code of each warning, in the same order. */
+  /** The code of each entry of `warnings`, in the same order. */
   readonly warningCodes?: readonly string[] | undefined;
-  /** Paths are absolute, and a node tells them only to those who may read keys. */
+  /**
+   * The absolute path of the member's store. A node reports this path, and those in `warningFiles`,
+   * only to callers that may read keys.
+   */
   readonly storeFile?: string | null | undefined;
   readonly warningFiles?: readonly { readonly code: string; readonly path: string }[] | undefined;
-  /** The defaults of the requests that it takes. Members differ while a change is rolled out. */
+  /**
+   * The member's default quorums. They differ between members while a change of the settings is
+   * rolled out.
+   */
   readonly config?: Pick<ClusterConfig, "r" | "w" | "pr" | "pw" | "sloppy"> | undefined;
   readonly ringVersion?: string | undefined;
-  /** The hints that it keeps, by the node that they are for. */
+  /** The number of hints that the member holds for each other node. */
   readonly hints?: Readonly<Record<NodeId, number>> | undefined;
   readonly peers: Readonly<Record<NodeId, { readonly up: boolean }>>;
 }
 
 export interface RangeView {
   readonly start: Position;
-  /** Its part of the ring, 0 to 1. */
+  /** The range's part of the ring, from 0 to 1. */
   readonly share: number;
   readonly primaries: readonly NodeId[];
 }
@@ -67,26 +83,33 @@ export function rangeViewsOf(ring: Ring): RangeView[] {
 
 export interface ClusterView {
   readonly ranges: readonly RangeView[];
-  /** All members, also those that are leaving; null for one that does not answer. */
+  /**
+   * The report of each member, including members that are leaving. Null if the member does not
+   * answer.
+   */
   readonly members: ReadonlyMap<NodeId, MemberReport | null>;
 }
 
-/** The ranges of which no owner has a disk that was ever complete. */
+/** The lost ranges. A range is lost if it was never complete on the disk of any of its owners. */
 export interface Loss {
   readonly starts: readonly Position[];
-  /** Their part of the ring, 0 to 1. */
+  /** The lost ranges' part of the ring, from 0 to 1. */
   readonly share: number;
-  /** Their owners. An earlier disk of one of a range's owners would bring it back. */
+  /**
+   * The owners of the lost ranges. A range comes back if one of its owners starts on its earlier
+   * disk.
+   */
   readonly waitingFor: readonly NodeId[];
 }
 
 export function lossOf({ ranges, members }: ClusterView): Loss {
   const lacks = lackingIn(members);
   const lost = ranges.filter(({ start, primaries }) => {
-    // An owner that is no member was removed, and its data with it.
+    // An owner that is not a member any more was removed, and its data went with it.
     const owners = primaries.filter((id) => members.has(id));
     const answering = owners.filter((id) => servesAsMember(members.get(id) ?? null));
-    // A settled owner has heard the same from those that do not answer now.
+    // An owner whose recovery has ended has already asked the other owners, so its report also
+    // covers owners that do not answer now.
     const areAllKnown = answering.length === owners.length ||
       answering.some((id) => members.get(id)?.recovery.status === "settled");
     return areAllKnown && answering.every((id) => lacks(id, start));
@@ -99,16 +122,22 @@ export function lossOf({ ranges, members }: ClusterView): Loss {
   };
 }
 
-/** The ranges that are not lost, and may lack acknowledged writes that only missing disks have. */
+/**
+ * The ranges in doubt. They are not lost, but some of their acknowledged writes may be only on
+ * missing disks.
+ */
 export interface InDoubt {
   readonly starts: readonly Position[];
-  /** Their part of the ring, 0 to 1. */
+  /** The part of the ring that is in doubt, from 0 to 1. */
   readonly share: number;
-  /** The disks that the cluster waits for, also for lost ranges. Sorted by node. */
+  /** The missing disks of the ranges in doubt and of the lost ranges, sorted by node. */
   readonly missing: readonly DiskName[];
 }
 
-/** One member's word is enough: the others may not have heard yet. */
+/**
+ * Returns the ranges in doubt. One member's report of a doubt is enough, because the other members
+ * may not have heard of the doubt yet.
+ */
 export function doubtOf(view: ClusterView): InDoubt {
   const reports = [...view.members.values()].flatMap((report) => report?.recovery ?? []);
   const doubtful = new Set(reports.flatMap(({ doubtful = [] }) => doubtful));
@@ -128,19 +157,23 @@ export function ownersNeeded({ r, w, pr, pw }: QuorumSizes): number {
   return Math.max(r, w, pr, pw);
 }
 
-/** What would be missing without a member. */
+/** Describes the ranges that would have too few owners if one member stopped. */
 interface Shortfall {
-  /** The owners that the default quorums need. */
+  /** The number of owners that the default quorums need. */
   readonly needed: number;
-  /** The part of the ring, 0 to 1, that would have fewer owners whose disks count. */
+  /**
+   * The part of the ring, from 0 to 1, that would have fewer than `needed` owners with complete
+   * disks.
+   */
   readonly share: number;
-  /** Why other owners of that part do not count, such as "n2 is down". */
+  /** The reasons why other owners of the affected ranges cannot serve, such as "n2 is down". */
   readonly causes: readonly string[];
 }
 
 /**
- * Null if every range keeps R and W owners whose disks count. Stand-ins do not count, as they have none
- * of the older data. This is the first condition for a safe stop, and `stopping.ts` has the others.
+ * Returns the ranges that would have too few owners without the member `id`, or null if every range
+ * keeps R and W owners with complete disks. Stand-ins are ignored, because they have none of the
+ * older data. This is the first condition for a safe stop, and `stopping.ts` has the others.
  */
 export function shortfallWithout(
   id: NodeId,
@@ -167,7 +200,10 @@ export function shortfallWithout(
   return { needed, share: shareOf(short), causes: [...causes].toSorted() };
 }
 
-/** Why a member's disk does not count for all requests, as the rest of a sentence. */
+/**
+ * The *conditions* that keep a member from serving all requests. Each text completes a sentence
+ * that begins with the member's id.
+ */
 export const CONDITIONS = {
   "restoring": "is waiting for a restore",
   "down": "is down",
@@ -184,7 +220,10 @@ export const CONDITIONS = {
 
 export type Condition = keyof typeof CONDITIONS;
 
-/** The one that explains the others; null if the member is well. */
+/**
+ * Returns the member's condition, or null if the member is well. If several conditions apply, it
+ * returns the condition that causes the others.
+ */
 export function conditionOf(report: MemberReport | null): Condition | null {
   if (report === null) return "down";
   const warns = (code: WarningCode): boolean => report.warningCodes?.includes(code) === true;
@@ -200,14 +239,20 @@ export function conditionOf(report: MemberReport | null): Condition | null {
   return report.recovery.status === "settled" ? null : "recovering";
 }
 
-/** A node that does not take itself for a member owns nothing, so it lists nothing that it lacks. */
+/**
+ * True if the node regards itself as a member. A node that does not owns no ranges, so its empty
+ * list of incomplete ranges proves nothing.
+ */
 function servesAsMember(report: MemberReport | null): boolean {
   if (report === null) return false;
   const { memberStatus = "member" } = report;
   return memberStatus === "member" || memberStatus === "leaving";
 }
 
-/** Whether the range was never complete on the member's disk. */
+/**
+ * Returns a function that is true if the range at `start` was never complete on the disk of the
+ * member `id`.
+ */
 export function lackingIn(
   members: ClusterView["members"],
 ): (id: NodeId, start: Position) => boolean {

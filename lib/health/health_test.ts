@@ -8,7 +8,7 @@ const QUORUMS = { r: 2, w: 2, pr: 0, pw: 0 };
 const ASKER = { config: { ...QUORUMS, n: 3, sloppy: true, antiEntropyIntervalMs: 1_000 } };
 const NO_LOSS = { starts: [], share: 0, waitingFor: [] };
 
-/** A member that is changed to null does not answer. */
+/** Changes to the members' reports, by id. Null means that the member does not answer. */
 type Changes = Record<string, Partial<MemberReport> | null | "removed">;
 
 function viewWith(changes: Changes = {}): ClusterView {
@@ -50,7 +50,8 @@ Deno.test("health: a silent owner may be complete, unless a settled one has hear
   deepEqual(startsOf({ n2: filling, n3: filling, n4: null }), []);
   deepEqual(startsOf({ n2: filling, n3: filling, n4: filling }), ["b"]);
   deepEqual(startsOf({ n2: filling, n3: lacking("b"), n4: null }), ["b"]);
-  // A node that has not heard of its cluster says as little as a silent one.
+  // A node that has not heard from its cluster proves as little about a range as a node that
+  // does not answer.
   deepEqual(startsOf({ ...B_IS_LOST, n4: { memberStatus: null } }), ["b"]);
   deepEqual(startsOf({ n2: filling, n3: filling, n4: { memberStatus: null } }), []);
 });

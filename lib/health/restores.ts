@@ -1,6 +1,6 @@
 /**
- * What an operator is told about a restore from snapshots: which disks it merged, and what to do if
- * they were not one backup. A node's log and `admin status` use the same words.
+ * Builds the messages about a restore from snapshots: which disks the restore merged, and what to
+ * do if those disks were not one backup. A node's log and `admin status` share these messages.
  */
 import type { Restored } from "../dynamo/membership/membership_state.ts";
 import type { ClusterConfig } from "../dynamo/types/config.ts";
@@ -9,20 +9,26 @@ import { formatDuration, formatSpan, listed } from "../text/format.ts";
 import { predicated, sentences, type Situation } from "./situation.ts";
 import type { Warning } from "./warnings.ts";
 
-/** A restore as `/status` tells of it. Times are in ISO 8601. */
+/** A restore as `/status` reports it. Times are in ISO 8601. */
 export interface RestoreReport {
   readonly name: string;
   readonly era: number;
-  /** The names of the restores that its snapshots had been through. */
+  /** The names of the earlier restores that the snapshots of this restore had been through. */
   readonly earlierNames: readonly string[];
-  /** This and `disks` are absent if a release that records neither has made the restore. */
+  /**
+   * The time of the restore. This field and `disks` are absent if the restore was made by a release
+   * that records neither.
+   */
   readonly at?: string | undefined;
   readonly disks?: readonly DiskReport[] | undefined;
 }
 
 interface DiskReport {
   readonly id: NodeId;
-  /** Null if the disk was empty, or had not recorded the time. */
+  /**
+   * The time at which the disk was last in use. Null if the disk was empty, or had recorded no
+   * time.
+   */
   readonly lastRanAt: string | null;
   readonly empty: boolean;
 }
@@ -30,7 +36,7 @@ interface DiskReport {
 type Grace = Pick<ClusterConfig, "tombstoneGraceMs">;
 
 const HOUR_MS = 3_600_000;
-/** How long the warnings about a restore last. */
+/** How long the warnings about a restore last, in milliseconds. */
 const WARNING_MS = 24 * HOUR_MS;
 
 export function reportOf({ names, era, atMs, disks }: Restored): RestoreReport {
@@ -44,33 +50,45 @@ export function reportOf({ names, era, atMs, disks }: Restored): RestoreReport {
   return { ...known, at: new Date(atMs).toISOString(), disks: reports };
 }
 
-/** How far apart the snapshots of one backup may be. The grace time can be 0 if nothing is reaped. */
+/**
+ * Returns how far apart in time the snapshots of one backup may be: an hour, or the grace time if
+ * that is shorter. A grace time of 0 is ignored, since a cluster that never reaps can have it.
+ */
 export function apartMsMax({ tombstoneGraceMs }: Grace): number {
   return Math.min(HOUR_MS, tombstoneGraceMs || HOUR_MS);
 }
 
-/** A clock that was set back must not make a warning last for ever, so both directions count. */
+/**
+ * True if `atMs` is less than a day from now, in either direction. Otherwise a clock that was set
+ * back could make a warning last for ever.
+ */
 export function isRecent(atMs: number, nowMs: number): boolean {
   return Math.abs(nowMs - atMs) < WARNING_MS;
 }
 
-/** The disks with a time, the earliest first. */
+/** Returns the disks whose time of last use is known, the earliest first. */
 function datedDisks({ disks = [] }: RestoreReport): { id: NodeId; ms: number }[] {
   return disks.flatMap(({ id, lastRanAt }) => lastRanAt ? { id, ms: Date.parse(lastRanAt) } : [])
     .sort((a, b) => a.ms - b.ms);
 }
 
-/** Whether each disk had a time or was empty, so that the comparison left none out. */
+/**
+ * True if every disk of the restore had a time or was empty, so that the comparison of their times
+ * left no disk out.
+ */
 export function isChecked({ disks }: RestoreReport): boolean {
   return disks?.every(({ lastRanAt, empty }) => empty || lastRanAt !== null) === true;
 }
 
-/** "2027-03-03T02:00:41Z". */
+/** Formats a time without its milliseconds, as in "2027-03-03T02:00:41Z". */
 function formatTime(time: string | number): string {
   return new Date(time).toISOString().replace(/\.\d+Z$/, "Z");
 }
 
-/** The restore's name, each disk's time, and whether times are missing. Each is a sentence. */
+/**
+ * Returns sentences that give the restore's name and the time of each disk, and that say if some
+ * times are unknown.
+ */
 export function accountOf(restore: RestoreReport): string[] {
   const { name, at, disks = [] } = restore;
   const times = disks.map(({ id, lastRanAt, empty }) =>
@@ -86,7 +104,10 @@ export function accountOf(restore: RestoreReport): string[] {
   ];
 }
 
-/** Why the disks do not look like one backup, as the end of "merged disks that". Null if they do. */
+/**
+ * Returns why the disks do not look like one backup, in words that follow "merged disks that".
+ * Returns null if they do look like one backup.
+ */
 function whyApart(restore: RestoreReport, limitMs: number): string | null {
   const dated = datedDisks(restore);
   const [first, last] = [dated[0], dated.at(-1)];
@@ -98,7 +119,8 @@ function whyApart(restore: RestoreReport, limitMs: number): string | null {
       `to ${last.id} at ${formatTime(last.ms)}.`,
     );
   }
-  // Disks with and without a time are from both sides of an upgrade, which one backup rarely is.
+  // If only some disks have a time, the snapshots were taken before and after an upgrade, which
+  // is unlikely for one backup.
   const undated = restore.disks?.filter(({ lastRanAt, empty }) => !lastRanAt && !empty) ?? [];
   if (undated.length === 0) return null;
   return sentences(
@@ -129,8 +151,9 @@ export function reuseWarning(name: string): Warning {
 }
 
 /**
- * A node has merged the others' keys into its disk, so even a right snapshot must be put back. `admin`
- * words a command. `at` is the time of the attempt that went wrong, if that is known.
+ * Returns the steps for repeating a restore that went wrong. Every volume needs its snapshot again,
+ * even a volume that had the right one, because each node has merged the others' keys into its
+ * disk. `admin` formats a command. `at` is the time of the failed restore, if that is known.
  */
 export function restoreAgain(admin: (words: string) => string, at: string | undefined): string {
   const file = "before-restore.jsonl";
@@ -159,21 +182,28 @@ export function reuseStep(nodes: readonly NodeId[], it: Situation): string {
     } without --restored or DYNAMO_RESTORED, one node at a time.`;
 }
 
-/** Why a node that has the restore's name is still waited for. */
+/**
+ * Explains why a restore still waits for nodes that have started with the restore's name: their
+ * snapshots are from the other side of an earlier restore.
+ */
 export function otherSideCause(ids: readonly NodeId[]): string {
   return `${predicated(ids, "has")} the name too, but the snapshots are not one backup: some ` +
     "are from before an earlier restore, and some from after it";
 }
 
-/** Nobody has begun the restore in that state, so its name is still unused. */
+/**
+ * Returns the step for snapshots from before and after an earlier restore. No node begins a restore
+ * with such snapshots, so the restore's name is still unused.
+ */
 export function oneSideStep(name: string): string {
   return "Stop all nodes. Put snapshots on the volumes that are all from before that earlier " +
     `restore, or all from after it. Then start the nodes again: the name ${name} can stay.`;
 }
 
 /**
- * The step while nodes wait for members that already have the restore's name. Empty if none does.
- * Nodes up to 0.5.0 do not report `otherSide`, so both causes remain for them.
+ * Returns the step for a restore that waits for members although they have started with its name,
+ * or "" if it waits for no such member. Nodes up to 0.5.0 do not report `otherSide`, so for them
+ * the step names both possible causes: a broken link, and snapshots that do not match.
  */
 export function misfitStep(name: string, named: readonly NodeId[], { view }: Situation): string {
   const waiting = [...view.members].filter(([, report]) => report?.recovery.restoring === name);

@@ -6,7 +6,10 @@ const HOUR_MS = 3_600_000;
 const AT_MS = Date.parse("2027-03-04T09:00:00Z");
 const PAST = { era: 7, names: ["first", "night"], absent: [] };
 
-/** For each of n1, n2, …: how long before the restore it last ran, or why it has no time. */
+/**
+ * Builds a restore from one argument for each of n1, n2, …: how long before the restore that node's
+ * disk was last in use, or why the disk has no time.
+ */
 function restoreOf(...ages: (number | "unknown" | "empty")[]): RestoreReport {
   const disks = ages.map((age, i): RestoredDisk => ({
     id: `n${i + 1}`,

@@ -1,4 +1,7 @@
-/** What a step that can destroy data says first: a change of the members, and an import that overwrites. */
+/**
+ * Builds the warnings that an operator reads before a step that can destroy data: a change of the
+ * members, or an import that overwrites.
+ */
 import { W_MIN } from "../dynamo/recovery/doubts.ts";
 import type { NodeId } from "../dynamo/types/ids.ts";
 import type { MembershipAct, MembershipPlan } from "../dynamo/types/membership_plan.ts";
@@ -10,12 +13,15 @@ import { type Asker, predicated, sentences, Situation, storeExport } from "./sit
 
 interface Change {
   readonly act: MembershipAct["kind"];
-  /** The member that goes; null in a join. */
+  /** The member that leaves, is removed or is replaced; null in a join. */
   readonly goes: NodeId | null;
   readonly lost?: MembershipPlan["lost"] | undefined;
 }
 
-/** Each is one or more sentences, in lower case at the start and without the last full stop. */
+/**
+ * Returns the risks of a change of the members. Each risk is one or more sentences, in lower case
+ * at the start and without the last full stop.
+ */
 export function risksOf(view: ClusterView, asker: Asker, change: Change): string[] {
   const it = new Situation(view, asker);
   const { act, goes } = change;
@@ -27,7 +33,11 @@ export function risksOf(view: ClusterView, asker: Asker, change: Change): string
   ].filter((risk) => risk !== false);
 }
 
-/** A write is on W disks. The W of a node that is down is not known, and may be the least. */
+/**
+ * Returns the warning that removing or replacing a member can destroy acknowledged writes, or false
+ * if it cannot. A write may be on only W disks. A node that is down may have coordinated writes
+ * with a lower W than is known here, so the check assumes a W of at most `W_MIN`.
+ */
 function destroyed(it: Situation, goes: NodeId, { lost }: Change): string | false {
   const { view: { ranges }, asker: { config: { w } } } = it;
   const known = new Set(startsOf(it.losses));
@@ -51,7 +61,10 @@ function destroyed(it: Situation, goes: NodeId, { lost }: Change): string | fals
   );
 }
 
-/** The node that goes may have the disk that would end a loss or a doubt. */
+/**
+ * Returns a warning if the departing member may have the disk that would end a loss or a doubt, and
+ * otherwise false.
+ */
 function awaited({ losses }: Situation, goes: NodeId, { act }: Change): string | false {
   const ownsLost = losses.lost.waitingFor.includes(goes);
   if (!ownsLost && !losses.missing.some(({ id }) => id === goes)) return false;
@@ -67,8 +80,10 @@ export const OVERWRITING_A_LOSS =
   "--overwrite also brings deleted keys back, and destroys the newer values that have survived";
 
 /**
- * For keys of a file that the cluster has changed since. A recovery imports files that are older than what
- * has survived, so an overwrite would undo rightful writes.
+ * Returns the advice for an import whose keys the cluster has changed since the export.
+ * `--overwrite` is suggested only for a healthy cluster, and never for the export of a store: a
+ * recovery imports files that are older than the surviving data, so an overwrite would undo correct
+ * writes.
  */
 export function overwriteAdvice(view: ClusterView, asker: Asker, isOfStore: boolean): string {
   const stays = "Those changes are newer than the file, and stay.";

@@ -1,4 +1,7 @@
-/** A cluster as the findings look at it, and the words that they share. */
+/**
+ * The facts about a cluster that findings and their steps are built from, and the helpers that put
+ * them into words.
+ */
 import type { ClusterConfig } from "../dynamo/types/config.ts";
 import type { NodeId } from "../dynamo/types/ids.ts";
 import { commandLine, quoted } from "../text/command.ts";
@@ -8,6 +11,7 @@ import { type ClusterView, type Condition, conditionOf, type RangeView } from ".
 import { type Losses, lossesOf } from "./losses.ts";
 import { WARNING_CODES, type WarningCode } from "./warnings.ts";
 
+/** The reason why a member did not answer the request for its report. */
 export interface Silence {
   readonly reason: string;
   readonly code?:
@@ -18,26 +22,35 @@ export interface Silence {
     | undefined;
 }
 
-/** What the one who asks knows beside the members' reports. */
+/**
+ * The facts that the *asker* knows beside the members' reports. The asker is the program that has
+ * collected the reports: `admin`, the dashboard or the simulator.
+ */
 export interface Asker {
   readonly config: Quorums & Pick<ClusterConfig, "n" | "antiEntropyIntervalMs">;
-  /** Where each member is called. Without it, commands name no node. */
+  /** The URL of each member. If this field is absent, the suggested commands have no `--url`. */
   readonly urls?: ReadonlyMap<NodeId, string>;
-  /** What `admin` needs beside `--url`, such as the secret's file. */
+  /** The flags that a suggested `admin` command needs beside `--url`, such as the secret's file. */
   readonly flags?: readonly string[];
-  /** Why members do not answer. With a `code`, a node runs at that address. */
+  /**
+   * For each member that did not answer, the reason. An entry has a `code` if some node does run at
+   * the member's address.
+   */
   readonly silences?: ReadonlyMap<NodeId, Silence>;
-  /** The most transfers that a member knows of. */
+  /** The number of unfinished transfers, according to the member that knows of the most. */
   readonly transfersLeft?: number;
   /** The members that any member lists as leaving. */
   readonly leaving?: readonly NodeId[];
-  /** True if it has just completed a repair, so that another would change nothing. */
+  /** True if the asker has just finished a repair, so that another repair would change nothing. */
   readonly hasRepaired?: boolean;
 }
 
-/** The texts that a finding quotes at most. */
+/** The maximum number of members' warnings that one finding quotes. */
 const QUOTES_MAX = 3;
-/** With these, a member's links say nothing new. */
+/**
+ * The conditions that already explain why a member and its peers do not reach each other. The links
+ * of a member in such a condition are not reported as cut.
+ */
 const UNLINKED: readonly (Condition | null)[] = [
   "down",
   "claimed",
@@ -46,6 +59,7 @@ const UNLINKED: readonly (Condition | null)[] = [
   "restoring",
   "not-ready",
 ];
+/** The conditions in which a member's disk may lack acknowledged writes, or may be gone. */
 const UNSURE: readonly (Condition | null)[] = [
   "down",
   "store-gone",
@@ -53,12 +67,14 @@ const UNSURE: readonly (Condition | null)[] = [
   "not-ready",
   "recovering",
 ];
-/** The warnings that `admin status` adds to those of a member. */
+/** The codes of the warnings that `admin status` adds to a member's own warnings. */
 const ASKERS_CODES = ["not-ready", "recovering", "cut-off", "secret-refused", "lagging"];
 
 export class Situation {
   readonly losses: Losses;
-  /** The members that answer, each with those of them that it does not reach. */
+  /**
+   * For each member that answers but has cut links, the answering members that it does not reach.
+   */
   readonly cuts: ReadonlyMap<NodeId, readonly NodeId[]>;
 
   constructor(readonly view: ClusterView, readonly asker: Asker) {
@@ -76,29 +92,42 @@ export class Situation {
       .map(([id]) => id);
   }
 
-  /** The members that must be mended before others can copy from them. */
+  /**
+   * The members that are *out of service*: they have a problem that must be fixed before other
+   * members can copy from them.
+   */
   get out(): NodeId[] {
     const well = this.membersIn(null, "recovering");
     return [...this.view.members.keys()].filter((id) => !well.includes(id) || this.cuts.has(id));
   }
 
-  /** A peer that is heard of counts as up, even if no call gets through to it. Only a warning tells. */
+  /**
+   * The warnings of members whose calls to a live peer fail. A member regards a peer as up while it
+   * hears of that peer through gossip, so only its warning reveals such a cut. Empty while members
+   * are out of service, whose own findings explain failed calls.
+   */
   get oneWayCuts(): [id: NodeId, text: string][] {
     return this.out.length === 0 ? this.warnings(["peer-unreachable"]) : [];
   }
 
-  /** The owners on whose disks nobody can count for the range's acknowledged writes. */
+  /**
+   * Returns the owners of the range whose disks may lack its acknowledged writes, or may be gone.
+   */
   unsureOf({ primaries }: RangeView): NodeId[] {
     return primaries.filter((id) => {
       const report = this.view.members.get(id) ?? null;
       const condition = conditionOf(report);
-      // A snapshot that waits has its data, and an empty disk that waits has none.
+      // A member that waits for a restore has its data if it started on a snapshot, and none if
+      // it started on an empty disk.
       if (condition === "restoring") return report?.recovery.cause === "replaced";
       return UNSURE.includes(condition);
     });
   }
 
-  /** The warnings with these codes, of some members or of all. */
+  /**
+   * Returns the warnings that have one of these codes, from the members `ids` or by default from
+   * all members.
+   */
   warnings(codes: readonly string[], ids?: readonly NodeId[]): [id: NodeId, text: string][] {
     return [...this.view.members].filter(([id]) => ids?.includes(id) !== false)
       .flatMap(([id, report]) =>
@@ -110,14 +139,20 @@ export class Situation {
       );
   }
 
-  /** The files that the member's warnings with this code are about, or without a code its store. */
+  /**
+   * Returns the paths of the files that the member's warnings with this code are about. Without a
+   * code, returns the path of the member's store.
+   */
   filesOf(id: NodeId, code?: WarningCode): string[] {
     const { storeFile, warningFiles = [] } = this.view.members.get(id) ?? {};
     if (code === undefined) return storeFile ? [storeFile] : [];
     return warningFiles.filter((file) => file.code === code).map(({ path }) => path);
   }
 
-  /** Those files, to follow a noun: " (`/data/db` on n1)". Empty if no member has named one. */
+  /**
+   * Formats the paths of `filesOf` so that they can follow a noun: " (`/data/db` on n1)". Returns
+   * "" if no member has named a file.
+   */
   paths(ids: readonly NodeId[], code?: WarningCode): string {
     const all = ids.flatMap((id) =>
       this.filesOf(id, code).map((path) => `\`${quoted(path)}\` on ${id}`)
@@ -125,7 +160,10 @@ export class Situation {
     return all.length === 0 ? "" : ` (${all.join(", ")})`;
   }
 
-  /** A command that runs as it is printed, at the member or at one that is well. */
+  /**
+   * Returns an `admin` command that can be run as it is printed. The command addresses the member
+   * `at`, or by default a member that is well.
+   */
   admin(words: string, at?: NodeId): string {
     const { urls, flags = [] } = this.asker;
     const [well] = [...this.membersIn(null), ...this.membersIn("recovering")];
@@ -136,26 +174,34 @@ export class Situation {
   }
 }
 
-/** A node of a later release may have other codes. */
+/**
+ * True if this release knows the warning's code. A node of a later release may send other codes.
+ */
 function isKnown(code: string): boolean {
   return [...WARNING_CODES, ...ASKERS_CODES].includes(code);
 }
 
-/** The command that saves a stopped node's store. It asks no cluster. */
+/** Returns the command that exports a stopped node's store. That command needs no `--url`. */
 export function storeExport(out: string, store = "FILE"): string {
   return `\`${commandLine(`admin export --store ${quoted(store)} --out ${quoted(out)}`)}\``;
 }
 
 const VERBS: Readonly<Record<string, string>> = { is: "are", has: "have", refuses: "refuse" };
 
-/** "n1 is down", or "n1 and n2 are down". */
+/**
+ * Makes a clause of node ids and a predicate in the singular: "n1 is down", or "n1 and n2 are
+ * down".
+ */
 export function predicated(ids: readonly NodeId[], predicate: string): string {
   if (ids.length === 1) return `${ids[0]} ${predicate}`;
   const plural = predicate.replace(/^\w+/, (verb) => VERBS[verb] ?? verb);
   return `${listed(ids)} ${plural.replace(/\bits\b/, "their")}`;
 }
 
-/** What members say, each text once with all who say it: "n1 and n2: it rains." */
+/**
+ * Formats members' warnings as sentences. Equal texts are merged, as in "n1 and n2: the disk is
+ * full."
+ */
 export function quotes(said: readonly (readonly [NodeId, string])[]): string[] {
   const speakers = new Map<string, Set<NodeId>>();
   for (const [id, text] of said) speakers.set(text, (speakers.get(text) ?? new Set()).add(id));
@@ -164,7 +210,7 @@ export function quotes(said: readonly (readonly [NodeId, string])[]): string[] {
   return [...all.slice(0, QUOTES_MAX), ...rest > 0 ? [`--json has ${rest} more like these.`] : []];
 }
 
-/** Joins the sentences that apply. */
+/** Joins sentences with spaces, and skips those that are false, undefined or empty. */
 export function sentences(...all: readonly (string | false | undefined)[]): string {
   return all.filter(Boolean).join(" ");
 }

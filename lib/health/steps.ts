@@ -1,9 +1,14 @@
 /**
- * The next step for each finding. Tests follow these words: `lib/simulation/advice_test.ts`, and for
- * states that need a process `tests/recovery/advice_long_test.ts`.
+ * The next step that each finding advises. Tests carry out these words:
+ * `lib/simulation/advice_test.ts`, and `tests/recovery/advice_long_test.ts` for the states that
+ * need real processes.
  *
- * Advice cannot circle. A member that is out has a step of its own. All that needs it waits for that step,
- * and lost ranges also wait for the copying. Only they lead to `accept-loss`.
+ * The steps are ordered so that following them never leads in a circle:
+ *
+ * 1. A member that is out of service has a step of its own.
+ * 2. Every step that needs such a member says to fix that member first.
+ * 3. The step for ranges that are lost or in doubt also waits until all copying has ended. No other
+ *    step leads to `accept-loss`.
  */
 import { W_MIN } from "../dynamo/recovery/doubts.ts";
 import type { NodeId } from "../dynamo/types/ids.ts";
@@ -30,7 +35,10 @@ function mendFirst(nodes: readonly NodeId[]): string {
   }.`;
 }
 
-/** The step, unless members are out, whose own findings say what to do. */
+/**
+ * Wraps a step that needs all members. While members are out of service, the result says to fix
+ * those members first.
+ */
 function onceAllAreIn(step: Step): Step {
   return (nodes, it) => it.out.length > 0 ? mendFirst(it.out) : step(nodes, it);
 }
@@ -72,7 +80,8 @@ const gather: Step = (_, it) => {
   const nodes = it.membersIn("restoring");
   const { view: { members }, asker: { config: { r, w } } } = it;
   const states = nodes.flatMap((id) => members.get(id)?.recovery ?? []);
-  // A node with a misspelt name or the wrong disk waits for all others, so the shortest list counts.
+  // A node with a misspelt name or the wrong disk waits for all other nodes. So the node with
+  // the shortest list knows best which members are really missing.
   const [{ restoring = "", waitingFor: awaited = [] } = {}] = states
     .toSorted((a, b) => (a.waitingFor?.length ?? 0) - (b.waitingFor?.length ?? 0));
   if (awaited.length === 0) return "Wait a moment. If it lasts, all disks are empty, or one fails.";
@@ -90,7 +99,10 @@ const gather: Step = (_, it) => {
   ) + `\nIf you did not mean to restore all nodes, restart ${listed(nodes)} without the flag.`;
 };
 
-/** While nodes wait for a restore, the others have to come with its name. */
+/**
+ * Wraps a step so that it gives way to a restore. While any node waits for a restore, the result
+ * says to start the other nodes with the restore's name.
+ */
 function unlessAwaited(step: Step): Step {
   return (nodes, it) => (it.membersIn("restoring").length > 0 ? gather : step)(nodes, it);
 }
@@ -102,7 +114,10 @@ function lacksSnapshots({ view }: Situation): boolean {
   return [...view.members.values()].some((report) => report?.recovery.lacksSnapshots);
 }
 
-/** Disks may be missing because a restore lacked its flag, or some of its volumes. */
+/**
+ * Wraps the step for missing disks. If the disks look like a restore that lacked its flag or some
+ * of its snapshots, the result first advises restoring again.
+ */
 function unlessRestored(step: Step): Step {
   return (nodes, it) => {
     const { losses: { missing }, view: { members } } = it;
@@ -115,13 +130,15 @@ function unlessRestored(step: Step): Step {
 }
 
 /**
- * The members whose earlier disks would help. A survivor that has taken over a removed node's ranges has
- * none, and one that has set its disk aside cannot start on that.
+ * Returns the members that should be started on their earlier disks. A survivor that took over a
+ * removed node's ranges is not listed, because it has no earlier disk with those ranges. Nor is a
+ * member that has set its earlier disk aside as outdated, because it cannot start on that disk.
  */
 function awaitedIn(it: Situation): string[] {
   const { view: { ranges, members }, losses: { lost, missing } } = it;
   const lacks = lackingIn(members);
-  // With N=1, and in releases up to 0.3.0, nodes name no missing disks.
+  // With N=1, and in releases up to 0.3.0, nodes name no missing disks. The owners of the lost
+  // ranges are used instead.
   const named = missing.length > 0
     ? missing.filter(({ id, dataId, removed }) => !removed && members.get(id)?.dataId !== dataId)
     : lost.waitingFor.filter((id) =>
@@ -131,7 +148,10 @@ function awaitedIn(it: Situation): string[] {
   return [...new Set(named.map(({ id }) => id))].filter((id) => !refusing.includes(id));
 }
 
-/** The commands for each outdated file of these members. Each export has a name of its own. */
+/**
+ * Returns the commands that export and import each outdated store of these members. Each export
+ * gets its own file name, so that none overwrites another.
+ */
 function mergeOutdated(nodes: readonly NodeId[], it: Situation, choice: string): string {
   return nodes.flatMap((id) => {
     const paths = it.filesOf(id, "outdated-store");
@@ -145,7 +165,11 @@ function mergeOutdated(nodes: readonly NodeId[], it: Situation, choice: string):
   }).join(", then ");
 }
 
-/** Nothing is reaped while disks are missing, so those are merged whole. Older data is not. */
+/**
+ * The step for ranges that are lost or in doubt. Nothing is reaped while disks are missing, so all
+ * keys of a missing disk can be imported safely. Older data could bring deleted keys back, so it is
+ * imported with `--only-lost`.
+ */
 const bringDisksBack: Step = onceAllAreIn((_, it) => {
   const copying = it.membersIn("recovering");
   if (copying.length > 0 || it.view.ranges.some(({ primaries }) => isThin(primaries, it))) {
@@ -160,7 +184,8 @@ const bringDisksBack: Step = onceAllAreIn((_, it) => {
   const rest = sentences(
     isLate && "Start no node on a snapshot that the restore lacked. If one has set it aside as " +
         `outdated${it.paths(outdated, "outdated-store")}, merge that file.`,
-    // It is older than the disk that a doubt waits for. Only for a lost range is it better than nothing.
+    // An outdated store is older than the disk that a doubt waits for. It is better than nothing
+    // only for a lost range.
     outdated.length > 0 && !isLate &&
       `An outdated file is no such disk: ${
         it.losses.lost.starts.length === 0
@@ -183,7 +208,9 @@ const bringDisksBack: Step = onceAllAreIn((_, it) => {
     `the same way. ${rest}`;
 });
 
-/** Whether an owner was removed, and the range has yet to get another. */
+/**
+ * True if one of a range's owners was removed from the cluster, and the range has no new owner yet.
+ */
 export function isThin(primaries: readonly NodeId[], { view }: Situation): boolean {
   return primaries.some((id) => !view.members.has(id));
 }
@@ -192,7 +219,10 @@ function oneByOne(nodes: readonly NodeId[]): string {
   return `${listed(nodes)}${nodes.length > 1 ? ", one at a time," : ""}`;
 }
 
-/** A record whose key is unreadable too, and that nobody else has, goes only with its disk. */
+/**
+ * Returns the step for damaged records. The last resort is to discard the disk: if a record's key
+ * is unreadable too, and no other owner has a copy, nothing can overwrite that record.
+ */
 function mendRecords(nodes: readonly NodeId[], it: Situation): string {
   const discard = Math.min(it.asker.config.n, it.view.members.size) > 1
     ? `start ${oneByOne(nodes)} on an empty directory. Wait for "Healthy" after each start, and ` +
@@ -209,7 +239,9 @@ function mendRecords(nodes: readonly NodeId[], it: Situation): string {
     `If it still stays, the key is lost. To be rid of its record, ${discard}.`;
 }
 
-/** In the order of their gravity. */
+/**
+ * The next step for each code of a finding. The order of the codes is the order of their gravity.
+ */
 export const STEPS = {
   "store-gone": (nodes, it) =>
     `If the file${it.paths(nodes)} was only renamed, rename it back. ` +
@@ -280,7 +312,7 @@ export const STEPS = {
   "keys-near-limit": (nodes, it) =>
     `${raiseLimit(nodes, it)} More nodes help too, and so do deletes once they are reaped.`,
   "lagging": onceAllAreIn((_, it) =>
-    // Without anti-entropy the nodes keep no trees, which a repair needs.
+    // A repair needs Merkle trees, and nodes without anti-entropy keep none.
     it.asker.config.antiEntropyIntervalMs === 0
       ? `Run ${it.admin("export --out all.jsonl")} and ${it.admin("import --in all.jsonl")}.`
       : `Run ${it.admin("repair")}. If it falls behind again, look at its disk and its network.`

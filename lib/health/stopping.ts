@@ -1,6 +1,7 @@
 /**
- * Whether a member may stop. This is judged from the findings that `admin status` prints, so that
- * `admin safe-to-stop` cannot contradict them. `judge` in `findings.ts` gives both.
+ * Decides whether a member is safe to stop. The verdict is derived from the findings that `admin
+ * status` prints, so that `admin safe-to-stop` cannot contradict them. `judge` in `findings.ts`
+ * returns both the findings and the verdict.
  */
 import type { NodeId } from "../dynamo/types/ids.ts";
 import { formatShare, listed, plural } from "../text/format.ts";
@@ -15,9 +16,12 @@ import { predicated, type Situation } from "./situation.ts";
 import type { FindingCode } from "./steps.ts";
 
 export interface StopVerdict {
-  /** Why it is not safe; empty if it is. */
+  /** The reasons why the member is not safe to stop; empty if it is safe. */
   readonly reasons: readonly string[];
-  /** The findings whose step stops this member in spite of the reasons, as waiting cannot end them. */
+  /**
+   * The findings whose step is to restart this member in spite of `reasons`, because waiting would
+   * never end those reasons.
+   */
   readonly cures: readonly FindingCode[];
 }
 
@@ -26,9 +30,10 @@ interface Found {
   readonly nodes: readonly NodeId[];
 }
 
+/** For each code of a finding that forbids a stop, a function that words the reason. */
 type Holds = Partial<Record<FindingCode, (nodes: readonly NodeId[]) => string>>;
 
-/** The findings whose step forbids every stop until the operator has acted. */
+/** The findings that forbid stopping any member until the operator has carried out their step. */
 const BANS: Holds = {
   "store-gone": (nodes) =>
     `${predicated(nodes, CONDITIONS["store-gone"])}: save the keys first, as \`status\` says`,
@@ -43,7 +48,10 @@ const WAITS: Holds = {
   "transfer-stalled": (nodes) => `the transfers of ${listed(nodes)} do not move`,
 };
 
-/** The findings whose step stops their members, and cannot wait until that is safe. */
+/**
+ * The findings whose step restarts the affected members, and cannot wait until that restart is
+ * safe.
+ */
 const CURES: readonly FindingCode[] = [
   "restoring",
   "ranges-lost",
@@ -55,7 +63,9 @@ const CURES: readonly FindingCode[] = [
   "ranges-in-doubt",
 ];
 
-/** The findings whose step restarts their members, and can wait until that is safe. */
+/**
+ * The findings whose step restarts the affected members, and can wait until that restart is safe.
+ */
 const RESTARTS: readonly FindingCode[] = [
   "keys-at-limit",
   "keys-near-limit",
@@ -70,7 +80,8 @@ export function stopVerdict(id: NodeId, found: readonly Found[], it: Situation):
   const bans = reasonsOf(BANS);
   const cures = found.filter(({ code, nodes }) => CURES.includes(code) && nodes.includes(id))
     .map(({ code }) => code);
-  // Copies, transfers and hints wait for a member that is out, so its restart cannot wait for them.
+  // Copying, transfers and hints all wait for a member that is out of service, so that member's
+  // restart must not wait for them.
   const isAwaited = cures.some((code) => isOutWith(code, id, it));
   const waits = isAwaited
     ? []
@@ -79,7 +90,10 @@ export function stopVerdict(id: NodeId, found: readonly Found[], it: Situation):
   return { reasons, cures: reasons.length > 0 && bans.length === 0 ? cures : [] };
 }
 
-/** What a finding adds to its step, if that restarts a member that should not stop yet. */
+/**
+ * Returns the sentence to append to a finding's step if the step restarts a member that is not safe
+ * to stop yet, and otherwise "".
+ */
 export function cautionOf({ code, nodes }: Found, found: readonly Found[], it: Situation): string {
   if (!RESTARTS.includes(code) && !CURES.includes(code)) return "";
   for (const id of nodes.filter((id) => it.view.members.get(id))) {
@@ -90,13 +104,19 @@ export function cautionOf({ code, nodes }: Found, found: readonly Found[], it: S
   return "";
 }
 
-/** A member that is silent only towards the asker still serves. */
+/**
+ * True if the member is really out of service for the cause that `code` names. A member that only
+ * the asker cannot reach has the finding `down`, but still serves its peers.
+ */
 function isOutWith(code: FindingCode, id: NodeId, { view: { members } }: Situation): boolean {
   if (code !== "down") return conditionOf(members.get(id) ?? null) === code as Condition;
   return [...members.values()].some((report) => report?.peers[id]?.up === false);
 }
 
-/** A client may ask any member that stays, so the one that needs the most owners counts. */
+/**
+ * Returns a reason if some range would lack its quorums without the member. A client may ask any
+ * member that keeps running, so the highest quorums among those members apply.
+ */
 function quorums(id: NodeId, it: Situation): string[] {
   const { view, asker } = it;
   const [config = asker.config] = othersOf(id, it)
@@ -112,7 +132,10 @@ function quorums(id: NodeId, it: Situation): string[] {
   ];
 }
 
-/** A disk may be unsettled although its member's finding is a graver one than `recovering`. */
+/**
+ * Returns a reason for each disk that is not known to be complete. The finding `recovering` does
+ * not cover all such disks, because a member with a graver condition gets only the graver finding.
+ */
 function disks({ view }: Situation): string[] {
   return [...view.members].flatMap(([id, report]) => {
     const { status = "settled", waitingFor = [] } = report?.recovery ?? {};
@@ -132,7 +155,7 @@ function changes({ view, asker: { transfersLeft = 0, leaving = [] } }: Situation
   return rings.size > 1 ? ["the members do not agree on the ring yet"] : [];
 }
 
-/** The members that stay and answer. */
+/** Returns the members other than `id` that have answered. */
 function othersOf(id: NodeId, { view: { members } }: Situation): NodeId[] {
   return [...members.keys()].filter((other) => other !== id && members.get(other) !== null);
 }
@@ -147,7 +170,11 @@ function cuts(id: NodeId, it: Situation): string[] {
   return [...bothWays, ...oneWay.map(([other, text]) => `${other} warns: ${text}`)];
 }
 
-/** A hint is a write that an owner lacks. It matters if that owner stays, or if the hint goes away. */
+/**
+ * Returns a reason for each group of undelivered hints that the stop would put at risk. A hint is a
+ * write that an owner lacks. It matters if that owner keeps serving without the write, or if the
+ * stopping member holds the hint.
+ */
 function hints(id: NodeId, it: Situation): string[] {
   const others = othersOf(id, it);
   return [...it.view.members].flatMap(([holder, report]) =>

@@ -11,7 +11,7 @@ const RANGES = IDS.map((start, i) => (
   { start, share: 0.2, primaries: [0, 1, 2].map((step) => IDS[(i + step) % IDS.length]) }
 ));
 
-/** A member that is changed to null does not answer. */
+/** Changes to the members' reports, by id. Null means that the member does not answer. */
 type Changes = Record<string, Partial<MemberReport> | null | "removed">;
 
 function judged(changes: Changes, asked = {}) {
@@ -68,7 +68,8 @@ Deno.test("stopping: in any state, the verdict agrees with the words of the find
         seen.safe++;
         deepEqual(shortfallWithout(id, view, config), null, state);
       }
-      // Where a step restarts a member that is not safe to stop, one of the two commands says why.
+      // If a step restarts a member that is not safe to stop, either `status` warns of that or
+      // `safe-to-stop` says to go ahead.
       for (const { code, nodes, next } of findings) {
         if (!nodes.includes(id) || !next.startsWith("Restart")) continue;
         if (reasons.length === 0) seen.advised++;
@@ -98,7 +99,7 @@ Deno.test("stopping: a restart that others wait for does not wait for them", () 
   }
   const stuck = judged({ n1: null, n2: { peers: { n1: { up: false } } } }, waiting);
   deepEqual(stuck.onStopping("n1").reasons, []);
-  // The members still reach this one, so it takes part in the transfers.
+  // The other members still reach this member, so it takes part in the transfers.
   match(judged({ n1: null }, waiting).onStopping("n1").reasons.join(), /4 transfers left/);
 });
 

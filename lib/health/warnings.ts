@@ -1,9 +1,10 @@
 /**
- * The warnings of a node. They say what it sees, and `findings.ts` says what to do. Scripts and alerts go
- * by the code; the text is for people, and may change.
+ * The warnings that a node raises about itself. A warning only describes what the node sees, and
+ * `findings.ts` says what to do about it. Scripts and alerts rely on a warning's code. Its text is
+ * for people, and may change.
  */
 
-/** docs/recovery.md explains each. */
+/** The codes of a node's warnings. docs/recovery-reference.md explains each code. */
 export const WARNING_CODES = [
   "storage-failing",
   "store-gone",
@@ -39,8 +40,13 @@ export type WarningCode = typeof WARNING_CODES[number];
 
 export interface Warning {
   readonly code: WarningCode;
-  /** One or more sentences, in lower case at the start and without the last full stop. */
+  /**
+   * The warning in words: one or more sentences, in lower case at the start and without the last
+   * full stop.
+   */
   readonly text: string;
-  /** The file that the next step is about, as the node opens it. */
+  /**
+   * The path of the file that the warning is about, in the form in which the node opens that file.
+   */
   readonly file?: string | undefined;
 }
