@@ -23,7 +23,7 @@ import type { FloatSource } from "./seeded.ts";
 /** YCSB's zipfian range has room for this many times the inserts that it expects. */
 export const INSERT_ROOM = 2;
 /**
- * Limits the room for inserts, as a multiple of the initial keys. A draw is repeated until it hits
+ * The largest `insertRoom`, as a multiple of the expected inserts. A draw is repeated until it hits
  * an existing key, so a nearly empty range would be slow.
  */
 export const INSERT_ROOM_MAX = 1_000;

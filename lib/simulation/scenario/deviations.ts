@@ -5,7 +5,10 @@ import { type Deviation, DEVIATION_KINDS } from "../world/event_order.ts";
 
 export const DEVIATIONS_MAX = 1_000;
 
-/** The name of an event: what it is, and how often that has happened. */
+/**
+ * Matches the name of an event: a description, and then a number that counts the events of that
+ * description.
+ */
 const EVENT = /^.{1,300} [1-9]\d{0,8}$/s;
 const EVENT_DESCRIPTION = "the name of an event, such as 'n1>n2 replica.put 1'";
 

@@ -1,5 +1,6 @@
 /**
- * Runs of many seeds: the outcome of one seed, as JSON that a worker can send, and the summary of all.
+ * Collects the results of fuzzing: the outcome of one seed, as JSON that a worker can send, and the
+ * summary of many seeds.
  */
 import type { FaultKind } from "../../faults/faults.ts";
 import type { BudgetCounts } from "../budget/budget.ts";
@@ -25,7 +26,10 @@ export interface FuzzSummary {
   readonly sometimes: SometimesCounts;
   /** The "sometimes" situations that occurred with none of these seeds. */
   readonly never: readonly string[];
-  /** The number of runs in which a checker found what a weaker mode allows, by mode and checker. */
+  /**
+   * For each mode and checker, the number of runs with findings that the run's weaker settings
+   * allow.
+   */
   readonly reported: Readonly<Partial<Record<string, number>>>;
   readonly excused: number;
   readonly budget: BudgetCounts;
@@ -37,7 +41,7 @@ export interface FuzzSummary {
   }[];
 }
 
-/** Runs the scenario of a seed. */
+/** Draws the scenario of a seed, runs it, and returns the outcome. */
 export function fuzzSeed(seed: number, limits: SwarmLimits = {}): SeedOutcome {
   return finishSeed(swarmRun(seed, limits));
 }
@@ -81,14 +85,14 @@ export function emptySummary(): FuzzSummary {
   };
 }
 
-/** The summary with the outcome of another seed added. */
+/** Returns the summary with the outcome of one more seed added. */
 export function addOutcome(summary: FuzzSummary, outcome: SeedOutcome): FuzzSummary {
   const { seed, violations } = outcome;
   const failures = violations.length === 0 ? [] : [{ seed, violations }];
   return addSummaries(summary, { ...outcome, seeds: 1, never: [], failures });
 }
 
-/** The summary of two runs that have no seed in common. */
+/** Combines the summaries of two sets of seeds that do not overlap. */
 export function addSummaries(a: FuzzSummary, b: FuzzSummary): FuzzSummary {
   const sometimes = added(a.sometimes, b.sometimes);
   return {

@@ -3,15 +3,18 @@
  * others just an excerpt. The person who wrote the file needs line and column.
  */
 
-/** One token after white space: a punctuator, a string, a number, or a literal name (RFC 8259). */
+/** Matches one JSON token: a punctuator, a string, a number, or a literal name (RFC 8259). */
 const TOKEN =
   /([{}[\],:])|("(?:[ !#-[\]-\uffff]|\\(?:["\\/bfnrt]|u[0-9a-fA-F]{4}))*")|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?(?![\w.])|(?:true|false|null)(?!\w)/y;
 const SPACE = /[ \t\n\r]*/y;
 
-/** The tokens that are allowed next. */
+/** The parser's state, named after the tokens that are allowed next. */
 type Expected = "value" | "value or ]" | "name" | "name or }" | "colon" | "comma or end";
 
-/** The offset of the first invalid token; the text's length if it is valid JSON or incomplete. */
+/**
+ * Returns the offset of the first invalid token, or the text's length if the text is valid or
+ * merely incomplete JSON.
+ */
 export function jsonEndsAt(text: string): number {
   const open: ("{" | "[")[] = [];
   let expected: Expected = "value";
@@ -28,7 +31,7 @@ export function jsonEndsAt(text: string): number {
 }
 
 interface Token {
-  /** A punctuator itself, `string`, or `value` for any other token. */
+  /** The punctuator itself, `string` for a string, or `value` for any other token. */
   readonly kind: string;
   readonly end: number;
 }
@@ -44,7 +47,10 @@ function matched(pattern: RegExp, text: string, at: number): Token | null {
   };
 }
 
-/** The tokens that are allowed after this one; null if it is invalid here. Updates `open`. */
+/**
+ * Returns the parser's state after this token, or null if the token is invalid here. Updates
+ * `open`, the stack of open brackets.
+ */
 function after(expected: Expected, { kind }: Token, open: ("{" | "[")[]): Expected | null {
   const inside = open.at(-1);
   switch (expected) {
@@ -76,7 +82,7 @@ function close(open: ("{" | "[")[]): Expected {
   return "comma or end";
 }
 
-/** "line 3, column 7", both counted from 1. */
+/** Describes an offset in the text as, for example, "line 3, column 7". Both are counted from 1. */
 export function placeOf(text: string, offset: number): string {
   const before = text.slice(0, offset).split("\n");
   return `line ${before.length}, column ${(before.at(-1)?.length ?? 0) + 1}`;

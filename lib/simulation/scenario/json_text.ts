@@ -4,7 +4,10 @@ import { jsonEndsAt, placeOf } from "./json_place.ts";
 
 const EXCERPT_CHARACTERS = 30;
 
-/** `what` names the text in errors. Throws {@link ScenarioError}. */
+/**
+ * Parses JSON. Throws a {@link ScenarioError} that calls the text `what`, and gives the line and
+ * column of the error.
+ */
 export function parseJsonText(text: string, what: string): unknown {
   try {
     return JSON.parse(text);

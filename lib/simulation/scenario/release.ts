@@ -6,14 +6,17 @@ import packageJson from "../../../package.json" with { type: "json" };
 
 export const RELEASE: string = packageJson.version;
 
-/** Releases up to 0.2.0 saved all of these and no `release`. People leave most of them out. */
+/**
+ * The fields that releases up to 0.2.0 always saved, without a `release` field. A file written by
+ * hand rarely has them all.
+ */
 const ALWAYS_SAVED =
   "format version name seed nodes spares config network disk workload durationMs convergeWithinMs faults"
     .split(" ");
 
 /**
- * What to tell somebody who replays this content of a valid scenario file. Null if this release saved
- * it, or if it was written by hand.
+ * Returns a warning for the user who replays a valid scenario file that another release saved.
+ * Returns null if this release saved the file, or if it was written by hand.
  */
 export function releaseNote(file: unknown): string | null {
   const fields = file as Readonly<Record<string, unknown>>;

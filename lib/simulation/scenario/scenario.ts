@@ -38,45 +38,54 @@ export const DISK_DEFAULT = { load: "0.05", store: "0.2" };
 export interface Scenario {
   readonly format: typeof SCENARIO_FORMAT;
   readonly version: typeof SCENARIO_VERSION;
-  /** A name for people. */
+  /** The scenario's name, for display only. */
   readonly name: string;
   /** The seed of all random numbers of the run. */
   readonly seed: number;
   readonly nodes: readonly RingMember[];
-  /** Nodes that are not members at the start; they can join. */
+  /** The nodes that are not members at the start, but may join later. */
   readonly spares: readonly RingMember[];
   readonly config: ClusterConfig;
   readonly network: {
-    /** The latencies of the legs W, A, R, S and other, in ms (`lib/random/latency.ts`). */
+    /**
+     * The latency spec for messages between nodes: the legs W, A, R, S and other
+     * (`lib/random/latency.ts`).
+     */
     readonly latency: string;
     /** The latency between a client and a node, in each direction, in ms. */
     readonly clients: string;
-    /** In place of both, between the zones that it names. */
+    /**
+     * The latencies between pairs of zones. For the pairs that it names, it overrides `latency` and
+     * `clients`.
+     */
     readonly zones?: ZoneSpecs;
     /**
-     * The bandwidth of each link between two nodes, in each direction. It holds from the end of the
-     * preload on. Unlike a fault, it also holds while the cluster heals.
+     * The bandwidth of each link between two nodes, in each direction. It applies from the end of
+     * the preload on. Unlike a fault, it also applies while the cluster heals.
      */
     readonly bytesPerSecond?: number;
   };
-  /** The latencies of a load and a store, in ms. */
+  /** The latency specs for one load from a node's disk and one store to it, in ms. */
   readonly disk: { readonly load: string; readonly store: string };
   /** The capacity of each node. Without it, steps take no time. */
   readonly capacity?: Capacity;
-  /** The inner limits of the core that differ from those of a process. */
+  /** Overrides for the core's internal limits. All others have the values that a real node uses. */
   readonly knobs?: Partial<Knobs>;
   /** Keys that are on their owners' disks at the start. No client uses them. */
   readonly stored?: StoredKeys;
   readonly workload: WorkloadPlan;
-  /** The longest duration of the safety phase. */
+  /** The longest duration of the safety phase, in which clients send requests and faults occur. */
   readonly durationMs: number;
-  /** Whether the safety phase ends when the workload is done (default), or lasts its whole duration. */
+  /**
+   * True (the default) if the safety phase ends as soon as the workload is done. Otherwise it lasts
+   * for all of `durationMs`.
+   */
   readonly endWhenIdle: boolean;
   /** After healing, all replicas must become equal within this virtual time. */
   readonly convergeWithinMs: number;
   readonly faults: readonly Fault[];
   /**
-   * Makes an ordered run: latencies do not count, and events come in a fixed order
+   * If set, the run is ordered: latencies are ignored, and events come in a fixed order
    * (`world/ordered_queue.ts`), except for these deviations.
    */
   readonly order?: readonly Deviation[];
@@ -92,7 +101,7 @@ export interface ScenarioInput {
   readonly seed?: number;
   /** The number of nodes, or a list of them. */
   readonly nodes?: number | readonly Partial<RingMember>[];
-  /** Nodes that are not members at the start; they can join. */
+  /** The nodes that are not members at the start, but may join later. */
   readonly spares?: readonly Partial<RingMember>[];
   readonly config?: Partial<ClusterConfig>;
   readonly network?: {
@@ -181,7 +190,7 @@ export function parseScenarioText(text: string): Scenario {
   return parseScenario(parseJsonText(text, "the scenario file"));
 }
 
-/** The scenario as the text of a file, which names this release. */
+/** Returns the scenario as the text of a file, with this release's version in it. */
 export function formatScenario({ format, version, ...run }: Scenario): string {
   return JSON.stringify({ format, version, release: RELEASE, ...run }, null, 2) + "\n";
 }
@@ -217,7 +226,10 @@ function readCapacity(scenario: Fields): Capacity {
   return capacity;
 }
 
-/** With less, reaping would find no room for a round, or forget it before its end. */
+/**
+ * The lowest allowed values of the knobs that need more than 1. Below them, reaping would have no
+ * room for a round, or forget a round before its end.
+ */
 const KNOBS_MIN: Partial<Record<string, number>> = { watchedMax: 64, timeoutsWatched: 12 };
 
 function readKnobs(fields: Fields): Partial<Knobs> {
@@ -235,7 +247,10 @@ function readKnobs(fields: Fields): Partial<Knobs> {
 /** The format of text fields of a configuration, such as the cluster's name. */
 const NAME = /^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/;
 
-/** A number of nodes fills the `zones` in turn. */
+/**
+ * Reads the founding nodes. If only their number is given, they are assigned to the `zones` in
+ * turn.
+ */
 function readNodes(fields: Fields, zones: readonly string[]): RingMember[] {
   const given = fields.raw("nodes") ?? 5;
   if (typeof given !== "object") {
@@ -263,7 +278,10 @@ function readNode(node: Fields): RingMember {
   return { id, weight, ...zone };
 }
 
-/** Beside a number of nodes, the first spare without a zone is in that of n1, and so on. */
+/**
+ * Reads the spares. If the founders are given as a number, the first spare without a zone gets the
+ * zone of n1, the second that of n2, and so on.
+ */
 function readSpares(fields: Fields, nodes: readonly RingMember[]): RingMember[] {
   const spares = fields.objects("spares", NODES_MAX, readNode);
   requireUniqueIds("spares", spares, nodes);
@@ -288,7 +306,10 @@ function requireUniqueIds(
   }
 }
 
-/** Background work and fallbacks are off unless a scenario asks for them. */
+/**
+ * The default settings of a scenario: background work and sloppy quorums are off unless the
+ * scenario turns them on.
+ */
 export const BACKGROUND_OFF = {
   sloppy: false,
   hintedHandoff: false,
@@ -298,9 +319,13 @@ export const BACKGROUND_OFF = {
   reapIntervalMs: 0,
 } as const;
 
-/** Reads the fields of a configuration with the types of their defaults. `clusterConfig` checks values. */
+/**
+ * Reads the cluster's settings. Each field must have the type of its default, and `clusterConfig`
+ * checks the values.
+ */
 function readConfig(fields: Fields, nodes: number): ClusterConfig {
-  // Every node must own a partition.
+  // A cluster of more than 64 nodes gets more partitions by default, because every node must own
+  // one.
   const given: Record<string, unknown> = nodes <= 64 ? {} : { partitions: 4 * nodes };
   for (const [name, standard] of Object.entries(clusterConfig())) {
     if (!fields.has(name)) continue;
@@ -318,7 +343,10 @@ function readConfig(fields: Fields, nodes: number): ClusterConfig {
   }
 }
 
-/** The jumps and skews of a clock add up; together they must keep it above zero. */
+/**
+ * Throws if the jumps and skews of one node's clock add up to so much that the clock could fall
+ * below zero.
+ */
 function requireClocksInBounds(scenario: Scenario): void {
   for (const { id } of [...scenario.nodes, ...scenario.spares]) {
     const offsetMs = clocksMs(scenario.faults.filter((each) => "node" in each && each.node === id));

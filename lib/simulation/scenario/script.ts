@@ -1,22 +1,25 @@
-/** A scenario whose operations are listed one by one, so that a single one can be changed. */
+/**
+ * Converts a scenario's workload to a *script*, which lists the operations one by one, so that a
+ * single one can be changed.
+ */
 import type { Operation } from "../workload/history.ts";
 import type { ScriptedOperation } from "../workload/workload_plan.ts";
 import type { Scenario } from "./scenario.ts";
 
-/** The scenario with the operations of its run as a script. */
+/** Returns the scenario with its workload replaced by a script of these operations from its run. */
 export function withScript(scenario: Scenario, operations: readonly Operation[]): Scenario {
-  // The history does not have all that such operations say.
+  // A script with any of these fields is kept as it is, because the history does not record them.
   const saysMore = (each: ScriptedOperation) =>
     (each.waitMs ?? each.value ?? each.valueBase64 ?? each.putsAnyway) !== undefined;
   if (operationsOf(scenario).some(saysMore)) return scenario;
   const { clients, valueBytes, graceMs, zone, sharedContexts } = scenario.workload;
   const optional = { ...zone !== undefined && { zone }, ...sharedContexts && { sharedContexts } };
-  // Of a get that has failed over, only the last attempt has a put after it.
+  // If an update's get has failed over, only its last attempt is followed by the put.
   const repeated = new Set(operations.map(({ repeats }) => repeats));
   const putsAnyway = ({ act, id }: Operation): boolean =>
     "coreWorkload" in scenario.workload && act === "update" && !repeated.has(id);
   const script = operations
-    // The get of an update makes its put follow.
+    // The put of an update is not listed, because its get sends it again.
     .filter((each) => !each.healing && !(each.act === "update" && each.kind === "put"))
     .map((each) => ({
       ...scriptedOperation(each),
@@ -28,7 +31,10 @@ export function withScript(scenario: Scenario, operations: readonly Operation[])
   };
 }
 
-/** The operations that the scenario lists; a mixed workload draws its own. */
+/**
+ * Returns the operations that the scenario's script lists. A mixed workload has none, because it
+ * draws its operations at random.
+ */
 export function operationsOf({ workload }: Scenario): readonly ScriptedOperation[] {
   return workload.kind === "script" ? workload.operations : [];
 }

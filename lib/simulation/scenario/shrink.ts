@@ -15,9 +15,9 @@ import { parseScenario, type Scenario } from "./scenario.ts";
 interface ShrinkOptions {
   /** The checker that must still report a violation. */
   readonly checker: string;
-  /** The maximum number of runs. */
+  /** The most runs that the shrinker may try. */
   readonly triesMax: number;
-  /** Makes the options of each run. */
+  /** Returns the options for one run. It is called anew for each run. */
   readonly run?: () => RunOptions;
   readonly onProgress?: (tries: number, smallest: Scenario) => void;
 }
@@ -28,10 +28,13 @@ interface Shrunk {
   readonly tries: number;
 }
 
-/** The maximum number of steps of a run: a smaller scenario must not take longer. */
+/** The most steps that one run may take. A candidate scenario that needs more is rejected. */
 const STEPS_MAX = 2_000_000;
 
-/** The smallest scenario found that fails the same checker. Throws if the given one does not fail it. */
+/**
+ * Returns the smallest scenario found that fails the same checker. Throws if the given scenario
+ * does not fail that checker.
+ */
 export function shrink(scenario: Scenario, options: ShrinkOptions): Shrunk {
   const search = new Search(options);
   if (!search.accepts(scenario)) {
@@ -72,7 +75,10 @@ class Search {
     return this.tries >= this.options.triesMax;
   }
 
-  /** Runs the scenario. If it fails the checker, it becomes the best one. */
+  /**
+   * Runs the scenario, and returns true if it fails the checker. It then becomes the best scenario
+   * so far.
+   */
   accepts(scenario: Scenario): boolean {
     if (this.isOver) return false;
     this.tries++;
@@ -83,7 +89,10 @@ class Search {
     return fails;
   }
 
-  /** As {@link accepts}, for input that may not be a valid scenario. */
+  /**
+   * Does the same as {@link accepts}, but parses the input first, and returns false if it is not a
+   * valid scenario.
+   */
   tryOut(input: unknown): boolean {
     try {
       return this.accepts(parseScenario(input));
@@ -98,7 +107,7 @@ function resultOf(scenario: Scenario, options: ShrinkOptions): RunResult | null 
   return run.advance(STEPS_MAX) ? run.result() : null;
 }
 
-/** The scenario with the operations of its run as a script. */
+/** Runs the scenario, and returns it with the operations of that run as a script. */
 function scripted(scenario: Scenario, options: ShrinkOptions): Scenario {
   if (scenario.workload.kind === "script") return scenario;
   const run = Run.start(scenario, options.run?.() ?? {});
@@ -114,7 +123,7 @@ function shrinkFaults(search: Search): void {
   );
 }
 
-/** An ordered run stays one without any deviation. */
+/** Removes deviations from an ordered run. The run stays ordered even if none is left. */
 function shrinkOrder(search: Search): void {
   if (search.best.order === undefined) return;
   ddmin(search, () => search.best.order ?? [], (order) => ({ ...search.best, order }));
@@ -174,7 +183,10 @@ function shrinkNodes(search: Search): void {
   }
 }
 
-/** The fault without a node; nothing if it then has no effect. */
+/**
+ * Returns the fault with this node taken out of it, or nothing if the fault would then have no
+ * effect.
+ */
 function withoutNode(fault: Fault, id: string): Fault[] {
   if ("peer" in fault && fault.peer === id) return [];
   if ("node" in fault) return fault.node === id ? [] : [fault];

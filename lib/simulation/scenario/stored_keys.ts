@@ -9,13 +9,18 @@ import { type Fields, ScenarioError } from "../../config/fields.ts";
 import { columnsOf } from "../workload/trace.ts";
 import type { WorkloadPlan } from "../workload/workload_plan.ts";
 
-/** With `first` 10 and `keys` 3, they are k10, k11 and k12. */
+/**
+ * A series of stored keys. For example, with `first` 10 and `keys` 3, they are k10, k11 and k12.
+ */
 export interface StoredKeys {
   readonly keys: number;
   readonly first: number;
 }
 
-/** The value of every stored key, in base64. No put has it, as a put's value begins with its id. */
+/**
+ * The value of every stored key, in base64. No put writes this value, because a put's value begins
+ * with the put's id.
+ */
 export const STORED_VALUE = btoa("stored");
 
 const KEYS_MAX = 100_000;
@@ -27,14 +32,17 @@ export function storedKeysOf(stored: StoredKeys | undefined): string[] {
   return Array.from({ length: keys }, (_, i) => `k${first + i}`);
 }
 
-/** The key's index in {@link storedKeysOf}; -1 if it is not a stored key. */
+/** Returns the key's index in {@link storedKeysOf}, or -1 if it is not a stored key. */
 export function storedIndexOf(key: string, stored: StoredKeys | undefined): number {
   if (stored === undefined || !NAME.test(key)) return -1;
   const index = Number(key.slice(1)) - stored.first;
   return index >= 0 && index < stored.keys ? index : -1;
 }
 
-/** Throws {@link ScenarioError}, also if the workload could read, write or list a stored key. */
+/**
+ * Reads a scenario's `stored` field. Throws {@link ScenarioError} if it is invalid, or if the
+ * workload could read, write or list a stored key.
+ */
 export function readStoredKeys(fields: Fields, workload: WorkloadPlan): StoredKeys {
   const drawn = workload.kind === "mix" && workload.trace === undefined ? workload.keys : 0;
   const stored = {

@@ -1,10 +1,11 @@
 /**
- * What a seed of the fuzzer runs. Most seeds are aimed (`aim/grammar.ts`). The others scatter faults at
- * random nodes and times, and so also find what no aim has thought of.
+ * Draws the run for a seed of the fuzzer. Most runs are aimed (`aim/grammar.ts`). *Scattered* runs
+ * put faults at random nodes and times, and so also find bugs that no aimed run targets.
  *
- * That is swarm testing (Groce et al., ISSTA 2012): each seed first selects the kinds of faults that occur
- * at all, then their number and severity. With every kind in every run, some would hide others. Scattered
- * faults destroy copies on fewer than W nodes, the fragile ones. So no acknowledged write may be lost.
+ * Scattered runs use swarm testing (Groce et al., ISSTA 2012): each seed first selects the kinds of
+ * faults that occur at all, then their number and severity. With every kind in every run, some
+ * would hide others. Scattered faults destroy copies only on the *fragile* nodes, of which there
+ * are fewer than W. So no acknowledged write may be lost.
  */
 import { PARTITIONINGS } from "../../dynamo/ring/ring_state.ts";
 import type { RequestOptions } from "../../dynamo/types/client_messages.ts";
@@ -33,41 +34,62 @@ import { drawOverload } from "./swarm_overload.ts";
 import { drawSnapshots } from "./swarm_snapshots.ts";
 import { drawStory, STORY_NAMES, type StoryName } from "./swarm_stories.ts";
 
-/** `overload`: nodes with a capacity, and a spike of load above it. `snapshots`: all nodes are restored. */
+/**
+ * The way in which a seed's run is drawn. An `overload` run has nodes of limited capacity, and a
+ * spike of load above it. A `snapshots` run restores all nodes.
+ */
 type Style = "aimed" | "scattered" | "overload" | "snapshots" | StoryName | RaceName;
 
 /**
- * Every third seed plays a race, which costs a fifth of an aimed run. The races take turns: if they
- * were drawn, a few hundred seeds would leave some of them out.
+ * One seed in this many plays a race, which costs a fifth of an aimed run. The races take turns: if
+ * they were drawn at random, a few hundred seeds would leave some of them out.
  */
 const SEEDS_PER_RACE = 3;
-/** Of the other seeds; the rest are scattered. An overload costs eight aimed runs, and a story four. */
+/**
+ * The share of each style among the seeds that play no race. The remaining seeds are scattered. An
+ * overload costs as much as eight aimed runs, and a story as much as four.
+ */
 const SHARES = { aimed: 0.8, overload: 0.008, snapshots: 0.05, story: 0.012 };
 
 /** Restrictions on the random scenarios. */
 export interface SwarmLimits {
-  /** The kinds of faults that may occur; default: all. */
+  /** The kinds of faults that may occur. Defaults to all kinds. */
   readonly kinds?: readonly FaultKind[];
-  /** Only stopped or frozen processes, slow or full disks and partitions, with a fast network and a sloppy quorum; default: one seed in seven. */
+  /**
+   * True for runs with a fast network and a sloppy quorum, whose only faults are stopped or frozen
+   * processes, slow or full disks, and partitions. By default one seed in seven is calm.
+   */
   readonly calm?: boolean;
-  /** Members of a small cluster come and go, and the other faults begin while they do. */
+  /**
+   * True for runs in which the members of a small cluster come and go, and the other faults begin
+   * during those changes.
+   */
   readonly churn?: boolean;
-  /** Default: drawn by {@link SHARES}; with other limits aimed or scattered. */
+  /**
+   * The style of every run. By default it is drawn by {@link SHARES}, or is aimed or scattered if
+   * `kinds`, `calm` or `churn` is set.
+   */
   readonly style?: Style;
-  /** Default: `dvv`, but for one scattered seed in seven. */
+  /** The versioning mode. By default it is `dvv`, except for one scattered seed in seven. */
   readonly mode?: "dvv" | "vector-clock" | "lww";
-  /** Default: `quorum` for one seed in three. */
+  /** The read fan-out. By default it is `quorum` for one seed in three, and otherwise `all`. */
   readonly readFanout?: ClusterConfig["readFanout"];
 }
 
-/** The kinds that are drawn one by one. The others come in aimed runs, unless they are asked for. */
+/**
+ * The kinds of faults that scattered runs draw by default. The other kinds occur in aimed runs, or
+ * if `kinds` asks for them.
+ */
 const SCATTERED_KINDS = FAULT_KINDS
   .filter((kind) => !["unmount", "key-limit", "accept-loss", "hold", "repair"].includes(kind));
 
-/** The maximum number of operations of a run, so that a run takes some milliseconds. */
+/** The most operations of a normal scattered run, so that it takes only a few milliseconds. */
 const OPERATIONS_MAX = 240;
 
-/** The run of a seed, not yet done. An aimed one has taken its steps, since they depend on its course. */
+/**
+ * Returns the seed's run, which is not done yet. An aimed run has already played its plot, because
+ * its faults depend on how the run goes.
+ */
 export function swarmRun(seed: number, limits: SwarmLimits = {}, options?: RunOptions): Run {
   const random = SeededRandom.from(seed).child("swarm");
   const style = limits.style ?? drawStyle(seed, random.child("style"), limits);
@@ -155,7 +177,10 @@ function drawScattered(
   });
 }
 
-/** A story needs gossip, and timers that run out several times while it lasts. */
+/**
+ * Returns a test for clusters in which the story can happen. A story needs gossip, and timers short
+ * enough to run out several times during it.
+ */
 function suitsStory(story: StoryName): (shape: Shape) => boolean {
   return ({ nodes, spares, mayChange, config }) =>
     mayChange && nodes.length >= 3 && nodes.length <= 6 && config.timeoutMs <= 250 &&
@@ -175,7 +200,7 @@ function drawShape(random: SeededRandom, limits: SwarmLimits, calm: boolean) {
     weight: weighted ? pick(random, [0.5, 1, 1, 2, 3]) : 1,
     ...(zones === 0 ? {} : { zone: `z${i % zones + 1}` }),
   }));
-  // Rarely, a quorum larger than the number of nodes: no request can meet it.
+  // One run in twenty may have a quorum larger than the number of nodes, which no request can meet.
   const quorumMax = chance(random, 0.95) ? Math.min(n, count) : n;
   const mode = limits.mode ??
     pick(random, [...Array<"dvv">(12).fill("dvv"), "vector-clock", "lww"] as const);
@@ -198,7 +223,10 @@ function drawShape(random: SeededRandom, limits: SwarmLimits, calm: boolean) {
   return { nodes, spares, config, quorumMax, mayChange: (config.gossipIntervalMs ?? 0) > 0 };
 }
 
-/** Nodes can join and lose their disks, reads must see writes, and few ranges keep a run short. */
+/**
+ * True if the cluster suits a churn run: nodes can join and lose their disks, reads must see
+ * writes, and there are few ranges, which keeps the run short.
+ */
 function suitsChurn(
   { nodes, spares, config: { n, r, w, partitions, tokensPerNode } }: Shape,
 ): boolean {
@@ -206,7 +234,10 @@ function suitsChurn(
   return isSmall && spares.length > 0 && w > 1 && r + w > n;
 }
 
-/** Nodes that may join: in half of the seeds with gossip, which a join needs. */
+/**
+ * Draws the spare nodes. A join needs gossip, so only seeds with gossip get spares, and half of
+ * those do.
+ */
 function drawSpares(
   random: SeededRandom,
   nodes: readonly { readonly id: string; readonly weight: number; readonly zone?: string }[],
@@ -219,7 +250,10 @@ function drawSpares(
   }));
 }
 
-/** The background work; none for two seeds of five. */
+/**
+ * Draws the settings of the background work, such as gossip and anti-entropy. Two seeds in five
+ * have no background work.
+ */
 function drawBackground(random: SeededRandom, calm: boolean): Partial<ClusterConfig> {
   if (chance(random, 0.4) && !calm) return { sloppy: false };
   return {
@@ -232,7 +266,7 @@ function drawBackground(random: SeededRandom, calm: boolean): Partial<ClusterCon
     sloppy: chance(random, 0.6) || calm,
     hintedHandoff: true,
     handoffIntervalMs: pick(random, [50, 200, 1_000]),
-    // At the limit a write may fail, which says nothing about a calm cluster.
+    // A calm run needs a high limit on hints, because a write may rightly fail at that limit.
     hintsMax: pick(random, calm ? [100_000] : [1, 5, 100_000, 100_000]),
     hintTtlMs: pick(random, [300, 5_000, 10_800_000]),
     handoffSendMax: pick(random, [1, 16]),
@@ -241,10 +275,16 @@ function drawBackground(random: SeededRandom, calm: boolean): Partial<ClusterCon
   };
 }
 
-/** As short as the longest request allows, and much shorter than faults can delay messages. */
+/**
+ * The grace time of tombstones in scattered runs. It is as short as the longest request allows, and
+ * much shorter than faults can delay messages.
+ */
 const GRACE_MS = 3_000;
 
-/** In a story, most deleted keys are to be reaped before they are written again. */
+/**
+ * The grace time of tombstones in a story. It is short, so that most deleted keys are reaped before
+ * they are written again.
+ */
 const STORY_GRACE_MS = 1_200;
 
 const LONG_SHARE = 0.02;
@@ -252,16 +292,20 @@ const LONG_FACTOR = 8;
 
 type Shape = ReturnType<typeof drawShape>;
 
-/** A story needs keys that stay as they are, or deleted, for the grace time and some eras. */
+/**
+ * The workload of a story. It is slow, so that keys stay unchanged, or deleted, for the grace time
+ * and several eras.
+ */
 const SLOW_LOAD = { horizonMs: 5 * GRACE_MS, keys: 48, clients: 1, operations: 270 };
 
 function drawLoad(random: SeededRandom, shape: Shape, story: StoryName | null) {
   const isSlow = story !== null;
   const clients = isSlow ? SLOW_LOAD.clients : integer(random, 1, 12);
-  // A few histories last much longer than the grace time of tombstones.
+  // A few runs are made much longer, so that they last far beyond the grace time of tombstones.
   const length = chance(random.child("length"), LONG_SHARE) ? LONG_FACTOR : 1;
   const operations = isSlow ? SLOW_LOAD.operations : integer(random, 20, OPERATIONS_MAX) * length;
-  // The operations are spread over the horizon, so that faults occur during operations.
+  // The operations are spread over the same period as the faults, so that faults occur during
+  // operations.
   const horizonMs = isSlow ? SLOW_LOAD.horizonMs : integer(random, 2, 40) * 100 * length;
   const thinkMs = horizonMs * clients / operations * (isSlow ? 1 : random.float());
   const acts = Object.fromEntries(
@@ -272,7 +316,8 @@ function drawLoad(random: SeededRandom, shape: Shape, story: StoryName | null) {
   // The checkers cannot know what a delete without context covers. Half of the seeds have none, so that
   // the checks are stricter.
   if (chance(random, 0.5)) acts["delete-blind"] = 0;
-  // An old directory can only bring back keys that were deleted with all their siblings, and reaped.
+  // These stories need many deletes without a context, because an old directory can only bring back
+  // keys that were deleted with all their siblings, and reaped.
   if (story?.endsWith("directory")) acts["delete-blind"] = 20;
   const workload = {
     clients,
@@ -314,8 +359,8 @@ function drawNetwork(random: SeededRandom) {
 }
 
 /**
- * Random faults of these kinds for a scenario without faults, spread over the probable duration of its
- * workload.
+ * Draws random faults of these kinds for a scenario that has none, spread over the estimated
+ * duration of its workload.
  */
 export function faultsFor(scenario: Scenario, kinds: readonly FaultKind[]): Fault[] {
   const random = SeededRandom.from(scenario.seed).child("chosen faults");
@@ -331,7 +376,10 @@ export function faultsFor(scenario: Scenario, kinds: readonly FaultKind[]): Faul
 
 const FAULTS_PER_KIND = 3;
 
-/** The estimated duration of the workload: an operation takes about four messages in sequence. */
+/**
+ * Estimates the duration of the workload in ms, assuming that an operation takes about four
+ * messages in sequence.
+ */
 function estimatedMs({ workload, network }: Scenario): number {
   if (workload.kind === "script") return (workload.operations.at(-1)?.atUs ?? 0) / 1_000;
   const legs = parseLegs(network.latency);
@@ -349,7 +397,8 @@ function drawFaults(
   story: StoryName | null = null,
 ): Fault[] {
   const ids = [...shape.nodes, ...shape.spares].map((node) => node.id);
-  // With fewer owners than W no write is acknowledged, but one copy must survive nevertheless.
+  // The lowest W is capped by the number of owners. With fewer owners than W no write is
+  // acknowledged, but one copy must still survive.
   const wMin = load.workload.options.reduce(
     (lowest, { w }) => Math.min(lowest, w ?? lowest),
     Math.min(shape.config.w, shape.config.n, shape.nodes.length),
@@ -369,7 +418,8 @@ function drawFaults(
   };
   const share = pick(random, [0, 0.1, 0.25, 0.25, 0.5]);
   if (story !== null) {
-    // Further faults that destroy copies would hide what the story shows.
+    // A story gets no further faults that destroy copies, because they would hide what the story
+    // tests.
     const others = SCATTERED_KINDS
       .filter((kind) => !FAULTS[kind].destroys)
       .filter((kind) => chance(random, FAULTS[kind].group === "membership" ? share : share / 2));

@@ -1,33 +1,36 @@
-/**
- * A random fault of a given kind, at a random time of a run.
- */
+/** Draws a random fault of a given kind, at a random time of a run. */
 import { below, pick, shuffled } from "../../dynamo/types/random.ts";
 import { CUT_MODES, type Fault, type FaultKind, type Links } from "../../faults/faults.ts";
 import { MESSAGE_LEGS } from "../../random/latency.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
 
-/** The random generator, and the nodes and times that a fault can have. */
+/**
+ * Everything needed to draw a fault: the random generator, and the nodes and times to choose from.
+ */
 export interface FaultDice {
   readonly random: SeededRandom;
   readonly nodes: readonly string[];
   /** The endpoints of links that may be cut: the nodes, and sometimes the clients. */
   readonly ends: readonly string[];
-  /** Nodes whose copies may be destroyed. */
+  /** The nodes whose copies a fault may destroy. */
   readonly fragile: readonly string[];
-  /** Nodes that may join. */
+  /** The spare nodes, which a fault may make join. */
   readonly spares: readonly string[];
-  /** Whether the membership may change and a disk be restored; that needs gossip. */
+  /** True if faults may change the membership or roll a disk back. Both need gossip. */
   readonly mayChange: boolean;
-  /** Whether removed nodes go on running, cut off from the others. */
+  /** True if removed nodes keep running, cut off from the others. */
   readonly removesAlive: boolean;
-  /** Whether damaged records are still in a cache. */
+  /** True if damaged records can still be read from their node's cache. */
   readonly cachesDamage: boolean;
-  /** Whether machines are switched off when their nodes have left. */
+  /** True if a machine is switched off once its node has left. */
   readonly switchesOff: boolean;
   readonly horizonMs: number;
 }
 
-/** Dice that destroy no copy and change no membership, unless the caller replaces those fields. */
+/**
+ * Returns options for drawing faults that destroy no copy and change no membership. A caller can
+ * override fields to allow those.
+ */
 export function plainDice(
   random: SeededRandom,
   nodes: readonly string[],
@@ -37,7 +40,7 @@ export function plainDice(
   return { random, nodes, ends: nodes, fragile: [], spares: [], ...never, horizonMs };
 }
 
-/** Faults after which ranges are copied. */
+/** The kinds of faults that cause ranges to be copied between nodes. */
 const CHANGES: readonly FaultKind[] = [
   "join",
   "leave",
@@ -49,8 +52,9 @@ const CHANGES: readonly FaultKind[] = [
 ];
 
 /**
- * Changes of members and disks, and faults of a few other kinds. Ranges move in a small part of a run, which
- * faults at random times mostly miss. So most of these begin shortly after an earlier one.
+ * Draws changes of members and disks, and a few faults of other kinds. Ranges move during only a
+ * small part of a run, which faults at random times mostly miss. So most of these faults begin
+ * shortly after an earlier one.
  */
 export function drawChurn(kinds: readonly FaultKind[], dice: FaultDice): Fault[] {
   const { random } = dice;
@@ -67,7 +71,10 @@ export function drawChurn(kinds: readonly FaultKind[], dice: FaultDice): Fault[]
   return faults;
 }
 
-/** One fault of the kind; none if the kind is impossible here, for example without a fragile node. */
+/**
+ * Draws one fault of this kind, with any other faults that it needs. Returns nothing if the kind is
+ * impossible here, for example a wipe without a fragile node.
+ */
 export function drawFault(
   kind: FaultKind,
   dice: FaultDice,
@@ -187,7 +194,8 @@ export function drawFault(
       if (!dice.removesAlive) return [{ kind, atMs, node: removed }];
       const groups = [[removed], nodes.filter((each) => each !== removed)];
       return [
-        // Refused calls soon make the others believe that it is down.
+        // The partition refuses calls, which soon makes the other nodes believe that the removed
+        // node is down.
         { kind: "partition", ...lasts, groups, how: "refuse" },
         { kind, atMs, node: removed, alive: true },
       ];
@@ -204,7 +212,7 @@ export function drawFault(
   }
 }
 
-/** One crash in this many stops all nodes. They start again in any order. */
+/** One crash in this many stops all nodes at once. The nodes start again in a random order. */
 const OUTAGE_EVERY = 8;
 
 export function drawDisk(random: SeededRandom): Record<"load" | "store", string> {
@@ -218,12 +226,12 @@ export function chance(random: SeededRandom, probability: number): boolean {
   return random.float() < probability;
 }
 
-/** A random integer in min … max. */
+/** Draws a random integer from `min` to `max`, inclusive. */
 export function integer(random: SeededRandom, min: number, max: number): number {
   return Math.ceil(min) + below(random, Math.max(1, Math.floor(max - min + 1)));
 }
 
-/** A probability from 0.01 to `max`, in whole hundredths. */
+/** Draws a probability from 0.01 to `max`, in whole hundredths. */
 function probability(random: SeededRandom, max: number): number {
   return integer(random, 1, max * 100) / 100;
 }
@@ -233,7 +241,10 @@ function drawOffset(random: SeededRandom): number {
   return integer(random, 0, 1) === 0 ? size : -size;
 }
 
-/** All links or those from or to some endpoints; all messages or those of some legs. */
+/**
+ * Draws the links and messages that a fault affects: all links or those from or to some endpoints,
+ * and all messages or those of some legs.
+ */
 function drawLinks(dice: FaultDice): Links {
   const { random } = dice;
   const some = () => shuffled(random, dice.ends).slice(0, integer(random, 1, dice.ends.length));
@@ -245,7 +256,7 @@ function drawLinks(dice: FaultDice): Links {
   return { ...from, ...to, ...legs };
 }
 
-/** Divides all endpoints into two groups; nothing if there is only one endpoint. */
+/** Divides all endpoints into two random groups. Returns nothing if there is only one endpoint. */
 function drawGroups({ random, ends }: FaultDice): [string[], string[]][] {
   if (ends.length < 2) return [];
   const mixed = shuffled(random, ends);

@@ -1,13 +1,20 @@
-/** Small limits for a seed, so that a run of a few keys takes the paths of a large cluster. */
+/**
+ * Draws small values for the core's internal limits, so that a run with a few keys takes the code
+ * paths of a large cluster.
+ */
 import { FAN_OUT, FAN_OUTS } from "../../dynamo/repair/merkle.ts";
 import { KNOBS, type Knobs } from "../../dynamo/types/knobs.ts";
 import { pick } from "../../dynamo/types/random.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
 import { chance } from "./swarm_faults.ts";
 
-/** Any other knob, also a new one, is drawn from 1 to 3. */
+/**
+ * The values to draw for each knob. Any knob that is not listed, including a newly added one, is
+ * drawn from 1 to 3.
+ */
 const VALUES: Partial<Record<string, readonly number[]>> = {
-  // These scans never end, so with the smallest pages they take much of a run's time.
+  // The smallest pages are drawn rarely, because background scans never end, and would then take
+  // much of a run's time.
   pageRecords: [1, 3, 5, 5, 9],
   watchedMax: [64],
   timeoutsWatched: [12, 20],
@@ -18,10 +25,16 @@ const VALUES: Partial<Record<string, readonly number[]>> = {
   livesSavedEveryMs: [300, 1_000],
 } satisfies Partial<Record<keyof Knobs, number[]>>;
 
-/** At these limits requests are refused. They are rarely small, as a refusal leaves little to check. */
+/**
+ * The knobs at whose limit requests are refused. They are rarely made small, because a refused
+ * request leaves little to check.
+ */
 const REFUSING: readonly string[] = ["forwardsMax", "changesPerKeyMax"] satisfies (keyof Knobs)[];
 
-/** `isCalm`: every put is to succeed. */
+/**
+ * Draws small values for a random subset of the knobs. With `isCalm`, no knob that could make a put
+ * fail is changed.
+ */
 export function drawKnobs(random: SeededRandom, isCalm: boolean): Partial<Knobs> {
   const share = pick(random, [0, 0.3, 0.6, 0.9]);
   const names = Object.keys(KNOBS).filter((name) => name !== "treeFanOut")
@@ -32,7 +45,10 @@ export function drawKnobs(random: SeededRandom, isCalm: boolean): Partial<Knobs>
   };
 }
 
-/** The fan-out has a generator of its own, so the seeds that tests pin keep their other knobs. */
+/**
+ * Draws the fan-out of Merkle trees. It uses a generator of its own, so that the seeds that tests
+ * rely on keep their other knobs.
+ */
 function drawFanOut(random: SeededRandom, share: number): Partial<Knobs> {
   if (!chance(random, share / 3)) return {};
   return { treeFanOut: pick(random, FAN_OUTS.filter((each) => each !== FAN_OUT)) };

@@ -11,7 +11,10 @@ import { parseScenario, type Scenario } from "./scenario.ts";
 import { integer } from "./swarm_faults.ts";
 
 const TIMEOUT_MS = 2_000;
-/** Few steps make a run cheap. With still fewer, chance alone would fill the queues. */
+/**
+ * The capacity of each node. A low capacity makes a run cheap, but with a still lower one, chance
+ * alone would fill the queues.
+ */
 const STEPS_PER_SECOND = 200;
 
 export function drawOverload(
@@ -20,11 +23,12 @@ export function drawOverload(
   given: Pick<ClusterConfig, "mode" | "readFanout">,
 ): Scenario {
   const n = pick(random, [2, 3, 3, 3]);
-  // Stand-ins need more than N nodes.
+  // The cluster has more than N nodes, so that there are stand-ins.
   const nodes = n + integer(random, 1, 4);
   const routing = pick(random, ["any", "primaries"]);
   const updates = pick(random, [0.3, 0.6, 1]);
-  // An estimate of the steps of an operation, which the checker does not rely on.
+  // The steps of one operation are only estimated here, to set the rate. The checker measures the
+  // real load.
   const forward = routing === "any" ? 2 * (1 - n / nodes) : 0;
   const steps = (given.readFanout === "all" || n === 2 ? 3 * n - 1 : 7) + forward +
     updates * (4 * n + forward);

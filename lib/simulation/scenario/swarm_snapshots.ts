@@ -1,6 +1,7 @@
 /**
- * Restores of all nodes from snapshots that lie some eras apart. Faults come around the snapshots, in the
- * run that is abandoned, and while the nodes gather. Afterwards a node may get an old disk again.
+ * Draws runs that restore all nodes from snapshots that lie several eras apart. Faults occur around
+ * the snapshots, between the snapshots and the restore, and while the restored nodes wait for each
+ * other. Afterwards one node may get an old disk again.
  */
 import type { ClusterConfig } from "../../dynamo/types/config.ts";
 import { pick } from "../../dynamo/types/random.ts";
@@ -14,9 +15,15 @@ import { drawKnobs } from "./swarm_knobs.ts";
 
 const SPARE = "s1";
 const OPERATIONS = 300;
-/** The time that a restore gets before the next old disk comes. An earlier one would be part of it. */
+/**
+ * The time that a restore gets to finish before the next old disk is put in place. A disk that came
+ * sooner would become part of that restore.
+ */
 const RESTORE_MS = 5_000;
-/** The faults that destroy no data. Two restores need clocks that tell which one is the later. */
+/**
+ * The kinds of faults that destroy no data. Clock faults are left out, because the nodes' clocks
+ * must tell which of two restores is the later.
+ */
 const MILD = FAULT_KINDS.filter((kind) =>
   !FAULTS[kind].destroys && !["membership", "clock"].includes(FAULTS[kind].group)
 );
@@ -67,11 +74,13 @@ function drawRestores(random: SeededRandom, founders: readonly string[]): Fault[
       node: pick(random, founders),
     } as const,
   ].filter(() => chance(random, 0.3));
-  // A node that joins after the snapshots has none, and nobody thinks of stopping it.
+  // A node that joins after the snapshots has no snapshot, and the operator forgets to stop it for
+  // the restore.
   const hasSpare = changes.some((each) => each.kind === "join" && each.atMs <= lastMs);
   const nodes = hasSpare ? [...founders, SPARE] : founders;
   const takenMs = nodes.map(() => integer(random, firstMs, lastMs));
-  // The simulated operator would order the removal at a node of the abandoned run, if one still ran.
+  // No node is removed in a run with a join, because the simulated operator could order the removal
+  // at the joined node, which still runs on the abandoned timeline.
   const removes = chance(random, 0.15) && founders.length > 1 + changes.length &&
     changes.every(({ kind }) => kind !== "join");
   const restoreAll = (name: string): Fault[] =>

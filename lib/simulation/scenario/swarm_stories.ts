@@ -1,16 +1,23 @@
 /**
- * The slips of an operator that need more faults in one order than the grammar of aimed runs
- * (`aim/grammar.ts`) draws in any useful time. So each is written out, and drawn as a whole.
+ * A *story* is an operator's mistake that needs several faults in one exact order. The grammar of
+ * aimed runs (`aim/grammar.ts`) would take too long to draw such an order, so each story is
+ * scripted, and drawn as a unit.
  */
 import { shuffled } from "../../dynamo/types/random.ts";
 import type { Fault } from "../../faults/faults.ts";
 import { type FaultDice, integer } from "./swarm_faults.ts";
 
-/** `members` are the initial ones, in a random order. The story begins at `atMs`. */
+/**
+ * Returns the faults of a story that begins at `atMs`. `members` are the founders, in a random
+ * order.
+ */
 type Story = (dice: FaultDice, members: readonly string[], atMs: number) => Fault[];
 
 const STORIES = {
-  /** A directory is given up before it is filled and an era begins, and is used again much later. */
+  /**
+   * A node abandons a new directory before its refill is complete and before any era begins. Much
+   * later it starts on that directory again.
+   */
   "half-filled-directory": ({ random, horizonMs }, [node = "", other = ""]) => {
     const atMs = integer(random, 1_000, 1_500);
     const filledMs = integer(random, 50, 600);
@@ -26,7 +33,10 @@ const STORIES = {
     ];
   },
 
-  /** A directory is replaced, and its node removed. Much later the node is started on it again. */
+  /**
+   * A node gets a new directory, and is then removed. Much later it is started on its old directory
+   * again.
+   */
   "old-directory": ({ random, horizonMs }, [node = ""], atMs) => {
     const backMs = atMs + integer(random, horizonMs * 0.45, horizonMs * 0.55);
     return [
@@ -38,7 +48,10 @@ const STORIES = {
     ];
   },
 
-  /** A member that is cut off admits a node, and has not heard that its id has come and gone. */
+  /**
+   * A node joins and leaves while one member is cut off. That member then admits the same id again,
+   * without having heard of either change.
+   */
   "return-unheard": ({ random, spares: [node] }, [cutOff = "", ...others], atMs) => {
     if (node === undefined) return [];
     const backMs = atMs + 3_000;
@@ -51,7 +64,7 @@ const STORIES = {
     });
     return [
       cut([[cutOff], [node, ...others]], atMs, backMs - atMs),
-      // The others do not reach the node at first, so no range moves.
+      // The other members cannot reach the joining node at first, so no range moves to it.
       cut([[node], others], atMs, 1_000),
       { kind: "join", atMs, node },
       { kind: "leave", atMs: atMs + 500, node },

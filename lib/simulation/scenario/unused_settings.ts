@@ -1,6 +1,7 @@
 /**
- * Settings of a scenario that cannot change its run. They are valid, so they get a warning and no
- * error. Background work is off in a scenario by default, which makes them easy to write.
+ * Finds settings of a scenario that cannot affect its run. They are valid, so they get a warning
+ * and not an error. Background work is off in a scenario by default, so such settings are an easy
+ * mistake.
  */
 import type { ClusterConfig } from "../../dynamo/types/config.ts";
 import { isMembershipFault } from "../../faults/faults.ts";
@@ -12,9 +13,12 @@ import { defaultsOf } from "../../random/keys.ts";
 import type { ScriptedOperation } from "../workload/workload_plan.ts";
 
 interface UnusedSetting {
-  /** Its path in the scenario, such as `config.phiThreshold`. */
+  /** The setting's path in the scenario, such as `config.phiThreshold`. */
   readonly field: string;
-  /** What it has no effect on, if it has one on the rest. */
+  /**
+   * If the setting is only partly ignored, the thing that it does not affect, such as "forwarded
+   * requests".
+   */
   readonly on?: string;
   readonly reason: string;
 }
@@ -23,7 +27,10 @@ type Rule = readonly [isUnused: boolean, reason: string, names: readonly (keyof 
 
 const LATENCY = "network.latency";
 
-/** The ignored settings that differ from their defaults. A saved scenario has all the others too. */
+/**
+ * Returns the ignored settings that differ from their defaults. Defaults get no warning, because a
+ * saved scenario lists them all.
+ */
 export function unusedSettings(scenario: Scenario): UnusedSetting[] {
   const { config: usual, network, workload } = parseScenario({ nodes: scenario.nodes.length });
   const unchanged = (Object.keys(usual) as (keyof ClusterConfig)[])
@@ -36,7 +43,7 @@ export function unusedSettings(scenario: Scenario): UnusedSetting[] {
   return ignoredSettings(scenario).filter(({ field }) => !unchanged.includes(field));
 }
 
-/** The settings whose values do not matter in this scenario. */
+/** Returns the settings whose values have no effect in this scenario. */
 export function ignoredSettings(scenario: Scenario): UnusedSetting[] {
   const { config, durationMs, faults } = scenario;
   const settings = rulesFor(scenario).flatMap(([isUnused, reason, names]) =>
@@ -96,13 +103,16 @@ export function describeUnused({ field, on, reason }: UnusedSetting): string {
   return `${field} has no effect${on === undefined ? "" : ` on ${on}`}, because ${reason}`;
 }
 
-/** Whether clients ask nodes that do not own the key, in a run whose latencies count. */
+/**
+ * True if the run's latencies matter, and its clients may ask nodes that do not own the key, which
+ * then forward the request.
+ */
 function hasForwards(scenario: Scenario): boolean {
   const { nodes, config, workload, order } = scenario;
   if (nodes.length <= config.n || order !== undefined) return false;
   if (workload.kind === "mix") return workload.routing !== "primaries";
   const ring = Ring.over(initialConfigOf(scenario).ring, config.n);
-  // Any node coordinates a listing itself.
+  // Listings are never forwarded, because any node coordinates a listing itself.
   return workload.operations.some(({ act, key, node }) =>
     act !== "list" && !ring.primariesOfKey(key).includes(node)
   );
