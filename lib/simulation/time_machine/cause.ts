@@ -1,11 +1,12 @@
 /**
- * Causes are found by experiment, in two steps.
+ * Finds the cause of an anomaly, such as a stale read, by experiment. There are two steps:
  *
- * 1. The remedy: the run is repeated with one thing changed, or else with two. A change counts only if
- *    the anomaly is then gone, so nothing that merely happened at the same time is blamed.
- * 2. The faults that are enough: the run is repeated with only some of its faults, and the anomaly must
- *    still happen. A remedy alone would mislead. If four crashes make a write fail, the return of any
- *    one node saves it, but no single crash explains the failure.
+ * 1. Find a *remedy*. The run is repeated with one thing changed, or else with two. A change is a
+ *    remedy only if the anomaly is then gone, so nothing that merely happened at the same time is
+ *    blamed.
+ * 2. Find the faults that are sufficient. The run is repeated with only some of its faults, and the
+ *    anomaly must still happen. A remedy alone would mislead. If four crashes make a write fail,
+ *    the return of any one node saves it, but no single crash explains the failure.
  */
 import { ScenarioError } from "../../config/fields.ts";
 import { ConfigError } from "../../dynamo/types/config.ts";
@@ -16,60 +17,97 @@ import type { Operation } from "../workload/history.ts";
 import { AFTERMATH_US } from "./marks.ts";
 import { differAt, type Timeline, TimelineError } from "./timeline.ts";
 
-/** Somebody waits for the answer, so the runs of each step are limited, in number and in events. */
+/**
+ * The most replays for each of the two steps. A user waits for the answer, so their total events
+ * are limited too, by `EVENTS_MAX`.
+ */
 const TRIES_MAX = 40;
 const EVENTS_MAX = 1_000_000;
 const EVENTS_AT_ONCE = 200;
-/** A cause must hold in one more run for each of these numbers of extra reads: see `reshuffled`. */
+/**
+ * A cause is confirmed with one more replay for each of these numbers of extra reads, which change
+ * the latencies: see `reshuffled`.
+ */
 const RESHUFFLES = [1, 2];
-/** A race has a remedy without any fault, and chance decides it. So it takes more runs to tell luck. */
+/**
+ * The numbers of extra reads for an anomaly whose remedy removes no fault. Chance decides such a
+ * race, so it takes more replays to rule out luck.
+ */
 const RACE_RESHUFFLES = [1, 2, 3, 4, 5, 6];
 
 export interface Anomaly {
-  /** When it began and when it was complete, virtual µs. */
+  /**
+   * The time at which the anomaly began, in virtual µs. `to` is the time at which it was complete.
+   */
   readonly from: number;
   readonly to: number;
-  /** The nodes that it concerns. */
+  /** The nodes that are involved in the anomaly. */
   readonly nodes: readonly string[];
-  /** Whether it does not happen in this other run. */
+  /** Returns true if the anomaly does not happen in this other run. */
   readonly isGone: (other: Timeline) => boolean;
-  /** Whether it happens in this other run too. A run in which something else goes wrong is neither. */
+  /**
+   * Returns true if the anomaly happens in this other run too. If something else goes wrong there,
+   * both this and `isGone` return false.
+   */
   readonly isThere: (other: Timeline) => boolean;
-  /** Whether the other run has come far enough to tell. Default: only at its end. */
+  /**
+   * Returns true once the other run has come far enough for `isGone` and `isThere`. If absent, the
+   * other run is executed to its end.
+   */
   readonly canTell?: (other: Timeline) => boolean;
 }
 
 export interface Change {
-  /** Completes "the run …". */
+  /** Describes the change, in words that complete "the run …". */
   readonly text: string;
-  /** What the change undoes. Each completes "It happened because …". */
+  /**
+   * The circumstances that the change undoes, each in words that complete "It happened because …".
+   */
   readonly reasons: readonly string[];
   readonly apply: (scenario: Scenario) => Scenario;
 }
 
-/** "faults" stands for the removal of as few faults as it takes. */
+/**
+ * A possible remedy: a change of the scenario, or "faults", which means removing as few faults as
+ * necessary.
+ */
 export type Guess = Change | "faults";
 
-/** Where clients choose their nodes by the faults, this lets them choose again in a changed scenario. */
+/**
+ * Adjusts a changed scenario for clients that choose their nodes according to the faults, by
+ * letting them choose again.
+ */
 export type Rerouting = (changed: Scenario) => Scenario;
 
 interface Cause {
   readonly changes: readonly Change[];
   readonly faults: readonly Fault[];
-  /** It has those changes and lacks those faults, and its run has confirmed the cause. */
+  /**
+   * The scenario with `changes` applied and `faults` removed. Its replay has confirmed that the
+   * anomaly is gone.
+   */
   readonly scenario: Scenario;
 }
 
-/** Why runs cannot confirm that some faults are enough: the anomaly takes luck, or no try is left. */
+/**
+ * The reason why replays could not confirm a cause: the anomaly depends on lucky timing, or the
+ * budget of replays is used up.
+ */
 export type Doubt = "timing" | "budget";
 
-/** The experiments for one question. */
+/** Runs the replays that look for the cause of one anomaly. */
 export class Experiments {
   private readonly triesMax: number;
   private triesLeft: number;
-  /** The scenarios that did not help, as JSON. Different guesses can lead to the same one. */
+  /**
+   * The scenarios that did not remove the anomaly, as JSON. They are remembered because different
+   * guesses can lead to the same scenario.
+   */
   private readonly refuted = new Set<string>();
-  /** A run without the early faults shares more with the next such run than the original does. */
+  /**
+   * The latest replay. The next replay may continue from it, because two runs that lack the same
+   * early faults share more than either does with the original.
+   */
   private lastRun: Timeline;
   readonly isTooLong: boolean;
 
@@ -84,7 +122,10 @@ export class Experiments {
     this.lastRun = timeline;
   }
 
-  /** The run of another scenario; null without a try left, or if a fault needs one that is gone. */
+  /**
+   * Replays another scenario, and returns its timeline. Returns null if no tries are left or the
+   * scenario is invalid, for example because a fault needs another that was removed.
+   */
   run(scenario: Scenario): Timeline | null {
     if (this.triesLeft === 0) return null;
     this.triesLeft--;
@@ -104,8 +145,9 @@ export class Experiments {
   }
 
   /**
-   * The first guess that a run confirms, or else the first pair. Two causes can hide each other: writes
-   * that overlap during a split miss each other without the split, and also without the overlap.
+   * Returns the first guess that a replay confirms, or else the first pair of guesses; null if
+   * there is none. Pairs are needed because two causes can hide each other. Writes that overlap
+   * during a partition miss each other without the partition, and also without the overlap.
    */
   causeAmong(guesses: readonly Guess[]): Cause | null {
     const pairs = guesses.flatMap((one, i) => guesses.slice(i + 1).map((other) => [one, other]));
@@ -122,8 +164,9 @@ export class Experiments {
   }
 
   /**
-   * The faults of the remedy, and as few others as it takes for the anomaly to happen without the rest.
-   * Any fault may be among them: a coordinator does not ask a stand-in that it knows to be down.
+   * Returns the faults that are sufficient for the anomaly: those that the remedy removes, and as
+   * few others as possible. Any fault may be among them, even on an uninvolved node, because a
+   * coordinator does not ask a stand-in that it knows to be down.
    */
   enoughFaults({ faults: undone }: Cause): { faults: readonly Fault[]; doubt: Doubt | null } {
     const { scenario } = this.timeline;
@@ -134,7 +177,8 @@ export class Experiments {
     });
     const areEnough = (others: readonly Fault[]) =>
       only(others).faults.length === scenario.faults.length || this.reproduces(only(others));
-    // Without a confirmation, a fault that touches none of the anomaly's nodes is most likely luck.
+    // An unconfirmed cause names only faults that touch the anomaly's nodes, because any other is
+    // most likely luck.
     const inDoubt = (others: readonly Fault[]) => ({
       faults:
         only(suspectsOf(scenario, this.anomaly).filter((each) => others.includes(each))).faults,
@@ -148,9 +192,11 @@ export class Experiments {
     }
     const { faults } = only(others);
     if (faults.length === 0) return { faults, doubt: null };
-    // A fault elsewhere matters only through one that makes the anomaly's nodes look for stand-ins.
+    // At least one fault must touch the anomaly's nodes. A fault elsewhere matters only if those
+    // nodes have to look for stand-ins.
     if (suspectsOf(only(others), this.anomaly).length === 0) return inDoubt([]);
-    // With other latencies, each of the faults must still be needed, and together they must be enough.
+    // To rule out luck, the run is replayed with other latencies. Each of the faults must still be
+    // needed, and together they must still be sufficient.
     const atMs = Math.min(...faults.map((fault) => fault.atMs));
     const recursWithout = (some: readonly Fault[], reads: number) =>
       this.reproduces(reshuffled(withoutFaults(only(others), some), atMs, reads));
@@ -176,11 +222,15 @@ export class Experiments {
     return false;
   }
 
-  /** The fewest faults found without which the anomaly does not happen, in the scenario's order. */
+  /**
+   * Returns the fewest faults found whose removal makes the anomaly go away, in the scenario's
+   * order.
+   */
   private fewestFaults(scenario: Scenario): readonly Fault[] {
     const suspects = suspectsOf(scenario, this.anomaly);
     const helps = (faults: readonly Fault[]) => this.confirms(withoutFaults(scenario, faults));
-    // Half of the tries are kept for a cause of several faults.
+    // At most half of the remaining tries go to single faults. The rest are kept for a cause that
+    // consists of several.
     const alone = suspects.slice(0, this.triesLeft >> 1).find((fault) => helps([fault]));
     if (alone !== undefined) return [alone];
     if (suspects.length === 0 || !helps(suspects)) return [];
@@ -190,8 +240,8 @@ export class Experiments {
 }
 
 /**
- * A small part of the faults that still passes the test. The whole list must pass it, and the empty one
- * must not. Faults are left out from the end of the list, in smaller and smaller groups.
+ * Returns a small subset of the faults that still passes the test. The full list must pass, and the
+ * empty list must not. Faults are left out from the end of the list, in smaller and smaller groups.
  */
 function fewest(
   faults: readonly Fault[],
@@ -209,13 +259,15 @@ function fewest(
 }
 
 /**
- * The same scenario with other latencies from `atMs` on. Every fault shifts the draws of later latencies,
- * so it can seem to cause a race that it has no part in. Another seed would also move the tokens. So each
- * node serves some extra reads of an unused key instead, whose messages shift its draws.
+ * Returns the same scenario with other latencies from `atMs` on. Every fault shifts the draws of
+ * later latencies, so it can seem to cause a race that it has no part in. Another seed would also
+ * move the tokens. So instead each node serves some extra reads of an unused key, whose messages
+ * shift its draws.
  */
 function reshuffled(scenario: Scenario, atMs: number, reads: number): Scenario {
   const { workload, nodes } = scenario;
-  // The time machine lists the operations of every run that it opens: see `editable`.
+  // The workload is always a script here, because the time machine converts every run that it
+  // opens: see `editable`.
   if (workload.kind !== "script") return scenario;
   const atUs = Math.round(atMs * 1_000);
   const read = { atUs, client: 0, act: "get", key: "unused by clients", options: {} } as const;
@@ -225,7 +277,7 @@ function reshuffled(scenario: Scenario, atMs: number, reads: number): Scenario {
   return { ...scenario, workload: { ...workload, operations: [...workload.operations, ...extra] } };
 }
 
-/** The faults that had begun by the end of the anomaly, the most suspect first. */
+/** Returns the faults that had begun by the end of the anomaly, the most suspect first. */
 function begunFaults({ faults }: Scenario, { from, to }: Anomaly): readonly Fault[] {
   const weightOf = (fault: Fault) => {
     const isForGood = fault.kind === "remove" || fault.kind === "replace" || fault.kind === "leave";
@@ -237,12 +289,13 @@ function begunFaults({ faults }: Scenario, { from, to }: Anomaly): readonly Faul
 }
 
 /**
- * The faults that had begun and touch the anomaly's nodes, the most suspect first. Any other one could
- * seem to be a remedy by luck, because a run without it draws other latencies.
+ * Returns the faults that had begun and that touch the anomaly's nodes, the most suspect first.
+ * Removing any other fault could seem to be a remedy by luck, because the run then draws other
+ * latencies.
  */
 function suspectsOf(scenario: Scenario, anomaly: Anomaly): readonly Fault[] {
   const begun = begunFaults(scenario, anomaly);
-  // A node that has gone is asked by nobody, but may have been an owner.
+  // Removed nodes are included, because they may have been owners although no request asked them.
   const gone = begun.flatMap((fault) =>
     fault.kind === "remove" || fault.kind === "replace" ? fault.node : []
   );
@@ -260,7 +313,7 @@ function withoutFaults(scenario: Scenario, faults: readonly Fault[]): Scenario {
   return { ...scenario, faults: scenario.faults.filter((fault) => !faults.includes(fault)) };
 }
 
-/** The get of an update's put; any other operation itself. */
+/** Returns the get of an update if given its put. Returns any other operation unchanged. */
 export function firstHalfOf(operation: Operation, { operations }: Timeline): Operation {
   const { act, kind, client, key, startedAt } = operation;
   if (act !== "update" || kind !== "put") return operation;
@@ -270,7 +323,7 @@ export function firstHalfOf(operation: Operation, { operations }: Timeline): Ope
   ) ?? operation;
 }
 
-/** The place of the operation in the scenario's script; -1 if the scenario draws its operations. */
+/** Returns the operation's index in the scenario's script, or -1 if the scenario has no script. */
 export function placeOf(operation: Operation, timeline: Timeline): number {
   const { startedAt, client, key, act } = firstHalfOf(operation, timeline);
   return operationsOf(timeline.scenario).findIndex((each) =>
@@ -278,7 +331,7 @@ export function placeOf(operation: Operation, timeline: Timeline): number {
   );
 }
 
-/** The same operation in another run, where its number and its time may differ. */
+/** Finds the same operation in another run, where its id and its time may differ. */
 export function counterpartOf(
   operation: Operation,
   from: Timeline,

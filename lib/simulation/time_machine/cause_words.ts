@@ -1,13 +1,19 @@
-/** Faults as the reasons in a sentence with "because". The evidence tells them in full. */
+/**
+ * Puts faults into words, as the reasons in a sentence with "because". The explanation's evidence
+ * describes them in full.
+ */
 import type { Fault } from "../../faults/faults.ts";
 import { listed } from "../../text/format.ts";
 import { faultSentence } from "./fault_sentence.ts";
 
-/** A sentence with more reasons is too hard to read. */
+/** The most reasons that one sentence lists. With more it would be too hard to read. */
 const REASONS_MAX = 4;
 const SIDE_MAX = 6;
 
-/** Each follows the names of one node or of several. Other kinds need their details. */
+/**
+ * The phrase that follows the node names for each simple kind of fault. Other kinds are described
+ * with their details.
+ */
 const DEEDS: Partial<Readonly<Record<Fault["kind"], string>>> = {
   crash: "had crashed",
   kill: "had lost power",
@@ -19,12 +25,15 @@ const DEEDS: Partial<Readonly<Record<Fault["kind"], string>>> = {
   remove: "had been given up",
 };
 
-/** The fault's sentence, for use inside another one. */
+/** Returns the fault's sentence with a lower-case start, for use inside another sentence. */
 export function faultClause(fault: Fault): string {
   return faultSentence(fault).replace(/^(For|The|An?|Up|Messages) /, (word) => word.toLowerCase());
 }
 
-/** Faults of one kind share a reason, which names all their nodes. */
+/**
+ * Returns the reasons that these faults give. Faults of one kind share a reason, which names all
+ * their nodes.
+ */
 export function faultReasons(faults: readonly Fault[]): string[] {
   const reasons = faults.map((fault) => {
     if (fault.kind === "partition") return splitReason(fault.groups);
@@ -42,21 +51,30 @@ export function faultReasons(faults: readonly Fault[]): string[] {
   return distinct.length > REASONS_MAX ? [`${faults.length} faults came together`] : distinct;
 }
 
-/** What a split does depends on its sides, so the smallest one is named. */
+/**
+ * Describes a partition as a reason. Its effect depends on its sides, so the smallest side is
+ * named.
+ */
 function splitReason(groups: readonly (readonly string[])[]): string {
   const side = groups.reduce((least, each) => each.length <= least.length ? each : least);
   const nodes = side.length > SIDE_MAX ? `${side.length} nodes` : listed(side);
   return `the network was split (${nodes} on one side)`;
 }
 
-/** A comma keeps “n1 and n2 had crashed, and n3 had been paused” from reading as one list of nodes. */
+/**
+ * Joins reasons into a list. If a reason contains "and", a comma is added, so that “n1 and n2 had
+ * crashed, and n3 had been paused” does not read as one list of nodes.
+ */
 export function listedReasons(reasons: readonly string[]): string {
   return reasons.length > 1 && reasons.some((reason) => reason.includes(" and "))
     ? `${reasons.slice(0, -1).join(", ")}, and ${reasons.at(-1)}`
     : listed(reasons);
 }
 
-/** Completes "the run …". The explanation names the faults `named`, and the run lacks `undone`. */
+/**
+ * Returns words that complete "the run …", for a run without the faults `undone`. `named` are all
+ * faults that the explanation names.
+ */
 export function withoutText(undone: readonly Fault[], named: readonly Fault[]): string {
   if (undone.length === named.length) {
     return named.length === 1 ? "without this fault" : `without these ${named.length} faults`;

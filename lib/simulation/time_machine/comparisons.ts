@@ -1,4 +1,4 @@
-/** The comparisons of Merkle trees that found a difference, read from a run's messages. */
+/** Reconstructs, from a run's messages, the comparisons of Merkle trees that found a difference. */
 import type { Range } from "../../dynamo/ring/ring.ts";
 import type { PeerReply, PeerRequest } from "../../dynamo/types/peer_messages.ts";
 import type { CopyFrame } from "./frame.ts";
@@ -6,18 +6,21 @@ import type { RecordedMessage } from "./recorder.ts";
 import type { Things } from "./things.ts";
 import type { Timeline } from "./timeline.ts";
 
-/** The node has found that these hashes differ from its peer's, and asks for what is below them. */
+/**
+ * One step down the trees: a node has found hashes that differ from its peer's, and asks for what
+ * is below them.
+ */
 interface Descent {
-  /** 0 is the root; null is the level of the leaves. */
+  /** The level of the differing hashes in the tree: 0 for the root, and null for the leaves. */
   readonly level: number | null;
   readonly differing: readonly number[];
-  /** When the answer arrived; infinite if none did. */
+  /** The time at which the peer's answer arrived; infinite if none did. */
   answeredAt: number;
-  /** The hashes in the answer: those of inner nodes, or those of a leaf's keys. */
+  /** The number of hashes in the answer: those of inner tree nodes, or those of a leaf's keys. */
   hashCount: number;
 }
 
-/** A record that goes from one of the two to the other. */
+/** A record that one of the two comparing nodes sends to the other as a repair. */
 interface Crossing
   extends
     Pick<RecordedMessage, "to" | "sentAt" | "endedAt" | "lost">,
@@ -25,16 +28,19 @@ interface Crossing
   readonly key: string;
 }
 
-/** Of one range. Times are in virtual µs. */
+/** Two nodes' comparison of their Merkle trees for one range. Times are in virtual µs. */
 export interface Comparison {
-  /** When the roots were found to differ, and when its last message arrived. */
+  /**
+   * The time at which the roots were found to differ. `endedAt` is when the comparison's last
+   * message arrived.
+   */
   readonly at: number;
   endedAt: number;
-  /** Whether it ended early, because a message was lost or a request was refused. */
+  /** True if the comparison ended early, because a message was lost or a request was refused. */
   hasFailed: boolean;
-  /** The node that asks, and its peer. */
+  /** The node that began the comparison, and then its peer. */
   readonly pair: readonly [string, string];
-  /** The range has its number on this grid: see `Ring.grid`. */
+  /** Identifies the range boundaries within which the range is numbered: see `Ring.grid`. */
   readonly grid: string;
   readonly range: Range;
   readonly descents: Descent[];
@@ -47,11 +53,13 @@ export function comparisonsOf(timeline: Timeline): Comparison[] {
   const { recorder, things } = timeline;
   const comparisons: Comparison[] = [];
   const ends = Map.groupBy(recorder.observations("anti-entropy"), ({ node }) => node);
-  // A read repair sends the same message as a comparison does.
+  // Read repairs must be filtered out by their time, because they send the same message as a
+  // comparison does.
   const readRepairs = new Set(
     recorder.observations("read-repair").map(({ node, at }) => `${node} ${at}`),
   );
-  // A node compares one range at a time, until it reports the end of its exchange.
+  // Each node has at most one open comparison, because it compares one range at a time until it
+  // reports the end of its exchange.
   const open = new Map<string, { comparison: Comparison; until: number }>();
   for (const message of recorder.messages) {
     const { from, to, about, content, sentAt: at } = message;
@@ -81,7 +89,10 @@ export function comparisonsOf(timeline: Timeline): Comparison[] {
   return comparisons;
 }
 
-/** Returns whether the message is part of the comparison. It is the request, or the reply to it. */
+/**
+ * Adds a message to the comparison, and returns true if it belongs there. The message is `request`,
+ * or `reply` if that is not null.
+ */
 function add(
   { descents, crossings }: Comparison,
   { to, sentAt, endedAt, lost }: RecordedMessage,
@@ -94,7 +105,7 @@ function add(
   };
   const answer = (hashes: readonly unknown[]): void => {
     const asked = descents.at(-1);
-    // A duplicate of an answer finds its descent answered already.
+    // A lost answer is ignored, and so is a duplicate, which finds its step answered already.
     if (lost !== null || asked?.answeredAt !== Infinity) return;
     asked.answeredAt = endedAt;
     asked.hashCount = hashes.length;

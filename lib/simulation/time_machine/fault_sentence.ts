@@ -1,4 +1,4 @@
-/** A fault as a sentence, for people who have not read the fields of a scenario file. */
+/** Describes a fault in a sentence, for users who do not know the fields of a scenario file. */
 import {
   CLIENTS,
   type CutMode,
@@ -25,15 +25,18 @@ const CUTS: Readonly<Record<CutMode, string>> = {
   hold: "are held back",
 };
 
-/** In the present tense and without a full stop, like the text of every mark. */
+/**
+ * Describes the beginning of a fault, in the present tense and without a full stop, like the text
+ * of every mark.
+ */
 export function faultSentence(fault: Fault): string {
   if (!("forMs" in fault)) return whatHappens(fault);
-  // No run is longer, so such a fault has no end to tell of.
+  // A fault of the maximum duration outlasts every run, so its duration is not mentioned.
   if (fault.forMs === DURATION_MS_MAX) return capitalized(fault, whatHappens(fault));
   return `For ${formatSpan(fault.forMs)}, ${whatHappens(fault)}`;
 }
 
-/** The end of a fault that lasts for some time, in the same form. */
+/** Describes the end of a lasting fault, in the present tense and without a full stop. */
 export function faultEndSentence(fault: Fault): string {
   return capitalized(fault, whatEnds(fault));
 }

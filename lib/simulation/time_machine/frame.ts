@@ -1,6 +1,6 @@
 /**
- * The state of a cluster at one instant, as plain data for drawing: what is true, and what each node
- * believes.
+ * A *frame* is the state of a cluster at one instant, as plain data for drawing: what is true, and
+ * what each node believes.
  */
 import type { RingState } from "../../dynamo/ring/ring_state.ts";
 import type { MemberStatus } from "../../dynamo/types/ids.ts";
@@ -11,25 +11,35 @@ import type { KeyPath } from "./key_path.ts";
 export interface NodeFrame {
   readonly id: string;
   readonly state: "up" | "paused" | "down" | "gone" | "spare";
-  /** The status that the node itself knows; null while it is down. */
+  /** The node's membership status as the node itself knows it; null while it is down. */
   readonly memberStatus: MemberStatus | null;
   readonly hints: readonly { readonly target: string; readonly count: number }[];
-  /** What the node believes of the others. */
+  /** The node's beliefs about which other nodes are up. */
   readonly beliefs: Beliefs;
-  /** For each of the first {@link STORED_MAX} stored keys, 1 if its disk has it. See {@link holdersOf}. */
+  /**
+   * For each of the first {@link STORED_MAX} stored keys, 1 if this node's disk has the key, and
+   * otherwise 0. See {@link holdersOf}.
+   */
   readonly stored: Uint8Array;
 }
 
 /**
- * One entry for each node of the frame, in its order. Packed, because frames are sent many times a
- * second, and 100 nodes have 9,900 beliefs.
+ * One node's beliefs about its peers. Each array has one entry for each node of the frame, in the
+ * frame's order. Typed arrays are used because frames are sent many times a second, and 100 nodes
+ * have 9,900 beliefs.
  */
 interface Beliefs {
-  /** 1 up, 0 down, {@link NO_BELIEF} for itself and for nodes that it does not know. */
+  /**
+   * For each peer, 1 if it is believed up, and 0 if down. The node itself and unknown nodes have
+   * {@link NO_BELIEF}.
+   */
   readonly up: Uint8Array;
-  /** The suspicion; NaN without gossip. */
+  /** For each peer, the failure detector's level of suspicion; NaN without gossip. */
   readonly phi: Float32Array;
-  /** The latest heartbeat that it has heard of, and its own. */
+  /**
+   * For each peer, the latest heartbeat that the node has heard of. The node's own entry is its own
+   * heartbeat.
+   */
   readonly heartbeat: Uint32Array;
 }
 
@@ -38,48 +48,58 @@ export const NO_BELIEF = 2;
 /** One node's copy of a key. */
 export interface CopyFrame {
   readonly node: string;
-  /** Null if the record is unreadable. */
+  /** The versions in this copy; null if the record is unreadable. */
   readonly siblings: Siblings | null;
   /** The name of each sibling's value; null for a tombstone. */
   readonly values: readonly (string | null)[];
-  /** The put that made each sibling; 0 for a tombstone, or a value of no put. */
+  /**
+   * For each sibling, the id of the put that wrote it; 0 for a tombstone, or a value that no put
+   * wrote.
+   */
   readonly writes: readonly number[];
-  /** Nodes that the copy is a hint for. */
+  /** The nodes to which this copy is to be handed off as a hint. */
   readonly hintFor: readonly string[];
 }
 
 export interface KeyFrame {
   readonly key: string;
   readonly owners: readonly string[];
-  /** Owners first. Nodes without a copy are left out. */
+  /** The key's copies, those of its owners first. Nodes without a copy are left out. */
   readonly copies: readonly CopyFrame[];
-  /** Whether all owners hold the same. */
+  /** True if all owners hold the same versions of the key. */
   readonly isEqual: boolean;
 }
 
 export interface Frame {
-  /** Virtual µs. */
+  /** The instant that the frame shows, in virtual µs. */
   readonly at: number;
   readonly ring: {
-    /** Equal in two frames exactly when their rings and their N are, also in different runs. */
+    /**
+     * Identifies the ring and N. Two frames have the same version exactly if both are equal, even
+     * in different runs.
+     */
     readonly version: string;
     readonly state: RingState;
     readonly n: number;
   };
   readonly nodes: readonly NodeFrame[];
-  /** The sides of the partition that began last; none while the network is whole. */
+  /** The sides of the active partition that began last; empty if there is no partition. */
   readonly groups: readonly (readonly string[])[];
   /**
-   * The first {@link KEYS_MAX} keys, those whose owners differ first, and the chosen key in any case. A
-   * stored key is listed only while its owners differ.
+   * The keys to show: at most {@link KEYS_MAX}, those whose owners differ first, plus the key that
+   * the viewer has chosen. A key that was stored at the start is listed only while its owners
+   * differ.
    */
   readonly keys: readonly KeyFrame[];
-  /** The chosen key's way through its owners' Merkle trees; null if no key is chosen. */
+  /** The path to the chosen key in its owners' Merkle trees; null if no key is chosen. */
   readonly path: KeyPath | null;
-  /** How many keys there are, and how many have owners that differ. */
+  /** The number of keys in the run. `divergentCount` is the number of keys whose owners differ. */
   readonly keyCount: number;
   readonly divergentCount: number;
-  /** How many ranges `admin status` would call lost and in doubt, and whose disks are missing. */
+  /**
+   * The numbers of ranges that `admin status` would report as lost and as in doubt, and the nodes
+   * whose disks are missing. Absent if there are none.
+   */
   readonly losses?: {
     readonly lost: number;
     readonly doubtful: number;
@@ -90,7 +110,10 @@ export interface Frame {
 export const KEYS_MAX = 200;
 export const STORED_MAX = 1_000;
 
-/** The nodes whose disks have the key. It must be listed in the frame, or among the first stored keys. */
+/**
+ * Returns the nodes whose disks have the key. The key must be listed in the frame, or be among the
+ * first stored keys.
+ */
 export function holdersOf(key: string, frame: Frame, stored: StoredKeys | undefined): string[] {
   const listed = frame.keys.find((each) => each.key === key);
   if (listed !== undefined) return listed.copies.map(({ node }) => node);

@@ -1,4 +1,7 @@
-/** Reads a frame from a run. Pages import only `frame.ts`, so that they do not load the simulator. */
+/**
+ * Builds a frame from a run. This is apart from `frame.ts`, so that pages can import that file
+ * without loading the simulator.
+ */
 import { doubtOf, lossOf } from "../../health/health.ts";
 import { clusterViewOf } from "../cluster_view.ts";
 import { areEqual, holdingsOf } from "../healing.ts";
@@ -21,10 +24,13 @@ interface Contents extends Pick<Frame, "keys" | "path" | "keyCount" | "divergent
   readonly stored: readonly Uint8Array[];
 }
 
-/** Reading every key takes long, and between most two frames no disk changes. */
+/**
+ * Caches each run's latest disk contents. Reading every key is slow, and usually no disk changes
+ * between two frames.
+ */
 const latestContents = new WeakMap<Run, { readonly stamp: string; readonly contents: Contents }>();
 
-/** The state of the run, which has executed everything up to `at`. */
+/** Returns the frame for the time `at`. The run must have executed all events up to that time. */
 export function frameOf(run: Run, at: number, things: Things, chosen: string | null): Frame {
   const { simulation, driver } = run;
   const { ring, machines } = simulation;

@@ -1,6 +1,6 @@
 /**
- * The way from the root of a range's Merkle tree to one key, on each of the key's owners. A tree has up
- * to 4,096 leaves, so a frame carries only this way and the hashes beside it.
+ * Computes the path from the root of a range's Merkle tree to one key, on each of the key's owners.
+ * A tree has up to 4,096 leaves, so a frame carries only this path and the hashes beside it.
  *
  * The trees are built from the disks, because a node that is down has none in memory.
  */
@@ -10,13 +10,13 @@ import type { Digest64 } from "../../dynamo/util/digest.ts";
 import type { Siblings } from "../../dynamo/versions/versions.ts";
 import type { World } from "../world/world.ts";
 
-/** A node of the tree, or a key below a leaf. */
+/** A node of the Merkle tree, or a key below one of its leaves. */
 export interface Branch {
-  /** Its number in its level, or the key. */
+  /** The tree node's number within its level, or the key. */
   readonly id: number | string;
-  /** Its hash on each owner. */
+  /** The branch's hash on each owner, in the order of the owners. */
   readonly hashes: readonly TreeHash[];
-  /** How many keys lie below it, on any owner. */
+  /** The number of keys below this branch that at least one owner has. */
   readonly keyCount: number;
 }
 
@@ -26,15 +26,15 @@ export interface KeyPath {
   readonly range: number;
   readonly owners: readonly string[];
   /**
-   * The root, then the children of each tree node on the way, and last the first keys of the key's leaf.
-   * `place` is the index of the branch that leads to the key.
+   * The rows of the drawing: the root, then the children of each tree node on the path, and last a
+   * few keys of the key's leaf. `place` is the index of the row's branch that leads to the key.
    */
   readonly rows: readonly { readonly branches: readonly Branch[]; readonly place: number }[];
 }
 
 const LEAF_KEYS_MAX = 4;
 
-/** `keys` are all keys of the run. */
+/** Returns the path to `key` in its owners' Merkle trees. `keys` must be all keys of the run. */
 export function keyPathOf(world: World, key: string, keys: Iterable<string>): KeyPath {
   const { ring, knobs: { treeFanOut: fanOut } } = world;
   const range = ring.rangeOfKey(key);
@@ -73,7 +73,10 @@ export function keyPathOf(world: World, key: string, keys: Iterable<string>): Ke
   return { key, grid: ring.grid, range, owners, rows: [...rows, leaf] };
 }
 
-/** Owners mostly share the very same versions, and then one digest serves them all. */
+/**
+ * Returns the digest of each owner's copy. Owners mostly share the same array of versions, which is
+ * then hashed only once.
+ */
 function digestsOf(key: string, copies: readonly (Siblings | undefined)[]): Digest64[] {
   const first = recordDigest(key, copies[0] ?? []);
   return copies.map((siblings) =>

@@ -1,6 +1,6 @@
 /**
- * Marks for lost writes and for deleted values that return. The checkers find both at the end of a run.
- * The nodes' stores tell when they happened.
+ * Builds the marks for lost writes and for deleted values that return. The checkers find both only
+ * at the end of a run, so the time of each is worked out from the nodes' stores.
  */
 import { deletedStaysDeleted } from "../checkers/deleted_stays_deleted.ts";
 import type { Evidence, Finding } from "../checkers/checker.ts";
@@ -12,24 +12,32 @@ import { type FaultKind, FAULTS } from "../../faults/faults.ts";
 interface Loss extends Finding {
   readonly kind: "lost" | "returned";
   readonly operations: readonly number[];
-  /** Virtual µs. */
+  /** The time at which the write was lost or came back, in virtual µs. */
   readonly at: number;
 }
 
-/** What a node stored of a key; no writes if it removed the record. */
+/**
+ * One store of a key on a node, with the puts in the stored record. `writes` is empty for a
+ * tombstone or a removal.
+ */
 interface Store {
   readonly node: string;
   readonly at: number;
   readonly writes: readonly number[];
 }
 
-/** These take what a node has not yet committed. */
+/**
+ * The kinds of faults that stop a process, and so lose the writes that it has not yet committed.
+ */
 const STOPS: readonly FaultKind[] = ["crash", "kill", "restart"];
 
-/** One for each write, also if its loss is one that the guarantees allow. */
+/**
+ * Returns one entry for each write that was lost or came back, even if the guarantees allow that.
+ */
 export function lossesOf({ steps }: Recorder, evidence: Evidence, healedAt: number): Loss[] {
   const { history, causality, record, scenario } = evidence;
-  // The loss of a stored key names no operation, so only the run's result reports it.
+  // Losses of keys that were stored at the start get no mark, because they name no operation. The
+  // run's result reports them.
   const findings = noLostWrite.check(evidence).findings.filter(({ operations }) => operations);
   const returned = deletedStaysDeleted.check(evidence).findings;
   if (findings.length + returned.length === 0) return [];
@@ -44,7 +52,10 @@ export function lossesOf({ steps }: Recorder, evidence: Evidence, healedAt: numb
   );
   const byNode = ({ key }: Operation) => [...Map.groupBy(byKey.get(key) ?? [], (s) => s.node)];
 
-  /** When the last node that had the write gave it up. One that keeps it leaves only the verdict. */
+  /**
+   * Returns the time at which the last node that had the put lost it. If some node keeps it, that
+   * is the start of healing.
+   */
   const lostAt = (put: Operation) => {
     const has = ({ writes }: Store) =>
       writes.some((id) => id === put.id || causality.covers(id, put.id));
@@ -61,7 +72,7 @@ export function lossesOf({ steps }: Recorder, evidence: Evidence, healedAt: numb
       });
     return Math.max(put.endedAt, ...ends);
   };
-  /** When a node that had stored the delete first stored the value again. */
+  /** Returns the first time at which a node that had stored the delete stored the value again. */
   const returnedAt = (put: Operation) => {
     const times = byNode(put).flatMap(([, stores]) =>
       stores.filter(({ writes }, i) =>

@@ -1,4 +1,7 @@
-/** What a viewer of a run should not miss: faults, and everything that a client would notice. */
+/**
+ * A *mark* points to a moment on the timeline that a viewer should not miss: a fault, or anything
+ * that a client would notice.
+ */
 import { labelOf } from "../checkers/checker.ts";
 import type { Evidence } from "../checkers/mod.ts";
 import { staleReads } from "../checkers/quorum_reads.ts";
@@ -17,17 +20,19 @@ export const MARK_KINDS = [
   "siblings",
   /** A node began to believe that another one is down. */
   "suspicion",
-  /** A request did not succeed. Despite this name, which lessons use, a write may be stored. */
+  /**
+   * A request did not succeed. Lessons use this name, but such a write may still have been stored.
+   */
   "refused",
   /** An acknowledged write is gone. */
   "lost",
   /** A deleted value is there again. */
   "returned",
-  /** A node keeps a write for another one. */
+  /** A stand-in stores a write as a hint for another node. */
   "hint",
-  /** It has delivered that write. */
+  /** A stand-in has delivered a hinted write. */
   "handoff",
-  /** A replica gets what it lacked, after a read or in the background. */
+  /** A replica gets versions that it lacked, after a read or in the background. */
   "repair",
   /** A node joins or leaves. */
   "change",
@@ -35,25 +40,34 @@ export const MARK_KINDS = [
 export type MarkKind = typeof MARK_KINDS[number];
 
 export interface Mark {
-  /** Virtual µs. */
+  /** The time of the mark, in virtual µs. */
   readonly at: number;
   readonly kind: MarkKind;
   readonly text: string;
-  /** The node that it concerns, if it is one. */
+  /** The node that the mark is about; null if it is not about one node. */
   readonly node: string | null;
-  /** The operations that it concerns: the one that shows it comes first. */
+  /**
+   * The ids of the operations that the mark is about. The operation that shows the anomaly comes
+   * first.
+   */
   readonly operations: readonly number[];
-  /** The key that it concerns, if it is one. */
+  /** The key that the mark is about, if it is about one key. */
   readonly key?: string;
 }
 
-/** A fault is still felt after its end: nodes are suspected, disks incomplete. */
+/**
+ * How long after its end a fault is assumed to have effects, such as suspected nodes or incomplete
+ * disks.
+ */
 export const AFTERMATH_US = 1_000_000;
 const MARKS_MAX = 10_000;
-/** Repairs are routine and have their own limit, so that they crowd out no anomaly. */
+/**
+ * The most marks for repairs. Repairs are routine, so they have their own limit, and cannot crowd
+ * out anomalies.
+ */
 const REPAIR_MARKS_MAX = 1_000;
 
-/** The marks of a finished run, in the order of time. */
+/** Returns the marks of a finished run, in the order of time. */
 export function marksOf(
   recorder: Recorder,
   evidence: Evidence,
@@ -100,7 +114,7 @@ export function marksOf(
     .concat(repairs).toSorted(byTime);
 }
 
-/** A checker's message names writes by their numbers. This adds what they wrote. */
+/** Adds the written values to a checker's message, which names writes only by their numbers. */
 function withValues(message: string, operations: readonly Operation[], things: Things): string {
   return operations.filter(({ kind }) => kind === "put").reduce(
     (text, put) =>
@@ -111,7 +125,10 @@ function withValues(message: string, operations: readonly Operation[], things: T
   );
 }
 
-/** Looks up the last value of a key that a node was asked to keep as a hint. */
+/**
+ * Returns a function that looks up, in words, the last value of a key that a node was asked to keep
+ * as a hint.
+ */
 function hintedValues(steps: Recorder["steps"], things: Things) {
   const hinted = Map.groupBy(
     steps.flatMap(({ node, at, event }) =>
@@ -132,7 +149,8 @@ function markOfNote(note: RecordedNote): Mark[] {
   const { at } = note;
   if ("fault" in note) {
     const { fault, text } = note;
-    // The end of a fault has the same fault, but another text.
+    // Only the beginning of a fault gets a mark. The note for its end has the same fault, but
+    // another text.
     if (fault === null || text !== faultSentence(fault)) return [];
     return [{
       at,

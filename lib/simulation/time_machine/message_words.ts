@@ -1,6 +1,6 @@
 /**
- * Messages and events in words for a learner. Those that carry values or Merkle hashes have their own
- * words; the others read as in a trace (`report/describe.ts`).
+ * Describes messages and events in words for a learner. Messages that carry values or Merkle hashes
+ * have their own wording here. The others read as in a trace (`report/describe.ts`).
  */
 import type { ClientReply, ClientRequest } from "../../dynamo/types/client_messages.ts";
 import type { Event } from "../../dynamo/types/events.ts";
@@ -20,12 +20,18 @@ const CAVEATS: Readonly<Record<Caveat, string>> = {
 
 type Request = ClientRequest | ListRequest | PeerRequest;
 type Reply = ClientReply | ListReply | PeerReply;
-/** The label is short enough to stand beside an arrow. */
+/**
+ * Two descriptions of a message: a label that is short enough to stand beside an arrow, and a
+ * sentence.
+ */
 type Words = readonly [label: string, sentence: string];
 
 const LISTED_MAX = 6;
 
-/** A few words for a drawing; empty for background messages such as gossip. */
+/**
+ * Returns a few words that label the message in a drawing; empty for background messages such as
+ * gossip.
+ */
 export function messageLabel(message: RecordedMessage, things: Things): string {
   return wordsOf(message.content, requestBehind(message), things)?.[0] ?? "";
 }
@@ -35,7 +41,7 @@ export function messageSentence(message: RecordedMessage, things: Things): strin
     describeContent(message.content);
 }
 
-/** What a node had to react to. */
+/** Describes the event that a node handled in this step. */
 export function stepSentence({ event, cause }: RecordedStep, things: Things): string {
   const carrier = cause !== null && "sentBy" in cause ? cause : null;
   const said = (content: unknown) =>
@@ -63,7 +69,7 @@ function eventSentence(
   }
 }
 
-/** The request that a node's reply answers. */
+/** Returns the request that this message answers, or null if it is not a reply between nodes. */
 function requestBehind({ about }: RecordedMessage): Request | null {
   return typeof about === "object" ? about : null;
 }

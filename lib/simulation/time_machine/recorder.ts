@@ -17,36 +17,41 @@ export interface RecordedStep {
   readonly node: string;
   readonly at: number;
   readonly event: Event;
-  /** What it reacts to; null for a timer and a start. */
+  /**
+   * The message that caused this step, or the step that began its disk access; null for a timer or
+   * a start.
+   */
   readonly cause: RecordedMessage | RecordedStep | null;
-  /** The records that it begins to store or remove, each with the versions that are left. */
+  /**
+   * The records that this step begins to store or remove, each with the versions that it will have.
+   */
   readonly stores?: readonly { readonly key: string; readonly siblings: Siblings }[];
 }
 
 export interface RecordedMessage extends TracedMessage {
   readonly sentAt: number;
-  /** When it arrived or was lost; infinite while it is on its way. */
+  /** The time at which the message arrived or was lost; infinite while it is in flight. */
   endedAt: number;
-  /** Why it did not arrive. */
+  /** The reason why the message did not arrive; null if it was not lost. */
   lost: string | null;
-  /** The step that sent it; null for a client. */
+  /** The step that sent the message; null if a client sent it. */
   readonly sentBy: RecordedStep | null;
 }
 
-/** What a replica reported, or a fault that began or ended. */
+/** An observation that a replica emitted, or the beginning or end of a fault. */
 export type RecordedNote =
   | { readonly at: number; readonly node: string; readonly observation: Observation }
   | { readonly at: number; readonly text: string; readonly fault: Fault | null };
 
 type Observed<T> = Extract<Observation, { type: T }> & { at: number; node: string };
 
-/** A request as its coordinator left it. */
+/** The final state of a request at its coordinator `node`, at the time `at`. */
 export interface RecordedRequest extends RequestProgress {
   readonly node: string;
   readonly at: number;
 }
 
-/** How much was recorded at some instant. */
+/** The lengths of the recorder's lists at the time `at`. */
 export interface RecordedUntil {
   readonly at: number;
   readonly steps: number;
@@ -63,11 +68,11 @@ export class Recorder implements Tracer {
 
   private constructor(
     readonly steps: RecordedStep[],
-    /** In the order in which they were sent. */
+    /** All messages, in the order in which they were sent. */
     readonly messages: RecordedMessage[],
     readonly notes: RecordedNote[],
     readonly requests: RecordedRequest[],
-    /** The messages that brought events. */
+    /** Maps each event to the message that delivered it. */
     private readonly carriers: WeakMap<Event, RecordedMessage>,
     private readonly accessIds: WeakMap<RecordedStep, readonly number[]>,
   ) {}
@@ -85,7 +90,7 @@ export class Recorder implements Tracer {
     };
   }
 
-  /** What the nodes have reported of one type, in the order of time. */
+  /** Returns the nodes' observations of one type, in the order of time. */
   observations<T extends Observation["type"]>(type: T): Observed<T>[] {
     return this.notes.flatMap((note) =>
       "observation" in note && note.observation.type === type
@@ -94,7 +99,10 @@ export class Recorder implements Tracer {
     );
   }
 
-  /** A copy of what was recorded until then, to go on from there. */
+  /**
+   * Returns a copy of the recorder as it was at an earlier time, so that an edited run can continue
+   * from there.
+   */
   until({ at, steps, messages, notes, requests }: RecordedUntil): Recorder {
     const copy = new Recorder(
       this.steps.slice(0, steps),
@@ -176,7 +184,10 @@ export class Recorder implements Tracer {
     for (const id of ids) accesses.set(id, step);
   }
 
-  /** A copy of a message may still arrive after the first one: the first one counts. */
+  /**
+   * Records that a message arrived or was lost. Only the first report is kept, because a duplicate
+   * may arrive later.
+   */
   private end(message: RecordedMessage, at: number, why: string | null): void {
     if (message.endedAt !== Infinity) return;
     message.endedAt = at;
@@ -199,7 +210,10 @@ function storeOf(effect: Effect): NonNullable<RecordedStep["stores"]> {
   return effect.kind === "store" ? [effect.record] : [];
 }
 
-/** The simulation reports in the terse words that a trace needs. */
+/**
+ * Turns the simulation's terse text for a fault or a start, which is meant for traces, into a
+ * sentence.
+ */
 function noteSentence(text: string, fault: Fault | null): string {
   if (fault === null) {
     return text.replace(/, boot (\d+)$/, (_, boot) => boot === "1" ? "" : " again");

@@ -1,4 +1,7 @@
-/** Changes of a scenario that may make an anomaly go away. Each is a guess until a run confirms it. */
+/**
+ * Proposes changes of a scenario that may make an anomaly go away. Each is only a guess until a
+ * replay confirms it.
+ */
 import type { ClusterConfig } from "../../dynamo/types/config.ts";
 import { formatSpan, plural } from "../../text/format.ts";
 import type { Scenario } from "../scenario/scenario.ts";
@@ -9,16 +12,19 @@ import { withRoomFor } from "./room.ts";
 import type { Timeline } from "./timeline.ts";
 
 export interface Remedy {
-  /** Completes "the run …". */
+  /** Describes the remedy, in words that complete "the run …". */
   readonly text: string;
   readonly scenario: Scenario;
 }
 
 const TIMEOUT_FACTOR = 10;
-/** After a write's acknowledgement, the other owners still have to store it. */
+/**
+ * The time that a later writer waits after an earlier write's acknowledgement, so that the other
+ * owners can store that write too.
+ */
 const SPARE_US = 20_000;
 
-/** The same read with each larger R. */
+/** Proposes repeating the read with each larger R, up to N. */
 export function largerReads(timeline: Timeline, read: Operation): Change[] {
   const { r } = read.options;
   const reasons = [`the read waited for only ${plural(r, "answer")}`];
@@ -29,7 +35,7 @@ export function largerReads(timeline: Timeline, read: Operation): Change[] {
     });
 }
 
-/** More time for a request that has used up its own. */
+/** Proposes a longer timeout for a request that has timed out. */
 export function longerTimeout(timeline: Timeline, operation: Operation): Change[] {
   const { startedAt, endedAt, options } = operation;
   if (endedAt - startedAt < options.timeoutMs * 1_000) return [];
@@ -39,7 +45,9 @@ export function longerTimeout(timeline: Timeline, operation: Operation): Change[
   return changed(timeline, operation, { text, reasons }, { options: { timeoutMs } });
 }
 
-/** The later writer waits for the earlier write, and reads before it writes. */
+/**
+ * Proposes that the later of two writers waits for the earlier write, and reads before it writes.
+ */
 export function readingFirst(
   timeline: Timeline,
   [earlier, later]: readonly [Operation, Operation],
@@ -67,7 +75,10 @@ export function readingFirst(
   ];
 }
 
-/** The settings under which nodes lose writes by design, each set right. */
+/**
+ * Proposes a safe value for each of the scenario's settings under which nodes lose writes by
+ * design.
+ */
 export function saferSettings({ scenario }: Timeline): Change[] {
   const { mode, durability } = scenario.config;
   const set = (text: string, reason: string, config: Partial<ClusterConfig>): Change[] => [
@@ -98,7 +109,10 @@ export function withStrictQuorums(scenario: Scenario): Scenario {
   };
 }
 
-/** A change of one operation's fields; none if the script does not list the operation. */
+/**
+ * Returns a change that sets these fields of one scripted operation, or nothing if the script does
+ * not list the operation.
+ */
 function changed(
   timeline: Timeline,
   operation: Operation,

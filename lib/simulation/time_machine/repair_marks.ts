@@ -1,9 +1,15 @@
-/** Marks for what the nodes do about missed writes: hints, read repair, Merkle trees, recovery. */
+/**
+ * Builds the marks for what nodes do about missed writes: hints, read repair, Merkle trees and
+ * recovery.
+ */
 import type { Observation } from "../../dynamo/types/observations.ts";
 import { plural } from "../../text/format.ts";
 import type { RecordedNote } from "./recorder.ts";
 
-/** What a node keeps of a key as a hint at an instant, in words; null if that is not known. */
+/**
+ * Returns, in words, the value that a node holds as a hint for a key at the time `at`; null if that
+ * is not known.
+ */
 type Held = (node: string, key: string, at: number) => string | null;
 
 interface RepairMark {

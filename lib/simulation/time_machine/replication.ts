@@ -1,6 +1,6 @@
 /**
- * What a run's record shows and no frame does: past versions, past rings, and how copies were repaired.
- * Times are in virtual µs.
+ * Extracts from a recorded run the history that no single frame shows: past versions, past rings,
+ * and how copies were repaired. Times are in virtual µs.
  */
 import type { RingState } from "../../dynamo/ring/ring_state.ts";
 import { lastIndexWhere } from "../../dynamo/util/search.ts";
@@ -20,14 +20,14 @@ interface MadeVersion {
   readonly version: Version;
 }
 
-/** A join or a leave, at the first node that knew of it. */
+/** A join or a leave, at the time when the first node knew of it. */
 export interface RingChange {
   readonly at: number;
   readonly member: string;
   readonly isJoin: boolean;
-  /** The tokens as that node knew them afterwards. The copies have yet to follow them. */
+  /** The ring's tokens as the first node knew them after the change, before any range had moved. */
   readonly planned: RingState;
-  /** How the news spread: when each other node learned it, and from whose message. */
+  /** For each other node, when it learned of the change, and from whose message. */
   readonly heard: { readonly at: number; readonly node: string; readonly from: string }[];
 }
 
@@ -40,7 +40,7 @@ interface ReadRepair {
 
 export interface Replication {
   readonly versions: readonly MadeVersion[];
-  /** What the nodes' clocks show when the run starts. */
+  /** The time that the nodes' clocks show when the run starts, in µs. */
   readonly clockStartUs: number;
   readonly firstRing: RingState;
   readonly changes: readonly RingChange[];
@@ -48,7 +48,10 @@ export interface Replication {
   readonly comparisons: readonly Comparison[];
 }
 
-/** Versions are kept for the first keys and the first writes of each: no picture could show more. */
+/**
+ * Versions are kept only for the first `KEYS_MAX` keys and the first `WRITES_MAX` writes of each,
+ * because no picture could show more.
+ */
 const KEYS_MAX = 100;
 const WRITES_MAX = 100;
 
@@ -73,7 +76,8 @@ function versionsOf({ recorder, operations }: Timeline): MadeVersion[] {
     for (const { key, siblings } of stores) {
       for (const write of unmade.get(key) ?? []) {
         if (write.startedAt > at) break;
-        // Every put has a value of its own, but tombstones differ only in their dots.
+        // A put is recognised by its unique value. Tombstones all look alike, so a delete gets the
+        // first one whose dot is not yet taken.
         const version = siblings.find(({ value, dot }) =>
           value === write.value && (value !== null ||
             !versions.some((each) => each.key === key && sameDot(each.version.dot, dot)))
@@ -104,7 +108,10 @@ function changesOf(timeline: Timeline): RingChange[] {
   return changes;
 }
 
-/** The sender of the message to which the node reacts at that instant, directly or after its disk. */
+/**
+ * Returns the sender of the message that caused the node's step at the time `at`, directly or
+ * through a disk access.
+ */
 function senderTo(node: string, at: number, { steps }: Recorder): string | undefined {
   let index = lastIndexWhere(steps.length, (i) => (steps[i] as RecordedStep).at <= at);
   while (steps[index]?.at === at && steps[index]?.node !== node) index--;

@@ -1,6 +1,7 @@
 /**
- * The record of each client's request: who was asked, who answered, when, and with what. It is the
- * coordinator's own account, tied to the operation and to the messages that belong to it.
+ * Builds the record of each client request: which replicas were asked, and when and what they
+ * answered. A record is the coordinator's own account, linked to the client's operation and to the
+ * messages that belong to it.
  */
 import type { ReplicaTrace } from "../../dynamo/types/client_messages.ts";
 import type { PeerRequest } from "../../dynamo/types/peer_messages.ts";
@@ -9,36 +10,48 @@ import type { RunDriver } from "../run_driver.ts";
 import type { Operation } from "../workload/history.ts";
 import type { RecordedMessage, RecordedRequest, RecordedStep, Recorder } from "./recorder.ts";
 
-/** Times are in virtual µs. */
+/** One replica that the coordinator asked for a request. Times are in virtual µs. */
 export interface AskedReplica {
   readonly node: string;
-  /** Otherwise it stood in for an owner. */
+  /** True if the node is an owner of the key, and false if it is a stand-in. */
   readonly isOwner: boolean;
   readonly askedAt: number;
-  /** When its answer or its failure reached the coordinator; infinite if it was silent. */
+  /**
+   * The time at which the replica's answer or failure reached the coordinator; infinite if it
+   * stayed silent.
+   */
   readonly endedAt: number;
-  /** `late`: it answered after the coordinator had. */
+  /**
+   * How the replica responded. `late` means that it answered only after the coordinator had
+   * answered the client.
+   */
   readonly outcome: "answered" | "late" | "failed" | "silent";
-  /** For a read that it answered: the put behind each of its versions, or 0 for another version. */
+  /**
+   * If the replica answered a read, the id of the put behind each version that it returned, or 0
+   * for a version of no put. Otherwise null.
+   */
   readonly writes: readonly number[] | null;
 }
 
 export interface RequestRecord {
   readonly coordinator: string;
   readonly begunAt: number;
-  /** When the coordinator answered; infinite if its process ended first. */
+  /** The time at which the coordinator answered; infinite if its process ended first. */
   readonly answeredAt: number;
-  /** Whether the coordinator's answer has reached the client in time. */
+  /** True if this coordinator's answer reached the client in time. */
   readonly isHeard: boolean;
-  /** In the order in which they were asked. */
+  /** The replicas that the coordinator asked, in the order in which it asked them. */
   readonly replicas: readonly AskedReplica[];
 }
 
 export class RequestRecords {
   private readonly records = new Map<number, RequestRecord>();
-  /** The operation that each request between nodes serves. */
+  /** Maps each request between nodes to the id of the client's operation that it serves. */
   private readonly served = new Map<unknown, number>();
-  /** For each forwarded operation: the nodes that were tried, and the one whose answer came back. */
+  /**
+   * For each forwarded operation, the nodes to which it was forwarded. `heard` has the node whose
+   * answer came back.
+   */
   private readonly tried = new Map<number, string[]>();
   private readonly heard = new Map<number, string>();
   private readonly writers = new Map<string, number>();
@@ -59,7 +72,8 @@ export class RequestRecords {
       if (id === undefined) continue;
       const operation = history.get(id);
       const found = this.recordOf(request, operation);
-      // A read that is forwarded twice has two coordinators. The one whose answer came through counts.
+      // A read that is forwarded twice has two coordinators. The record of the one whose answer
+      // reached the client is kept.
       if (!this.records.get(id)?.isHeard) this.records.set(id, found);
       for (const { node, askedAt } of found.replicas) {
         const call = calls.get(`${request.node} ${node} ${askedAt} ${operation.key}`)?.shift();
@@ -68,22 +82,27 @@ export class RequestRecords {
     }
   }
 
-  /** Null if no node began to coordinate the operation. */
+  /**
+   * Returns the record of the operation with this id, or null if no node began to coordinate it.
+   */
   of(operation: number): RequestRecord | null {
     return this.records.get(operation) ?? null;
   }
 
-  /** The nodes to which the operation was forwarded. */
+  /** Returns the nodes to which the operation was forwarded. */
   forwardsOf(operation: number): readonly string[] {
     return this.tried.get(operation) ?? [];
   }
 
-  /** The operation that a message serves; 0 for background work. */
+  /** Returns the id of the client's operation that a message serves, or 0 for background work. */
   operationOf({ about, content }: RecordedMessage): number {
     return typeof about === "number" ? about : this.served.get(about ?? content) ?? 0;
   }
 
-  /** The operations by the ids under which their requests reached a node. */
+  /**
+   * Links forwarded requests to their operations. Returns a map from each id under which a request
+   * reached a node to the id of its operation.
+   */
   private followForwards(messages: readonly RecordedMessage[]): Map<number | string, number> {
     const operations = new Map<number | string, number>();
     for (const message of messages) {
@@ -107,7 +126,10 @@ export class RequestRecords {
     return operations;
   }
 
-  /** A call that follows from a timer has no client behind it, and goes to the latest page that fits. */
+  /**
+   * Links the calls of listings to their operations. A call that a timer caused cannot be traced to
+   * a client, and is assigned to the latest page that fits.
+   */
   private followListings(messages: readonly RecordedMessage[], pages: readonly Operation[]): void {
     for (const message of messages) {
       const request = message.content as PeerRequest;
@@ -126,7 +148,8 @@ export class RequestRecords {
     const { id, key, coordinator, acks } = operation;
     const { node, at, ageUs, tookUs } = request;
     const begunAt = at - ageUs;
-    // Answers of one instant are told apart by the client's own list.
+    // If this coordinator answered the client, the client's list of acknowledgements says who was
+    // in time. Times alone could not separate answers of the same instant.
     const isInTime = (trace: ReplicaTrace) =>
       node === coordinator
         ? acks.includes(trace.node)
@@ -150,7 +173,10 @@ export class RequestRecords {
   }
 }
 
-/** How it went if the client heard nothing from the node that it asked; otherwise null. */
+/**
+ * Describes how the request ended if its client got no answer from the node that it asked. Returns
+ * null if the client got an answer.
+ */
 export function silenceOf({ reason, node }: Pick<Operation, "reason" | "node">): string | null {
   switch (reason) {
     case "refused":

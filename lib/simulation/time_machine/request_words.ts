@@ -1,4 +1,4 @@
-/** A request's record in words. These sentences state what happened, and blame nothing. */
+/** Puts a request's record into words. These sentences state what happened, and name no cause. */
 import { formatMs, formatSpan, listed } from "../../text/format.ts";
 import type { Operation } from "../workload/history.ts";
 import { firstHalfOf } from "./cause.ts";
@@ -8,15 +8,20 @@ import type { Timeline } from "./timeline.ts";
 
 export interface Sentence {
   readonly text: string;
-  /** The instant that it speaks of, virtual µs. */
+  /** The time of the event that the sentence describes, in virtual µs. */
   readonly at: number;
 }
 
 export class RequestWords {
-  /** `clients`: the names of the first clients. The requests of others go by their numbers. */
+  /**
+   * `clients` has names for the first clients, such as "Ann". Requests of other clients are named
+   * by their ids.
+   */
   constructor(private readonly timeline: Timeline, private readonly clients: readonly string[]) {}
 
-  /** `Ann’s write of “milk”`, or `put #1 of cart (“milk”)` */
+  /**
+   * Returns a name for the operation, such as `Ann’s write of “milk”` or `put #1 of cart (“milk”)`.
+   */
   label(operation: Operation): string {
     const { things } = this.timeline;
     const name = this.clients[operation.client];
@@ -36,7 +41,7 @@ export class RequestWords {
     return quotedValues(writes.map((id) => this.timeline.things.writtenBy(id)));
   }
 
-  /** How the request ended, and what each node that was asked did. */
+  /** Describes how the request ended, and what each replica that was asked did. */
   told(operation: Operation): Sentence[] {
     const { kind, node, options, outcome, endedAt: at } = operation;
     const record = this.timeline.requests.of(operation.id);
@@ -63,7 +68,7 @@ export class RequestWords {
     return [{ text: `${head}: ${parts.join("; ")}.`, at }];
   }
 
-  /** The quorum that a served request has met. */
+  /** Returns a sentence that says how a successful request met its quorum. */
   success(operation: Operation): string {
     const { kind, acks, options: { r, w } } = operation;
     const reason = kind === "list"
@@ -74,13 +79,19 @@ export class RequestWords {
     return `${this.label(operation)} succeeded because ${reason}.`;
   }
 
-  /** For the put of an update whose get had failed: how that went. */
+  /**
+   * If the write is the put of an update whose get failed, describes that get. Otherwise returns
+   * nothing.
+   */
   failedRead(write: Operation): Sentence[] {
     const read = firstHalfOf(write, this.timeline);
     return read === write || read.outcome === "ok" ? [] : this.told(read);
   }
 
-  /** Nodes that did the same are named together, and those that answered in time come first. */
+  /**
+   * Describes the replicas' answers. Nodes that did the same are named together, and those that
+   * answered in time come first.
+   */
   private answers({ replicas }: RequestRecord): string[] {
     const deed = ({ outcome, writes }: AskedReplica) => {
       if (outcome === "silent") return "did not answer";
@@ -96,7 +107,10 @@ export class RequestWords {
     );
   }
 
-  /** What else the record says of a request that failed. */
+  /**
+   * Returns a sentence on why a request failed, if the list of its replicas' answers does not
+   * already show that.
+   */
   failure(operation: Operation): Sentence[] {
     const { kind, options, reason, startedAt, endedAt: at } = operation;
     if (reason === null || silenceOf(operation) !== null) return [];
@@ -120,7 +134,7 @@ export class RequestWords {
     return text === null ? [] : [{ text, at }];
   }
 
-  /** Where the time of a served request went. */
+  /** Describes how long a successful request took, and which answer it waited for. */
   timing(operation: Operation): Sentence[] {
     const { id, startedAt, endedAt } = operation;
     const [last] = this.timeline.requests.of(id)?.replicas

@@ -8,12 +8,16 @@ import { ZoneLatency } from "../../random/zone_latency.ts";
 
 const ROOM_MS_MIN = 50;
 const DRAWS = 100;
-/** An update is two requests, and each may be forwarded before it goes to the replicas. */
+/**
+ * The round trips of the slowest operation: an update is two requests, and each may be forwarded
+ * before it goes to the replicas.
+ */
 const ROUND_TRIPS = 4;
 
 /**
- * The scenario, lengthened if the addition would end near or after its end. The result does not
- * depend on the order of additions, so a link that lists them opens the same run.
+ * Returns the scenario, lengthened if the added fault or operation would end near or after the
+ * scenario's end. The result does not depend on the order of additions, so a link that lists them
+ * opens the same run.
  */
 export function withRoomFor(scenario: Scenario, added: Fault | ScriptedOperation): Scenario {
   const endMs = "atUs" in added ? added.atUs / 1_000 : feltUntilMs(added);
@@ -27,7 +31,10 @@ function feltUntilMs(fault: Fault): number {
   return endOf(fault) + (fault.kind === "delay" ? Number(fault.latency) || 0 : 0);
 }
 
-/** How long a slow update takes with the latencies of the scenario. */
+/**
+ * Returns the time that a run needs after an addition: about as long as a slow update takes with
+ * the scenario's latencies.
+ */
 function roomMs({ network, disk, config }: Scenario): number {
   if (network.bytesPerSecond !== undefined) return Math.max(ROOM_MS_MIN, 2 * config.timeoutMs);
   const random = SeededRandom.from("room");

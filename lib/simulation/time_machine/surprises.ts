@@ -1,7 +1,7 @@
 /**
- * What a request shows that a user of one ordinary database would not expect. The quorum explains why a
- * read succeeded, but not why it returned a write that had failed. These sentences come from the history
- * and the disks, so they need no replay.
+ * Describes a request's *surprises*: results that a user of an ordinary single database would not
+ * expect. The quorum explains why a read succeeded, but not why it returned a write that had
+ * failed. These sentences come from the history and the disks, so they need no replay.
  */
 import { listed } from "../../text/format.ts";
 import { hadSeen } from "../checkers/causality.ts";
@@ -11,12 +11,15 @@ import { silenceOf } from "./request_records.ts";
 import type { RequestWords } from "./request_words.ts";
 import type { Timeline } from "./timeline.ts";
 
-/** Whether the read returned neither the write nor one that supersedes it. */
+/** True if the read returned neither the write nor one that supersedes it. */
 export function lacks(read: Operation, write: Operation, history: History): boolean {
   return !read.returned.some((id) => id === write.id || hadSeen(history, id, write.id));
 }
 
-/** The nodes that had stored the write by that time, virtual µs. They may have lost it since. */
+/**
+ * Returns the nodes that had stored the write by the time `at` (virtual µs). They may have lost it
+ * since.
+ */
 export function holdersOf(write: number, { finished }: Timeline, at: number): string[] {
   return finished.simulation.machines
     .filter(({ index }) => (finished.driver.record.committedAt(write, index) ?? Infinity) <= at)
@@ -26,7 +29,7 @@ export function holdersOf(write: number, { finished }: Timeline, at: number): st
 export class Surprises {
   constructor(private readonly timeline: Timeline, private readonly words: RequestWords) {}
 
-  /** The surprises of a read, or of a write that failed. */
+  /** Describes the surprises of a read, or of a write that failed. */
   of(operation: Operation): string[] {
     if (operation.kind !== "get") return this.notRolledBack(operation);
     const ofAnswer = operation.outcome !== "ok" ? [] : [
@@ -37,7 +40,10 @@ export class Surprises {
     return [...ofAnswer, ...this.vanished(operation)];
   }
 
-  /** A write that succeeded may build on a read that failed, was stale, or had a surprise. */
+  /**
+   * Describes the surprises of a successful request. For the put of an update, these come from its
+   * read, which may have failed or been stale.
+   */
   ofServed(operation: Operation): string[] {
     const { timeline, words } = this;
     const read = firstHalfOf(operation, timeline);
@@ -57,7 +63,10 @@ export class Surprises {
     return [`The write is not rolled back: ${listed(holders)} stored it, so a read may return it.`];
   }
 
-  /** The writes that the read returned although their clients had not been told of a success. */
+  /**
+   * Describes the writes that the read returned although their clients had not been told of a
+   * success.
+   */
   private unacknowledged(read: Operation): string[] {
     return read.returned.flatMap((id) => {
       const write = this.timeline.history.get(id);
@@ -83,7 +92,10 @@ export class Surprises {
       : [];
   }
 
-  /** A write that an earlier read returned and this one lacks. If it was acknowledged, the read is stale. */
+  /**
+   * Describes an unacknowledged write that an earlier read returned and this read lacks. A missing
+   * acknowledged write is reported as a stale read instead.
+   */
   private wentBack(read: Operation): string[] {
     const { history } = this.timeline;
     const earlier = this.begunBy(read, "get")
@@ -97,7 +109,10 @@ export class Surprises {
     ];
   }
 
-  /** An acknowledged write whose last copy a fault had destroyed. */
+  /**
+   * Describes an acknowledged write that the read lacks because a fault had destroyed its last
+   * copy.
+   */
   private vanished(read: Operation): string[] {
     const gone = this.timeline.finished.driver.record.copies.shortages
       .filter(({ isLast, from, to }) => isLast && from <= read.startedAt && read.endedAt < to);
@@ -112,7 +127,7 @@ export class Surprises {
       : [text];
   }
 
-  /** Whether the read lacks the write, and no delete can account for that. */
+  /** True if the read lacks the write, and no delete can account for that. */
   private isMissing(write: Operation, read: Operation): boolean {
     return lacks(read, write, this.timeline.history) &&
       this.begunBy(read, "delete").every((each) =>
@@ -120,7 +135,7 @@ export class Surprises {
       );
   }
 
-  /** The operations of one kind on the read's key that had begun when the read ended. */
+  /** Returns the operations of one kind on the read's key that had begun when the read ended. */
   private begunBy(read: Operation, kind: Operation["kind"]): Operation[] {
     return this.timeline.operations
       .filter((each) => each.kind === kind && each.key === read.key && each.id <= read.begunByEnd);

@@ -1,7 +1,7 @@
 /**
- * Values as things. The nodes of a run store `w53`, which tells the checkers who wrote it. A person
- * sees a cart instead: a put writes one item, and an update the items that it read and its own,
- * without the one that it removes.
+ * Gives the values of a run readable names. The nodes store values such as `w53`, which tells the
+ * checkers which put wrote it. A user sees a shopping cart instead. A put writes one item. An
+ * update writes the items that it read and its own, without the one that it removes.
  */
 import type { Siblings } from "../../dynamo/versions/versions.ts";
 import { textIn } from "../../text/bytes.ts";
@@ -11,32 +11,35 @@ import { describeValue } from "../report/describe.ts";
 import { givenBytes, type History, type Operation } from "../workload/history.ts";
 import type { CartRule } from "../workload/workload_plan.ts";
 
-/** For writes that the scenario gives no item. */
+/** The item names for writes to which the scenario gives no item. */
 const GROCERIES: readonly string[] =
   ("milk bread eggs tea rice jam figs salt oats nuts corn peas soup oil plums beans honey pears " +
     "leeks limes kale tofu dates pasta flour sugar cocoa mint basil melon apples butter cheese " +
     "olives onions grapes lemons coffee pepper carrots").split(" ");
 
-/** A value with more items shows only its latest ones, which tell it from its siblings. */
+/**
+ * The most items with which a cart is shown in full. A larger cart shows only its latest items,
+ * which tell it from its siblings.
+ */
 const ITEMS_MAX = 5;
 const LATEST_ITEMS = 2;
 const GIVEN_LENGTH_MAX = 80;
 
 interface Item {
   readonly text: string;
-  /** The write that added it. */
+  /** The id of the write that added the item. */
   readonly write: number;
 }
 
 interface Cart {
-  /** The latest ones, at most {@link ITEMS_MAX}. */
+  /** The cart's latest items, at most {@link ITEMS_MAX}. */
   readonly items: readonly Item[];
   readonly hasMore: boolean;
 }
 
 export class Things {
   private readonly carts = new Map<number, Cart>();
-  /** The item that each put added. */
+  /** The item that each put added, by the put's id. */
   private readonly added = new Map<number, Item>();
 
   constructor(private readonly history: History) {
@@ -55,20 +58,29 @@ export class Things {
     }
   }
 
-  /** What an operation wrote, such as `milk, bread`; null unless it is a put. */
+  /**
+   * Returns the cart that an operation wrote, such as `milk, bread`; null unless the operation is a
+   * put.
+   */
   writtenBy(id: number): string | null {
     const cart = this.carts.get(id);
     return cart === undefined ? null : textOf(cart);
   }
 
-  /** The one cart that the client of a get makes of the siblings that these writes made. */
+  /**
+   * Returns the single cart that a client gets by merging the siblings of these writes with this
+   * rule.
+   */
   merged(writes: readonly number[], rule: CartRule): string {
     if (rule === "set") return textOf(cartOf(this.notRemoved(writes), []));
     const carts = this.cartsOf(rule === "latest" ? [Math.max(...writes)] : writes);
     return textOf(cartOf(carts.flatMap(({ items }) => items), carts));
   }
 
-  /** The observed-remove set: a removal undoes the additions that its writer had seen, no others. */
+  /**
+   * Returns the items that are left in an observed-remove set: a removal undoes only the additions
+   * that its writer had seen.
+   */
   private notRemoved(writes: readonly number[]): Item[] {
     const past = this.withPast(writes);
     const items = new Set([...past].flatMap((id) => this.added.get(id) ?? []));
@@ -83,7 +95,7 @@ export class Things {
     return [...items];
   }
 
-  /** The writes, and all whose carts went into theirs. */
+  /** Returns these writes, and all earlier writes whose carts were merged into theirs. */
   private withPast(writes: readonly number[]): Set<number> {
     const past = new Set(writes);
     for (const id of past) for (const earlier of this.readBy(id)) past.add(earlier);
@@ -99,30 +111,39 @@ export class Things {
     return writes.flatMap((write) => this.carts.get(write) ?? []);
   }
 
-  /** The put that wrote the value; 0 for a tombstone, or if no put of this run did. */
+  /**
+   * Returns the id of the put that wrote the value; 0 for a tombstone, or if no put of this run
+   * wrote it.
+   */
   writerOf(value: string | null): number {
     return this.history.writerOf(value ?? "") ?? 0;
   }
 
-  /** The name of a value as the nodes store it; null for a tombstone. */
+  /** Returns the readable name for a value as the nodes store it; null for a tombstone. */
   nameOf(value: string | null): string | null {
     if (value === null) return null;
     return this.writtenBy(this.writerOf(value)) ?? describeValue(value);
   }
 
-  /** `“milk” and “bread”` */
+  /** Lists the values of these siblings for a sentence, such as `“milk” and “bread”`. */
   inWords(siblings: readonly Pick<Siblings[number], "value">[]): string {
     return quotedValues(siblings.map(({ value }) => this.nameOf(value)));
   }
 
-  /** `put #1 of cart (“milk”)` */
+  /**
+   * Returns a name for the operation that includes what it wrote, such as `put #1 of cart
+   * (“milk”)`.
+   */
   labelOf(operation: Operation): string {
     const written = this.writtenBy(operation.id);
     return labelOf(operation) + (written === null ? "" : ` (${quotedValues([written])})`);
   }
 }
 
-/** The value that a script gave the put, for people. */
+/**
+ * Returns the value that a script gave the put, as readable text; undefined if the script gave
+ * none.
+ */
 function givenText(put: Operation): string | undefined {
   const bytes = givenBytes(put);
   if (bytes === null) return undefined;
@@ -130,7 +151,10 @@ function givenText(put: Operation): string | undefined {
   return text === null ? plural(bytes.length, "byte") : shorten(text, GIVEN_LENGTH_MAX);
 }
 
-/** A cart with each of the items once. `sources` are the carts that they come from. */
+/**
+ * Returns a cart that has each of these items once. `sources` are the carts that the items come
+ * from.
+ */
 function cartOf(all: readonly Item[], sources: readonly Cart[]): Cart {
   const items = all.toSorted((a, b) => a.write - b.write)
     .filter(({ text }, i, sorted) => sorted.findIndex((each) => each.text === text) === i);
@@ -143,7 +167,7 @@ function textOf({ items, hasMore }: Cart): string {
   return (hasMore ? ["…", ...texts.slice(-LATEST_ITEMS)] : texts).join(", ") || "(empty)";
 }
 
-/** Names of values for a sentence; null is a tombstone. */
+/** Quotes the names of values, and joins them for a sentence. A null name is a tombstone. */
 export function quotedValues(names: readonly (string | null)[]): string {
   return names.map((name) => name === null ? "a tombstone" : `“${name}”`).join(" and ") ||
     "nothing";

@@ -1,11 +1,11 @@
 /**
- * A run that one can move through in both directions, and change.
+ * A *timeline* is a run that a viewer can move through in both directions, and can change.
  *
- * The run is executed once to its end, with a recorder. On the way it leaves snapshots. Any instant
- * is reached from the last snapshot before it by executing the events in between again, so a
- * timeline needs little memory. To *change* something is to edit the scenario: the run then goes on
- * from the last snapshot before the change. There is no other way to interfere, so every run on
- * screen is a scenario that anybody can replay.
+ * The run is executed once to its end, with a recorder, and snapshots are taken along the way. Any
+ * instant is reached from the last snapshot before it by executing the events in between again, so
+ * a timeline needs little memory. The only way to change something is to edit the scenario: the run
+ * then continues from the last snapshot before the edit. So every run on screen is a scenario that
+ * anybody can replay.
  */
 import type { Scenario } from "../scenario/scenario.ts";
 import { operationsOf, withScript } from "../scenario/script.ts";
@@ -23,17 +23,26 @@ import type { Ring } from "../../dynamo/ring/ring.ts";
 import { withOccurrences } from "../../faults/recurrence.ts";
 
 interface Snapshot extends RecordedUntil {
-  /** It is cloned, never continued. Null at the start, as a new run costs less than a clone. */
+  /**
+   * The run at the time of the snapshot. It is only ever cloned, never continued. Null for the
+   * start, because a new run costs less than a clone.
+   */
   readonly run: Run | null;
   readonly bytes: number;
 }
 
 interface TimelineLimits {
-  /** Events between two snapshots. */
+  /** The number of events between two snapshots. */
   readonly snapshotEvery: number;
-  /** Approximate memory of all snapshots. Beyond it, every second one is dropped. */
+  /**
+   * The approximate memory that all snapshots may take. Beyond it, every second snapshot is
+   * dropped.
+   */
   readonly snapshotBytesMax: number;
-  /** A longer run is cut off: it would not fit into memory. */
+  /**
+   * The most steps that a run may have. A longer run is stopped with an error, because its record
+   * would not fit into memory.
+   */
   readonly stepsMax: number;
 }
 
@@ -45,7 +54,7 @@ export const TIMELINE_LIMITS: TimelineLimits = {
 
 interface TimelineOptions {
   readonly limits?: TimelineLimits;
-  /** A deliberate bug in the nodes: see `mutants.ts`. */
+  /** Creates a hook that plants a deliberate bug in the nodes: see `mutants.ts`. */
   readonly createHook?: () => FaultHook;
 }
 
@@ -56,20 +65,26 @@ export class TimelineError extends Error {
 export class Timeline {
   private readonly limits: TimelineLimits;
   private snapshots: Snapshot[] = [];
-  /** Each ring with its first instant, so that finding a key's owners replays nothing. */
+  /**
+   * Each ring of the run with the time at which it appeared, so that finding a key's owners needs
+   * no replay.
+   */
   private rings: { readonly at: number; readonly ring: Ring }[];
   private every: number;
   private sinceSnapshot = 0;
   private ended: { readonly result: RunResult; readonly marks: readonly Mark[] } | null = null;
   private named: { readonly size: number; readonly things: Things } | null = null;
   private records: RequestRecords | null = null;
-  /** Where a viewer looked last: the next instant is often shortly after it. */
+  /**
+   * A copy of the run at the instant that was viewed last. It is kept because the next instant is
+   * often shortly after.
+   */
   private cursor: Run | null = null;
 
   private constructor(
     private readonly options: TimelineOptions,
     readonly scenario: Scenario,
-    /** The run while it is being executed; at last its end. */
+    /** The run that is being executed and recorded. Once it is done, it holds the end state. */
     private readonly run: Run,
     readonly recorder: Recorder,
   ) {
@@ -87,11 +102,12 @@ export class Timeline {
     return timeline;
   }
 
-  /** Executes at most this many more events. Returns whether the run is done. */
+  /** Executes at most `events` more events. Returns true if the run is done. */
   advance(events: number): boolean {
     const { run, recorder, limits } = this;
     for (let left = events; left > 0 && !run.isDone; left--) {
-      // Snapshots are taken between two instants, so that an edit can still come first in the next.
+      // A snapshot is taken only between two instants, so that an edit can still come first in the
+      // next instant.
       const isBetween = (run.simulation.nextAt ?? Infinity) > run.simulation.now;
       if (this.sinceSnapshot >= this.every && isBetween) this.takeSnapshot();
       run.step();
@@ -113,22 +129,24 @@ export class Timeline {
     return run.isDone;
   }
 
-  /** The run's options for a new run of the same nodes, with the same bug. */
+  /** The options that give a new run the same deliberate bug as this one, if it has any. */
   get hook(): { readonly hook?: FaultHook } {
     return hookOf(this.options);
   }
 
-  /** The end of the run, or how far it has come, virtual µs. */
+  /** The time of the run's end, or of its latest event if it is not done, in virtual µs. */
   get endAt(): number {
     return this.run.simulation.now;
   }
 
-  /** When the faults ended and the replicas had to become equal; null if that has not come yet. */
+  /**
+   * The time at which all faults ended and healing began; null if the run has not come that far.
+   */
   get healedAt(): number | null {
     return this.run.driver.phase === "safety" ? null : this.run.driver.healedAt;
   }
 
-  /** Null until the run is done. */
+  /** The checkers' result for the run; null until the run is done. */
   get result(): RunResult | null {
     return this.ended?.result ?? null;
   }
@@ -137,7 +155,7 @@ export class Timeline {
     return this.ended?.marks ?? [];
   }
 
-  /** The names of the values that were written so far. */
+  /** The readable names of the values that have been written so far. */
   get things(): Things {
     const { history } = this.run.driver;
     if (this.named?.size !== history.size) {
@@ -155,20 +173,26 @@ export class Timeline {
     return this.run.driver.history.operations;
   }
 
-  /** Who was asked for each operation of the finished run, and who answered. */
+  /**
+   * For each operation of the finished run, the record of which replicas were asked and how they
+   * answered.
+   */
   get requests(): RequestRecords {
     return this.records ??= new RequestRecords(this.recorder, this.finished.driver);
   }
 
-  /** The finished run, with its history. */
+  /** The finished run, with its history. Throws if the run is not done. */
   get finished(): Run {
     if (!this.run.isDone) throw new Error("The run is not done");
     return this.run;
   }
 
-  // Looking ---------------------------------------------------------------------------------------
+  // Viewing ---------------------------------------------------------------------------------------
 
-  /** The state after everything that happened up to and including `at` (virtual µs). `key` is the chosen one. */
+  /**
+   * Returns the cluster's state after all events up to and including `at` (virtual µs). `key` is
+   * the key that the viewer has chosen, if any.
+   */
   frameAt(at: number, key: string | null = null): Frame {
     return frameOf(this.runAt(at), at, this.things, key);
   }
@@ -177,12 +201,18 @@ export class Timeline {
     return this.rings.findLast((each) => each.at <= at)?.ring as Ring;
   }
 
-  /** A ring of the run with these range boundaries; undefined if only some nodes ever had them. */
+  /**
+   * Returns a ring of the run with these range boundaries; undefined if only some nodes ever had
+   * such a ring.
+   */
   ringWith(grid: string): Ring | undefined {
     return this.rings.find(({ ring }) => ring.grid === grid)?.ring;
   }
 
-  /** As that node knows it, which the others may not yet. */
+  /**
+   * Returns the ring as this node knows it at the time `at`. Other nodes may not know that ring
+   * yet.
+   */
   ringOf(node: string, at: number): Ring {
     const { machines, ring } = this.runAt(at).simulation;
     return machines.find(({ id }) => id === node)?.replica?.ring ?? ring;
@@ -199,13 +229,16 @@ export class Timeline {
     return run;
   }
 
-  /** A copy of a snapshot. It may come from the timeline that this one was edited from. */
+  /**
+   * Returns a copy of a snapshot's run that continues with this timeline's scenario. The snapshot
+   * may come from the timeline that this one was edited from.
+   */
   private continued({ run }: Snapshot): Run {
     if (run === null) return Run.start(this.scenario, { json: false, ...this.hook });
     return run.scenario === this.scenario ? run.clone() : run.continuedWith(this.scenario);
   }
 
-  /** The last snapshot that was taken before the instant. */
+  /** Returns the last snapshot that was taken before the time `at`. */
   private snapshotBefore(at: number): Snapshot {
     return this.snapshots.findLast((snapshot) => snapshot.at < at) ?? this.snapshots[0] as Snapshot;
   }
@@ -226,8 +259,8 @@ export class Timeline {
   // Changing --------------------------------------------------------------------------------------
 
   /**
-   * The timeline of another scenario, not yet executed to its end. What both have in common is
-   * taken over from here.
+   * Returns the timeline of an edited scenario, not yet executed to its end. The part of the run
+   * before the first difference is reused from this timeline.
    */
   edited(scenario: Scenario): Timeline {
     const at = differAt(this.scenario, scenario);
@@ -248,8 +281,8 @@ function hookOf({ createHook }: TimelineOptions): { readonly hook?: FaultHook } 
 }
 
 /**
- * When two scenarios begin to differ, virtual µs; -Infinity if they differ in more than faults and
- * listed operations.
+ * Returns the time at which two scenarios begin to differ, in virtual µs. Returns -Infinity if they
+ * differ in more than faults and listed operations.
  */
 export function differAt(one: Scenario, other: Scenario): number {
   if (JSON.stringify(settingsOf(one)) !== JSON.stringify(settingsOf(other))) return -Infinity;
@@ -271,7 +304,10 @@ function settingsOf(scenario: Scenario): unknown {
   };
 }
 
-/** The time of the first item, in the order of time, that is not the same in both lists. */
+/**
+ * Sorts both lists by time, and returns the time of the first item that differs between them, or
+ * infinity.
+ */
 function firstDifference<T>(
   one: readonly T[],
   other: readonly T[],
@@ -289,8 +325,8 @@ function firstDifference<T>(
 }
 
 /**
- * The scenario in the form that a timeline can edit: its operations are listed, and its phases have
- * fixed times, so that one more request or fault does not move them.
+ * Returns the scenario in the form that a timeline can edit. Its operations are listed, and its
+ * phases have fixed times, so that one more request or fault does not move them.
  */
 export function editable(scenario: Scenario): Scenario {
   if (scenario.workload.kind === "script" && !scenario.endWhenIdle) {
@@ -302,14 +338,17 @@ export function editable(scenario: Scenario): Scenario {
   const { workload } = scripted;
   return {
     ...scripted,
-    // One client more, for requests by hand.
+    // One client is added for the requests that the viewer sends by hand.
     workload: { ...workload, clients: Math.min(CLIENTS_MAX, workload.clients + 1) },
     durationMs: Math.ceil(run.driver.healedAt / 1_000),
     endWhenIdle: false,
   };
 }
 
-/** Measured: 1.8 MB with 5 nodes and 200 keys, 5.9 MB with 100 nodes. */
+/**
+ * Rough sizes for estimating a snapshot's memory. They are fitted to two measurements: 1.8 MB with
+ * 5 nodes and 200 keys, and 5.9 MB with 100 nodes.
+ */
 const BYTES_A_NODE = 55_000;
 const BYTES_A_RECORD = 2_500;
 const BYTES_AN_OPERATION = 100;

@@ -1,7 +1,8 @@
 /**
- * Why did that happen? An explanation has two parts. The facts come from the records of the requests
- * concerned. A remedy is named only if the anomaly is gone in a run with that change. A cause is claimed
- * only if the anomaly happens again in a run with no other faults than those that it names.
+ * Explains why an anomaly happened. The facts of an explanation come from the records of the
+ * requests concerned, and its cause from replays (`cause.ts`). A remedy is named only if the
+ * anomaly is gone in a run with that change. A cause is claimed only if the anomaly happens again
+ * in a run with no other faults than those that it names.
  */
 import { listed } from "../../text/format.ts";
 import { Causality, hadSeen } from "../checkers/causality.ts";
@@ -31,19 +32,22 @@ import { holdersOf, lacks, Surprises } from "./surprises.ts";
 import type { Timeline } from "./timeline.ts";
 
 export interface Explanation {
-  /** The answer in one sentence. More follow if it is in doubt, or if the request has a surprise. */
+  /**
+   * The cause in one sentence. More sentences follow if the cause is unconfirmed, or if the request
+   * has a surprise.
+   */
   readonly cause: string;
-  /** The evidence. */
+  /** The facts that support the explanation, each with its time. */
   readonly sentences: readonly Sentence[];
-  /** The requests that it speaks of, the earliest first. */
+  /** The ids of the requests that the explanation is about, the earliest first. */
   readonly operations: readonly number[];
-  /** A scenario that was run, and in which it did not happen; null if none was found. */
+  /** A changed scenario in whose replay the anomaly did not happen; null if none was found. */
   readonly remedy: Remedy | null;
 }
 
 type Finding = Omit<Explanation, "operations">;
 
-/** The words before and after the "because" clause of an answer. */
+/** The words of an explanation before its "because" clause (`what`), and after it (`sequel`). */
 interface Effect {
   readonly what: string;
   readonly sequel?: string;
@@ -58,7 +62,10 @@ export class Why {
   private readonly words: RequestWords;
   private readonly surprises: Surprises;
 
-  /** `clients` names the first clients of the finished run. By default they keep their nodes in replays. */
+  /**
+   * `timeline` must be finished. `clients` has names for its first clients. `reroute` lets clients
+   * choose other nodes in replays; by default they keep their nodes.
+   */
   constructor(
     private readonly timeline: Timeline,
     clients: readonly string[] = [],
@@ -68,7 +75,10 @@ export class Why {
     this.surprises = new Surprises(timeline, this.words);
   }
 
-  /** Null for a mark that explains itself. */
+  /**
+   * Explains the anomaly at a mark. Returns null for a mark that needs no explanation, such as a
+   * fault.
+   */
   explain(mark: Mark): Explanation | null {
     const [first, ...others] = mark.operations.map((id) => this.operation(id));
     if (mark.kind === "suspicion") return this.suspected(mark);
@@ -86,7 +96,7 @@ export class Why {
     }
   }
 
-  /** How a request was served, and what took the time. */
+  /** Explains how a successful request was served, and what took the time. */
   served(id: number): Explanation {
     const { words } = this;
     const operation = this.operation(id);
@@ -136,7 +146,7 @@ export class Why {
     };
   }
 
-  /** What becomes of a stale read where stand-ins do not count. */
+  /** Replays a stale read of sloppy quorums with strict quorums, and describes the result. */
   private strictly(experiments: Experiments, write: Operation, read: Operation): Sentence[] {
     if (!write.options.sloppy && !read.options.sloppy) return [];
     const other = experiments.run(withStrictQuorums(this.timeline.scenario));
@@ -174,7 +184,8 @@ export class Why {
       const ids = pair.map((write) => counterpartOf(write, timeline, other)?.id ?? 0);
       return !ids.includes(0) && hadSeen(other.history, Math.max(...ids), Math.min(...ids));
     };
-    // An unacknowledged write may leave no sibling either, but that is no remedy.
+    // A replay must still make both writes. If one of them fails instead, there may be no siblings
+    // either, but that is no remedy.
     const areMadeIn = (other: Timeline) =>
       pair.every((write) => {
         const outcome = counterpartOf(write, timeline, other)?.outcome;
@@ -232,7 +243,7 @@ export class Why {
     return { cause, sentences: [...facts, ...sentences], operations: [operation.id], remedy };
   }
 
-  /** An acknowledged write is gone, or a deleted one is back. */
+  /** Explains why an acknowledged write is gone, or why a deleted value is back. */
   private lost({ kind, at }: Mark, write: Operation): Explanation {
     const { timeline, words } = this;
     const holders = holdersOf(write.id, timeline, at);
@@ -257,7 +268,8 @@ export class Why {
 
   private suspected({ at, text }: Mark): Explanation {
     const { timeline } = this;
-    // In another run the same suspicion may come a little later.
+    // Suspicions are counted up to a little after the mark, because in another run the same
+    // suspicion may come later.
     const countIn = ({ marks }: Timeline) =>
       marks.filter((mark) => mark.text === text && mark.at <= at + AFTERMATH_US).length;
     const experiments = new Experiments(timeline, this.reroute, {
@@ -271,7 +283,7 @@ export class Why {
     return { ...this.cause(experiments, ["faults"], { what: text }), operations: [] };
   }
 
-  /** Tries the guesses, and puts what a run confirms into words. */
+  /** Tries the guesses in replays, and puts the cause that they confirm into words. */
   private cause(experiments: Experiments, guesses: readonly Guess[], effect: Effect): Finding {
     const found = experiments.causeAmong(guesses);
     if (found === null) {
@@ -305,7 +317,10 @@ export class Why {
     };
   }
 
-  /** The time and the nodes of these requests: the key's owners, and all that were asked. */
+  /**
+   * Returns the period and the nodes of these requests. The nodes are the key's owners, and all
+   * nodes that were asked.
+   */
   private around(...operations: readonly Operation[]): Pick<Anomaly, "from" | "to" | "nodes"> {
     const { timeline } = this;
     const nodes = operations.flatMap(({ id, kind, key, node, startedAt }) => [
@@ -327,7 +342,10 @@ export class Why {
     return operations.every((each) => counterpartOf(each, this.timeline, other)?.outcome === "ok");
   }
 
-  /** Whether the requests have ended in the other run, and so have all that may bear on them. */
+  /**
+   * True if these requests have ended in the other run, and so have all requests that may affect
+   * them.
+   */
   private haveEnded(operations: readonly Operation[], other: Timeline): boolean {
     return operations.every((operation) => {
       const same = counterpartOf(operation, this.timeline, other);
@@ -338,7 +356,10 @@ export class Why {
     });
   }
 
-  /** It asks the checker, because a run has no marks until its end. */
+  /**
+   * True if the read is stale in the other run. This asks the checker, because a run has no marks
+   * until its end.
+   */
   private isStale(read: Operation, other: Timeline): boolean {
     const id = counterpartOf(read, this.timeline, other)?.id;
     const causality = new Causality(other.history);
@@ -346,7 +367,7 @@ export class Why {
       .some(({ operations }) => operations?.[0] === id);
   }
 
-  /** Whether the other run has a mark of that kind for the same operation. */
+  /** True if the other run has a mark of this kind for the same operation. */
   private isMarked(kind: Mark["kind"], operation: Operation, other: Timeline): boolean {
     const id = counterpartOf(operation, this.timeline, other)?.id;
     return other.marks.some((mark) => mark.kind === kind && mark.operations[0] === id);
