@@ -21,10 +21,10 @@ export type PlannedOperation = Omit<ScriptedOperation, "atUs" | "client"> & {
   readonly repeats?: number;
 };
 
-/** The reasons of operations that got no answer from their node. */
+/** The failure reasons that mean that an operation got no answer from its node. */
 const UNANSWERED = ["refused", "reset", "no answer"];
 
-/** So many puts of a preload are in progress at once. */
+/** The number of preload puts that are in progress at once. */
 export const PRELOADS_AT_ONCE = 16;
 
 interface Client {
@@ -35,15 +35,18 @@ interface Client {
 
 export class Clients {
   private clients: Client[] = [];
-  /** What operations have returned, by `nameOf`. Any client may send it on, with `contextOf`. */
+  /**
+   * The contexts that operations have returned, keyed by `nameOf`. A scripted operation of any
+   * client can send one by naming it in `contextOf`.
+   */
   private returned = new Map<string, Knowledge>();
-  /** The operations that a `contextOf` of the script names. */
+  /** The names of the operations that some `contextOf` in the script refers to. */
   private readonly named: ReadonlySet<string>;
-  /** Null for a script. */
+  /** The source of a mixed workload's operations; null if the workload is a script. */
   private demand: Demand | null;
   private toPreload: string[];
   private readonly recurrences: readonly Recurrence[];
-  /** The nodes that `any` or `nearest` chooses from. */
+  /** The nodes from which the routings `any` and `nearest` choose. */
   private readonly entries: Scenario["nodes"];
 
   constructor(private readonly scenario: Scenario) {
@@ -81,26 +84,32 @@ export class Clients {
     return this.demand?.workload.openLoop === true;
   }
 
-  /** The next put of the preload; null when all have begun. */
+  /** Returns the next put of the preload, or null when all have begun. */
   preload(world: Pick<World, "ring">, nowUs: number): PlannedOperation | null {
     const key = this.toPreload.pop();
     return key === undefined ? null : this.routed(world, 0, nowUs, "put", key);
   }
 
-  /** Call it when the preload is over. Tells the history what to measure, and returns when the load begins. */
+  /**
+   * Starts the load once the preload is over. Tells the history from when to measure, and returns
+   * the time at which the load begins.
+   */
   beginLoad(history: History, nowUs: number): number {
     const atUs = this.mix.begin(nowUs);
     history.measuredFrom = atUs + usOf(this.mix.workload.warmUpMs ?? 0);
     return atUs;
   }
 
-  /** Whether a mixed workload has this many operations left. */
+  /** True if the mixed workload has at least this many operations left. */
   hasRoomFor(operations: number, history: History): boolean {
     const { isExhausted, workload } = this.mix;
     return !isExhausted && history.measured + operations <= workload.operations;
   }
 
-  /** The next operation of a client of a mixed workload; `world` is simulated or real. */
+  /**
+   * Draws a client's next operation in a mixed workload. `world` may be a simulated or a real
+   * cluster.
+   */
   draw(
     world: Pick<World, "ring">,
     index: number,
@@ -115,22 +124,29 @@ export class Clients {
       act === "update" && !mayUpdate ? "get" : act,
       key,
     );
-    // YCSB does not look at the outcome of a read-modify-write's read.
+    // Under YCSB's rules an update always sends its put, because YCSB ignores the outcome of a
+    // read-modify-write's read.
     const putsAnyway = planned.act === "update" && this.mix.workload.coreWorkload;
     return putsAnyway ? { ...planned, putsAnyway } : planned;
   }
 
-  /** Call it in place of {@link draw} if the workload has no room for a client's operation. */
+  /**
+   * Passes a client's turn. Call this in place of {@link draw} if the workload has no room for
+   * another operation.
+   */
   skip(): void {
     this.mix.skip();
   }
 
-  /** Call it when an operation has ended, and does not fail over. A new key may be waiting for that. */
+  /**
+   * Notes that an operation has ended and will not fail over. If it inserted a new key, that key
+   * can then be chosen.
+   */
   ended({ key }: Operation): void {
     this.demand?.ended(key);
   }
 
-  /** The get that follows this operation at once; null if none does. */
+  /** Returns a get that reads this put back at once, or null if no such get is drawn. */
   readBack(world: Pick<World, "ring">, ended: Operation): PlannedOperation | null {
     const { workload } = this.scenario;
     const { client, kind, outcome, key, endedAt } = ended;
@@ -161,7 +177,10 @@ export class Clients {
     return { act, key, node, options };
   }
 
-  /** The members of the ring that run; all of them if none does. */
+  /**
+   * Returns the members of the ring that no fault has stopped, or all members if every one is
+   * stopped.
+   */
   private running({ ring }: Pick<World, "ring">, nowUs: number): readonly string[] {
     const members = ring.state.members.map(({ id }) => id);
     const nowMs = nowUs / US_PER_MS;
@@ -173,10 +192,14 @@ export class Clients {
     return running.length > 0 ? running : members;
   }
 
-  /** The request for another node, if the client fails over after this end; otherwise null. */
+  /**
+   * Returns the same request addressed to another node, if the client fails over after this
+   * outcome. Otherwise returns null.
+   */
   failOver(ended: Operation, planned: PlannedOperation, history: History): PlannedOperation | null {
     const { workload, nodes } = this.scenario;
-    // A write that may have arrived is indeterminate, and would leave two versions if it were repeated.
+    // Only a definite failure is repeated. A write that may have arrived is indeterminate, and
+    // repeating it could leave two versions.
     if (workload.kind !== "mix" || !workload.failover || ended.outcome !== "failed") return null;
     const reason = ended.reason ?? "";
     if (!UNANSWERED.includes(reason) && !mayServeElsewhere(ended.kind === "get", reason)) {
@@ -193,8 +216,10 @@ export class Clients {
   }
 
   /**
-   * When the client of a closed loop goes on. A dead node can refuse in no time, again and again. But
-   * only time ends a warm-up, and one unlucky moment of recurring faults must not use up the load.
+   * Returns the time at which a closed-loop client continues after this operation. That is normally
+   * its end. But a dead node can refuse again and again without time passing. A warm-up would then
+   * never end, and one unlucky moment of recurring faults could use up the load. In those cases the
+   * client waits 1 ms.
    */
   readyAfter({ startedAt, endedAt, outcome }: Operation, history: History): number {
     const needsTime = endedAt < history.measuredFrom ||
@@ -206,7 +231,9 @@ export class Clients {
     return this.mix.pauseUs(this.client(index).random, nowUs);
   }
 
-  /** The client that keeps this one's contexts. */
+  /**
+   * Returns the client whose contexts this client uses: itself, or client 0 if contexts are shared.
+   */
   keeperOf(index: number): number {
     return this.scenario.workload.sharedContexts ? 0 : index;
   }
@@ -225,7 +252,8 @@ export class Clients {
 
   learn({ client, key, startedAt }: Operation, knowledge: Knowledge, isRecorded: boolean): void {
     if (!isRecorded) this.client(this.keeperOf(client)).knows.set(key, knowledge);
-    // A program that is being recorded may still name any of its operations.
+    // Every context of a user's program is kept, because a later operation of the program may refer
+    // to any of them.
     if (isRecorded || (this.named.size > 0 && this.named.has(nameOf(key, startedAt)))) {
       this.returned.set(nameOf(key, startedAt), knowledge);
     }

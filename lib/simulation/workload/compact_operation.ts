@@ -1,8 +1,10 @@
 /**
- * Ended operations of a mixed workload in a third of the memory, for runs that keep millions of them.
- * Most fields are the same in many operations, so these share one object.
+ * Stores the ended operations of a mixed workload in a third of the memory, for runs that keep
+ * millions of them. Most fields are the same in many operations, so those operations share one
+ * object for them.
  *
- * A compact operation reads like any other, but spreading it or sending it to a worker would lose fields.
+ * A compact operation reads like any other, but spreading it or sending it to a worker would lose
+ * fields.
  */
 import type { Operation } from "./history.ts";
 import type { PutValues } from "./put_values.ts";
@@ -13,7 +15,7 @@ interface Shared extends Operation {
   readonly values: PutValues;
 }
 
-/** Gives a function for `History.compact`. */
+/** Returns a function that makes ended operations compact, for `History.compact`. */
 export function compactor(values: PutValues): (ended: Operation) => Operation {
   const byNodes = new Map<string, Shared[]>();
   return (ended) => {
@@ -28,7 +30,10 @@ export function compactor(values: PutValues): (ended: Operation) => Operation {
   };
 }
 
-/** Compares the fields that {@link CompactOperation} takes from `shared`, other than lists. */
+/**
+ * True if two operations agree in the fields that {@link CompactOperation} shares, other than the
+ * lists of nodes.
+ */
 function areAlike(a: Operation, b: Operation): boolean {
   return a.act === b.act && a.kind === b.kind && a.coordinator === b.coordinator &&
     a.outcome === b.outcome && a.reason === b.reason && a.blind === b.blind &&
@@ -50,7 +55,9 @@ class CompactOperation implements Operation {
   readonly begunByEnd: number;
   readonly contextFrom: number;
   readonly repeats: number;
-  /** What a get has returned, or the parents of a write. A single id needs no list. */
+  /**
+   * The ids that a get returned, or the parents of a write. A single id is stored without an array.
+   */
   private readonly writes: number | readonly number[];
 
   constructor(ended: Operation, private readonly shared: Shared) {

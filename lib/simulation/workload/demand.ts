@@ -1,4 +1,7 @@
-/** What the clients of a mixed workload ask for, and when: drawn, or taken from a trace. */
+/**
+ * Decides which operations the clients of a mixed workload send, and when. They are drawn at
+ * random, or taken from a trace.
+ */
 import { copyFields } from "../../copy_fields.ts";
 import { US_PER_MS, usOf } from "../../faults/link_rules.ts";
 import { distributionOf } from "../../random/distribution.ts";
@@ -14,10 +17,16 @@ export class Demand {
   private readonly think: Distribution;
   private readonly curve: LoadCurve | undefined;
   private chooser: KeyChooser | undefined;
-  /** Maps find a key faster if it is always the same string, not an equal one. */
+  /**
+   * Caches the name of each key, because a map finds a key faster if it is always the same string
+   * object.
+   */
   private readonly keyNames: string[] = [];
   private readonly rows: TraceColumns | undefined;
-  /** The rows whose time a client waits or has waited for, and those that were sent. */
+  /**
+   * The number of trace rows for which a client's wake-up has been scheduled. `rowsSent` counts the
+   * rows that were sent or skipped.
+   */
   private rowsAwaited = 0;
   private rowsSent = 0;
   private beganUs = 0;
@@ -53,7 +62,10 @@ export class Demand {
     return Array.from({ length: keys }, (_, number) => `k${number}`);
   }
 
-  /** Fixes when the load begins, now or later. Returns that time. */
+  /**
+   * Sets the time at which the load begins, and returns it. That is now, or the workload's
+   * `startMs` if it is later.
+   */
   begin(nowUs: number): number {
     return this.beganUs = Math.max(nowUs, usOf(this.workload.startMs ?? 0));
   }
@@ -73,7 +85,10 @@ export class Demand {
     return { act, key: isInsert ? chooser.insert() : chooser.next(random) };
   }
 
-  /** A client's turn has passed without an operation. A row that was due at this time is left out. */
+  /**
+   * Notes that a client's turn has passed without an operation. A trace row that was due at this
+   * time is left out.
+   */
   skip(): void {
     if (this.rowsSent < this.rowsAwaited && !this.isExhausted) this.rowsSent++;
   }
@@ -82,7 +97,9 @@ export class Demand {
     if (this.chooser instanceof YcsbKeys) this.chooser.ended(key);
   }
 
-  /** The time until a client's next operation; infinite if the trace has none left for it. */
+  /**
+   * Returns the time until a client's next operation, in µs; infinite if the trace has no row left.
+   */
   pauseUs(random: SeededRandom, nowUs: number): number {
     const { curve, rows, workload: { rate, curveMs = 0 } } = this;
     const sinceUs = nowUs - this.beganUs;
@@ -91,7 +108,8 @@ export class Demand {
     }
     const us = this.think.sample(random) * US_PER_MS;
     if (curve === undefined) return Math.round(us);
-    // A pause passes as fast as the curve is high, so a rise also reaches clients that wait.
+    // The pause is measured as area under the load curve, so that a rise in load also shortens the
+    // pauses that are already running.
     const spanUs = curveMs * US_PER_MS;
     const endUs = spanUs * curve.positionOf(curve.areaTo(sinceUs / spanUs) + us / spanUs);
     return Math.max(0, Math.round(endUs - sinceUs));
@@ -102,14 +120,17 @@ function chooserOf(workload: MixedWorkload): KeyChooser | undefined {
   const { pattern, keys, operations, acts, inserts = 0, insertRoom = INSERT_ROOM } = workload;
   if (pattern === undefined) return undefined;
   const options = { ...workload, prefix: "k" };
-  // YCSB has no plain zipfian, so that pattern is always the scenario's own.
+  // YCSB has no pattern like the plain `zipfian`, so that pattern ignores `coreWorkload`.
   if (!workload.coreWorkload || pattern === "zipfian") return keyChooser(pattern, keys, options);
   const putShare = weightOf(["put", "put-with-context"], acts) / weightOf(ACTS, acts);
   const expected = operations / operationsPerAct(workload) * putShare * inserts;
   return new YcsbKeys(pattern, keys, { ...options, newKeys: Math.round(insertRoom * expected) });
 }
 
-/** A rate also counts the put of an update, and the get that reads a put back. */
+/**
+ * Returns the mean number of operations that one act causes. An update adds its put, and a
+ * read-back adds a get; a rate counts them all.
+ */
 export function operationsPerAct({ acts, trace, readBack = 0 }: MixedWorkload): number {
   if (trace !== undefined) {
     const rows = columnsOf(trace).acts;

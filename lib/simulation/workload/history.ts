@@ -18,54 +18,78 @@ import { positionOf } from "../../dynamo/ring/position.ts";
 export type OperationOutcome = "pending" | "ok" | "failed" | "indeterminate";
 
 export interface Operation {
-  /** Counted from 1 in the order of starts, so a cause has a smaller id than its effect. */
+  /**
+   * The operation's number, counted from 1 in the order of starts. A cause therefore has a smaller
+   * id than its effect.
+   */
   readonly id: number;
   readonly client: number;
   readonly act: ScriptedOperation["act"];
   readonly kind: "get" | "put" | "delete" | "list";
-  /** Of a list: the prefix. */
+  /** The key of the operation. For a listing, the prefix of the keys. */
   readonly key: string;
-  /** Of a list: what it asks for, and its answer if it ended ok. */
+  /** For a listing, the page that it asks for. `listed` is its answer if it succeeded. */
   readonly page?: ScriptedOperation["page"];
   readonly listed?: ListReply | undefined;
-  /** The node that was asked. */
+  /** The node to which the client sent the request. */
   readonly node: string;
   readonly options: Required<
     Pick<RequestOptions, "r" | "w" | "pr" | "pw" | "sloppy" | "timeoutMs">
   >;
-  /** Virtual µs. */
+  /** The time at which the client sent the request, in virtual µs. */
   readonly startedAt: number;
-  /** Infinity while pending. */
+  /** The time at which the operation ended, in virtual µs; infinite while it is pending. */
   readonly endedAt: number;
-  /** How many operations had begun when this one ended; Infinity while pending. See {@link precedes}. */
+  /**
+   * The number of operations that had begun when this one ended; infinite while it is pending. See
+   * {@link precedes}.
+   */
   readonly begunByEnd: number;
   readonly outcome: OperationOutcome;
-  /** For puts: the written value, base64. It differs for every put. */
+  /**
+   * The value that a put writes, in base64, which is different for every put. Null for other
+   * operations.
+   */
   readonly value: string | null;
-  /** The item that the script gives it, for display. Both halves of an update have it. */
+  /**
+   * The cart item that the script gives this operation, for display only. Both the get and the put
+   * of an update have it.
+   */
   readonly item?: string | undefined;
-  /** Likewise for display: the item that an update removes, and the rule by which a get merges. */
+  /**
+   * The cart item that an update removes, for display only. `merge` is the rule by which a get's
+   * siblings are shown merged.
+   */
   readonly removes?: string | undefined;
   readonly merge?: CartRule | undefined;
-  /** For writes: the writes that the sent context covers; see `causality.ts`. */
+  /** For a write, the ids of the writes that its context covers: see `causality.ts`. */
   readonly parents: readonly number[];
-  /** The operation that returned that context; 0 if no context was sent. */
+  /**
+   * The id of the operation that returned the context which this one sends; 0 if it sends no
+   * context.
+   */
   readonly contextFrom: number;
-  /** A delete without a context; only its coordinator knows what it covers. */
+  /** True for a delete without a context. Only its coordinator knows which versions it covers. */
   readonly blind: boolean;
-  /** The failed operation that this one sends again, to another node; 0 for a first attempt. */
+  /**
+   * The id of the failed operation that this one sends again to another node; 0 for a first
+   * attempt.
+   */
   readonly repeats: number;
-  /** A read of the healing phase, not of a client. */
+  /** True for a read that the healing phase sends, rather than a client. */
   readonly healing: boolean;
-  /** For reads that ended ok: the writes that were returned. */
+  /** For a successful read, the ids of the puts whose values it returned. */
   readonly returned: readonly number[];
-  /** For reads: returned values that no write of this run wrote. */
+  /** For a read, the returned values that no put of this run wrote. */
   readonly foreign: readonly string[];
   readonly coordinator: string | null;
-  /** Nodes that acknowledged a write, or answered a read. */
+  /** The nodes that acknowledged the write, or answered the read. */
   readonly acks: readonly string[];
   readonly hints: readonly { readonly holder: string; readonly for: string }[];
-  /** The error code, or why there was no answer. */
+  /**
+   * If the operation did not succeed, its error code or the reason why no answer came. Otherwise
+   * null.
+   */
   readonly reason: string | null;
 }
 
@@ -89,7 +113,7 @@ export type OperationStart =
     | "healing"
   >
   & {
-    /** What a script gives a put to write, with one character for each byte. */
+    /** The value that a script gives the put, with one character for each byte. */
     readonly bytes?: string | undefined;
     readonly repeats?: number | undefined;
   };
@@ -105,7 +129,7 @@ export function isWrite({ kind }: Pick<Operation, "kind">): boolean {
 }
 
 /**
- * Whether `earlier` had ended when `later` began. Their times cannot tell: a client without a pause
+ * True if `earlier` had ended when `later` began. Their times cannot tell: a client without a pause
  * sends its get in the very microsecond in which its put was acknowledged. But all clients of a run
  * write to one history, on real processes too, so the order of their events is known.
  */
@@ -116,30 +140,44 @@ export function precedes(
   return earlier.begunByEnd < later.id;
 }
 
-/** A page of keys, seen as a get of one key in its span: the nodes of that key's slice have answered it. */
+/**
+ * Returns a listing as if it were a get of one key in its span, answered by the nodes that answered
+ * for that key's slice.
+ */
 export function asGetOf(list: Operation, key: string): Operation {
   const slice = list.listed?.slices.findLast(({ start }) => start <= positionOf(key));
   return { ...list, kind: "get", key, acks: slice?.answerers ?? NONE };
 }
 
-/** Is told of every operation as it begins and ends. */
+/** Is notified of every operation of a history as it begins and as it ends. */
 export interface HistoryListener {
   began(operation: Operation): void;
   ended(operation: Operation, history: History): void;
 }
 
 export class History {
-  /** A clone has none. */
+  /** The listener to notify of each operation, if any. A clone of the history has none. */
   listener: HistoryListener | null = null;
-  /** Indexed by id - 1. Operations are replaced, never modified, so clones can share them. */
+  /**
+   * All operations, indexed by id - 1. An operation is replaced, never modified, so clones of the
+   * history can share them.
+   */
   readonly operations: Operation[] = [];
-  /** When the warm-up ends, µs. Infinite during a preload, when that is not known yet. */
+  /**
+   * The time at which the warm-up ends and measuring begins, in µs. It is infinite during a
+   * preload, when that time is not known yet.
+   */
   measuredFrom = 0;
-  /** The number of operations that began since then and repeat no other. */
+  /**
+   * The number of operations that began at or after `measuredFrom`, not counting repeated attempts.
+   */
   measured = 0;
   /** The number of operations of the preload, which come first. */
   preloaded = 0;
-  /** If it is set, it gives what is kept of an operation that has ended: see `compact_operation.ts`. */
+  /**
+   * If set, converts each ended operation to the smaller form in which it is kept: see
+   * `compact_operation.ts`.
+   */
   compact: ((ended: Operation) => Operation) | null = null;
   readonly values: PutValues;
 
@@ -187,25 +225,30 @@ export class History {
     return ended;
   }
 
-  /** The operation and the earlier attempts that it repeats, the first one last. */
+  /**
+   * Returns the operation and the earlier attempts that it repeats, from the latest to the first.
+   */
   attemptsOf(operation: Operation): Operation[] {
     const earlier = operation.repeats === 0 ? [] : this.attemptsOf(this.get(operation.repeats));
     return [operation, ...earlier];
   }
 
-  /** The attempt with which the client began the operation. */
+  /** Returns the first attempt of an operation that may have failed over. */
   firstAttemptOf(operation: Operation): Operation {
     return operation.repeats === 0 ? operation : this.firstAttemptOf(this.get(operation.repeats));
   }
 
-  /** The operation as its client saw it: from the start of its first attempt to the end of this one. */
+  /**
+   * Returns the operation as its client saw it: lasting from the start of its first attempt to the
+   * end of the attempt `last`.
+   */
   sinceFirstAttempt(last: Operation): Operation {
     if (last.repeats === 0) return last;
     const { startedAt } = this.firstAttemptOf(last);
     return { ...operationOf(last.id, last, last.value, last, last.begunByEnd), startedAt };
   }
 
-  /** The put that wrote the value; undefined if no put of this run did. */
+  /** Returns the id of the put that wrote the value, or undefined if no put of this run did. */
   writerOf(value: string): number | undefined {
     return this.values.writerOf(value);
   }
@@ -214,7 +257,10 @@ export class History {
 const NONE: readonly never[] = [];
 const PENDING: OperationEnd = { endedAt: Infinity, outcome: "pending" };
 
-/** Each field is named: spreading one object into another takes ten times as long. */
+/**
+ * Builds an operation. Each field is copied by name, because spreading one object into another
+ * takes ten times as long.
+ */
 function operationOf(
   id: number,
   start: OperationStart,
@@ -254,7 +300,10 @@ function operationOf(
   };
 }
 
-/** The bytes that a script gave the put, with one character for each; null if it gave none. */
+/**
+ * Returns the value that a script gave the put, with one character for each byte; null if the
+ * script gave none.
+ */
 export function givenBytes({ id, value }: Operation): string | null {
   const [stored, tag] = [atob(value ?? ""), `w${id} `];
   return stored.startsWith(tag) ? stored.slice(tag.length) : null;

@@ -10,21 +10,29 @@ interface Invocation {
   readonly type: "invoke";
   readonly f: OperationKind;
   readonly key: string;
-  /** What is written; null for reads and deletes. */
+  /** The value that is written; null for reads and deletes. */
   readonly value: string | null;
-  /** Who sends the operation; null for the reads of the test itself after the clients have ended. */
+  /**
+   * The number of the client that sends the operation; null for the final reads that the test
+   * itself makes.
+   */
   readonly client: number | null;
-  /** The node that is asked first. */
+  /** The node to which the client first sends the operation. */
   readonly node?: string;
-  /** The `index` of the completion whose context is sent; null: no context. */
+  /**
+   * The `index` of the completion whose context this operation sends; null if it sends no context.
+   */
   readonly context: number | null;
   readonly options?: Operation["options"];
 }
 
 interface Completion {
-  /** `info`: it is unknown whether the operation took effect, or ever will. */
+  /**
+   * The operation's outcome. `info` means that it is unknown whether the operation took effect, or
+   * ever will.
+   */
   readonly type: "ok" | "fail" | "info";
-  /** For reads that are ok: all values, the siblings, in no particular order; otherwise null. */
+  /** For a successful read, the values of all siblings, in no particular order. Otherwise null. */
   readonly values: readonly string[] | null;
   readonly error?: string;
   readonly coordinator?: string;
@@ -32,7 +40,7 @@ interface Completion {
   readonly acks?: readonly string[];
 }
 
-/** One line. `time` is in ns since the start of the run, as in Jepsen. */
+/** One line of a history file. `time` is in ns since the start of the run, as in Jepsen. */
 export type HistoryEntry =
   & { readonly index: number; readonly time: number; readonly process: number }
   & (
@@ -59,12 +67,18 @@ const NS_PER_US = 1_000;
 export class HistoryWriter {
   private lines = 0;
   private processes = 0;
-  /** The process of each client that has no operation open. */
+  /**
+   * For each client that has no open operation, the Jepsen process number that its next operation
+   * will use.
+   */
   private readonly idle = new Map<number | null, number>();
 
   constructor(private readonly write: (entry: HistoryEntry) => void) {}
 
-  /** `atUs`: µs since the start of the run. */
+  /**
+   * Writes the line for the start of an operation. `atUs` is the time in µs since the start of the
+   * run.
+   */
   invoke(atUs: number, invocation: Omit<Invocation, "type">): OpenOperation {
     const { client } = invocation;
     const process = this.idle.get(client) ?? this.processes++;
@@ -73,12 +87,15 @@ export class HistoryWriter {
     return { process, invocation };
   }
 
-  /** Returns the index of the line, for the `context` of later operations. */
+  /**
+   * Writes the line for the end of an operation. Returns that line's index, for the `context` of
+   * later operations.
+   */
   complete(atUs: number, { process, invocation }: OpenOperation, completion: Completion): number {
     const { f, key, value, client } = invocation;
     const { type, values, ...more } = completion;
     // An operation of unknown outcome may take effect at any later time, as if its process were
-    // still busy with it. So tools expect that the process never does anything again.
+    // still busy with it. So Jepsen's tools expect that its process number is never used again.
     if (type !== "info") this.idle.set(client, process);
     const head = this.head(atUs, process);
     this.write({ ...head, type, f, key, value: f === "read" ? values : value, ...more });
@@ -94,7 +111,7 @@ export class HistoryWriter {
 export class HistoryExport implements HistoryListener {
   private readonly writer: HistoryWriter;
   private readonly open = new Map<number, OpenOperation>();
-  /** By operation, the line of its completion, if it returned a context. */
+  /** For each successful operation, by its id, the index of the line of its completion. */
   private readonly completions = new Map<number, number>();
 
   constructor(write: (entry: HistoryEntry) => void) {
@@ -103,7 +120,7 @@ export class HistoryExport implements HistoryListener {
 
   began(operation: Operation): void {
     const { id, kind, key, value, client, healing, node, contextFrom, options } = operation;
-    // The tools that read this format check single keys.
+    // Listings are left out, because the tools that read this format check single keys.
     if (kind === "list") return;
     const open = this.writer.invoke(operation.startedAt, {
       f: NAMES[kind],
@@ -135,7 +152,7 @@ export class HistoryExport implements HistoryListener {
   }
 }
 
-/** The clients' values are ASCII text. */
+/** Decodes a value from base64. The clients' values are ASCII text, so `atob` is enough. */
 const textOf = atob;
 
 const NAMES = { get: "read", put: "write", delete: "delete" } as const;

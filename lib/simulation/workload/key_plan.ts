@@ -5,16 +5,22 @@ import { INSERT_ROOM_MAX } from "../../random/ycsb_keys.ts";
 
 export interface KeyPlan {
   readonly keys: number;
-  /** How keys are drawn, with the options of `lib/random/keys.ts`. Without it, evenly. */
+  /**
+   * The pattern by which keys are drawn, with the options of `lib/random/keys.ts`. If absent, all
+   * keys are equally likely.
+   */
   readonly pattern?: KeyPattern;
   readonly skew?: number;
   readonly hotKeys?: number;
   readonly hotShare?: number;
   /** The share of the puts that write a new key. */
   readonly inserts?: number;
-  /** Patterns and inserts follow YCSB's CoreWorkload: see `lib/random/ycsb_keys.ts`. */
+  /** True if patterns and inserts follow YCSB's CoreWorkload: see `lib/random/ycsb_keys.ts`. */
   readonly coreWorkload?: true;
-  /** With `coreWorkload`: the keys that the zipfian range has for each expected insert. */
+  /**
+   * With `coreWorkload`, the number of extra keys that the zipfian range reserves for each expected
+   * insert.
+   */
   readonly insertRoom?: number;
 }
 

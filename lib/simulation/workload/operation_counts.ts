@@ -1,15 +1,18 @@
-/** How the operations of a run have ended. */
+/** Counts the operations of a run by their outcomes. */
 import type { History, OperationOutcome } from "./history.ts";
 
 /** The number of operations by outcome. */
 export type OutcomeCounts = Readonly<Record<Exclude<OperationOutcome, "pending">, number>>;
 
 export interface OperationCounts {
-  /** The operations of the workload's clients. */
+  /** The counts for the operations of the workload's clients. */
   readonly operations:
     & OutcomeCounts
     & { readonly total: number; readonly byKind: Readonly<Record<string, OutcomeCounts>> };
-  /** The reads of the healing phase; there are none if the cluster must heal without reads. */
+  /**
+   * The counts for the reads of the healing phase. There are no such reads if the cluster must heal
+   * without them.
+   */
   readonly healingReads: OutcomeCounts & { readonly total: number };
 }
 

@@ -1,14 +1,18 @@
 /**
- * The values of a run's puts, in base64. Each is unique, so a value tells which put wrote it. That of
- * put 53 is `w53`, and then a space and the bytes that a script gives, or dots up to the workload's size.
+ * Makes the values of a run's puts, in base64. Each value is unique, so it tells which put wrote
+ * it. The value of put 53 begins with `w53`. Then come a space and the bytes that a script gives,
+ * or else dots up to the workload's value size.
  *
- * A long value is a *head*, which has the id, and a padding that is the same for all. Only the head is
- * kept here, so a value takes memory only while a node or the history has it.
+ * A long value consists of a *head*, which has the id, and a padding that is the same for all. Only
+ * the head is kept here, so a value takes memory only while a node or the history has it.
  */
 import { copyFields } from "../../copy_fields.ts";
 import { VALUE_BYTES_MAX } from "../../dynamo/types/config.ts";
 
-/** Three bytes are four characters of base64, so a head can be encoded alone. */
+/**
+ * The length of a value's head. It is a multiple of three bytes, so that the head can be encoded in
+ * base64 by itself.
+ */
 const HEAD_BYTES = 24;
 const HEAD_LENGTH = HEAD_BYTES / 3 * 4;
 
@@ -25,9 +29,10 @@ export class PutValues {
     return copyFields<PutValues>(this, new PutValues(0));
   }
 
-  /** Makes the value of a put. */
+  /** Returns the value for the put with this id, and remembers which put it belongs to. */
   add(id: number, given: string | undefined): string {
-    // Deno keeps a long result of `btoa` outside the heap. A joined text would count against its limit.
+    // The entire value is encoded at once, because Deno keeps a long result of `btoa` outside the
+    // heap. Joining head and padding would count against the heap's limit.
     const value = given === undefined
       ? btoa(`w${id}`.padEnd(this.valueBytes, "."))
       : btoa(`w${id} ${given}`.slice(0, VALUE_BYTES_MAX));
@@ -36,7 +41,10 @@ export class PutValues {
     return value;
   }
 
-  /** Makes the value of a put again, if no script gave it. It takes little memory until it is read. */
+  /**
+   * Rebuilds the value of a put to which no script gave a value. The string takes little memory
+   * until it is read.
+   */
   paddedValueOf(id: number): string {
     return this.headOf(id) + this.padding;
   }

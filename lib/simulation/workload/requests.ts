@@ -1,4 +1,7 @@
-/** Sends an operation to a simulated node, and tells what its answer means for the client. */
+/**
+ * Sends an operation to a simulated node, and works out what the node's answer means for the
+ * client.
+ */
 import type { ClientRequest, RequestOptions } from "../../dynamo/types/client_messages.ts";
 import type { ListRequest } from "../../dynamo/types/listing.ts";
 import type { Dot } from "../../dynamo/versions/clock.ts";
@@ -18,14 +21,17 @@ import {
 /** What a client knows about a key from its last operation. */
 export interface Knowledge {
   readonly context: CausalContext;
-  /** The writes that the context covers. */
+  /** The ids of the writes that the context covers. */
   readonly sources: readonly number[];
-  /** The operation that returned the context. */
+  /** The id of the operation that returned the context. */
   readonly from: number;
   readonly fastest: string | undefined;
 }
 
-/** Sends an operation of a client. The operation's id is the token of the answer. */
+/**
+ * Sends a client's operation, and adds it to the history. The answer will come with the operation's
+ * id as its token.
+ */
 export function sendOperation(
   world: World,
   history: History,
@@ -56,7 +62,10 @@ function requestOf(
   return { method: "put", key, value: value as string, contentType, context, traced, ...given };
 }
 
-/** The end of the operation for this outcome; an outcome of null means that the client gave up. */
+/**
+ * Returns how the operation ends in the history, given the node's answer. An `outcome` of null
+ * means that the client gave up.
+ */
 export function endOf(
   operation: Operation,
   outcome: ClientOutcome | null,
@@ -100,7 +109,10 @@ export function endOf(
   }
 }
 
-/** The client's knowledge after an answer; undefined if the answer has no context. */
+/**
+ * Returns what the client knows of the key after this answer; undefined if the answer has no
+ * context.
+ */
 export function knowledgeFrom(
   operation: Operation,
   outcome: ClientOutcome | null,
@@ -109,8 +121,8 @@ export function knowledgeFrom(
   const { reply } = outcome;
   if (reply.status === "written") {
     const { context } = reply;
-    // A blind delete also covers what its coordinator read. The client does not know that, so the
-    // history has only the delete itself.
+    // A delete without a context also covers what its coordinator read. The client does not know
+    // what that was, so only the write itself is recorded as a source.
     return { context, sources: [operation.id], from: operation.id, fastest: undefined };
   }
   if (reply.status !== "read" || reply.context === null) return undefined;
@@ -118,7 +130,10 @@ export function knowledgeFrom(
   return { context, sources: operation.returned, from: operation.id, fastest };
 }
 
-/** The context that comes with `too-many-siblings`. Only the dots tell which writes it covers. */
+/**
+ * Returns what the client knows from the context in a `too-many-siblings` error. The error has no
+ * values, so the covered writes are found by their dots.
+ */
 export function knowledgeFromRefusal(
   { id, key }: Operation,
   outcome: ClientOutcome | null,

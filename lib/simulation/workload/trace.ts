@@ -1,9 +1,10 @@
-/** A recorded load in a scenario. `lib/readers/trace.ts` makes one of a user's file. */
+/** A recorded workload inside a scenario. `lib/readers/trace.ts` builds one from a user's file. */
 import { type Fields, ScenarioError } from "../../config/fields.ts";
 
 /**
- * Each line has a time in µs, an operation and a key, as in "1500 get cart". It is one text, because a
- * million objects would be slow to save and to hand to workers.
+ * A trace of operations. Each line of `rows` has a time in µs, an operation and a key, as in "1500
+ * get cart". It is a single text, because a million objects would be slow to save and to hand to
+ * workers.
  */
 export interface Trace {
   readonly rows: string;
@@ -20,11 +21,11 @@ export interface TraceColumns {
   readonly timesUs: readonly number[];
   readonly acts: readonly TraceAct[];
   readonly keys: readonly string[];
-  /** In the order of their first rows. */
+  /** Each key of the trace once, in the order of its first appearance. */
   readonly distinctKeys: readonly string[];
 }
 
-/** All points of an experiment have the same trace, which is parsed once. */
+/** Caches parsed traces, because all points of an experiment share one trace. */
 const parsed = new WeakMap<Trace, TraceColumns>();
 
 export function readTraceField(workload: Fields): Trace | undefined {
@@ -36,7 +37,10 @@ export function readTraceField(workload: Fields): Trace | undefined {
   return workload.raw("trace") as Trace;
 }
 
-/** Throws {@link ScenarioError} for a line that is no row. */
+/**
+ * Returns the trace's columns, and parses it on first use. Throws {@link ScenarioError} for an
+ * invalid line.
+ */
 export function columnsOf(trace: Trace): TraceColumns {
   const columns = parsed.get(trace) ?? parse(trace.rows);
   parsed.set(trace, columns);
@@ -47,7 +51,7 @@ function parse(text: string): TraceColumns {
   const timesUs: number[] = [];
   const acts: TraceAct[] = [];
   const keys: string[] = [];
-  // All rows of a key share one string.
+  // To save memory, all rows of a key share one string.
   const distinct = new Map<string, string>();
   for (const [line] of text.matchAll(LINE)) {
     const [, time, operation, key] = ROW.exec(line) ?? [];
@@ -63,7 +67,7 @@ function parse(text: string): TraceColumns {
   return { timesUs, acts, keys, distinctKeys: [...distinct.keys()] };
 }
 
-/** An update is a get and a put. */
+/** Returns the number of operations in the trace. An update counts as two: a get and a put. */
 export function operationsIn(trace: Trace): number {
   return columnsOf(trace).acts.reduce((sum, act) => sum + (act === "update" ? 2 : 1), 0);
 }

@@ -16,15 +16,15 @@ import { operationsIn, readTraceField, type Trace } from "./trace.ts";
 
 export type Act =
   | "get"
-  /** Without a context: concurrent with every existing version. */
+  /** A put without a context, which is concurrent with every existing version. */
   | "put"
-  /** With the client's last context of the key, however old. */
+  /** A put with the client's last context of the key, however old that is. */
   | "put-with-context"
-  /** A get, then a put with its context. */
+  /** A get, followed by a put with the context that the get returned. */
   | "update"
-  /** With the client's last context of the key. */
+  /** A delete with the client's last context of the key. */
   | "delete"
-  /** Without a context: the coordinator deletes what it reads. */
+  /** A delete without a context: the coordinator reads first, and deletes what it finds. */
   | "delete-blind";
 
 export const ACTS: readonly Act[] = [
@@ -36,17 +36,20 @@ export const ACTS: readonly Act[] = [
   "delete-blind",
 ];
 
-/** The node that a client sends its requests to. */
+/** The rule by which a client chooses the node for each request. */
 type Routing =
-  /** A random node for each request. */
+  /** The client picks a random node for each request. */
   | "any"
-  /** Always the same node. */
+  /** The client always uses the same node. */
   | "sticky"
-  /** A random primary of the key, as a partition-aware client does. */
+  /** The client picks a random owner of the key, as a partition-aware client does. */
   | "primaries"
-  /** A random member that no fault has stopped, as behind a load balancer with health checks. */
+  /**
+   * The client picks a random member that no fault has stopped, as behind a load balancer with
+   * health checks.
+   */
   | "balancer"
-  /** A random node of the zone that is nearest to the clients. */
+  /** The client picks a random node in the zone that is nearest to the clients. */
   | "nearest";
 export const ROUTINGS: readonly Routing[] = ["any", "sticky", "primaries", "balancer", "nearest"];
 
@@ -54,11 +57,14 @@ interface ClientSettings {
   /** The number of clients. In a closed loop, each one has one operation in progress at a time. */
   readonly clients: number;
   readonly valueBytes: number;
-  /** A client gives up this long after its request's timeout. */
+  /** The time that a client keeps waiting after its request's timeout, before it gives up. */
   readonly graceMs: number;
-  /** Where the clients are, for `network.zones`. */
+  /** The zone that the clients are in, for the latencies in `network.zones`. */
   readonly zone?: string;
-  /** A client's last context of a key is the last one that any client has got. */
+  /**
+   * True if all clients share their contexts, so that each sends the latest context that any client
+   * has received for the key.
+   */
   readonly sharedContexts?: boolean;
 }
 
@@ -66,64 +72,105 @@ export interface MixedWorkload extends ClientSettings, KeyPlan {
   readonly kind: "mix";
   /** The total number of operations of all clients, without those of the preload and the warm-up. */
   readonly operations: number;
-  /** Gives the acts and the keys, and without a `rate` their times. */
+  /**
+   * A recorded trace that supplies the operations and their keys. Unless `rate` is set, it supplies
+   * their times too.
+   */
   readonly trace?: Trace;
-  /** Each key is written once at the start of the run. */
+  /** True if each key is written once before the load begins. */
   readonly preload?: true;
-  /** When the load begins, unless the preload takes longer. */
+  /** The time at which the load begins, unless the preload takes longer. */
   readonly startMs?: number;
-  /** For so long from its beginning, the load is not measured. */
+  /** The length of the warm-up: the first part of the load, which is not measured. */
   readonly warmUpMs?: number;
-  /** Operations a second of all clients, at random times, however slow the answers are. */
+  /**
+   * The operations a second of all clients together. They start at random times, however slow the
+   * answers are.
+   */
   readonly rate?: number;
-  /** The time between two operations of a client, in ms. */
+  /** The latency spec for a client's pause between two operations, in ms. */
   readonly think: string;
-  /** `think` counts from the start of an operation, so slow answers do not lower the load. */
+  /**
+   * True if the pause `think` is counted from the start of an operation, so that slow answers do
+   * not lower the load.
+   */
   readonly openLoop?: true;
-  /** Varies the load: `think` holds at the curve's peak, and is longer where the curve is lower. */
+  /**
+   * A curve by which the load varies over time. `think` applies at the curve's peak, and pauses are
+   * longer where the curve is lower.
+   */
   readonly curve?: string;
-  /** How long the curve lasts. Then it repeats. */
+  /** The duration of the load curve. After that time the curve repeats. */
   readonly curveMs?: number;
-  /** Relative weights. */
+  /** The relative weight with which each kind of act is drawn. */
   readonly acts: Readonly<Record<Act, number>>;
   readonly routing: Routing;
-  /** A request that a node has not served goes to another one, if the client library would send it. */
+  /**
+   * True if a failed request is sent to another node, in the cases in which the client library
+   * would do that.
+   */
   readonly failover?: true;
-  /** The share of the acknowledged puts whose key is read at once, by an operation of its own. */
+  /**
+   * The share of the acknowledged puts that are followed at once by a separate get of the same key.
+   */
   readonly readBack?: number;
-  /** Each operation takes a random one of these. */
+  /** The sets of request options. Each operation uses one of them, picked at random. */
   readonly options: readonly RequestOptions[];
 }
 
 export interface ScriptedOperation {
-  /** Virtual µs since the start, so that a script repeats another run exactly. */
+  /**
+   * The time at which the operation begins, in virtual µs. That precision lets a script repeat
+   * another run exactly.
+   */
   readonly atUs: number;
   readonly client: number;
-  /** `list` asks for one page of the keys that begin with `key`, which may be empty. */
+  /**
+   * What the operation does. `list` asks for one page of the keys that begin with `key`, which may
+   * be empty.
+   */
   readonly act: Act | "list";
   readonly key: string;
-  /** Only a `list` has it. */
+  /** For a `list`, where its page starts and how many keys it may have. Absent for other acts. */
   readonly page?: Pick<ListRequest, "start" | "limit">;
   readonly node: string;
   readonly options: RequestOptions;
-  /** What a write puts into the value, such as "milk". It is only shown: the run is the same. */
+  /**
+   * The cart item that a write adds, such as "milk". It is for display only, and does not affect
+   * the run.
+   */
   readonly item?: string;
-  /** The item that an update takes out of the value. It is only shown too. */
+  /** The cart item that an update removes. It is for display only, and does not affect the run. */
   readonly removes?: string;
-  /** How the client of a get combines the siblings. It is only shown too. */
+  /**
+   * The rule by which the client of a get combines siblings. It is for display only, and does not
+   * affect the run.
+   */
   readonly merge?: CartRule;
-  /** An update whose get fails sends its put all the same, with the client's last context. */
+  /** True if an update sends its put even when its get fails, with the client's last context. */
   readonly putsAnyway?: true;
-  /** What a write stores, as text or else as bytes. Without both it stores `valueBytes` bytes. */
+  /**
+   * The value that a write stores, as text; `valueBase64` gives it as bytes instead. With neither,
+   * the write stores `valueBytes` generated bytes.
+   */
   readonly value?: string;
   readonly valueBase64?: string;
-  /** Marks an operation that was recorded from a program: its client gives up after this time. */
+  /**
+   * The time after which the client gives up. It is set only on operations that were recorded from
+   * a user's program.
+   */
   readonly waitMs?: number;
-  /** The `atUs` of the operation on this key whose context is sent, in place of the client's last. */
+  /**
+   * Names an earlier operation on this key by its `atUs`. That operation's context is sent, in
+   * place of the client's last context.
+   */
   readonly contextOf?: number;
 }
 
-/** The value that the operation gives, with one character for each byte. */
+/**
+ * Returns the value that the script gives the operation, with one character for each byte;
+ * undefined if it gives none.
+ */
 export function bytesOf(
   { value, valueBase64 }: Pick<ScriptedOperation, "value" | "valueBase64">,
 ): string | undefined {
@@ -131,7 +178,10 @@ export function bytesOf(
   return value === undefined ? undefined : charactersOf(new TextEncoder().encode(value));
 }
 
-/** Keep the cart that was written last, keep every item, or merge as an observed-remove set. */
+/**
+ * The rules for merging sibling carts: keep the cart that was written last, keep every item, or
+ * merge as an observed-remove set.
+ */
 const CART_RULES = ["latest", "union", "set"] as const;
 export type CartRule = typeof CART_RULES[number];
 
@@ -146,7 +196,9 @@ export const CLIENTS_MAX = 10_000;
 export const OPERATIONS_MAX = 10_000_000;
 export const VALUE_BYTES_MIN = 8;
 const OPTIONS_MAX = 64;
-/** Virtual time counts µs. */
+/**
+ * The highest rate, in operations a second. It is one for each µs, the resolution of virtual time.
+ */
 const RATE_MAX = 1_000_000;
 
 export const ACTS_WITH_VALUE: readonly ScriptedOperation["act"][] = [
@@ -353,7 +405,10 @@ function readRecorded(
   };
 }
 
-/** The options of a request. The core checks them too, but an error from here names the field. */
+/**
+ * Reads the options of a request. The core checks them too, but an error from here can name the
+ * field.
+ */
 function readOptions(fields: Fields, config: ClusterConfig): RequestOptions {
   const options: RequestOptions = {
     ...(fields.has("r") ? { r: fields.integer("r", 1, config.n) } : {}),
