@@ -8,7 +8,7 @@ import { define } from "../server/define.ts";
 export default define.page(async function App({ Component, state, url }) {
   const { title, island } = state.document;
   const { styles, scriptOf } = await state.assets;
-  // Null if the page has no island or bundling failed: the page then has no script.
+  // The page has no script if it has no island, or if bundling failed.
   const script = island === null ? null : scriptOf(island.name);
   const isProjected = island?.name === "lesson" || island?.name === "simulate";
   return (
@@ -46,7 +46,10 @@ export default define.page(async function App({ Component, state, url }) {
   );
 });
 
-/** JSON that cannot close the script element around it. */
+/**
+ * Serialises the value as JSON with `<` escaped, so that it cannot close the script element around
+ * it.
+ */
 function scriptSafe(value: unknown): string {
   return JSON.stringify(value).replaceAll("<", "\\u003c");
 }

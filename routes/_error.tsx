@@ -1,6 +1,7 @@
 /**
- * Responds to errors and unknown URLs: a page for browsers, otherwise a problem document. These
- * responses pass no middleware, so they get their headers and their indentation here.
+ * Responds to errors and unknown URLs: with a page for browsers, and otherwise with a problem
+ * document. These responses pass through no middleware, so their headers and indentation are added
+ * here.
  */
 import { ProblemNote } from "../components/problem_note.tsx";
 import { sectionOf } from "../components/site_header.tsx";
@@ -21,7 +22,7 @@ export const handler = define.handlers((ctx) => {
     const response = problemResponse(problem, headers);
     return isPretty(ctx.url.href) ? indented(response) : response;
   }
-  // A browser that opens the address of an action finds no page there.
+  // A browser that opens the URL of a form's action gets a 405, which is shown as "Page not found".
   const isMissing = problem.status === 404 || (problem.status === 405 && ctx.req.method === "GET");
   const title = isMissing ? "Page not found" : problem.title;
   ctx.state.document = { title, island: null };

@@ -12,7 +12,7 @@ import { ProblemError } from "../nodes/http/problems.ts";
 import { define, type RouteContext } from "../server/define.ts";
 import { SECURITY_HEADERS } from "../server/security_headers.ts";
 
-/** The dashboard never listens beyond loopback. */
+/** The dashboard listens only on the loopback interface. */
 const LISTENS_AT = "127.0.0.1";
 
 const hosts = new HostCheck(LISTENS_AT);
@@ -42,7 +42,10 @@ function checkHostAndOrigin({ req, url, next }: RouteContext): Promise<Response>
   return next();
 }
 
-/** A route may set a header itself, as stored values do for their policy and assets for caching. */
+/**
+ * Adds the security headers that the route has not set itself. Stored values set their own content
+ * security policy, and assets their own caching.
+ */
 async function setSecurityHeaders({ next }: RouteContext): Promise<Response> {
   const response = await next();
   for (const [name, value] of Object.entries(SECURITY_HEADERS)) {
@@ -51,7 +54,7 @@ async function setSecurityHeaders({ next }: RouteContext): Promise<Response> {
   return response;
 }
 
-/** Indents the API's JSON on request. */
+/** Indents the API's JSON if the URL has `?pretty`. */
 async function indentJson({ url, next }: RouteContext): Promise<Response> {
   const response = await next();
   return isPretty(url.href) ? await indented(response) : response;

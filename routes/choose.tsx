@@ -9,7 +9,8 @@ export const handler = define.handlers({
   async GET({ state, url }) {
     const values = valuesOf(FIELDS, url.searchParams);
     const view = choiceView(values);
-    // The simulation is short and is not kept, so it runs in the page with a dashboard too.
+    // Run the simulation in the browser even if there is a dashboard: it is short, and its result
+    // is not kept.
     const scripts = await pageRunScripts({ ...state, isStatic: true });
     const props: ChoosePageProps = { values, view, scripts };
     return islandPage(state, "choose", "Choose a cluster", props, "errors" in view ? 400 : 200);

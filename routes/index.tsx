@@ -3,7 +3,7 @@ import { StageView, stageView } from "../server/pages/stage_view.tsx";
 
 export const handler = define.handlers({
   GET(ctx) {
-    // A preset fills in the form that starts a cluster.
+    // A link with `?preset` is meant for the form that starts a cluster, which is at /clusters.
     if (ctx.url.searchParams.has("preset")) return ctx.redirect(`/clusters${ctx.url.search}`, 302);
     return stageView(ctx, false);
   },

@@ -19,7 +19,7 @@ import type { PageResponse } from "../server/fresh/fresh.ts";
 import { readForm } from "../server/pages/forms.ts";
 import { islandPage } from "../server/pages/island_page.ts";
 
-/** The plots' library would slow down the dashboard's start. */
+/** Loads the plots on first use, because their library would slow down the dashboard's start. */
 const plotsModule = onDemand("127.0.0.1", () => import("../islands/pbs/pbs_plots.ts"));
 
 async function firstView({ values, chosen }: PbsState): Promise<PbsView | null> {
@@ -52,7 +52,10 @@ async function view(
 
 export const handler = define.handlers({
   GET: (ctx) => view(ctx, null),
-  /** Samples from the form of a browser without scripts. */
+  /**
+   * Takes the latency samples that a browser without scripts submits, and redirects to their
+   * result.
+   */
   async POST(ctx) {
     const form = await readForm(ctx.req);
     const found = latencyFromSamples(form.get("samples") ?? "", Object.fromEntries(form));

@@ -36,7 +36,10 @@ import workbench from "../static/workbench.css" with { type: "text" };
 import { type Bundles, cachedBundles } from "./bundle_cache.ts";
 import { HttpError } from "./fresh/fresh.ts";
 
-/** `islands/NAME.tsx`: each file's default export is the component of a page. */
+/**
+ * The names of the islands. The default export of each `islands/NAME.tsx` is the component of a
+ * page.
+ */
 export const ISLANDS = [
   "choose",
   "clusters",
@@ -53,7 +56,10 @@ export const ISLANDS = [
   "workbench",
 ] as const;
 export type Island = typeof ISLANDS[number];
-/** `browser/NAME.ts`: scripts that run only in a browser. Islands get a worker's URL as a prop. */
+/**
+ * The names of the scripts in `browser/NAME.ts`, which run only in a browser. Islands get a
+ * worker's URL as a prop.
+ */
 const BROWSER_SCRIPTS = [
   "hydrate",
   "pbs_worker",
@@ -71,18 +77,18 @@ export interface Asset {
 }
 
 export interface Assets {
-  /** The URL path of the files' folder. */
+  /** The URL path of the folder that holds the assets. */
   readonly base: string;
-  /** By URL path. */
+  /** All assets, by their URL path. */
   readonly files: ReadonlyMap<string, Asset>;
   readonly styles: readonly string[];
-  /** The URL path of the bundle; null if bundling failed. */
+  /** Returns the URL path of the script's bundle; null if bundling failed. */
   scriptOf(script: Script): string | null;
-  /** Why there are no scripts; null if there are. */
+  /** The reason why the pages have no scripts; null if bundling succeeded. */
   readonly warning: string | null;
 }
 
-/** In the order in which they apply. */
+/** The style sheets, in the order in which pages load them. */
 const STYLES = {
   pico,
   app,
@@ -136,7 +142,9 @@ function warningFor(error: unknown): string {
   return `The pages have no scripts, as bundling failed: ${reason}`;
 }
 
-/** All files, with these bundles. */
+/**
+ * Collects the style sheets, fonts, pictures and the given bundles, and gives each its URL path.
+ */
 export function gather(bundles: Bundles, warning: string | null): Assets {
   const named = new Map<string, Asset>([
     ...Object.entries(STYLES)
@@ -147,7 +155,8 @@ export function gather(bundles: Bundles, warning: string | null): Assets {
   for (const [name, body] of bundles) {
     named.set(name, { body: new Uint8Array(body), contentType: JAVASCRIPT });
   }
-  // The lessons' small pictures are one JSON file, so that one import brings them into the package.
+  // The lessons' previews are kept in one JSON file, so that one import brings them all into the
+  // package.
   for (const [name, base64] of Object.entries(previews)) {
     named.set(name, { body: Buffer.from(base64, "base64"), contentType: "image/webp" });
   }
@@ -165,7 +174,10 @@ export function gather(bundles: Bundles, warning: string | null): Assets {
   };
 }
 
-/** How the islands are bundled, at the start of a clone's dashboard and in the build of the package. */
+/**
+ * The bundler's options for the islands. A clone's dashboard uses them at its start, and so does
+ * the build of the package.
+ */
 export const ISLAND_BUNDLING: Deno.bundle.Options = {
   entrypoints: [
     ...ISLANDS.map((name) => ownPath(`islands/${name}.tsx`)),
@@ -200,7 +212,7 @@ async function readBuiltScripts(): Promise<Bundles> {
   return bundles;
 }
 
-/** Paths on Windows have backslashes. */
+/** Replaces the backslashes of a Windows path with slashes. */
 function withSlashes(path: string): string {
   return path.replaceAll("\\", "/");
 }
@@ -217,7 +229,9 @@ function bytes(text: string): Uint8Array<ArrayBuffer> {
   return new TextEncoder().encode(text);
 }
 
-/** The response with the file at this path. Throws a 404 {@link HttpError} if there is none. */
+/**
+ * Returns the response for the asset at this path. Throws a 404 {@link HttpError} if there is none.
+ */
 export function assetResponse({ files }: Assets, path: string, cacheControl: string): Response {
   const asset = files.get(path);
   if (asset === undefined) throw new HttpError(404);

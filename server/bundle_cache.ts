@@ -1,15 +1,21 @@
-/** Keeps the bundles of a clone's pages from one start to the next: making them takes two seconds. */
+/**
+ * Caches the bundles of a clone's pages from one start to the next, because bundling takes two
+ * seconds.
+ */
 import { createHash } from "node:crypto";
 import { lstatSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { replaceFile } from "../nodes/system/replace_file.ts";
 
-/** Bundles by path: `islands/pbs.js`, `browser/hydrate.js`, and shared chunks at the top. */
+/**
+ * The bundles by path, such as `islands/pbs.js` and `browser/hydrate.js`. Shared chunks have no
+ * folder.
+ */
 export type Bundles = ReadonlyMap<string, Uint8Array>;
 
-/** In the project, and not in the repository. */
+/** The cache file, relative to the project. Git ignores its folder. */
 const CACHE = join("tmp", "pages.json");
-/** All that a page can import; `tests/project/structure_test.ts` sees to that. */
+/** All folders that a page can import from; `tests/project/structure_test.ts` enforces that. */
 const FOLDERS = ["browser", "components", "contract", "islands", "lib"];
 const FILES = ["deno.json", "deno.lock", "package.json"];
 
@@ -18,13 +24,17 @@ interface Cached {
   readonly scripts: readonly (readonly [path: string, text: string])[];
 }
 
-/** The bundles of an earlier call if no source has changed since, or else those of `bundle`. */
+/**
+ * Returns the cached bundles if no source has changed since they were made. Otherwise calls
+ * `bundle`, and caches its result.
+ */
 export async function cachedBundles(
   project: string,
   bundle: () => Promise<Bundles>,
 ): Promise<Bundles> {
   const file = join(project, CACHE);
-  // It is taken first, so a file that changes during the bundling is bundled again next time.
+  // Take the stamp before bundling, so that a file that changes meanwhile is bundled again next
+  // time.
   const stamp = stampOf(project);
   const cached: Cached | null = await Deno.readTextFile(file).then(JSON.parse).catch(() => null);
   if (cached?.stamp === stamp) {
@@ -34,7 +44,7 @@ export async function cachedBundles(
   const scripts = [...bundles].map(([path, bytes]) =>
     [path, new TextDecoder().decode(bytes)] as const
   );
-  // A clone that cannot be written to bundles at every start.
+  // Ignore a failed write: a read-only clone simply bundles at every start.
   await replaceFile(file, JSON.stringify({ stamp, scripts } satisfies Cached)).catch(() => {});
   return bundles;
 }
@@ -44,7 +54,7 @@ function stampOf(project: string): string {
     readdirSync(join(project, folder), { recursive: true, encoding: "utf8" })
       .map((path) => join(folder, path))
   );
-  // The options of the bundler are in `assets.ts`.
+  // `assets.ts` is part of the stamp, because it holds the bundler's options.
   const states = [...FILES, join("server", "assets.ts"), ...sources.toSorted()].map((path) => {
     const state = lstatSync(join(project, path), { throwIfNoEntry: false });
     return [path, state?.mtimeMs, state?.size];

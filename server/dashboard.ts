@@ -9,12 +9,15 @@ import type { RouteFiles, State } from "./define.ts";
 import { type RequestHandler, requestHandler } from "./fresh/hono_adapter.ts";
 
 interface DashboardOptions {
-  /** From `routes/manifest.ts`. The routes import the server, so the server cannot import them. */
+  /**
+   * The route files from `routes/manifest.ts`. They are passed in because they import the server,
+   * so the server cannot import them.
+   */
   readonly manifest: RouteFiles;
   readonly registry: ClusterRegistry;
   readonly laboratory: State["laboratory"];
   readonly assets: Promise<Assets>;
-  /** Whether the pages are written to files. */
+  /** True if the pages are rendered to files for a static site. */
   readonly isStatic?: boolean;
   /** Called for errors that are the dashboard's own fault. */
   readonly onError: (error: unknown) => void;

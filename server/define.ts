@@ -8,16 +8,18 @@ import { type Context, createDefine, type Method, type RouteModule } from "./fre
 
 export interface State {
   readonly clusters: ClusterRegistry;
-  /** The experiments and their runs, loaded at the first call. */
+  /** Returns the experiments and their runs, which are loaded at the first call. */
   readonly laboratory: () => Promise<Laboratory>;
   readonly assets: Promise<Assets>;
-  /** Whether the pages are written to files. They then have no server to ask. */
+  /**
+   * True if the pages are rendered to files for a static site, where they have no server to call.
+   */
   readonly isStatic: boolean;
-  /** The OpenAPI description of this server at `origin`. */
+  /** Returns the OpenAPI description of this server at `origin`. */
   readonly describeApi: (origin: string) => ApiDocument;
   /** Called for errors that are the dashboard's own fault. */
   readonly reportError: (error: unknown) => void;
-  /** A page's handler sets it; `_app.tsx` reads it. */
+  /** The page's title and island. A page's handler sets them, and `_app.tsx` reads them. */
   document: PageDocument;
 }
 
@@ -39,7 +41,9 @@ export type RouteFiles = Readonly<Record<string, RouteFile>>;
 
 export const define = createDefine<State>();
 
-/** The cluster in the URL. Throws a 404 {@link ProblemError} if it does not exist. */
+/**
+ * Returns the cluster that the URL names. Throws a 404 {@link ProblemError} if it does not exist.
+ */
 export function clusterOf({ state, params }: RouteContext): Registered {
   return state.clusters.find(params.id ?? "");
 }

@@ -1,9 +1,11 @@
 /**
- * The headers of every response. `_middleware.ts` sets them, and so does `_error.tsx`, whose
- * responses pass no middleware.
+ * The security headers of every response. `_middleware.ts` sets them, and so does `_error.tsx`,
+ * whose responses pass through no middleware.
  */
 
-/** Against injected markup: only scripts and styles from this server's files are allowed. */
+/**
+ * Allows only scripts and styles from this server's files, which defends against injected markup.
+ */
 const CONTENT_SECURITY_POLICY = [
   "default-src 'none'",
   "script-src 'self'",
@@ -20,7 +22,7 @@ const CONTENT_SECURITY_POLICY = [
 export const SECURITY_HEADERS: Readonly<Record<string, string>> = {
   "Content-Security-Policy": CONTENT_SECURITY_POLICY,
   "X-Content-Type-Options": "nosniff",
-  // Not "no-referrer": with it, browsers send forms with "Origin: null".
+  // "no-referrer" would make browsers send forms with "Origin: null", which the dashboard refuses.
   "Referrer-Policy": "same-origin",
   "Cross-Origin-Resource-Policy": "same-origin",
   "Cross-Origin-Opener-Policy": "same-origin",

@@ -3,7 +3,7 @@ import { define } from "../../server/define.ts";
 import { page } from "../../server/fresh/fresh.ts";
 
 export const handler = define.handlers({
-  /** The API's description as a page. */
+  /** Shows the API's OpenAPI description as a page. */
   GET({ state, url }) {
     state.document = { title: "API", island: null };
     return page(docsBody(state.describeApi(url.origin), "/api/openapi.json"));
@@ -11,6 +11,6 @@ export const handler = define.handlers({
 });
 
 export default define.page<typeof handler>(({ data }) => (
-  // The text is escaped where the body is made.
+  // The HTML is safe to insert, because `docsBody` escapes all text.
   <div class="api-docs" dangerouslySetInnerHTML={{ __html: data }} />
 ));

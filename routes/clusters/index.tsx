@@ -19,7 +19,7 @@ export const handler = define.handlers({
     const values = valuesOf(LAUNCH_FIELDS, await readForm(ctx.req));
     try {
       const body = parse(LaunchBody, launchBodyOf(values));
-      // Does not wait for the start: the cluster's page shows its progress.
+      // Redirect without waiting for the start, because the cluster's page shows its progress.
       const { live } = ctx.state.clusters.launch(launchOptions(body));
       return ctx.redirect(`/clusters/${live.id}`, 303);
     } catch (error) {

@@ -12,7 +12,7 @@ export const handler = define.handlers({
   },
 });
 
-// The text is the project's own, and has nothing of a user.
+// The HTML is safe to insert: it comes from the project's own manual, and contains no user input.
 export default define.page<typeof handler>(({ data }) => (
   <div class="manual" dangerouslySetInnerHTML={{ __html: data }} />
 ));

@@ -5,7 +5,7 @@ import { readForm } from "../../server/pages/forms.ts";
 import { ProblemError } from "../../nodes/http/problems.ts";
 
 export const handler = define.handlers({
-  /** The query can fill the form, as in `?engine=live&set.nodes=5`. */
+  /** Shows the experiment's form. The query can fill it in, as in `?engine=live&set.nodes=5`. */
   GET: (ctx) => experimentView(ctx, ctx.url.searchParams),
 
   /** Starts a run. If the form is invalid, shows it again with the entered values. */

@@ -5,8 +5,9 @@ import { readForm } from "../../server/pages/forms.ts";
 import { ProblemError } from "../../nodes/http/problems.ts";
 
 /**
- * A refused text up to this length is shown in the form again. Escaping it takes up to 60 times its
- * size in memory, so a longer one gets the error page, from which the browser's Back leads to the text.
+ * The longest rejected text that is shown in the form again. Escaping a text takes up to 60 times
+ * its size in memory. So a longer text gets the error page, and the browser's Back button leads to
+ * the text.
  */
 const SHOWN_CHARACTERS_MAX = 131_072;
 

@@ -6,7 +6,7 @@ import { lessonView } from "../../server/pages/lesson_view.ts";
 const FILE = ".json";
 
 export const handler = define.handlers({
-  /** A lesson as a page, or with `.json` as the file that teachers take as a pattern. */
+  /** Serves a lesson as a page or, with `.json`, as a file that teachers can use as a template. */
   GET(ctx) {
     const name = ctx.params.lesson ?? "";
     if (WORKED_EXERCISES.some(({ id }) => id === name)) {

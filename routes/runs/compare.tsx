@@ -12,7 +12,7 @@ export const handler = define.handlers({
       throw new ProblemError("invalid", message, { errors: [{ field: "run", message }] });
     }
     const laboratory = await state.laboratory();
-    // The earlier run is the one to compare with.
+    // The earlier run is the baseline of the comparison.
     const [a, b] = Number(first) < Number(second) ? [first, second] : [second, first];
     const comparison = await laboratory.comparison(a, b);
     const props = { a: laboratory.runs.find(a), b: laboratory.runs.find(b), comparison };

@@ -6,7 +6,10 @@ import { ProblemError } from "../../nodes/http/problems.ts";
 import type { LiveCluster } from "../clusters/live_cluster.ts";
 import type { ClusterRegistry } from "../clusters/registry.ts";
 
-/** Throws {@link ProblemError}: 400 for settings that do not fit, 409 for an attached cluster. */
+/**
+ * Starts the cluster's autoscaler, or restarts it with new settings. Throws {@link ProblemError}:
+ * 400 for invalid settings, 409 for an attached cluster.
+ */
 export async function startAutoscaler(
   registry: ClusterRegistry,
   live: LiveCluster,
@@ -32,7 +35,7 @@ export async function startAutoscaler(
   await live.autoscaling.start(withinLimits, settings);
 }
 
-/** Throws a 409 {@link ProblemError} for an attached cluster. */
+/** Stops the cluster's autoscaler. Throws a 409 {@link ProblemError} for an attached cluster. */
 export async function stopAutoscaler(live: LiveCluster): Promise<void> {
   live.requireLaunched("autoscale");
   await live.autoscaling.stop();

@@ -6,7 +6,7 @@ import { limitedBody } from "../api/input.ts";
 import { clusterOf, type RouteContext } from "../define.ts";
 import { askNode, type NodeRequest } from "./node_proxy.ts";
 
-/** Refuses what is no key, as the node would. */
+/** Throws a 400 {@link ProblemError} if the encoded text is not a valid key, as a node would. */
 function requireKey(encoded: string): void {
   try {
     keyIn(encoded, "");
@@ -25,7 +25,10 @@ export async function forwardKeyRequest(
   return await askNode(live, await nodeRequest(ctx, resource));
 }
 
-/** Forwards a request for a page of keys. An attached cluster gets it without the secret. */
+/**
+ * Forwards a request for a page of keys. For an attached cluster, it is sent without the cluster's
+ * secret.
+ */
 export async function forwardListing(ctx: RouteContext): Promise<Response> {
   const { live } = clusterOf(ctx);
   const { headers } = ctx.req;
@@ -39,8 +42,9 @@ function queryOf(url: URL): Pick<NodeRequest, "search" | "node"> {
 }
 
 /**
- * The key stays encoded as it was sent: decoding could turn two keys into one. `URL` would resolve the
- * segments `%2e` and `%2e%2e`, so the key comes from the request's own text.
+ * Builds the request to the node. The key stays encoded as it was sent, because decoding could turn
+ * two keys into one. It is taken from the request's raw URL, because `URL` would resolve the
+ * segments `%2e` and `%2e%2e`.
  */
 async function nodeRequest(
   { req, url }: RouteContext,
@@ -49,7 +53,7 @@ async function nodeRequest(
   const { path } = targetOf(req.url);
   const key = path.slice(path.lastIndexOf("/") + 1);
   requireKey(key);
-  // The answer to GET has the length that HEAD answers with.
+  // Forward HEAD as GET, because the answer to HEAD must report the length of GET's body.
   const method = req.method === "HEAD" ? "GET" : req.method as NodeRequest["method"];
   return {
     method,

@@ -26,7 +26,10 @@ export async function launchAndWait(
   return registered;
 }
 
-/** The launcher's options. Throws a 400 {@link ProblemError} that names the field. */
+/**
+ * Returns the launcher's options for the request body. Throws a 400 {@link ProblemError} that names
+ * the invalid fields.
+ */
 export function launchOptions(body: LaunchBody): SizedOptions {
   const { nodes, latency, loss, weights, zones, seed } = body;
   const config = configOf(body);
@@ -106,7 +109,7 @@ function validateConfig(
   }
 }
 
-/** The problem that `check` throws; null if it throws none. */
+/** Runs `check`, and returns the problem that it throws; null if it throws none. */
 function problemIn(check: () => void): ProblemDocument | null {
   try {
     check();

@@ -32,7 +32,7 @@ export async function planChange(
 export async function commitChange({ live }: Registered, planId: string): Promise<ChangePlan> {
   const cluster = live.requireLaunched(CHANGING);
   const plan = await asProblem(() => cluster.commitChange(planId));
-  // The next request must see the change.
+  // Poll the nodes before answering, so that the client's next request sees the change.
   await live.refreshAnew();
   return plan;
 }
@@ -45,10 +45,16 @@ export async function transfersOf({ live }: Registered): Promise<ClusterTransfer
   return await asProblem(() => live.requireRunning().transfers());
 }
 
-/** The lost ranges, which may be none, and those in doubt. */
+/**
+ * What accepting a loss gives up: the lost ranges, of which there may be none, and the ranges in
+ * doubt.
+ */
 type Acceptance = LostRanges & Pick<ClusterSummary, "doubtful">;
 
-/** What accepting the loss would give up. Throws a 409 {@link ProblemError} if that is nothing. */
+/**
+ * Returns the ranges that accepting the loss would give up. Throws a 409 {@link ProblemError} if
+ * there are none.
+ */
 export async function planAcceptance({ live }: Registered): Promise<Acceptance> {
   live.requireLaunched("accept a loss");
   await live.refreshAnew();
@@ -58,7 +64,10 @@ export async function planAcceptance({ live }: Registered): Promise<Acceptance> 
   throw new ProblemError("conflict", "Cannot accept a loss: no range is lost or in doubt");
 }
 
-/** Accepts the loss; with `planId` only if the ranges are still the same. Throws {@link ProblemError}. */
+/**
+ * Accepts the loss of the ranges that are lost or in doubt. If `planId` is given, they must still
+ * be the ranges of that plan. Throws {@link ProblemError}.
+ */
 export async function acceptLoss(registered: Registered, planId?: string): Promise<Acceptance> {
   const { live } = registered;
   const plan = await planAcceptance(registered);
@@ -70,7 +79,8 @@ export async function acceptLoss(registered: Registered, planId?: string): Promi
   }
   const { lost, doubtful } = (live.examined as Examination).losses;
   const { client } = live.requireLaunched("accept a loss");
-  // An owner that is down copies the ranges from the others when it is back.
+  // Only running nodes are told. An owner that is down copies the ranges from the others when it is
+  // back.
   const running = live.summary().nodes.filter(({ state }) => state === "running");
   await asProblem(async () => {
     const [failure] = await acceptOnMembers(client, running, lost.starts, doubtful.starts);
@@ -86,7 +96,10 @@ export async function acceptLoss(registered: Registered, planId?: string): Promi
   return plan;
 }
 
-/** Turns a `ClusterError` into a {@link ProblemError}: 409 for a refusal, 502 for a failure. */
+/**
+ * Runs the action, and turns its `ClusterError` into a {@link ProblemError}: 409 for a refusal, 502
+ * for a failure.
+ */
 async function asProblem<T>(act: () => Promise<T>): Promise<T> {
   try {
     return await act();

@@ -10,7 +10,10 @@ import { ChangeQuery } from "../api/schemas_membership.ts";
 import { clusterOf, type RouteContext } from "../define.ts";
 import { commitChange, planChange } from "./membership_acts.ts";
 
-/** Plans a change, commits a plan, or does both. `committedStatus` is the status after a commit. */
+/**
+ * Plans a change, commits a plan, or does both. `committedStatus` is the HTTP status to answer with
+ * after a commit.
+ */
 export async function answerChange(
   ctx: RouteContext,
   request: ChangeRequest,

@@ -8,11 +8,13 @@ import { requireNode } from "../clusters/launched_cluster.ts";
 import type { LiveCluster } from "../clusters/live_cluster.ts";
 
 /**
- * Performs an act. Throws {@link ProblemError}: 404 if there is no such act or node, 409 if the
- * state does not allow it, 502 if it fails.
+ * Performs the named action, such as `kill` or `restart`, on a node. Throws {@link ProblemError}:
+ * 404 if there is no such action or node, 409 if the node's state does not allow the action, 502 if
+ * the action fails.
  */
 export async function actOnNode(live: LiveCluster, id: string, name: string): Promise<void> {
-  // A process cannot tell the scenario's `crash` from its `kill`.
+  // A scenario's `crash` is accepted as a name for `kill`, since both do the same to a real
+  // process.
   const act = NODE_ACTS.find((each) => each === (name === "crash" ? "kill" : name));
   if (act === undefined) {
     const why = whyNoOrder(name);
@@ -39,6 +41,7 @@ export async function actOnNode(live: LiveCluster, id: string, name: string): Pr
     const reason = error instanceof Error ? error.message : String(error);
     throw new ProblemError("node-unreachable", `Cannot ${act} ${id}: ${reason}`);
   }
-  // The warning before the next wipe depends on what this disk lacks.
+  // Poll again after a wipe, because the warning before the next wipe depends on what this disk
+  // lacks.
   if (act === "wipe") await live.refreshAnew();
 }

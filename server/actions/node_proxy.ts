@@ -12,23 +12,29 @@ import type { LiveCluster } from "../clusters/live_cluster.ts";
 
 export interface NodeRequest {
   readonly method: "GET" | "PUT" | "DELETE";
-  /** Begins with a slash, percent-encoded as the client sent it. */
+  /** The path at the node. It begins with a slash, and is percent-encoded as the client sent it. */
   readonly path: string;
-  /** The query without `node`. */
+  /** The query for the node: the client's, without the parameter `node`. */
   readonly search: URLSearchParams;
   readonly headers: Headers;
   readonly body?: Uint8Array<ArrayBuffer>;
-  /** A node's id; null for any running node. */
+  /** The id of the node to ask; null for any running node. */
   readonly node: string | null;
 }
 
 type NodeAddress = Pick<NodeView, "id" | "url" | "state">;
 
-/** For stored values: a browser may show them, but not as a page of this server. */
+/**
+ * The content security policy for stored values: a browser may show them, but not run them as a
+ * page of this server.
+ */
 const STORED_BYTES_POLICY = "default-src 'none'; sandbox; frame-ancestors 'none'";
 /** Time added to the node's own timeout, so that the node can report it first. */
 const GRACE_MS = 1_000;
-/** Also those that a node refuses: otherwise they would have no effect, and nobody would notice. */
+/**
+ * The request headers that are forwarded. This includes headers that a node refuses, because
+ * otherwise they would be ignored silently.
+ */
 const REQUEST_HEADERS = [
   "Accept",
   "Content-Encoding",

@@ -22,7 +22,10 @@ const DESCRIPTION = {
   },
 };
 
-/** Describes all routes with an `openapi` export, for a server at the given origin. */
+/**
+ * Returns a function that describes all routes with an `openapi` export, for a server at a given
+ * origin.
+ */
 export function apiDescription(routes: RouteFiles): (origin: string) => ApiDocument {
   const api = new OpenAPIHono();
   for (const file of Object.keys(routes).toSorted(byPath)) {
@@ -45,7 +48,9 @@ function operationsOf(file: RouteFile | undefined): [Method, ApiOperation][] {
   });
 }
 
-/** The operation's responses, plus those that are sent before its handler runs. */
+/**
+ * Returns the operation's own responses, plus the errors that can occur before its handler runs.
+ */
 function responsesOf(
   file: string,
   { request, responses }: ApiOperation,
@@ -70,10 +75,10 @@ function responsesOf(
   return { ...problemResponses(reasons), ...responses };
 }
 
-/** Called for a response whose status is not in the description. */
+/** Called for a response whose status is not in the API's description. */
 export type OnUndescribed = (route: string, status: number) => void;
 
-/** The same routes, but each response's status is compared with the description. */
+/** Wraps the routes, so that each response's status is checked against the API's description. */
 export function withStatusCheck(routes: RouteFiles, onUndescribed: OnUndescribed): RouteFiles {
   return Object.fromEntries(
     Object.entries(routes).map(([name, file]) => {

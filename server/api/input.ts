@@ -21,13 +21,18 @@ export function parse<S extends z.ZodType>(schema: S, input: unknown): z.infer<S
   throw new ProblemError("invalid", detail, { errors });
 }
 
-/** Validates the query. Throws a 400 {@link ProblemError}. */
+/**
+ * Validates the URL's query against the schema. Throws a 400 {@link ProblemError} if it is invalid.
+ */
 export function parseQuery<S extends z.ZodType>(schema: S, url: URL): z.infer<S> {
   const { [PRETTY]: _, ...query } = Object.fromEntries(url.searchParams);
   return parse(schema, query);
 }
 
-/** The body as JSON; `{}` if it is empty. Throws {@link ProblemError}: 400, 413 or 415. */
+/**
+ * Returns the body parsed as JSON, or `{}` if it is empty. Throws {@link ProblemError}: 400, 413 or
+ * 415.
+ */
 export async function jsonBody(request: Request): Promise<unknown> {
   const bytes = await limitedBody(request, JSON_BYTES_MAX);
   if (bytes.length === 0) return {};
@@ -45,7 +50,7 @@ export async function jsonBody(request: Request): Promise<unknown> {
   }
 }
 
-/** The whole body. Throws {@link ProblemError} if it is incomplete, too large or too slow. */
+/** Reads the whole body. Throws {@link ProblemError} if it is incomplete, too large or too slow. */
 export async function limitedBody(
   request: Request,
   bytesMax: number,

@@ -10,7 +10,7 @@ export type OperationsOf<Handler> = { readonly [M in keyof Handler]: ApiOperatio
 
 export type ApiDocument = ReturnType<OpenAPIHono["getOpenAPI31Document"]>;
 
-/** A response with this status, with a JSON body if there is a schema. */
+/** Describes a response with this status, and with a JSON body if a schema is given. */
 export function response(status: number, description: string, schema?: z.ZodType) {
   return {
     [status]: {
@@ -20,7 +20,7 @@ export function response(status: number, description: string, schema?: z.ZodType
   };
 }
 
-/** Problem responses, by status. */
+/** Describes error responses with a problem document, given the description of each status. */
 export function problemResponses(reasons: Record<number, string>) {
   const entries = Object.entries(reasons).map(([status, description]) => [status, {
     description,
@@ -29,7 +29,7 @@ export function problemResponses(reasons: Record<number, string>) {
   return Object.fromEntries(entries) as Record<string, { description: string }>;
 }
 
-/** A request with a JSON body. */
+/** Describes a request with a JSON body. */
 export function jsonRequest(schema: z.ZodType, example?: unknown) {
   const content = { schema, ...(example === undefined ? {} : { example }) };
   return { body: { content: { "application/json": content } } };

@@ -16,7 +16,7 @@ import { WORKLOADS } from "../../lib/load/workloads.ts";
 import { THRESHOLD_FORMAT } from "../../lib/load/thresholds.ts";
 import { LOSS_MAX } from "../../lib/config/cluster_fits.ts";
 
-/** A cluster's name is a path segment and a label in metrics. */
+/** The pattern of a cluster's name, which must work as a path segment and as a label in metrics. */
 export const NAME = /^[a-z0-9][a-z0-9-]{0,39}$/;
 const LATENCY_CHARACTERS_MAX = 1_000;
 const LOAD_COUNT_MAX = 1_000_000;
@@ -27,7 +27,7 @@ const LOAD_THRESHOLDS_MAX = 10;
 export const LOAD_CONCURRENCY_MAX = 512;
 const LOAD_KEYS_MAX = 1_000_000;
 
-/** The error of a schema, for a value that is not what is allowed. */
+/** Returns the Zod option for the error message "NAME must be ALLOWED: it is VALUE". */
 export function mustBe(name: string, allowed: string) {
   return {
     error: (issue: { readonly input?: unknown }) =>
@@ -49,7 +49,7 @@ export function text(name: string, charactersMax: number) {
   return z.string(error).max(charactersMax, error);
 }
 
-/** A value for an error message, shortened. */
+/** Formats a value for an error message, as JSON of at most 80 characters. */
 export function formatValue(input: unknown): string {
   if (input === undefined) return "missing";
   const json = startOfJson(input, 80) ?? String(input);
@@ -72,8 +72,8 @@ type ConfigShape = {
 };
 
 /**
- * The settings of the configuration. `at` is a prefix of their names. `clusterConfig` checks what
- * depends on several of them.
+ * Returns the schemas of a cluster's settings. Error messages put the prefix `at` before each name.
+ * Rules that involve several settings are checked by `clusterConfig`.
  */
 function configFields(at: string): ConfigShape {
   const fields = CONFIG_SETTINGS.map((setting) => {
@@ -212,7 +212,8 @@ export const LoadFileParams = RunParams.extend({
   }),
 });
 
-// Output. These schemas are loose on purpose: they are documentation and do not validate.
+// The schemas of responses follow. They are loose on purpose, because they only document the API
+// and validate nothing.
 
 const Node = z.object({
   id: z.string(),

@@ -1,4 +1,7 @@
-/** Schemas of the API for faults. See `schemas.ts`. */
+/**
+ * Schemas of the API for faults. A *fault order* is a request to inject a fault. It resembles a
+ * fault in a scenario, but names a node and has no times. See also `schemas.ts`.
+ */
 import { z } from "@hono/zod-openapi";
 import { isUnsupported, UNSUPPORTED } from "../../cluster/faults/support.ts";
 import { DIRECTIONS, DISK_FAULTS, LINK_FAULTS } from "../../contract/api.ts";
@@ -14,7 +17,7 @@ const node = text("node", 64).openapi({ description: "A node's id", example: "n1
 const ms = numberFrom("ms", 1, DISK_SLOW_MS_MAX);
 const probability = numberFrom("probability", 0, 1);
 
-/** One end of the link is `node`. */
+/** The fields that select a network link. `node` is one end of it. */
 const link = {
   node,
   peer: text("peer", 64).optional().openapi({
@@ -27,21 +30,27 @@ const link = {
 };
 
 const OWN_KINDS = [...LINK_FAULTS, ...DISK_FAULTS];
-/** The scenario's link faults that have no order of their own below. */
+/** The scenarios' kinds of link faults for which `FaultBody` has no dedicated schema. */
 const FURTHER_KINDS = LINK_KINDS.filter((kind) =>
   kind !== "partition-oneway" && !OWN_KINDS.flatMap(kindsNamed).includes(kind)
 );
 const KINDS = [...OWN_KINDS, ...FURTHER_KINDS];
 const NAMES = [...new Set([...OWN_KINDS, ...LINK_KINDS, ...OWN_KINDS.flatMap(kindsNamed)])];
 
-/** The scenario's name is taken too. Answers have the dashboard's name, which its clients know. */
+/**
+ * Returns a schema that accepts the dashboard's name of a fault or a scenario's name for it. Both
+ * become the dashboard's name, which the API's clients expect in responses.
+ */
 function named<Name extends FaultName>(name: Name) {
   return z.enum([name, ...kindsNamed(name)]).transform(() => name);
 }
 
 const NOT_IN_ORDERS = ["from", "to", "atMs", "forMs"];
 
-/** Turns the list of a scenario's fields in the message into that of an order's fields. */
+/**
+ * Rewrites the list of known fields in a scenario's error message, so that it lists the fields of a
+ * fault order.
+ */
 function forOrders(message: string): string {
   return message.replace(/(?<=known fields here are )[^:]*/, (names) => {
     const own = names.split(", ").filter((name) => !NOT_IN_ORDERS.includes(name));
@@ -62,7 +71,10 @@ const FurtherLinkFault = z.looseObject({ kind: z.enum(FURTHER_KINDS), ...link })
     }
   }).openapi({ description: "Has the fields of this kind in a scenario, without times and ends" });
 
-/** Why a kind of the scenario is no order; null for any other name. */
+/**
+ * If `name` is a kind of fault in scenarios, returns why this request cannot cause it, and which
+ * request can. Returns null for any other name.
+ */
 export function whyNoOrder(name: unknown): string | null {
   const kind = FAULT_KINDS.find((each) => each === name);
   if (kind === undefined) return null;

@@ -25,7 +25,9 @@ export const LIST_REQUEST = {
   }),
 };
 
-/** Errors of the node, and of the dashboard if it cannot ask a node. */
+/**
+ * The errors of a request for a key: the node's own, and the dashboard's if it cannot ask a node.
+ */
 export const KEY_REFUSALS = problemResponses({
   400: "A parameter is malformed or out of range, or the context is invalid",
   401: "The node requires a client token",

@@ -55,7 +55,10 @@ export const ChangePlan = z.object({
   }),
 }).openapi("ChangePlan");
 
-/** An object in an answer, whose renamed fields also have their deprecated names. */
+/**
+ * Returns the schema of an object in a response, in which each renamed field also appears under its
+ * deprecated name.
+ */
 const answerObject = <T extends Record<string, z.ZodType>>(fields: T) =>
   z.looseObject(
     withDeprecatedProperties(fields, (schema: z.ZodType, note) => schema.optional().meta(note)),
@@ -67,7 +70,7 @@ export const Transfers = answerObject({
   members: z.array(answerObject({ id: z.string(), url: z.string(), memberStatus })),
 }).openapi("Transfers");
 
-/** The response if a change is only planned. */
+/** The response to a request that only plans a change. */
 export const PLANNED = response(
   200,
   "With plan=true: the plan; nothing has changed",

@@ -56,7 +56,8 @@ export const RunFileParams = RunIdParams.extend({
   }),
 });
 
-// Output. These schemas are loose on purpose: they are documentation and do not validate.
+// The schemas of responses follow. They are loose on purpose, because they only document the API
+// and validate nothing.
 
 export const Run = z.object({
   id: z.string(),

@@ -1,4 +1,7 @@
-/** The first contact with a cluster that runs elsewhere. Each failure names its cause. */
+/**
+ * Attaches the dashboard to a cluster that it did not launch. Each failure to do so names its
+ * cause.
+ */
 import { ClusterClient } from "../../cluster/client/cluster_client.ts";
 import { asFailure, ClusterError } from "../../cluster/client/cluster_error.ts";
 import { noAnswer, statusAt } from "../../cluster/client/members.ts";
@@ -23,7 +26,10 @@ interface Contact {
   readonly lacksToken: boolean;
 }
 
-/** One of the URLs must answer; `warn` is told of the others. Throws {@link ClusterError}. */
+/**
+ * Contacts the nodes at `urls`, and returns their cluster. At least one must answer, and `warn` is
+ * called for each that does not. Throws {@link ClusterError}.
+ */
 export async function attach(
   urls: readonly string[],
   credentials: Credentials,
@@ -73,7 +79,7 @@ async function contactAt(
 ): Promise<Contact> {
   const status = await statusAt(client, url);
   if (status instanceof ClusterError) throw status;
-  // This shows whether the node accepts the secret.
+  // This request needs the secret, so it throws if the node does not accept it.
   await client.transfers(url);
   const probe = { secret: credentials.token, timeoutMs: TIMEOUT_MS };
   const lacksToken = await tryKvAccess(url, probe, send) === "token";

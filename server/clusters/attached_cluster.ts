@@ -21,17 +21,19 @@ import { attachedFetch, type Credentials } from "./attached_fetch.ts";
 import type { WatchedCluster } from "./launched_cluster.ts";
 
 const TIMEOUT_MS = 900;
-/** How long a refusal of the secret is shown. It is renewed for as long as the node refuses. */
+/** How long the warning that a node refuses the secret is shown after its last refusal. */
 const REFUSAL_MS = 10_000;
 
 export class AttachedCluster implements WatchedCluster {
   readonly nodes = [];
-  /** With the ring as it was when the dashboard attached. */
+  /**
+   * The cluster's initial configuration, but with the ring as it was when the dashboard attached.
+   */
   readonly initialConfig: InitialClusterConfig;
   readonly fetch: typeof fetch;
   readonly client: ClusterClient;
   readonly #membership: Membership;
-  /** The members that each node listed last, as JSON. */
+  /** The list of members that each node last reported in its status, as JSON. */
   readonly #listed = new Map<NodeId, string>();
   readonly #silent = new Set<NodeId>();
   readonly #refusedAt = new Map<string, number>();
@@ -39,7 +41,7 @@ export class AttachedCluster implements WatchedCluster {
   constructor(
     private readonly view: ClusterView,
     private readonly credentials: Credentials,
-    /** Addresses to use in place of the members' own, such as forwarded ports. */
+    /** URLs to use in place of the members' own, such as forwarded ports, by node id. */
     private readonly detours: ReadonlyMap<NodeId, string>,
     private readonly lastingWarnings: readonly string[],
   ) {
@@ -64,7 +66,10 @@ export class AttachedCluster implements WatchedCluster {
     ];
   }
 
-  /** Takes a member's status, or null if it gave none, and asks for its view if that has changed. */
+  /**
+   * Records a member's status, which is null if the member did not answer. If its list of members
+   * has changed, fetches its membership and merges it.
+   */
   async learn({ id, url }: NodeAddress, status: NodeStatus | null): Promise<void> {
     if (status === null) return void this.#silent.add(id);
     this.#silent.delete(id);
@@ -72,7 +77,7 @@ export class AttachedCluster implements WatchedCluster {
     if (listed === this.#listed.get(id)) return;
     const identity = await identityAt(url, this.credentials);
     if (identity === null) return;
-    // A member that has lost its disk may have founded a cluster of its own.
+    // Ignore a node of another cluster: a member that has lost its disk may have founded its own.
     const { initialConfig } = this.view;
     if (initialConfigDifference(initialConfig, this.#membership.state(), identity) !== null) return;
     const answer = await askCluster(url, this.credentials);

@@ -1,13 +1,19 @@
-/** The requests to an attached cluster, and which of them carry the secret or the token. */
+/**
+ * Sends the requests to an attached cluster, and decides which of them carry the secret and which
+ * the token.
+ */
 import { type Trust, trustingFetch } from "../../cluster/client/trust.ts";
 
 export interface Credentials extends Trust {
   readonly secret: string;
-  /** The token of `/kv`. */
+  /** The token for `/kv`; undefined if none was given. */
   readonly token: string | undefined;
 }
 
-/** Only these reads get the secret, so that no request which a page makes up can borrow it. */
+/**
+ * The secret is sent only with a GET of these paths, so that no request that a page makes up can
+ * use it.
+ */
 const WATCHED_PATHS = [
   "/status",
   "/events",
@@ -17,7 +23,10 @@ const WATCHED_PATHS = [
   "/membership/transfers",
 ];
 
-/** It follows no redirect and uses no proxy. `onRefused` is called when a node refuses the secret. */
+/**
+ * Returns a `fetch` that adds the secret or the token, follows no redirect and uses no proxy.
+ * `onRefused` is called when a node refuses the secret.
+ */
 export function attachedFetch(
   { secret, token, ...trust }: Credentials,
   onRefused: (origin: string) => void,

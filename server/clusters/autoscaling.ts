@@ -1,4 +1,7 @@
-/** The autoscaler of one of the dashboard's clusters: its switch, and its last decisions. */
+/**
+ * Starts and stops the autoscaler of one of the dashboard's clusters, and keeps its latest
+ * decisions.
+ */
 import type { AutoscaleView } from "../../contract/api.ts";
 import type { AutoscaleSettings, LiveDecision } from "../../lib/autoscale/live_settings.ts";
 import { Autoscaler, type ScaledCluster } from "../../cluster/autoscale/autoscaler.ts";
@@ -15,7 +18,10 @@ export class Autoscaling {
     return { settings: this.#autoscaler?.settings ?? null, decisions: this.#decisions };
   }
 
-  /** Replaces the autoscaler that runs. Throws `LaunchError` for bad settings, and then keeps it. */
+  /**
+   * Starts an autoscaler in place of the running one. For bad settings it throws `LaunchError`, and
+   * the old autoscaler keeps running.
+   */
   start(cluster: ScaledCluster, settings: AutoscaleSettings): Promise<void> {
     const record = (decision: LiveDecision) => {
       this.#decisions = [...this.#decisions, decision].slice(-DECISIONS_MAX);

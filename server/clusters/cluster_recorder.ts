@@ -1,6 +1,7 @@
 /**
- * Records the last minutes of a cluster: a sample each second, and marks for what was done to it. So
- * a page that is opened later, or has lost its connection, shows the same as the others.
+ * Records the last minutes of a cluster: a sample each second, and a marker for each thing that was
+ * done to it. So a page that is opened later, or has lost its connection, shows the same history as
+ * other pages.
  */
 import type {
   ClusterHistory,
@@ -19,7 +20,7 @@ import { RequestRates } from "./request_rates.ts";
 
 export class ClusterRecorder {
   #history: ClusterHistory = NO_HISTORY;
-  /** The last states of the members that have no process here. */
+  /** The last known state of each member that this dashboard did not launch. */
   readonly #states = new Map<string, NodeView["state"]>();
   readonly #rates: RequestRates;
   readonly #divergence: DivergenceWatch;
@@ -36,7 +37,7 @@ export class ClusterRecorder {
     return this.#history;
   }
 
-  /** Asks the running nodes, also those that were started by hand. */
+  /** Records one sample of the running nodes, including nodes that were started by hand. */
   async sample(nodes: readonly NodeView[]): Promise<void> {
     for (const node of nodes) if (!node.isLaunched) this.#markAnswering(node);
     const running = nodes.filter(({ state }) => state === "running");
@@ -56,16 +57,16 @@ export class ClusterRecorder {
     this.publish({ event: "marker", data: marker });
   }
 
-  /** A node's process has changed its state. */
+  /** Adds a marker for a change in the state of a node's process. */
   markNode({ node: { id, state } }: NodeChange): void {
-    // A node that has left is stopped too, which is no fault.
+    // A node that has left the cluster is stopped too, which should not be marked as a fault.
     if (!this.cluster.nodes.some((node) => node.id === id)) return;
     const mark = MARKED_STATES[state];
     if (mark !== undefined) this.mark(mark.kind, `${id} ${mark.text}`);
   }
 
   #markAnswering({ id, state, status }: NodeView): void {
-    // A new member has not been asked yet.
+    // A new member has no status until it is first polled.
     if (status === null) return;
     const before = this.#states.get(id) ?? state;
     this.#states.set(id, state);
@@ -85,7 +86,10 @@ export class ClusterRecorder {
   }
 }
 
-/** Other states need no mark: a start is marked when the node serves. */
+/**
+ * The marker for each state of a process. `starting` has none, because a start is marked when the
+ * node is running.
+ */
 const MARKED_STATES: {
   readonly [state in NodeView["state"]]?: Pick<Marker, "kind" | "text">;
 } = {

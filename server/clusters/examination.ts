@@ -1,4 +1,4 @@
-/** What the nodes' last statuses say of their cluster, in the words of `admin status`. */
+/** Diagnoses a cluster from its nodes' last statuses, with the same findings as `admin status`. */
 import type { ClusterSummary, Diagnosis } from "../../contract/api.ts";
 import { clusterViewOf, shownLosses } from "../../contract/cluster/losses.ts";
 import { Ring } from "../../lib/dynamo/ring/ring.ts";
@@ -17,7 +17,10 @@ export interface Examination {
   readonly shown: Diagnosis;
 }
 
-/** `secretFile` is that of a launched cluster, so that the commands in the advice run as they are shown. */
+/**
+ * Returns the cluster's losses and findings. `secretFile` is the secret of a launched cluster. The
+ * commands in the advice name it, so that they run as shown.
+ */
 export function examine(
   ring: RingState,
   { config, nodes }: ClusterSummary,

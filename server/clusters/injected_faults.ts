@@ -1,6 +1,7 @@
 /**
- * The faults that the dashboard injects into a cluster, as one numbered list. Each order is translated to
- * the scenario's faults, which a {@link FaultApplier} brings to the nodes.
+ * The faults that the dashboard injects into a cluster, as one numbered list. Each fault order (a
+ * request to inject a fault) is translated into a scenario's faults, which a {@link FaultApplier}
+ * sends to the nodes.
  */
 import { FaultApplier } from "../../cluster/faults/fault_applier.ts";
 import type { ProcessFault } from "../../cluster/faults/fault_request.ts";
@@ -10,7 +11,9 @@ import { ownSide } from "../../contract/cluster/splits.ts";
 import { ProblemError } from "../../nodes/http/problems.ts";
 import type { LaunchedCluster } from "./launched_cluster.ts";
 
-/** Beyond this nobody sees which fault causes what. */
+/**
+ * The most faults that can be active at once. With more, nobody could tell which fault causes what.
+ */
 const FAULTS_MAX = 32;
 
 export class InjectedFaults {
@@ -26,7 +29,10 @@ export class InjectedFaults {
     return this.#active;
   }
 
-  /** Resolves when every running node injects it. Throws a {@link ProblemError} if one cannot. */
+  /**
+   * Begins a fault, and resolves when every running node injects it. Throws a {@link ProblemError}
+   * if a node cannot.
+   */
   async begin(order: FaultOrder): Promise<ActiveFault> {
     this.requireNodes(order);
     if (this.#active.length >= FAULTS_MAX) {
@@ -70,7 +76,10 @@ export class InjectedFaults {
     return ended;
   }
 
-  /** Faults end with the node that they are about. Call this when a node has changed. */
+  /**
+   * Ends the faults of nodes that are gone, and sends the others again. Call this when a node has
+   * changed.
+   */
   async onNodes(): Promise<void> {
     const ids = this.cluster.nodes.map(({ id }) => id);
     const remaining = this.#active.filter(({ node, peer = node }) =>
@@ -98,7 +107,10 @@ export class InjectedFaults {
     throw new ProblemError("invalid", errors.map(({ message }) => message).join("; "), { errors });
   }
 
-  /** Returns what went wrong; null if nothing did. A node that failed is told again at the next change. */
+  /**
+   * Sends the active faults to the nodes. Returns the error message, or null on success. A node
+   * that failed gets them again at the next change.
+   */
   private apply(): Promise<string | null> {
     const ids = this.cluster.nodes.map(({ id }) => id);
     const faults = this.#active.flatMap((fault) => faultsOf(fault, ids));
@@ -106,7 +118,10 @@ export class InjectedFaults {
   }
 }
 
-/** The order as the scenario's faults. A link has one for each direction. */
+/**
+ * Translates a fault order into a scenario's faults. A fault on a link becomes one fault for each
+ * direction.
+ */
 function faultsOf(order: ActiveFault, ids: readonly string[]): ProcessFault[] {
   const { id: _id, since: _since, side: _side, node, peer, direction = "both", ms = 0, ...fields } =
     order;
@@ -123,7 +138,7 @@ function faultsOf(order: ActiveFault, ids: readonly string[]): ProcessFault[] {
   return { out: [out], in: [back], both: [out, back] }[direction].map((ends) => {
     if (kind === "cut") return { kind: "partition-oneway", ...ends, how: "drop" };
     if (kind === "delay") return { kind, ...ends, latency: `${ms}` };
-    // The other orders have the scenario's fields, which `FaultBody` has checked.
+    // All other kinds already have a scenario's fields, which `FaultBody` has validated.
     return { ...fields, ...ends } as ProcessFault;
   });
 }

@@ -24,13 +24,16 @@ export type LaunchedCluster = Pick<
   | "close"
 >;
 
-/** What it takes to show a cluster, whoever launched it. */
+/** The part of a cluster that is needed to show it, whether this dashboard launched it or not. */
 export type WatchedCluster = Pick<
   LaunchedCluster,
   "initialConfig" | "nodes" | "client" | "transfers" | "onChange" | "close"
 >;
 
-/** The node with this id. Throws a 404 {@link ProblemError} that lists the nodes. */
+/**
+ * Returns the node with this id. If there is none, throws a 404 {@link ProblemError} that lists the
+ * nodes.
+ */
 export function requireNode<Node extends Pick<NodeProcess, "id">>(
   { nodes }: { readonly nodes: readonly Node[] },
   id: string,

@@ -40,7 +40,10 @@ const POLL_MS = 1_000;
 const STATUS_TIMEOUT_MS = 900;
 /** A member that was started by hand counts as running for this long after its last answer. */
 const HEARD_MS = 3_000;
-/** Maximum number of protocol events sent per window. Nobody can read more. */
+/**
+ * The most protocol events that are passed on in each window of `WINDOW_MS`. Nobody could read
+ * more.
+ */
 const EVENTS_PER_WINDOW = 50;
 const WINDOW_MS = 250;
 
@@ -59,7 +62,7 @@ export class LiveCluster {
   /** Resolves when the cluster is running or has failed to start. Never rejects. */
   readonly settled: Promise<void>;
   readonly autoscaling: Autoscaling;
-  /** As of the last poll; null before the first. */
+  /** The cluster's diagnosis as of the last poll; null before the first poll. */
   examined: Examination | null = null;
   #state: ClusterState = "starting";
   #failure: string | null = null;
@@ -76,7 +79,7 @@ export class LiveCluster {
   #ticking = false;
   #window = { at: 0, passed: 0, dropped: 0 };
   readonly #marks = new Map<NodeId, number>();
-  /** All nodes that the launcher has ever started. */
+  /** The ids of all nodes that the launcher has ever started. */
   readonly #launched = new Set<NodeId>();
   #moves: MovesWatch | null = null;
   #recorder: ClusterRecorder | null = null;
@@ -90,9 +93,11 @@ export class LiveCluster {
     readonly id: string,
     readonly options: LaunchOptions & { readonly nodes: number },
     launch: Launch,
-    /** Follows the nodes' events, and forwards the requests of pages. */
+    /**
+     * The `fetch` with which the dashboard follows the nodes' events and forwards requests to them.
+     */
     readonly fetchFrom: typeof fetch,
-    /** Whether nodes are polled while there are no subscribers too. */
+    /** True if the nodes are polled even while there are no subscribers. */
     private readonly keepsHistory: boolean,
   ) {
     this.#config = clusterConfig(options.config);
@@ -104,7 +109,7 @@ export class LiveCluster {
     try {
       const cluster = await launch({ ...this.options, signal: this.#abort.signal });
       if (this.#state !== "starting") {
-        // The cluster was closed while it started.
+        // The cluster was closed while it was starting.
         await cluster.close();
         return;
       }
@@ -131,7 +136,7 @@ export class LiveCluster {
     return this.#failure;
   }
 
-  /** Null unless the cluster is running. */
+  /** The underlying cluster; null unless it is running. */
   get cluster(): WatchedCluster | null {
     return this.#state === "running" ? this.#cluster : null;
   }
@@ -140,7 +145,10 @@ export class LiveCluster {
     return this.#cluster instanceof AttachedCluster ? this.#cluster : null;
   }
 
-  /** The processes. Throws a 409 {@link ProblemError} unless they run and were launched here. */
+  /**
+   * Returns the cluster with its processes. Throws a 409 {@link ProblemError} unless it is running
+   * and this dashboard launched it.
+   */
   requireLaunched(action: string): LaunchedCluster {
     if (this.#attached === null) return this.requireRunning() as LaunchedCluster;
     const reason =
@@ -185,7 +193,7 @@ export class LiveCluster {
     return this.#recorder?.history ?? NO_HISTORY;
   }
 
-  /** Worked out again only when the number of nodes has changed. */
+  /** Returns the warnings about the cluster's settings, recomputed only when its size changes. */
   #warnings(): readonly string[] {
     if (this.#attached !== null) return this.#attached.warnings;
     const nodes = this.#cluster?.nodes.length ?? this.options.nodes;
@@ -196,7 +204,7 @@ export class LiveCluster {
     return this.#warned.warnings;
   }
 
-  /** The launcher's nodes, then the members that were started by hand. */
+  /** Returns all nodes: first the launched nodes, then the members that were started by hand. */
   #nodes(): NodeView[] {
     const launched = (this.#cluster?.nodes ?? []).map(({ id, url, pid, state, exit }) => {
       this.#launched.add(id);
@@ -215,7 +223,10 @@ export class LiveCluster {
     return { id, status: this.#statuses.get(id)?.status ?? null, mark: this.#markOf(id) };
   }
 
-  /** Leaves out launched nodes: the ring may still list one for a moment after its process has ended. */
+  /**
+   * Returns the members that were not launched here. The ring may still list a launched node for a
+   * moment after its process has ended, so all ids ever launched are left out.
+   */
   #startedByHand(): readonly NodeAddress[] {
     if (this.#attached !== null) return this.#attached.members;
     return (this.#moves?.members ?? []).filter(({ id }) => !this.#launched.has(id));
@@ -276,7 +287,8 @@ export class LiveCluster {
   }
 
   #onChange(change: NodeChange): void {
-    // A node that nobody knows yet has just joined, which is marked as a change of the ring.
+    // Skip a node that is not shown yet: it has just joined, which is marked as a change of the
+    // ring.
     if (this.#marks.has(change.node.id)) this.#recorder?.markNode(change);
     void this.#faults?.onNodes().then(() => this.#sendFaults());
     this.#followNodes();
@@ -333,7 +345,7 @@ export class LiveCluster {
     return this.#polling;
   }
 
-  /** As {@link refresh}, but the poll begins after this call. */
+  /** Like {@link refresh}, but never shares a poll that began before this call. */
   async refreshAnew(): Promise<void> {
     await this.#polling;
     await this.refresh();
@@ -365,7 +377,8 @@ export class LiveCluster {
       await this.#attached?.learn({ id, url }, status);
       return status.ringVersion;
     } catch {
-      // No answer: the last status stays. The process's state shows whether the node is alive.
+      // The node did not answer, so its last status stays. Its process's state shows whether it is
+      // alive.
       await this.#attached?.learn({ id, url }, null);
       return null;
     }
@@ -396,7 +409,7 @@ export class LiveCluster {
     return fault;
   }
 
-  /** Ends one fault, or all. Throws {@link ProblemError}. */
+  /** Ends the fault with this id, or all faults without an id. Throws {@link ProblemError}. */
   async endFaults(id?: number): Promise<void> {
     const faults = this.#requireFaults();
     const ended = id === undefined ? await faults.endAll() : [await faults.end(id)];
@@ -413,7 +426,7 @@ export class LiveCluster {
     this.#send({ event: "faults", data: this.#faults?.active ?? [] });
   }
 
-  /** Ends all processes that were launched. Later calls wait for the first. */
+  /** Ends all processes that were launched. Later calls return the same promise. */
   close(): Promise<void> {
     this.#closing ??= this.#close();
     return this.#closing;
@@ -427,7 +440,7 @@ export class LiveCluster {
     this.#stopFollowing();
     this.#send({ event: "ended", data: {} });
     this.#listeners.clear();
-    // Aborts a start. `#start` then closes the cluster.
+    // Abort a start that is still in progress. `#start` then closes the cluster.
     this.#abort.abort(new Error("The cluster was ended while it was starting"));
     await Promise.all([this.autoscaling.stop(), cluster === null ? this.settled : cluster.close()]);
   }

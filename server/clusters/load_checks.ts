@@ -1,4 +1,7 @@
-/** What a requested load means: its defaults, and what depends on the cluster. */
+/**
+ * Turns the request for a load test into a plan: fills in its defaults, and checks it against the
+ * cluster.
+ */
 import type { LoadPlan } from "../../contract/api.ts";
 import type { LoadSettings } from "../../lib/load/settings.ts";
 import { workloadNamed } from "../../lib/load/workloads.ts";
@@ -11,8 +14,8 @@ const COUNT_DEFAULT = 1_000;
 const CLIENTS_DEFAULT = 10;
 
 /**
- * The whole plan. Throws a 400 {@link ProblemError} if something is missing or contradictory, R or W
- * is above the cluster's N, or the node is unknown.
+ * Returns the plan for a requested load. Throws a 400 {@link ProblemError} if something is missing
+ * or contradictory, R or W is above the cluster's N, or the node is unknown.
  */
 export function planOf(live: LiveCluster, body: LoadBody): LoadPlan {
   const { name: _, operation, count, seconds, ratePerSecond, ...rest } = body;
@@ -73,7 +76,10 @@ function requireFits(
   }
 }
 
-/** Throws a 400 {@link ProblemError} for a threshold that is none, or not of this workload. */
+/**
+ * Parses the plan's thresholds. Throws a 400 {@link ProblemError} if one is malformed, or names an
+ * operation that the workload lacks.
+ */
 export function thresholdsOf({ thresholds, workload }: LoadPlan): readonly Threshold[] {
   try {
     const parsed = thresholds.map(parseThreshold);

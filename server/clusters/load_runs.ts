@@ -1,6 +1,7 @@
 /**
- * The loads on one cluster. Only one runs at a time, so that it does not disturb the measurements
- * of another. The last results are kept for comparison, and those that somebody wants to keep.
+ * The load tests on one cluster. Only one runs at a time, so that it does not disturb the
+ * measurements of another. The latest results stay available for comparison, and so do those that a
+ * user has marked as kept.
  */
 import type { ClusterDetail, LoadPlan, LoadRunView } from "../../contract/api.ts";
 import { describeFault } from "../../contract/cluster/fault_words.ts";
@@ -16,7 +17,7 @@ import { settingsOf, thresholdsOf } from "./load_checks.ts";
 /** Makes the function that sends a load's requests: `load_sender.ts`, or a fake one in tests. */
 export type LoadSender = (live: LiveCluster, plan: LoadPlan) => SendOperation;
 
-/** How often the filling of the keys is reported. */
+/** How often progress is reported while the keys are being written before a load. */
 const FILL_REPORT_MS = 250;
 
 export class LoadRuns {
@@ -26,7 +27,10 @@ export class LoadRuns {
 
   constructor(private readonly live: LiveCluster, private readonly senderFor: LoadSender) {}
 
-  /** Oldest first; a running load is the last. Only the newest has its points in time. */
+  /**
+   * Returns the loads, oldest first, so a running load is the last. Only the newest includes its
+   * time series.
+   */
   list(): readonly LoadRunView[] {
     return this.#runs.map((view, i) => i === this.#runs.length - 1 ? view : withoutPoints(view));
   }
@@ -143,7 +147,10 @@ export class LoadRuns {
     this.live.publish({ event: "load", data: view });
   }
 
-  /** Names a load, or keeps it. Throws a 409 {@link ProblemError} if too many are kept. */
+  /**
+   * Renames a load, or sets whether it is kept. Throws a 409 {@link ProblemError} if too many are
+   * kept.
+   */
   change(run: number, change: { readonly name?: string; readonly kept?: boolean }): LoadRunView {
     const { kept } = this.find(run);
     const others = this.#runs.filter((view) => view.kept && view.run !== run).length;
@@ -188,7 +195,10 @@ export class LoadRuns {
     this.live.publish({ event: "load-cleared", data: { runs: cleared.map(({ run }) => run) } });
   }
 
-  /** `origin` is the address of the dashboard, for the command that repeats the load. */
+  /**
+   * Returns the report of a load. `origin` is the dashboard's address, for the command that repeats
+   * the load.
+   */
   report(run: number, origin: string): LoadReport {
     const { name, plan, cluster, startedAt, state, findings, moments, failure } = this.find(run);
     if (findings === null) {

@@ -4,7 +4,10 @@ import type { SendOperation } from "../../lib/load/sender.ts";
 import { storeSender } from "../../lib/load/store_sender.ts";
 import type { LiveCluster } from "./live_cluster.ts";
 
-/** Sends to all running nodes in turn, to replicas of the key, or to one node: see `plan.to`. */
+/**
+ * Returns the function that sends a load's requests. Depending on `plan.to`, they go to all running
+ * nodes in turn, to the key's owners, or to one node.
+ */
 export function clientSender(live: LiveCluster, plan: LoadPlan): SendOperation {
   const nodes = live.summary().nodes;
   const running = nodes.filter((node) => node.state === "running");

@@ -1,7 +1,8 @@
 /**
- * The current owners of all ranges in a running cluster, and the progress of membership changes.
- * Every node's status contains its ring version. Only if a version differs from the known one are
- * nodes asked for more, so a cluster without membership changes causes no such requests.
+ * Tracks the current owners of all ranges in a running cluster, and the progress of membership
+ * changes. Every node's status contains its ring version. Nodes are asked for more only if a
+ * version differs from the known one, so a cluster without membership changes causes no such
+ * requests.
  */
 import {
   type ClusterTransfers,
@@ -23,7 +24,7 @@ type RingAnswer = Shape<"Ring">;
 export class MovesWatch {
   ring: RingState;
   transfers: TransfersView = NO_TRANSFERS;
-  /** Where the members are, also those that the launcher has not started. */
+  /** The addresses of the members, including those that the launcher has not started. */
   members: readonly NodeAddress[] = [];
   #version: string;
 
@@ -33,7 +34,10 @@ export class MovesWatch {
     this.#version = Ring.over(ring, config.n).version;
   }
 
-  /** Given the running nodes and their ring versions, fetches what has changed and returns it. */
+  /**
+   * Fetches the ring and the transfers if they may have changed, and returns a message for each
+   * change. `versions` has the ring version of each of the running `nodes`.
+   */
   async look(
     nodes: readonly NodeAddress[],
     versions: readonly (string | null)[],
@@ -64,7 +68,10 @@ export class MovesWatch {
     return updates;
   }
 
-  /** The most advanced unknown ring; null if all of them are behind the known one. */
+  /**
+   * Fetches the rings whose version is not the known one, and returns the most advanced; null if
+   * all are behind the known ring.
+   */
   async #askRing(
     nodes: readonly NodeAddress[],
     versions: readonly (string | null)[],
@@ -87,7 +94,10 @@ export class MovesWatch {
   }
 }
 
-/** The sum of all epochs. Epochs only increase: of two rings, the later has the larger sum. */
+/**
+ * Returns the sum of a ring's epochs. Epochs only increase, so the later of two rings has the
+ * larger sum.
+ */
 function epochSum({ segments = [] }: Pick<RingState, "segments">): number {
   return segments.reduce((sum, { epoch }) => sum + epoch, 0);
 }
@@ -95,7 +105,8 @@ function epochSum({ segments = [] }: Pick<RingState, "segments">): number {
 function viewOf({ left, members }: ClusterTransfers, before: TransfersView): TransfersView {
   const leaving = members.filter(({ memberStatus }) => memberStatus === "leaving")
     .map(({ id }) => id);
-  // `before.most` is 0 if nothing was under way.
+  // `most` is reset to 0 when all transfers have ended, so the next change counts from its own
+  // start.
   const most = left === 0 && leaving.length === 0 ? 0 : Math.max(left, before.most);
   return { left, most, leaving };
 }

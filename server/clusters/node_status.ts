@@ -2,7 +2,7 @@
 import type { NodeStatus } from "../../contract/api.ts";
 import type { NodeStatus as StatusAnswer } from "../../lib/node_api/routes.ts";
 
-/** A status, and when it came. */
+/** A node's status, and the time at which it was received. */
 export interface KnownStatus {
   readonly status: NodeStatus;
   readonly at: number;
@@ -13,7 +13,7 @@ export function statusOf(answer: StatusAnswer, before: KnownStatus | undefined):
   const at = Date.now();
   const served = requests.served - (before?.status.requests.served ?? 0);
   const seconds = before === undefined ? 0 : (at - before.at) / 1_000;
-  // After a restart the node counts from 0 again.
+  // The difference is negative after a restart, because the node counts from 0 again.
   const servedPerSecond = seconds > 0 && served >= 0 ? served / seconds : 0;
   const repairs = {
     ...answer.antiEntropy,

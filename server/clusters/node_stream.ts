@@ -4,7 +4,9 @@
  * are dropped without being parsed.
  */
 
-/** No event of a node is longer. A longer one is discarded. */
+/**
+ * The longest event that is buffered. Nodes send no longer events, so anything longer is discarded.
+ */
 const BLOCK_CHARACTERS_MAX = 1_048_576;
 
 /** Splits text into events. The text may arrive in chunks of any size. */
@@ -61,6 +63,6 @@ export async function followEvents(
       splitter.push(text);
     }
   } catch {
-    // Aborted, or the connection broke.
+    // The stream was aborted, or the connection broke. Both simply end it.
   }
 }

@@ -1,4 +1,4 @@
-/** The clusters of this dashboard, by name. They end with the dashboard at the latest. */
+/** The clusters of this dashboard, by name. All of them are ended when the dashboard ends. */
 import { LAUNCH_LIMITS } from "../../contract/forms/launch_fields.ts";
 import type { LaunchOptions } from "../../cluster/launcher/launcher.ts";
 import { ProblemError } from "../../nodes/http/problems.ts";
@@ -9,10 +9,13 @@ import { type Launch, LiveCluster } from "./live_cluster.ts";
 import { LoadRuns, type LoadSender } from "./load_runs.ts";
 
 const CLUSTERS_MAX = 8;
-/** Maximum for all clusters together: a node takes 60 to 80 MB of memory. */
+/** The most nodes in all clusters together. A node takes 60 to 80 MB of memory. */
 const NODES_TOTAL_MAX = 64;
 
-/** Launch options with a known number of nodes, to check the limit. */
+/**
+ * Launch options in which the number of nodes is required, so that it can be checked against the
+ * limit.
+ */
 export type SizedOptions = LaunchOptions & { readonly nodes: number };
 
 export interface Registered {
@@ -25,7 +28,7 @@ interface RegistryOptions {
   readonly loadSender: LoadSender;
   /** Sends requests to nodes; tests pass a fake one. */
   readonly fetch?: typeof fetch;
-  /** Whether the last minutes of a cluster are recorded while nobody looks at it too. */
+  /** True if a cluster's history is recorded even while no page shows it. */
   readonly keepsHistory?: boolean;
 }
 
@@ -42,7 +45,10 @@ export class ClusterRegistry {
     return [...this.#clusters.values()];
   }
 
-  /** Throws a 404 {@link ProblemError} that lists the existing clusters. */
+  /**
+   * Returns the cluster with this id. If there is none, throws a 404 {@link ProblemError} that
+   * lists the clusters.
+   */
   find(id: string): Registered {
     const found = this.#clusters.get(id);
     if (found !== undefined) return found;
@@ -61,8 +67,9 @@ export class ClusterRegistry {
   }
 
   /**
-   * Starts a cluster, by default under the name in its configuration or a free one. `live.settled`
-   * resolves when it runs or has failed. Throws a 409 {@link ProblemError} at a limit.
+   * Starts a cluster, by default under the name in its configuration or else a free name.
+   * `live.settled` resolves when it is running or has failed. Throws a 409 {@link ProblemError} if
+   * the name is taken, or there would be too many clusters or nodes.
    */
   launch(options: SizedOptions, name = options.config?.cluster): Registered {
     this.#removeFailed();
@@ -86,7 +93,10 @@ export class ClusterRegistry {
     return this.#register(live);
   }
 
-  /** Shows a cluster that runs elsewhere, under its own name if that fits into a URL and is free. */
+  /**
+   * Registers a cluster that runs elsewhere, under its own name if that is valid in a URL and not
+   * taken.
+   */
   attach(cluster: AttachedCluster): Registered {
     const { config } = cluster.initialConfig;
     const isFit = NAME.test(config.cluster) && !this.#clusters.has(config.cluster);
@@ -134,7 +144,10 @@ export class ClusterRegistry {
     }
   }
 
-  /** A cluster that failed to start stays until the next start, so that its error can be read. */
+  /**
+   * Removes the clusters that failed to start. They stay listed until the next launch, so that
+   * their error can be read.
+   */
   #removeFailed(): void {
     for (const [id, { live }] of this.#clusters) {
       if (live.state === "failed") this.#clusters.delete(id);
@@ -161,7 +174,7 @@ export class ClusterRegistry {
   }
 }
 
-/** Number of node processes that the cluster has or is going to start. */
+/** Returns the number of node processes that the cluster has or is going to start. */
 function sizeOf(live: LiveCluster): number {
   return live.cluster?.nodes.length ?? live.options.nodes;
 }

@@ -1,7 +1,7 @@
 /**
- * What the clients of a whole cluster experienced since the last look: requests a second, and the
- * percentiles of their latencies. Each node counts latencies in the same buckets
- * (`GET /latencies`). The counts of all nodes are added first, and percentiles are taken from the sum.
+ * Measures what the clients of a whole cluster experienced since the last poll: requests per
+ * second, and the percentiles of their latencies. All nodes count latencies in the same buckets
+ * (`GET /latencies`). Their counts are added first, and the percentiles are taken from the sum.
  */
 import type { ClusterClient } from "../../cluster/client/cluster_client.ts";
 import type { NodeView, Sample } from "../../contract/api.ts";
@@ -15,7 +15,7 @@ import {
 
 const TIMEOUT_MS = 900;
 
-/** A process's counts at one look. */
+/** The request counts of one node's process at one poll. */
 interface Look {
   readonly pid: number | null;
   readonly atMs: number;
@@ -30,7 +30,10 @@ export class RequestRates {
 
   constructor(private readonly client: ClusterClient) {}
 
-  /** Asks the running nodes. A process that is new or does not answer counts from the next look on. */
+  /**
+   * Polls the running nodes, and returns the rates since the last poll. A process that is new or
+   * does not answer is left out until its next poll.
+   */
   async look(nodes: readonly NodeView[]): Promise<Rates> {
     const served = latencyCounts();
     let opsPerSecond = 0;
@@ -41,7 +44,8 @@ export class RequestRates {
       const before = this.#last.get(node.id);
       this.#last.set(node.id, now);
       if (before === undefined || before.pid !== now.pid) return;
-      // A node that was started by hand has no known process: after a restart it counts from 0.
+      // Lower counts reveal the restart of a node that was started by hand, whose process id is
+      // unknown.
       if (totalOf(now.served) < totalOf(before.served) || now.failed < before.failed) return;
       const since = now.served.map((count, bucket) => count - (before.served[bucket] as number));
       since.forEach((count, bucket) => served[bucket] = (served[bucket] as number) + count);

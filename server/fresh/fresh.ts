@@ -1,11 +1,16 @@
 /**
  * The part of Fresh 2's API that the route files use, under Fresh's names.
  *
- * A switch to Fresh re-exports it here, with an `App` in place of `hono_adapter.ts` and a middleware that
- * fills `ctx.state`. Fresh must `ignore` tests, the subfolders of `islands` and `routes/manifest.ts`, and
- * needs its nonce in `script-src`. It bundles no workers, answers a wrong method with 404 in place of 405,
- * and marks links to `/` as current on every page. That holds for the routes and islands on Fresh 2.3.3;
- * Vite, the static site, the package and the tests are not tried on it.
+ * To switch to Fresh itself:
+ *
+ * 1. Re-export Fresh here, replace `hono_adapter.ts` with an `App`, and add a middleware that fills
+ *    `ctx.state`.
+ * 2. Make Fresh `ignore` the tests, the subfolders of `islands`, and `routes/manifest.ts`.
+ * 3. Add Fresh's nonce to `script-src`.
+ *
+ * Fresh differs in three ways: it bundles no workers, answers a wrong method with 404 instead of
+ * 405, and marks links to `/` as current on every page. This holds for the routes and islands on
+ * Fresh 2.3.3. Vite, the static site, the package and the tests are untested with Fresh.
  */
 import type { ComponentType, VNode } from "preact";
 
@@ -19,9 +24,9 @@ export interface Context<State> {
   readonly params: Readonly<Record<string, string>>;
   /** One object for each request, shared by all middlewares, the handler and the page. */
   readonly state: State;
-  /** In `_error.tsx`: what was thrown. Otherwise null. */
+  /** The error that was thrown, when `_error.tsx` handles it; null everywhere else. */
   readonly error: unknown;
-  /** In a middleware: runs the next middleware or the handler. */
+  /** Runs the next middleware or the handler. Only a middleware may call it. */
   next(): Promise<Response>;
   redirect(path: string, status?: number): Response;
 }
@@ -55,18 +60,21 @@ export type Middleware<State> = (ctx: Context<State>) => Response | Promise<Resp
 interface PageProps<Data, State>
   extends Pick<Context<State>, "req" | "url" | "params" | "state" | "error"> {
   readonly data: Data;
-  /** In `_app.tsx`: renders the page. */
+  /** The component that renders the page itself. Only `_app.tsx` uses it. */
   readonly Component: ComponentType;
 }
 
-/** It is called as a function, not mounted, so it may be async. Hooks work only in islands. */
+/**
+ * A route's page. It is called as a function and not mounted, so it may be async, and hooks work
+ * only in islands.
+ */
 type PageComponent<Data, State> = (props: PageProps<Data, State>) => VNode | Promise<VNode>;
 
 /** The exports of a file below `routes/`. */
 export interface RouteModule<State> {
   readonly handler?: RouteHandler<unknown, State> | readonly Middleware<State>[];
-  // Method syntax, because TypeScript checks its parameters less strictly: each page accepts only
-  // its own handler's data.
+  // This uses method syntax, for which TypeScript checks parameters less strictly. That is needed
+  // because each page accepts only its own handler's data.
   default?(props: PageProps<unknown, State>): VNode | Promise<VNode>;
 }
 
@@ -83,14 +91,17 @@ type DataOf<Handler, State> = Handler extends RouteHandler<infer Data, State> ? 
 
 interface Define<State> {
   handlers<const Handler extends RouteHandler<unknown, State>>(handler: Handler): Handler;
-  /** The page of a route. Its `data` has the type that the route's `handler` returns. */
+  /** Declares the page of a route. Its `data` has the type that the route's `handler` returns. */
   page<Handler extends RouteHandler<unknown, State> = never>(
     component: PageComponent<DataOf<Handler, State>, State>,
   ): PageComponent<DataOf<Handler, State>, State>;
   middleware(middlewares: readonly Middleware<State>[]): readonly Middleware<State>[];
 }
 
-/** The functions return their argument. They only tell the compiler its type. */
+/**
+ * Returns Fresh's `define` helpers. Each returns its argument, and only tells the compiler its
+ * type.
+ */
 export function createDefine<State>(): Define<State> {
   return {
     handlers: (handler) => handler,

@@ -69,7 +69,10 @@ export function requestHandler<State>({ routes, newState }: AppOptions<State>): 
 const APP = "./_app.tsx";
 const ERROR = "./_error.tsx";
 
-/** Refuses special files that Fresh supports and this adapter would ignore. */
+/**
+ * Throws if `_app` or `_error` is missing, or if there is a special file that Fresh supports and
+ * this adapter would ignore.
+ */
 function requireSupported(files: readonly string[]): void {
   for (const file of [APP, ERROR]) {
     if (!files.includes(file)) throw new TypeError(`routes must have ${file}`);
@@ -85,7 +88,10 @@ function requireSupported(files: readonly string[]): void {
   }
 }
 
-/** One handler for all methods. As in Fresh, a route with a page always has GET. */
+/**
+ * Combines a route's handlers into one for all methods. As in Fresh, a route with a page always has
+ * GET.
+ */
 function handlerOf<State>(
   { handler, default: component }: RouteModule<State>,
 ): HandlerFn<unknown, State> {

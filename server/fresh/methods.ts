@@ -10,8 +10,9 @@ export class WrongMethodError extends HttpError {
 }
 
 /**
- * The handler of a route that shows its page only in response to a form. With `{ POST }` as the
- * handler, Fresh would also render the page for a GET, without its data.
+ * Wraps the handler of a route that shows its page only in response to a form, and refuses other
+ * methods. With `{ POST }` as the handler, Fresh would also render the page for a GET, without its
+ * data.
  */
 export function postOnly<Data, State>(post: HandlerFn<Data, State>): HandlerFn<Data, State> {
   return (ctx) => {

@@ -15,7 +15,10 @@ import { formObject, readForm } from "./forms.ts";
 
 type FormAnswer = Response | PageResponse<ClusterPageProps>;
 
-/** The handler of a form. If `answer` throws a {@link ProblemError}, the cluster's page shows it. */
+/**
+ * Returns the handler of a form on a cluster's page. If `answer` throws a {@link ProblemError}, the
+ * cluster's page is shown with that problem.
+ */
 export function withProblemPage(
   answer: (ctx: RouteContext, registered: Registered, form: URLSearchParams) => Promise<FormAnswer>,
 ) {
@@ -33,7 +36,10 @@ export function withProblemPage(
   });
 }
 
-/** The change that a form describes. Throws a 400 {@link ProblemError} that names the field. */
+/**
+ * Returns the membership change that a form describes. Throws a 400 {@link ProblemError} that names
+ * an invalid field.
+ */
 export function parseChange(
   form: URLSearchParams,
 ): { change: WantedChange; request: ChangeRequest } {
@@ -46,7 +52,8 @@ export function parseChange(
   }
   if (kind !== "add") {
     const node = form.get("node") ?? "";
-    // The page shows the plan, with what it would lose, before anything is committed.
+    // A removal is always forced here, because the page shows what it would lose before it is
+    // committed.
     const force = kind === "remove" ? { force: true } : {};
     return { change: { kind, node }, request: { kind, node, ...force } };
   }

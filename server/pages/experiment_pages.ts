@@ -1,4 +1,4 @@
-/** What the pages of experiments and runs show, and the requests that their forms make. */
+/** Builds the pages of experiments and runs, and turns their forms into requests for a run. */
 import type { Problem } from "../../contract/api.ts";
 import { valuesOf } from "../../contract/forms/fields.ts";
 import { fieldsOf, settingsOf } from "../../contract/forms/run_fields.ts";
@@ -22,8 +22,8 @@ import { pageRunScripts } from "./page_runs.ts";
 import { splitSeed } from "../../lib/experiments/questions/plan_file.ts";
 
 /**
- * An experiment with its form, which `given` fills: a query or a submitted form. Throws a 404
- * {@link ProblemError}.
+ * Returns an experiment's page, with its form filled in from `given`: a query or a submitted form.
+ * Throws a 404 {@link ProblemError} for an unknown experiment.
  */
 export async function experimentView(
   { state, params: { name = "" } }: RouteContext,
@@ -48,7 +48,10 @@ export async function experimentView(
   return islandPage(state, "experiment", experiment.title, props, props.start.problem?.status);
 }
 
-/** The workbench with this question, and with the result of the run `id` if real processes made it. */
+/**
+ * Returns the workbench's page with the question in `text`. It also shows the result of the run
+ * `id`, if that run used real processes.
+ */
 export async function workbenchView(
   { state }: RouteContext,
   text: string,
@@ -82,7 +85,10 @@ export async function runContent(laboratory: Laboratory, id: string): Promise<Ru
   };
 }
 
-/** The request that the form of an experiment makes. Throws {@link ProblemError}. */
+/**
+ * Turns an experiment's form into the request for a run. Throws {@link ProblemError} if it is
+ * invalid.
+ */
 export function bodyOfForm(experiment: ExperimentView, form: URLSearchParams): RunBody {
   const fields = fieldsOf(experiment);
   return parse(RunBody, {
@@ -93,7 +99,10 @@ export function bodyOfForm(experiment: ExperimentView, form: URLSearchParams): R
   });
 }
 
-/** The request that the description of an own experiment makes. Throws {@link ProblemError}. */
+/**
+ * Turns the JSON text of a user's own experiment into the request for a run. Throws {@link
+ * ProblemError} if it is invalid.
+ */
 export function bodyOfText(text: string): RunBody {
   try {
     const experiment = parseJsonText(screenedJson(text, DENSE_JSON), "the text");
@@ -107,7 +116,10 @@ export function bodyOfText(text: string): RunBody {
   }
 }
 
-/** The problem of a submitted form is shown in place of the outlook's own. */
+/**
+ * Returns the estimate for a run, and the problem to show, if any. The submitted form's `problem`
+ * takes precedence over an error in the estimate.
+ */
 async function outlookOrProblem(
   ask: () => Promise<RunOutlook>,
   problem: Problem | null,

@@ -7,7 +7,10 @@ import { ProblemError } from "../../nodes/http/problems.ts";
 import { limitedBody } from "../api/input.ts";
 
 const FORM_BYTES_MAX = 4_194_304;
-/** Far more than any page has. A field takes memory however short it is. */
+/**
+ * The most fields in a form, far more than any page has. Each field takes memory, however short it
+ * is.
+ */
 const FIELDS_MAX = 10_000;
 
 /** Reads a form. Throws {@link ProblemError}: 413 or 415. */
@@ -26,7 +29,9 @@ export async function readForm(request: Request): Promise<URLSearchParams> {
   return new URLSearchParams(text);
 }
 
-/** The form as an object without its empty fields. The fields in `numbers` become numbers. */
+/**
+ * Returns the form as an object, without its empty fields. The fields in `numbers` become numbers.
+ */
 export function formObject(
   form: URLSearchParams,
   numbers: readonly string[],

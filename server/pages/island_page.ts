@@ -2,7 +2,10 @@ import type { Island } from "../assets.ts";
 import type { State } from "../define.ts";
 import { page, type PageResponse } from "../fresh/fresh.ts";
 
-/** A page that is one island. The server renders it with `props`, and the browser gets the same. */
+/**
+ * Returns a page that consists of one island. The server renders it with `props`, and the browser
+ * hydrates it with the same props.
+ */
 export function islandPage<Props>(
   state: State,
   name: Island,

@@ -1,4 +1,7 @@
-/** Requests for a key from a page without scripts: gets by its query, writes by a form. */
+/**
+ * Carries out the requests for a key from a page without scripts. A get comes as the page's query,
+ * and a write as a form.
+ */
 import type { Problem, ReadEnvelope, WriteEnvelope } from "../../contract/api.ts";
 import type { Answer } from "../../contract/ask_api.ts";
 import {
@@ -54,7 +57,10 @@ export async function writeForPage(
   return writeResult(method, answer);
 }
 
-/** The node's answer or a problem, in the form that the page's scripts get from the API. */
+/**
+ * Asks a node, and returns its answer or the problem, in the same shape that the page's scripts get
+ * from the API.
+ */
 async function askForPage<T>(
   live: Registered["live"],
   request: NodeRequest,

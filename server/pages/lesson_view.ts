@@ -24,7 +24,10 @@ export async function lessonsView(
   return islandPage(state, "learn", kind === "lessons" ? "Learn" : "Find the bug", props);
 }
 
-/** The lesson named in the URL, or with `null` a page that opens any. Throws a 404. */
+/**
+ * Returns the page of the lesson that the URL names, or throws a 404. If `all` is null, returns the
+ * page on which users open a lesson of their own.
+ */
 export async function lessonView(
   { state, params }: RouteContext,
   list: string,

@@ -1,4 +1,6 @@
-/** The lessons and the exercises that come with the program, in the order of the lists. */
+/**
+ * The lessons and exercises that come with the program, in the order in which the pages list them.
+ */
 import { type Lesson, readLesson } from "../../islands/lesson/lesson.ts";
 import damaged from "../../static/bugs/damaged.json" with { type: "json" };
 import earlyYes from "../../static/bugs/early-yes.json" with { type: "json" };
@@ -31,7 +33,10 @@ import vectorClocks from "../../static/lessons/vector-clocks.json" with { type: 
 import virtualNodes from "../../static/lessons/virtual-nodes.json" with { type: "json" };
 
 export interface Chapter {
-  /** Null for the lesson that comes before the protocols. */
+  /**
+   * The chapter's title; null for the introductory lesson, which comes before the chapters on
+   * protocols.
+   */
   readonly title: string | null;
   /** The view of the front page that shows the chapter's protocol. */
   readonly view?: string;
@@ -39,8 +44,9 @@ export interface Chapter {
 }
 
 /**
- * The goal, and then the five protocols. Each lesson uses only the terms that it explains itself, or that
- * an earlier one explained. `tools/record_previews.ts` takes each lesson's picture for the map.
+ * The chapters of the course: Dynamo's goal, and then its five protocols. Each lesson uses only
+ * terms that it explains itself, or that an earlier lesson explained. `tools/record_previews.ts`
+ * records each lesson's preview for the course map.
  */
 export const CHAPTERS: readonly Chapter[] = [
   { title: null, files: [alwaysWriteable] },
@@ -65,10 +71,13 @@ export const CHAPTERS: readonly Chapter[] = [
 
 export const LESSONS: readonly Lesson[] = CHAPTERS.flatMap(({ lessons }) => lessons);
 
-/** Exercises that name their bug, and play like lessons. They also have an address below `/learn`. */
+/**
+ * The exercises that name their bug and play like lessons. They are also served directly below
+ * `/learn`.
+ */
 export const WORKED_EXERCISES: readonly Lesson[] = [originalBug, tombstones].map(readLesson);
 
-/** Exercises: each has a deliberate bug. */
+/** All exercises. Each shows nodes with a deliberate bug. */
 export const EXERCISES: readonly Lesson[] = [
   ...WORKED_EXERCISES,
   ...[earlyYes, vectorClockPerNode, noQuorum, zombie, damaged, lostHint, halfARecord, reusedName]

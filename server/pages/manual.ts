@@ -13,13 +13,14 @@ function read(file: string) {
 }
 
 const markdown = new Marked({
-  // Pictures are part of the page, so that it is one file on a static site too.
+  // Embed the pictures as data URLs, so that the page is a single file on a static site too.
   walkTokens(token) {
     if (token.type !== "image") return;
     token.href = `data:image/png;base64,${read(token.href).toString("base64")}`;
   },
   renderer: {
-    // The rest of the manual has no address here, so its file is named.
+    // The dashboard does not serve the other pages of the manual, so a link to one shows its file
+    // name.
     link({ href, tokens }) {
       const text = this.parser.parseInline(tokens);
       const [, name] = /^([\w-]+)\.md/.exec(href) ?? [];
@@ -31,7 +32,7 @@ const markdown = new Marked({
   },
 });
 
-/** The HTML of one of {@link MANUAL_PAGES}. */
+/** Returns the HTML of one of the {@link MANUAL_PAGES}. */
 export function manualPage(name: string): string {
   return markdown.parse(read(`${name}.md`).toString(), { async: false });
 }

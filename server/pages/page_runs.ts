@@ -2,7 +2,10 @@ import { VERSION } from "../../nodes/system/version.ts";
 import type { RunScripts } from "../../islands/experiments/page_runs/page_run.tsx";
 import type { State } from "../define.ts";
 
-/** What pages need to run experiments themselves; null if the dashboard runs them. */
+/**
+ * Returns the workers that a page needs to run experiments in the browser; null if the dashboard
+ * runs them, or bundling failed.
+ */
 export async function pageRunScripts({ isStatic, assets }: State): Promise<RunScripts | null> {
   const { scriptOf } = await assets;
   const [runs, points] = [scriptOf("run_worker"), scriptOf("points_worker")];

@@ -1,4 +1,4 @@
-/** The stage, for both routes that respond with it. */
+/** The page with the simulated cluster (the stage), for both routes that respond with it. */
 import SimulatePage, { type SimulatePageProps } from "../../islands/simulate.tsx";
 import type { RouteContext } from "../define.ts";
 import type { PageResponse } from "../fresh/fresh.ts";
@@ -11,7 +11,8 @@ export async function stageView(
   const { scriptOf } = await state.assets;
   const real = state.clusters.list().map(({ live }) => live.summary())
     .find((each) => each.state !== "ending");
-  // A put from here would overwrite a key of an attached cluster's users.
+  // Offer no node of an attached cluster: the page's example put would overwrite a key of its
+  // users.
   const node = real?.isAttached ? undefined : real?.nodes.find((each) => each.state === "running");
   const cluster = real === undefined
     ? null

@@ -1,4 +1,7 @@
-/** The run that is running: its process, its points so far, and their way to the disk. */
+/**
+ * The run of an experiment that is in progress. It starts the process that computes the run's
+ * *points* (its units of work), collects their results, and stores each.
+ */
 import type { RunShare } from "../../contract/run_api.ts";
 import type { Prepared } from "../../lib/experiments/experiment.ts";
 import { type PointResult, readPoint } from "../../lib/experiments/report/result.ts";
@@ -10,7 +13,7 @@ import type { RunRecord } from "./run_record.ts";
 /** Starts a process that computes points: `points_child.ts`, or a fake one in tests. */
 export type StartPoints = (order: Order, onMessage: (message: Message) => void) => PointsChild;
 
-/** The largest run that is kept, compressed. The command line has no such limit. */
+/** The most compressed bytes that are kept of one run. The command line has no such limit. */
 const RUN_BYTES_MAX = 67_108_864;
 
 export const POINT = "point/";
@@ -19,13 +22,13 @@ interface ActiveRunOptions {
   readonly record: RunRecord;
   readonly prepared: Prepared;
   readonly store: RunStore<RunRecord>;
-  /** Computed earlier, but not stored yet. */
+  /** The points that an earlier attempt computed, but could not store. */
   readonly unstored: readonly PointResult[];
   readonly workers: number;
   readonly start: StartPoints;
-  /** Resolves when the end is recorded. */
+  /** Resolves when the end of the run has been recorded. */
   readonly concluded: Promise<void>;
-  /** Called for every point and for progress in between. */
+  /** Called for every finished point, and for progress in between. */
   readonly onChange: () => void;
 }
 
@@ -34,9 +37,9 @@ export class ActiveRun {
   readonly prepared: Prepared;
   readonly points: PointResult[] = [];
   share: RunShare;
-  /** Of its points on the disk. */
+  /** The bytes that the run's points take on the disk. */
   bytes: number;
-  /** Resolves with why it ended early, or null. */
+  /** Resolves when the run has ended, with the reason if it failed, and otherwise with null. */
   readonly ended: Promise<string | null>;
   readonly concluded: Promise<void>;
   readonly #options: ActiveRunOptions;
@@ -61,7 +64,10 @@ export class ActiveRun {
     return performance.now() - this.#startedMs;
   }
 
-  /** Points in progress are lost, finished ones are kept. `ended` resolves soon. */
+  /**
+   * Stops the run, so that `ended` resolves soon. Finished points are kept, and points in progress
+   * are lost.
+   */
   stop(): void {
     this.#isStopped = true;
     this.#child?.stop();
@@ -93,7 +99,7 @@ export class ActiveRun {
   }
 
   async #keep(point: PointResult): Promise<void> {
-    // After a failure, further points stay in memory.
+    // Once storing has failed, later points are kept only in memory.
     if (this.#storeFailure !== null) return;
     try {
       this.bytes += await this.#options.store.write(this.id, `${POINT}${point.index}`, point);

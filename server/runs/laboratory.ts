@@ -1,7 +1,7 @@
 /**
- * The experiments of the dashboard: the catalogue, and the runs. It is loaded when somebody first asks
- * for it, because the catalogue brings the simulator and the plots with it, which would double the time
- * that the dashboard needs to start.
+ * The experiments of the dashboard: the catalogue, and the runs. This module is loaded on first
+ * use, because the catalogue imports the simulator and the plots, which would double the
+ * dashboard's start time.
  */
 import type {
   ChapterView,
@@ -30,7 +30,9 @@ import { Runs } from "./runs.ts";
 import { STARTING_POINTS } from "./starting_points.ts";
 import { fileOfPlan } from "../../lib/experiments/questions/plan_file.ts";
 
-/** From runs with the defaults: see docs/experiments.md. */
+/**
+ * The preview of each experiment, recorded from a run with its defaults; see docs/experiments.md.
+ */
 const PICTURES = readPictures(pictures);
 
 export class Laboratory {
@@ -38,7 +40,7 @@ export class Laboratory {
 
   private constructor(readonly runs: Runs, private readonly engines: readonly Engine[]) {}
 
-  /** `engines`: those that are offered. */
+  /** Opens the laboratory with the runs in `store`. It offers only the given `engines`. */
   static async open(
     store: RunStore<RunRecord>,
     start: StartPoints,
@@ -49,7 +51,7 @@ export class Laboratory {
     return new Laboratory(await Runs.open({ store, start, workers }), engines);
   }
 
-  /** The catalogue, with estimates for this machine. */
+  /** Returns the catalogue of experiments, with their estimated durations on this machine. */
   experiments(): ExperimentView[] {
     return CATALOGUE.map((experiment) => {
       const engines = experiment.engines.filter((engine) => this.engines.includes(engine));
@@ -64,7 +66,7 @@ export class Laboratory {
     });
   }
 
-  /** Throws a 404 {@link ProblemError}. */
+  /** Returns the experiment with this name. Throws a 404 {@link ProblemError} if there is none. */
   experiment(name: string): ExperimentView {
     const experiment = this.experiments().find((each) => each.name === name);
     if (experiment === undefined) {
@@ -73,7 +75,10 @@ export class Laboratory {
     return experiment;
   }
 
-  /** What a run would do. Throws a 400 {@link ProblemError} that names the fields. */
+  /**
+   * Returns the estimate for a run without starting it. Throws a 400 {@link ProblemError} that
+   * names invalid fields.
+   */
   outlook(body: RunBody): Promise<RunOutlook> {
     return withFieldErrors(() => this.runs.outlook(planOf(body)));
   }
@@ -83,7 +88,7 @@ export class Laboratory {
     return withFieldErrors(() => this.runs.add(planOf(body)));
   }
 
-  /** The catalogue as its page shows it. */
+  /** Returns the catalogue in the chapters that its page shows. */
   chapters(): ChapterView[] {
     const views = new Map(this.experiments().map((view) => [view.name, view]));
     const others = CHAPTERS.map(({ title, experiments }) => ({
@@ -112,13 +117,16 @@ export class Laboratory {
     return PICTURES[name] ?? null;
   }
 
-  /** The runs of experiments that are not in the catalogue. */
+  /** Returns the runs of users' own experiments, which are not in the catalogue. */
   ownRuns(): RunView[] {
     const names = new Set(CATALOGUE.map(({ name }) => name));
     return this.runs.list().filter(({ experiment }) => !names.has(experiment));
   }
 
-  /** The text of a run's own experiment; without one, the original's question. */
+  /**
+   * Returns the JSON text of the user's experiment behind a run. Without a run, or for a run from
+   * the catalogue, returns the workbench's first starting point.
+   */
   descriptionOf(run: string | null): string {
     const file = run === null
       ? null
@@ -126,13 +134,13 @@ export class Laboratory {
     return file ?? JSON.stringify(STARTING_POINTS[0]?.question, null, 2);
   }
 
-  /** The report of a run, or of its points so far; null before the first one. */
+  /** Returns the report of a run, or of its points so far; null before its first point is done. */
   async report(id: string): Promise<ReportView | null> {
     const result = await this.runs.result(id);
     return result === null ? null : reportView(await this.runs.evidence(id));
   }
 
-  /** Two runs side by side. Throws {@link ProblemError} unless they are of the same experiment. */
+  /** Compares two runs. Throws {@link ProblemError} unless they are of the same experiment. */
   async comparison(a: string, b: string): Promise<ComparisonView> {
     const [first, second] = [await this.runs.evidence(a), await this.runs.evidence(b)];
     if (first.result.experiment !== second.result.experiment) {
@@ -145,7 +153,10 @@ export class Laboratory {
     return comparisonView(first.experiment, [a, first.result], [b, second.result]);
   }
 
-  /** A file of a run. Throws a 404 {@link ProblemError}. */
+  /**
+   * Returns the response with a file of a run. Throws a 404 {@link ProblemError} if there is no
+   * such file.
+   */
   file(id: string, name: string): Promise<Response> {
     return runFile(this.runs, id, name);
   }

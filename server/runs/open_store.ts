@@ -1,9 +1,10 @@
 /**
- * Opens the database of the runs.
+ * Opens the database of the experiments' runs.
  *
- * By default it is below `data/`: in a clone, where Git ignores it, or for the npm package in the working
- * directory. So it is easy to find, and deleting the directory deletes all runs. If that directory cannot
- * be written, or another dashboard has it, runs are kept in memory until this dashboard ends.
+ * By default it is below `data/`: in a clone, where Git ignores that folder, or in the working
+ * directory for the npm package. So it is easy to find, and deleting the directory deletes all
+ * runs. If that directory cannot be written, or another dashboard uses it, runs are kept in memory
+ * until this dashboard ends.
  */
 import { resolve } from "node:path";
 import { RunStore } from "./run_store.ts";
@@ -13,7 +14,10 @@ import type { RunRecord } from "./run_record.ts";
 
 const DEFAULT_DIRECTORY = resolve(IS_PACKAGE ? "." : ownPath("."), "data", "dashboard");
 
-/** Throws {@link StorageError} if a given directory cannot be used. */
+/**
+ * Opens the store of runs. Throws {@link StorageError} only if an explicitly given directory cannot
+ * be used.
+ */
 export async function openRunStore(
   directory: string | undefined,
   report: (line: string) => void,

@@ -1,4 +1,4 @@
-/** The dashboard's side of a process that computes points. */
+/** Starts and follows the child process that computes the points of a run (`points_process.ts`). */
 import { fileURLToPath } from "node:url";
 import { sendSignal } from "../../cluster/launcher/node_process.ts";
 import { readLines } from "../../cluster/launcher/text_lines.ts";
@@ -7,16 +7,25 @@ import { LineSplitter } from "../../nodes/rpc/line_splitter.ts";
 import type { Message, Order } from "./points_messages.ts";
 
 const PROGRAM = fileURLToPath(childUrl("server/runs/points_process.ts"));
-/** The longest point as JSON. */
+/** The longest JSON of one point's result that is accepted from the process. */
 const POINT_CHARACTERS_MAX = 67_108_864;
 const STDERR_LINES_MAX = 20;
-/** A live cluster needs a moment to end; after this time the process is killed. */
+/**
+ * A process that has not ended this long after a stop is killed. It may need a moment to end a live
+ * cluster.
+ */
 const STOP_TIMEOUT_MS = 8_000;
 
 export interface PointsChild {
-  /** Why it ended early; null if it computed every point, or was stopped. Never rejects. */
+  /**
+   * Resolves when the process has ended: with null if it computed every point or was stopped, and
+   * otherwise with the reason. Never rejects.
+   */
   readonly ended: Promise<string | null>;
-  /** Points in progress are lost. `ended` resolves once the process is gone. */
+  /**
+   * Stops the process, which loses the points in progress. `ended` resolves once the process is
+   * gone.
+   */
   stop(): void;
 }
 
@@ -30,7 +39,8 @@ export function startPoints(order: Order, onMessage: (message: Message) => void)
     stderr: "piped",
   }).spawn();
   const input = child.stdin.getWriter();
-  // The process may end before it reads its order. Its exit then says why.
+  // The write fails if the process ends before it reads its input. Its exit then reports the
+  // reason.
   input.write(new TextEncoder().encode(JSON.stringify(order) + "\n")).catch(() => {});
   let timer: ReturnType<typeof setTimeout> | undefined;
   let isStopped = false;

@@ -1,12 +1,18 @@
-/** What a process that computes points is told, and what it says: one JSON value a line. */
+/**
+ * The messages between the dashboard and the process that computes points. Each is one line of
+ * JSON.
+ */
 import type { PointResult } from "../../lib/experiments/report/result.ts";
 import type { RunProgress } from "../../lib/experiments/runner.ts";
 import type { RunPlan } from "../../lib/experiments/run_plan.ts";
 
-/** The only line on its standard input. When the input closes, the process stops. */
+/**
+ * The work for the process, sent as the only line on its standard input. When that input closes,
+ * the process stops.
+ */
 export interface Order {
   readonly plan: RunPlan;
-  /** Points that an earlier process has computed. */
+  /** The indexes of the points that an earlier process has already computed. */
   readonly done: readonly number[];
   readonly workers: number;
 }
@@ -14,5 +20,5 @@ export interface Order {
 export type Message =
   | { readonly point: PointResult }
   | { readonly progress: RunProgress }
-  /** The last message. `failure` is null if no point failed. */
+  /** The last message of the process. `failure` is null if no point failed. */
   | { readonly ended: { readonly failure: string | null } };

@@ -1,6 +1,7 @@
 /**
- * A process of its own for the points of a run, started by `points_child.ts`. So the dashboard stays
- * responsive, live measurements are not disturbed by it, and stopping always works.
+ * The process that computes the points of a run, started by `points_child.ts`. With a separate
+ * process, the dashboard stays responsive and does not disturb live measurements, and a run can
+ * always be stopped.
  */
 import { preparePlan } from "../../lib/experiments/prepare.ts";
 import { PointFailure, type RunProgress } from "../../lib/experiments/runner.ts";
@@ -17,7 +18,10 @@ function say(message: Message): void {
   while (bytes.length > 0) bytes = bytes.subarray(Deno.stdout.writeSync(bytes));
 }
 
-/** Resolves with the order. `closed` is called when the input ends, which is when to stop. */
+/**
+ * Reads the order from the standard input. `closed` is called when the input ends, which is the
+ * signal to stop.
+ */
 async function readOrder(closed: () => void): Promise<Order> {
   const reader = Deno.stdin.readable.pipeThrough(
     new TextDecoderStream("utf-8", { ignoreBOM: true }),
@@ -33,7 +37,8 @@ async function readOrder(closed: () => void): Promise<Order> {
 }
 
 async function main(): Promise<void> {
-  // Ctrl-C on a terminal reaches every process of the group. The dashboard ends this one.
+  // Ignore Ctrl-C, which a terminal sends to the whole process group. The dashboard ends this
+  // process itself.
   Deno.addSignalListener("SIGINT", () => {});
   const stop = new AbortController();
   const { plan, done, workers } = await readOrder(() => stop.abort());

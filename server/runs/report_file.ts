@@ -1,4 +1,7 @@
-/** A file of a report as an answer: browsers show reports and plots, and save data. */
+/**
+ * Serves the files of a report, so that browsers show the report and its plots, but download its
+ * data.
+ */
 import { createHash } from "node:crypto";
 
 const TYPES: Readonly<Record<string, string>> = {
@@ -8,7 +11,9 @@ const TYPES: Readonly<Record<string, string>> = {
   svg: "image/svg+xml",
 };
 
-/** `savedAs` is the name under which a browser saves it. */
+/**
+ * Returns the response with a report's file. `savedAs` is the name under which a browser saves it.
+ */
 export function reportFile(name: string, text: string, savedAs: string): Response {
   const kind = name.slice(name.lastIndexOf(".") + 1);
   const headers: Record<string, string> = { "content-type": TYPES[kind] ?? "text/plain" };
@@ -18,7 +23,9 @@ export function reportFile(name: string, text: string, savedAs: string): Respons
   return new Response(text, { headers });
 }
 
-/** A report has its own style sheet, and loads and runs nothing. */
+/**
+ * Returns a content security policy that allows the report's inline style sheet and nothing else.
+ */
 function policyFor(html: string): string {
   const style = /<style>([\s\S]*?)<\/style>/.exec(html)?.[1] ?? "";
   const hash = createHash("sha256").update(style).digest("base64");

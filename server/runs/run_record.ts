@@ -12,22 +12,27 @@ export interface RunRecord {
   readonly points: { readonly done: number; readonly total: number };
   readonly checks: readonly Check[];
   readonly notChecked?: readonly NotChecked[];
-  /** Estimated when it was made, without regard to this machine. */
+  /**
+   * The duration that was estimated when the run was created, not adjusted to this machine's speed.
+   */
   readonly expectedMs: number;
   readonly createdAt: string;
   readonly startedAt: string | null;
-  /** The release that began it. Up to 0.2.0, records have none. */
+  /** The release that began the run. Records of releases up to 0.2.0 lack it. */
   readonly version?: string;
-  /** Without the time since the current start. */
+  /** The time that the run has taken, not counting the attempt that is in progress. */
   readonly durationMs: number;
   readonly failure: string | null;
-  /** Size of its documents in the database. */
+  /** The bytes that the run's documents take in the database. */
   readonly bytes: number;
 }
 
 export const isOpen = ({ state }: RunRecord) => state === "queued" || state === "running";
 
-/** `share` and `elapsedMs` are those of a run that is running now. */
+/**
+ * Returns the run as the API shows it. For a run in progress, `share` is its progress, and
+ * `elapsedMs` the time of its current attempt.
+ */
 export function viewOf(record: RunRecord, share?: RunShare, elapsedMs = 0): RunView {
   const { id, plan, points } = record;
   return {

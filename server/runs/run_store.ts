@@ -1,10 +1,10 @@
 /**
- * The runs that the dashboard keeps, in Deno KV. Each run is one small record, and documents of any
- * size: its points while it is not complete, and its result.
+ * Stores the dashboard's runs in Deno KV. Each run has one small record, and documents of any size:
+ * its points while it is unfinished, and its result.
  *
- * Deno KV limits values to 64 KiB, so a document is compressed and split into chunks. The chunks of a
- * new version are written first; then one commit makes it the current one. So a crash leaves the old or
- * the new version.
+ * Deno KV limits values to 64 KiB, so a document is compressed and split into chunks. The chunks of
+ * a new version are written first, and then one commit makes that version current. So a crash
+ * leaves either the old or the new version.
  */
 import { join } from "node:path";
 import { promisify } from "node:util";
@@ -16,13 +16,13 @@ import { StorageError } from "../../nodes/storage/storage.ts";
 
 const DATABASE = "runs.sqlite3";
 const CHUNK_BYTES = 60_000;
-/** A commit may have 800 KiB. */
+/** The most chunks in one commit, which Deno KV limits to 800 KiB. */
 const CHUNKS_PER_COMMIT = 12;
 const DELETES_PER_COMMIT = 500;
 
-/** What the store needs to know of a run; the rest is the caller's. */
+/** The only field of a run that the store interprets. It stores the other fields as they are. */
 interface Numbered {
-  /** Numbered from 1. A number is never used twice. */
+  /** The run's number, counted from 1. A number is never used twice. */
   readonly id: number;
 }
 
@@ -35,14 +35,15 @@ interface DocumentHead {
 export class RunStore<R extends Numbered> {
   private constructor(
     private readonly kv: Deno.Kv,
-    /** The directory; null if the runs are kept in memory only. */
+    /** The directory of the database; null if the runs are kept in memory only. */
     readonly directory: string | null,
     private readonly release: () => void,
   ) {}
 
   /**
-   * Opens the store in this directory; null: in memory. A damaged file is renamed and reported. Throws
-   * {@link StorageError}, `in-use` if another dashboard has the directory.
+   * Opens the store in this directory, or in memory if it is null. A damaged file is renamed and
+   * reported. Throws {@link StorageError}, with the code `in-use` if another dashboard uses the
+   * directory.
    */
   static async open<R extends Numbered>(
     directory: string | null,
@@ -72,7 +73,7 @@ export class RunStore<R extends Numbered> {
 
   // All methods throw a StorageError if the disk fails.
 
-  /** All runs, by number. */
+  /** Returns all runs, in order of their numbers. */
   list(): Promise<R[]> {
     return guarded(async () => {
       const found = await Array.fromAsync(this.kv.list<R>({ prefix: ["run"] }));
@@ -80,7 +81,7 @@ export class RunStore<R extends Numbered> {
     });
   }
 
-  /** The highest number that was ever used. */
+  /** Returns the highest number that a run has ever had. */
   lastId(): Promise<number> {
     return guarded(async () => (await this.kv.get<number>(["last"])).value ?? 0);
   }
@@ -94,7 +95,8 @@ export class RunStore<R extends Numbered> {
 
   remove(id: number): Promise<void> {
     return guarded(async () => {
-      // The mark stays until everything is deleted, also if that is interrupted.
+      // The "deleted" entry stays until everything is gone, so the next opening finishes an
+      // interrupted removal.
       await this.kv.atomic().delete(["run", id]).set(["deleted", id], true).commit();
       await this.deleteAll(["document", id]);
       await this.deleteAll(["chunk", id]);
@@ -126,7 +128,7 @@ export class RunStore<R extends Numbered> {
     });
   }
 
-  /** Null if the run has no such document. */
+  /** Returns a document of the run; null if it has no document with this name. */
   read(id: number, name: string): Promise<unknown> {
     return guarded(async () => {
       const head = (await this.kv.get<DocumentHead>(["document", id, name])).value;
@@ -134,7 +136,7 @@ export class RunStore<R extends Numbered> {
     });
   }
 
-  /** All documents whose name begins with `prefix`. */
+  /** Returns all documents of the run whose names begin with `prefix`. */
   readAll(id: number, prefix: string): Promise<unknown[]> {
     return guarded(async () => {
       const heads = await this.heads(id, prefix);
@@ -169,7 +171,7 @@ export class RunStore<R extends Numbered> {
     const whole = new Uint8Array(bytes);
     let at = 0;
     const prefix = ["chunk", id, name, version];
-    // Later chunks can be left from a write that failed.
+    // Read only the document's own chunks: a failed write may have left more with the same version.
     const range = { prefix, end: [...prefix, chunks] };
     for await (const { value } of this.kv.list<Uint8Array>(range, { batchSize: 10 })) {
       whole.set(value, at);

@@ -6,7 +6,7 @@ import { jsonLine } from "../../lib/text/json_text.ts";
 import type { RunView } from "../../contract/run_api.ts";
 import type { Runs } from "./runs.ts";
 
-/** If more events than this wait for a slow reader, progress in between is left out. */
+/** If more events than this are queued for a slow reader, updates of progress are skipped. */
 const WAITING_MAX = 16;
 
 export function runStream(runs: Runs, id: string): ReadableStream<Uint8Array> {
@@ -23,7 +23,8 @@ export function runStream(runs: Runs, id: string): ReadableStream<Uint8Array> {
         controller.close();
       };
       const now = runs.find(id);
-      // Subscribes first: an ended run closes the stream at once.
+      // Subscribe before the first send, because sending an ended run unsubscribes and closes the
+      // stream.
       unsubscribe = runs.subscribe(id, send);
       send(now);
     },

@@ -28,12 +28,12 @@ import { isOpen, type RunRecord, viewOf } from "./run_record.ts";
 
 const RUNS_MAX = 200;
 const QUEUED_MAX = 20;
-/** Of all runs together, compressed. */
+/** The most compressed bytes that all kept runs may take together. */
 const BYTES_MAX = 1_073_741_824;
 const RESULT = "result";
-/** To start the process of a run. */
+/** The estimated time to start the process of a run. */
 const START_MS = 500;
-/** Shorter runs say little about the machine. */
+/** Only runs that were expected to take at least this long are used to calibrate the estimates. */
 const TELLING_MS = 2_000;
 const SLOWNESS_RUNS = 9;
 const UNRECORDED_VERSION = "0.2.0 or earlier";
@@ -41,7 +41,7 @@ const UNRECORDED_VERSION = "0.2.0 or earlier";
 interface RunsOptions {
   readonly store: RunStore<RunRecord>;
   readonly start: StartPoints;
-  /** Cores for one run. */
+  /** The number of CPU cores that one run may use. */
   readonly workers: number;
 }
 
@@ -54,12 +54,14 @@ type Listener = (view: RunView) => void;
 
 export class Runs {
   readonly #records = new Map<number, RunRecord>();
-  /** Points that could not be stored, by run: while the dashboard runs, nothing is lost. */
+  /**
+   * The points of failed runs, by run. They may not have been stored, so they are kept in memory.
+   */
   readonly #unstored = new Map<number, readonly PointResult[]>();
   readonly #listeners = new Map<number, Set<Listener>>();
   #lastId: number;
   #active: ActiveRun | null = null;
-  /** Resolves when the queue is empty. */
+  /** Resolves when the queue is empty; null while no run is being processed. */
   #working: Promise<void> | null = null;
   #isClosing = false;
 
@@ -67,7 +69,10 @@ export class Runs {
     this.#lastId = lastId;
   }
 
-  /** Reads the kept runs. Those that were open when the last dashboard ended are now stopped. */
+  /**
+   * Loads the stored runs. Runs that were queued or running when the last dashboard ended become
+   * stopped.
+   */
   static async open(options: RunsOptions): Promise<Runs> {
     const { store } = options;
     const runs = new Runs(options, await store.lastId());
@@ -77,24 +82,27 @@ export class Runs {
     return runs;
   }
 
-  /** Where the runs are kept; null if only in memory. */
+  /** The directory in which the runs are stored; null if they are only in memory. */
   get directory(): string | null {
     return this.options.store.directory;
   }
 
-  /** Newest first. */
+  /** Returns all runs, newest first. */
   list(): RunView[] {
     return [...this.#records.values()].toSorted((a, b) => b.id - a.id).map((run) =>
       this.#view(run)
     );
   }
 
-  /** Throws a 404 {@link ProblemError}. */
+  /** Returns the run with this id. Throws a 404 {@link ProblemError} if there is none. */
   find(id: string): RunView {
     return this.#view(this.#record(id));
   }
 
-  /** The result, of the points so far if the run is not complete; null before the first point. */
+  /**
+   * Returns the run's result, from its points so far if it is unfinished; null before its first
+   * point.
+   */
   async result(id: string): Promise<Result | null> {
     const record = this.#record(id);
     const active = this.#active;
@@ -104,12 +112,15 @@ export class Runs {
     const { store } = this.options;
     const stored = await store.read(record.id, RESULT);
     if (stored !== null) return readResult(stored);
-    // The last dashboard was killed while the run was running.
+    // No result is stored if the last dashboard was killed during the run, so use its stored
+    // points.
     const points = (await store.readAll(record.id, POINT)).map(readPoint);
     return points.length === 0 ? null : resultFrom(record, preparePlan(record.plan), points);
   }
 
-  /** The description of an experiment that is not in the catalogue. */
+  /**
+   * Returns the JSON of the user's experiment behind a run; undefined for one from the catalogue.
+   */
   definition(id: string): string | undefined {
     return this.#record(id).plan.definition;
   }
@@ -118,14 +129,20 @@ export class Runs {
     return experimentOf(this.#record(id).plan);
   }
 
-  /** The experiment and its result so far. Throws a 404 {@link ProblemError} before the first point. */
+  /**
+   * Returns the run's experiment and its result so far. Throws a 404 {@link ProblemError} before
+   * its first point.
+   */
   async evidence(id: string): Promise<Evidence> {
     const result = await this.result(id);
     if (result === null) throw new ProblemError("not-found", `Run ${id} has no finished point yet`);
     return { experiment: this.experiment(id), result };
   }
 
-  /** What the run would do. Throws `ParameterError`. */
+  /**
+   * Returns the estimate for a run without starting it. Throws `ParameterError` for an invalid
+   * plan.
+   */
   outlook(plan: RunPlan): RunOutlook {
     const prepared = preparePlan(plan);
     const { command } = environmentOf(plan, null);
@@ -138,7 +155,10 @@ export class Runs {
     };
   }
 
-  /** Throws `ParameterError` if a question cannot fit. Its process will have the same heap as this one. */
+  /**
+   * Estimates the memory of a user's simulated experiment, and throws `ParameterError` if it cannot
+   * fit. Its process will have the same heap limit as the dashboard.
+   */
   #requireMemory(prepared: Prepared): Pick<RunOutlook, "estimateBytes" | "warning"> {
     if (prepared.definition === undefined || prepared.engine === "live") return {};
     const points = pointsOf(prepared.pointCount);
@@ -207,7 +227,7 @@ export class Runs {
     this.#unstored.delete(number);
   }
 
-  /** Calls the listener after every change of the run. Returns a function that ends that. */
+  /** Calls the listener after every change of the run. Returns a function that unsubscribes. */
   subscribe(id: string, listener: Listener): () => void {
     const { id: number } = this.#record(id);
     const listeners = this.#listeners.get(number) ?? new Set();
@@ -231,7 +251,7 @@ export class Runs {
   #work(): void {
     this.#working ??= this.#workThrough().finally(() => {
       this.#working = null;
-      // One may have been added just now.
+      // A run may have been queued after the loop found the queue empty.
       if (this.#nextQueued() !== undefined) this.#work();
     });
   }
@@ -255,7 +275,7 @@ export class Runs {
       prepared = preparePlan(record.plan);
     } catch (error) {
       if (!(error instanceof ParameterError)) throw error;
-      // This version's catalogue no longer has the experiment as it was.
+      // The run's plan is not valid for the experiment as this release defines it.
       return await this.#keep({ ...record, state: "failed", failure: error.message });
     }
     const { version = UNRECORDED_VERSION, points: { done, total } } = record;
@@ -281,7 +301,9 @@ export class Runs {
     resolve();
   }
 
-  /** Stores the result and the new state. What cannot be stored stays in memory. */
+  /**
+   * Stores the result and the final state of a run. Points that cannot be stored stay in memory.
+   */
   async #conclude(record: RunRecord, active: ActiveRun, failure: string | null): Promise<void> {
     const { store } = this.options;
     const { points, prepared, elapsedMs } = active;
@@ -313,13 +335,15 @@ export class Runs {
     await this.#keep(ended);
   }
 
-  /** Corrected by how long earlier runs took on this machine. */
+  /** Estimates the duration of a run, adjusted by how long earlier runs took on this machine. */
   #estimateMs(prepared: Prepared): number {
     const expected = estimateMs(prepared, this.options.workers);
     return Math.round(START_MS + expected * this.#slowness());
   }
 
-  /** The median of real and expected time in the latest runs that were long enough to tell. */
+  /**
+   * Returns the median ratio of real to expected duration in the latest runs that were long enough.
+   */
   #slowness(): number {
     const ratios = [...this.#records.values()]
       .filter(({ state, expectedMs }) => state === "done" && expectedMs >= TELLING_MS)
@@ -356,14 +380,17 @@ export class Runs {
     for (const listener of this.#listeners.get(id) ?? []) listener(this.#view(record));
   }
 
-  /** Throws a 507 {@link ProblemError} if the disk fails; then nothing has changed. */
+  /**
+   * Stores and publishes the record. If the disk fails, throws a 507 {@link ProblemError} and
+   * changes nothing.
+   */
   async #save(record: RunRecord): Promise<void> {
     await storing(() => this.options.store.save(record));
     this.#records.set(record.id, record);
     this.#announce(record.id);
   }
 
-  /** Changes the record in any case, and stores it if the disk allows. */
+  /** Updates and publishes the record in memory, and also stores it if the disk allows. */
   async #keep(record: RunRecord): Promise<void> {
     this.#records.set(record.id, record);
     this.#announce(record.id);
@@ -413,7 +440,7 @@ function resultFrom(
   });
 }
 
-/** The state of a run that was open when its dashboard ended. */
+/** Returns the record of a run that was queued or running when its dashboard ended, as stopped. */
 async function interrupted(store: RunStore<RunRecord>, record: RunRecord): Promise<RunRecord> {
   const done = (await store.readAll(record.id, POINT)).length;
   return { ...record, state: "stopped", points: { ...record.points, done } };

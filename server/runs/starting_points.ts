@@ -1,4 +1,7 @@
-/** The questions that the workbench offers. Each carries its files, as a page cannot read a path. */
+/**
+ * The example questions that the workbench offers. Each embeds its input files, because a page
+ * cannot read a path.
+ */
 import crashes from "../../examples/crashes.json" with { type: "json" };
 import matrix from "../../examples/regions.csv" with { type: "text" };
 import regions from "../../examples/regions.json" with { type: "json" };
@@ -16,7 +19,7 @@ import partition from "../../lib/experiments/data/partition.json" with { type: "
 import { readYcsb } from "../../lib/readers/ycsb.ts";
 import { readZoneMatrix } from "../../lib/readers/zone_matrix.ts";
 
-/** The workbench opens with the first. */
+/** The examples with their labels. The workbench opens with the first. */
 export const STARTING_POINTS = Object.entries({
   "The original's table": original,
   "Latency up to saturation": saturation,
@@ -35,6 +38,7 @@ export const STARTING_POINTS = Object.entries({
     ...ycsb,
     files: { "ycsb-a.properties": readYcsb(ycsbA), "ycsb-b.properties": readYcsb(ycsbB) },
   },
-  // Its checks name values that a control may take away.
+  // The example's checks are dropped, because they refer to values that the workbench's controls
+  // can remove.
   "A partition": { ...partition, runs: 5, checks: [] },
 }).map(([label, question]) => ({ label, question }));

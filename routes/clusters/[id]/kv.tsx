@@ -4,7 +4,10 @@ import { ClusterView, clusterView } from "../../../server/pages/cluster_view.tsx
 import { readForm } from "../../../server/pages/forms.ts";
 import { writeForPage } from "../../../server/pages/key_forms.ts";
 
-/** A get redirects, so that reloading the page repeats it. A write responds with its result. */
+/**
+ * Handles the form for keys. A get redirects, so that reloading the page repeats it. A write
+ * responds with its result.
+ */
 export const handler = postOnly(async (ctx: RouteContext) => {
   const registered = clusterOf(ctx);
   const form = await readForm(ctx.req);

@@ -2,7 +2,7 @@ import { define, runsOf } from "../../../server/define.ts";
 import { HttpError } from "../../../server/fresh/fresh.ts";
 
 export const handler = define.handlers({
-  /** The actions of a page without scripts. */
+  /** Stops, resumes or deletes a run, for the forms of a page without scripts. */
   async POST(ctx) {
     const runs = await runsOf(ctx);
     const { id = "", act } = ctx.params;

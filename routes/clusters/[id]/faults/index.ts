@@ -11,7 +11,8 @@ export const handler = define.handlers({
     const sent = await readForm(ctx.req);
     if (sent.has("ms")) sent.set("ms", withoutUnit(sent.get("ms") ?? ""));
     const form = formObject(sent, ["ms", "probability"]);
-    // Without scripts the form sends the fields of every kind of fault.
+    // Without scripts, the form sends the fields of every kind of fault, so keep only the chosen
+    // kind's.
     const used: readonly string[] = ["kind", "node", ...fieldsOf(form["kind"])];
     const order = Object.fromEntries(Object.entries(form).filter(([name]) => used.includes(name)));
     await live.beginFault(parse(FaultBody, order));

@@ -15,7 +15,10 @@ export const handler = define.handlers({
 });
 
 const bytes = { schema: { type: "string", format: "binary" } as const };
-/** A value has any media type. openapi-python-client skips a body that has only the wildcard. */
+/**
+ * A value may have any media type. `application/octet-stream` is listed too, because
+ * openapi-python-client skips a body that has only the wildcard.
+ */
 const content = { "application/octet-stream": bytes, "*/*": bytes };
 
 export const openapi: OperationsOf<typeof handler> = {
