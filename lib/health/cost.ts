@@ -48,25 +48,30 @@ export function costOf(
     [...view.members].filter(([id, report]) =>
       isReached(id) && conditions.includes(conditionOf(report))
     ).map(([id]) => id);
-  const [writers, readers] = [membersIn(SERVING), membersIn([...SERVING, ...READ_ONLY])];
+  const writers = membersIn(SERVING);
+  const readers = membersIn([...SERVING, ...READ_ONLY]);
   const lost = new Set(lossOf(view).starts);
   const isComplete = completeIn(view);
   const cost: Record<keyof Cost, RangeView[]> = { unreadable: [], unwritable: [], unsure: [] };
   for (const range of view.ranges) {
     const { primaries, start } = range;
     // A stand-in takes the place of an owner, so there are never more replicas than owners.
-    const replicas = (owners: number, willing: readonly NodeId[]): number => {
-      const standIns = sloppy ? willing.filter((id) => !primaries.includes(id)).length : 0;
+    const replicas = (owners: number, available: readonly NodeId[]): number => {
+      const standIns = sloppy ? available.filter((id) => !primaries.includes(id)).length : 0;
       return Math.min(primaries.length, owners + standIns);
     };
-    const taking = primaries.filter((id) => writers.includes(id)).length;
-    if (taking < pw || replicas(taking, writers) < w) cost.unwritable.push(range);
+    const writingOwners = primaries.filter((id) => writers.includes(id)).length;
+    if (writingOwners < pw || replicas(writingOwners, writers) < w) cost.unwritable.push(range);
     if (lost.has(start)) continue;
-    const counting = primaries.filter((id) => readers.includes(id) && isComplete(id, range)).length;
+    const readingOwners = primaries.filter((id) =>
+      readers.includes(id) && isComplete(id, range)
+    ).length;
     // A get needs at least one owner: only an owner has the older keys, and can say that a key
     // is absent.
-    if (counting < Math.max(1, pr) || replicas(counting, readers) < r) cost.unreadable.push(range);
-    else if (counting < r) cost.unsure.push(range);
+    if (readingOwners < Math.max(1, pr) || replicas(readingOwners, readers) < r) {
+      cost.unreadable
+        .push(range);
+    } else if (readingOwners < r) cost.unsure.push(range);
   }
   return cost;
 }

@@ -11,8 +11,8 @@ import { type Cost, costOf, QUORUM_SETTINGS, type Quorums } from "./cost.ts";
 import { type ClusterView, conditionOf, CONDITIONS, type RangeView, shareOf } from "./health.ts";
 import { namesOf } from "./losses.ts";
 import { otherSideCause } from "./restores.ts";
-import { type Asker, predicated, quotes, sentences, Situation } from "./situation.ts";
-import { type FindingCode, isThin, STEPS } from "./steps.ts";
+import { type Asker, clauseAbout, quotes, sentences, Situation } from "./situation.ts";
+import { type FindingCode, hasRemovedOwner, STEPS } from "./steps.ts";
 import { cautionOf, type StopVerdict, stopVerdict } from "./stopping.ts";
 
 export interface Finding {
@@ -37,7 +37,7 @@ export interface Judgement {
 }
 
 /** A finding whose next step has not been chosen yet. */
-type Seen = Omit<Finding, "next">;
+type Diagnosis = Omit<Finding, "next">;
 
 const ORDER = Object.keys(STEPS) as FindingCode[];
 /**
@@ -50,7 +50,7 @@ const URGENT = ORDER.slice(0, ORDER.indexOf("ranges-lost"));
  */
 const GRAVE: readonly FindingCode[] = ["other-cluster", "transfer-stalled"];
 /** The codes of members' warnings that become findings unchanged, and leave the cluster healthy. */
-const HARMLESS = ORDER.slice(ORDER.indexOf("certificate-expired"));
+const NOT_GRAVE = ORDER.slice(ORDER.indexOf("certificate-expired"));
 
 /**
  * Returns the findings, the gravest first. The cluster is healthy if no finding is grave, and any
@@ -65,18 +65,30 @@ export function findingsOf(view: ClusterView, asker: Asker): Finding[] {
 }
 
 export function judge(view: ClusterView, asker: Asker): Judgement {
-  const it = new Situation(view, asker);
-  const rank = ({ code, grave, share }: Seen): number =>
-    ORDER.indexOf(code) + ORDER.length * (!grave ? 2 : share > 0 || URGENT.includes(code) ? 0 : 1);
-  const seen = [...losses(it), ...outages(it), ...warnings(it)].sort((a, b) => rank(a) - rank(b));
-  const steps = seen.map(({ code, nodes }) => STEPS[code](nodes, it));
-  const findings = seen.map((each, i) => {
+  const situation = new Situation(view, asker);
+  const diagnoses = [...losses(situation), ...outages(situation), ...warnings(situation)].sort((
+    a,
+    b,
+  ) => rankOf(a) - rankOf(b));
+  const steps = diagnoses.map(({ code, nodes }) => STEPS[code](nodes, situation));
+  const findings = diagnoses.map((each, i) => {
     const next = steps[i] as string;
+    // A step that an earlier finding has given already is not repeated.
     const first = next.startsWith("First mend") ? i : steps.indexOf(next);
-    const told = first === i ? next + cautionOf(each, seen, it) : `As for ${seen[first]?.code}.`;
-    return { ...each, next: told };
+    if (first !== i) return { ...each, next: `As for ${diagnoses[first]?.code}.` };
+    return { ...each, next: next + cautionOf(each, diagnoses, situation) };
   });
-  return { findings, onStopping: (id) => stopVerdict(id, seen, it) };
+  return { findings, onStopping: (id) => stopVerdict(id, diagnoses, situation) };
+}
+
+/**
+ * Returns a finding's place in the output. Grave findings that affect requests or are urgent come
+ * first, then the other grave findings, and then the warnings. `ORDER` sorts each of these groups.
+ */
+function rankOf({ code, grave, share }: Diagnosis): number {
+  const place = ORDER.indexOf(code);
+  if (!grave) return 2 * ORDER.length + place;
+  return share > 0 || URGENT.includes(code) ? place : ORDER.length + place;
 }
 
 /**
@@ -86,7 +98,7 @@ export function judge(view: ClusterView, asker: Asker): Judgement {
  */
 export function gravityOf(code: FindingCode): "always" | "sometimes" | "never" {
   if (code === "too-few-members") return "sometimes";
-  if (!HARMLESS.includes(code)) return "always";
+  if (!NOT_GRAVE.includes(code)) return "always";
   return code in SILENCES ? "sometimes" : "never";
 }
 
@@ -111,7 +123,7 @@ export function isHealthy(view: ClusterView, asker: Asker): boolean {
     !findingsOf(view, asker).some(({ grave }) => grave);
 }
 
-function losses({ losses: { lost, doubtful, missing } }: Situation): Seen[] {
+function losses({ losses: { lost, doubtful, missing } }: Situation): Diagnosis[] {
   const extent = ({ starts, share }: typeof doubtful, state: string): string =>
     `${formatShare(share)} of the keys (${plural(starts.length, "range")}) are ${state}`;
   const disks = `the disks of ${namesOf(missing)} are missing`;
@@ -149,25 +161,26 @@ function ownedBy(nodes: readonly NodeId[], { ranges }: ClusterView): RangeView[]
  * Returns the findings about members that cannot serve. Each range in which requests fail is
  * counted in one finding only, that of its first cause.
  */
-function outages(it: Situation): Seen[] {
-  const { view, asker: { config } } = it;
-  const causes = [...conditions(it), ...shortages(it)];
-  const others = [...cuts(it), ...keyLimits(it)];
+function outages(situation: Situation): Diagnosis[] {
+  const { view, asker: { config } } = situation;
+  const causes = [...conditions(situation), ...shortages(situation)];
+  const others = [...cuts(situation), ...keyLimits(situation)];
   if (causes.length === 0) return others;
   const all = costOf(view, config);
-  const told = new Set<RangeView>();
-  const isAlone = others.length === 0 && it.losses.lost.starts.length === 0 &&
-    it.membersIn("claimed").length === 0 &&
-    it.membersIn(null, "recovering", "copies-refused").length > 0;
-  const found = causes.map(({ code, nodes, cause, details }, i): Seen => {
+  const reported = new Set<RangeView>();
+  const isAlone = others.length === 0 && situation.losses.lost.starts.length === 0 &&
+    situation.membersIn("claimed").length === 0 &&
+    situation.membersIn(null, "recovering", "copies-refused").length > 0;
+  const found = causes.map(({ code, nodes, cause, details }, i): Diagnosis => {
     // The last cause takes all remaining ranges: a range whose own owners are well can still
     // fail because the cluster has too few stand-ins or members.
     const isOwn = (range: RangeView): boolean =>
-      !told.has(range) &&
+      !reported.has(range) &&
       (i === causes.length - 1 || range.primaries.some((id) => nodes.includes(id)));
-    const [gets, puts] = [all.unreadable.filter(isOwn), all.unwritable.filter(isOwn)];
+    const gets = all.unreadable.filter(isOwn);
+    const puts = all.unwritable.filter(isOwn);
     const failing = [...new Set([...gets, ...puts])];
-    for (const range of failing) told.add(range);
+    for (const range of failing) reported.add(range);
     // A claimed member still receives requests for its keys, and those requests fail whatever
     // their quorum is.
     const exposed = code === "claimed" ? ownedBy(nodes, view) : [];
@@ -175,7 +188,7 @@ function outages(it: Situation): Seen[] {
         `requests can fail for ${formatShare(shareOf(exposed))} of the keys`;
     const text = sentences(
       cost ? `${cost}, because ${cause}.` : `${cause}.`,
-      i === 0 && whatWorks(all, isAlone, it),
+      i === 0 && whatWorks(all, isAlone, situation),
       ...details,
     );
     const grave = code !== "too-few-members" || failing.length > 0;
@@ -185,7 +198,8 @@ function outages(it: Situation): Seen[] {
 }
 
 function failures(gets: readonly RangeView[], puts: readonly RangeView[], verb: string): string {
-  const [unread, unwritten] = [gets, puts].map((ranges) => formatShare(shareOf(ranges)));
+  const unread = formatShare(shareOf(gets));
+  const unwritten = formatShare(shareOf(puts));
   if (gets.length === 0) {
     return puts.length > 0 ? `${unwritten} of the keys ${verb} be written` : "";
   }
@@ -197,13 +211,16 @@ function failures(gets: readonly RangeView[], puts: readonly RangeView[], verb: 
  * Returns the sentences that say which requests still work. They claim that gets or puts work only
  * if `isAlone`, which means that no finding of another kind makes requests fail.
  */
-function whatWorks(cost: Cost, isAlone: boolean, it: Situation): string {
+function whatWorks(cost: Cost, isAlone: boolean, situation: Situation): string {
   const { unreadable, unwritable, unsure } = cost;
-  const { r } = it.asker.config;
-  const [gets, puts] = [unreadable, unwritable].map(({ length }) => isAlone && length === 0);
-  const worse = gets || puts ? worseCoordinators(cost, it) : [];
+  const { r } = situation.asker.config;
+  const getsWork = isAlone && unreadable.length === 0;
+  const putsWork = isAlone && unwritable.length === 0;
+  const worse = getsWork || putsWork ? worseCoordinators(cost, situation) : [];
   return sentences(
-    gets && puts ? "Gets and puts work." : gets ? "Gets work." : puts && "Puts work.",
+    getsWork && putsWork && "Gets and puts work.",
+    getsWork && !putsWork && "Gets work.",
+    !getsWork && putsWork && "Puts work.",
     worse.length > 0 && `But requests that clients send to ${listed(worse)} can fail.`,
     unsure.length > 0 &&
       `For ${unreadable.length > 0 ? "another " : ""}${
@@ -230,7 +247,8 @@ function worseCoordinators(usual: Cost, { view, asker }: Situation): NodeId[] {
     .map(([id]) => id);
 }
 
-interface Cause extends Pick<Seen, "code" | "nodes"> {
+/** A reason why some members do not serve, before the ranges that it affects are known. */
+interface Cause extends Pick<Diagnosis, "code" | "nodes"> {
   /** The cause as a clause that can follow "because", without a full stop. */
   readonly cause: string;
   readonly details: readonly (string | false)[];
@@ -256,12 +274,13 @@ const SILENCES = {
   "certificate-not-yet-valid": "has a certificate that is not valid yet",
 } as const;
 
-function conditions(it: Situation): Cause[] {
-  const { members } = it.view;
-  const lost = new Set(it.losses.lost.starts);
+/** Returns a cause for each condition that some members are in, with those members. */
+function conditions(situation: Situation): Cause[] {
+  const { members } = situation.view;
+  const lost = new Set(situation.losses.lost.starts);
   const codeOf = (id: NodeId): FindingCode | null => {
     const report = members.get(id) ?? null;
-    if (report === null) return it.asker.silences?.get(id)?.code ?? "down";
+    if (report === null) return situation.asker.silences?.get(id)?.code ?? "down";
     // A member is behind if it has yet to copy ranges that their other owners have.
     const { neverComplete = [], ranges = 0 } = report.recovery;
     const isBehind = ranges > 0 || neverComplete.some((start) => !lost.has(start));
@@ -274,32 +293,34 @@ function conditions(it: Situation): Cause[] {
     if (nodes.length === 0) return [];
     const unaware = nodes.filter((id) => code === "not-ready" && members.get(id)?.ready);
     const details = [
-      ...silence(nodes.filter((id) => !members.get(id)), it),
+      ...silence(nodes.filter((id) => !members.get(id)), situation),
       ...quotes([
-        ...it.warnings(EVIDENCE[code] ?? [code], nodes),
-        ...code === "restoring" ? nodes.map((id) => [id, awaitedBy(id, it)] as const) : [],
+        ...situation.warnings(EVIDENCE[code] ?? [code], nodes),
+        ...code === "restoring" ? nodes.map((id) => [id, awaitedBy(id, situation)] as const) : [],
         ...unaware.map((id) => [id, "it does not take itself for a member"] as const),
       ]),
-      code === "recovering" && progress(nodes, it),
+      code === "recovering" && progress(nodes, situation),
     ];
-    return [{ code, nodes, cause: predicated(nodes, predicate), details }];
+    return [{ code, nodes, cause: clauseAbout(nodes, predicate), details }];
   });
 }
 
+/** Returns whom a member waits for in a restore, in words that the finding quotes. */
 function awaitedBy(id: NodeId, { view }: Situation): string {
   const { restoring, waitingFor = [], otherSide } = view.members.get(id)?.recovery ?? {};
   if (otherSide !== undefined) return otherSideCause(otherSide);
-  const who = waitingFor.length === 0 ? "every member has" : predicated(waitingFor, "has not");
-  const misfits = waitingFor.filter((each) =>
+  const who = waitingFor.length === 0 ? "every member has" : clauseAbout(waitingFor, "has not");
+  const mismatched = waitingFor.filter((each) =>
     view.members.get(each)?.recovery.restoring === restoring
   );
-  const why = misfits.length === 0
+  const why = mismatched.length === 0
     ? ""
-    : `. ${predicated(misfits, "has")} the name, but cannot be called, or the disks are from ` +
+    : `. ${clauseAbout(mismatched, "has")} the name, but cannot be called, or the disks are from ` +
       "before and after another restore";
   return `${who} come ${why ? "for the restore" : "with --restored"} ${restoring}${why}`;
 }
 
+/** Returns the sentences that say why members do not answer, and whether their peers reach them. */
 function silence(nodes: readonly NodeId[], { view, asker }: Situation): (string | false)[] {
   const reports = [...view.members.values()].flatMap((report) => report ?? []);
   const heard = nodes.filter((id) => reports.every(({ peers }) => peers[id]?.up === true));
@@ -328,19 +349,21 @@ function progress(nodes: readonly NodeId[], { view }: Situation): string | false
  * Returns the causes for which ranges have fewer than N owners: a member was removed, or the
  * cluster has fewer than N members.
  */
-function shortages(it: Situation): Cause[] {
-  const { view: { ranges, members }, asker: { config: { n } } } = it;
-  const lost = new Set(it.losses.lost.starts);
-  const thin = ranges.filter(({ start, primaries }) => !lost.has(start) && isThin(primaries, it));
+function shortages(situation: Situation): Cause[] {
+  const { view: { ranges, members }, asker: { config: { n } } } = situation;
+  const lost = new Set(situation.losses.lost.starts);
+  const short = ranges.filter(({ start, primaries }) =>
+    !lost.has(start) && hasRemovedOwner(primaries, situation)
+  );
   const removed = new Set(
-    thin.flatMap(({ primaries }) => primaries.filter((id) => !members.has(id))),
+    short.flatMap(({ primaries }) => primaries.filter((id) => !members.has(id))),
   );
   return present<Cause>(
-    thin.length > 0 && {
+    short.length > 0 && {
       code: "copying",
       nodes: [...removed].sort(),
       cause: `the copies of ${listed([...removed].sort())} are being made anew after a removal`,
-      details: [`Left: ${formatRanges({ ranges: thin.length, share: shareOf(thin) })}.`],
+      details: [`Left: ${formatRanges({ ranges: short.length, share: shareOf(short) })}.`],
     },
     members.size < n && {
       code: "too-few-members",
@@ -355,15 +378,15 @@ function shortages(it: Situation): Cause[] {
  * Returns the finding about members that do not reach each other. Which requests fail depends on
  * the member that a client asks, so the finding reports the worst member.
  */
-function cuts(it: Situation): Seen[] {
-  const { view, asker: { config }, oneWayCuts: oneWay } = it;
-  const said = [...it.cuts].map(([id, peers]) =>
+function cuts(situation: Situation): Diagnosis[] {
+  const { view, asker: { config }, oneWayCuts } = situation;
+  const reported = [...situation.cuts].map(([id, peers]) =>
     [id, `it does not reach ${listed(peers)}`] as const
   );
-  const nodes = [...new Set([...said, ...oneWay].map(([id]) => id))];
+  const nodes = [...new Set([...reported, ...oneWayCuts].map(([id]) => id))];
   if (nodes.length === 0) return [];
   const without = costOf(view, config);
-  const [worst] = [...it.cuts].map(([id, peers]) => {
+  const [worst] = [...situation.cuts].map(([id, peers]) => {
     const cost = costOf(view, config, (peer) => !peers.includes(peer));
     const gets = cost.unreadable.filter((range) => !without.unreadable.includes(range));
     const puts = cost.unwritable.filter((range) => !without.unwritable.includes(range));
@@ -373,41 +396,41 @@ function cuts(it: Situation): Seen[] {
     `through ${worst.id}, ${failures(worst.gets, worst.puts, "may not")}`;
   const text = sentences(
     `${cost ? `${cost}, because ` : ""}some members do not reach each other.`,
-    ...quotes([...oneWay, ...said]),
+    ...quotes([...oneWayCuts, ...reported]),
   );
   return [{ code: "cut-off", nodes, share: worst?.share ?? 0, text, grave: true }];
 }
 
-function keyLimits(it: Situation): Seen[] {
-  const said = it.warnings(["keys-at-limit"]);
-  const nodes = said.map(([id]) => id);
-  const share = shareOf(ownedBy(nodes, it.view));
+function keyLimits(situation: Situation): Diagnosis[] {
+  const reported = situation.warnings(["keys-at-limit"]);
+  const nodes = reported.map(([id]) => id);
+  const share = shareOf(ownedBy(nodes, situation.view));
   const text = sentences(
     `in ${formatShare(share)} of the ring, puts of new keys may be refused, because ` +
-      `${predicated(nodes, "has reached its limit")}.`,
-    ...quotes(said),
+      `${clauseAbout(nodes, "has reached its limit")}.`,
+    ...quotes(reported),
   );
   return present(nodes.length > 0 && { code: "keys-at-limit", nodes, share, text, grave: true });
 }
 
-function warnings(it: Situation): Seen[] {
+function warnings(situation: Situation): Diagnosis[] {
   // Some warnings only follow from a graver finding about the same member, and are left out. For
   // example, a member that owns lost ranges also lags.
   const explained: Partial<Record<FindingCode, readonly NodeId[]>> = {
-    "other-cluster": it.membersIn("claimed"),
-    "secret-refused": it.membersIn("refused"),
-    "lagging": it.losses.lost.waitingFor,
+    "other-cluster": situation.membersIn("claimed"),
+    "secret-refused": situation.membersIn("refused"),
+    "lagging": situation.losses.lost.waitingFor,
   };
-  return [...GRAVE, ...HARMLESS].flatMap((code) => {
-    const said = it.warnings([code]).filter(([id]) => !explained[code]?.includes(id));
-    const nodes = [...new Set(said.map(([id]) => id))];
-    const text = sentences(...quotes(said));
+  return [...GRAVE, ...NOT_GRAVE].flatMap((code) => {
+    const reported = situation.warnings([code]).filter(([id]) => !explained[code]?.includes(id));
+    const nodes = [...new Set(reported.map(([id]) => id))];
+    const text = sentences(...quotes(reported));
     return present(
       nodes.length > 0 && { code, nodes, share: 0, text, grave: GRAVE.includes(code) },
     );
   });
 }
 
-function present<T = Seen>(...all: readonly (NoInfer<T> | false)[]): T[] {
+function present<T = Diagnosis>(...all: readonly (NoInfer<T> | false)[]): T[] {
   return all.filter((each): each is T => each !== false);
 }

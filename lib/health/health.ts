@@ -141,7 +141,9 @@ export interface InDoubt {
 export function doubtOf(view: ClusterView): InDoubt {
   const reports = [...view.members.values()].flatMap((report) => report?.recovery ?? []);
   const doubtful = new Set(reports.flatMap(({ doubtful = [] }) => doubtful));
-  if (doubtful.size > 0) { for (const start of lossOf(view).starts) doubtful.delete(start); }
+  if (doubtful.size > 0) {
+    for (const start of lossOf(view).starts) doubtful.delete(start);
+  }
   const disks = reports.flatMap(({ missing = [] }) => missing)
     .map((disk) => [`${disk.id} ${disk.dataId}`, disk] as const);
   return {

@@ -6,7 +6,7 @@ import type { Restored } from "../dynamo/membership/membership_state.ts";
 import type { ClusterConfig } from "../dynamo/types/config.ts";
 import type { NodeId } from "../dynamo/types/ids.ts";
 import { formatDuration, formatSpan, listed } from "../text/format.ts";
-import { predicated, sentences, type Situation } from "./situation.ts";
+import { clauseAbout, sentences, type Situation } from "./situation.ts";
 import type { Warning } from "./warnings.ts";
 
 /** A restore as `/status` reports it. Times are in ISO 8601. */
@@ -91,9 +91,10 @@ function formatTime(time: string | number): string {
  */
 export function accountOf(restore: RestoreReport): string[] {
   const { name, at, disks = [] } = restore;
-  const times = disks.map(({ id, lastRanAt, empty }) =>
-    `${id} ${empty ? "none (it was empty)" : lastRanAt ? formatTime(lastRanAt) : "unknown"}`
-  );
+  const times = disks.map(({ id, lastRanAt, empty }) => {
+    if (empty) return `${id} none (it was empty)`;
+    return `${id} ${lastRanAt ? formatTime(lastRanAt) : "unknown"}`;
+  });
   return [
     `The cluster was restored from snapshots as '${name}'${at ? ` at ${formatTime(at)}` : ""}.`,
     `When each disk had last run: ${times.join(", ") || "unknown"}.`,
@@ -110,7 +111,8 @@ export function accountOf(restore: RestoreReport): string[] {
  */
 function whyApart(restore: RestoreReport, limitMs: number): string | null {
   const dated = datedDisks(restore);
-  const [first, last] = [dated[0], dated.at(-1)];
+  const first = dated[0];
+  const last = dated.at(-1);
   if (first === undefined || last === undefined) return null;
   if (last.ms - first.ms > limitMs) {
     return sentences(
@@ -125,7 +127,7 @@ function whyApart(restore: RestoreReport, limitMs: number): string | null {
   if (undated.length === 0) return null;
   return sentences(
     `may be far apart: ${last.id} had last run at ${formatTime(last.ms)}, but`,
-    `${predicated(undated.map(({ id }) => id), "has")} no time, as after a release up to 0.5.0.`,
+    `${clauseAbout(undated.map(({ id }) => id), "has")} no time, as after a release up to 0.5.0.`,
   );
 }
 
@@ -169,14 +171,18 @@ export function restoreAgain(admin: (words: string) => string, at: string | unde
   );
 }
 
-export function apartStep(nodes: readonly NodeId[], it: Situation): string {
-  const [at] = nodes.flatMap((id) => it.view.members.get(id)?.restore?.at ?? []).sort();
-  return `${restoreAgain((words) => it.admin(words), at)}\nTo keep the merged data, delete the ` +
+export function apartStep(nodes: readonly NodeId[], situation: Situation): string {
+  const [at] = nodes.flatMap((id) => situation.view.members.get(id)?.restore?.at ?? []).sort();
+  return `${
+    restoreAgain((words) => situation.admin(words), at)
+  }\nTo keep the merged data, delete the ` +
     'keys that have returned: see "Keys that are back" in docs/backup.md.';
 }
 
-export function reuseStep(nodes: readonly NodeId[], it: Situation): string {
-  return `${restoreAgain((words) => it.admin(words), undefined)}\nIf you did not mean to restore ` +
+export function reuseStep(nodes: readonly NodeId[], situation: Situation): string {
+  return `${
+    restoreAgain((words) => situation.admin(words), undefined)
+  }\nIf you did not mean to restore ` +
     `all nodes, restart ${
       listed(nodes)
     } without --restored or DYNAMO_RESTORED, one node at a time.`;
@@ -187,7 +193,7 @@ export function reuseStep(nodes: readonly NodeId[], it: Situation): string {
  * snapshots are from the other side of an earlier restore.
  */
 export function otherSideCause(ids: readonly NodeId[]): string {
-  return `${predicated(ids, "has")} the name too, but the snapshots are not one backup: some ` +
+  return `${clauseAbout(ids, "has")} the name too, but the snapshots are not one backup: some ` +
     "are from before an earlier restore, and some from after it";
 }
 
@@ -205,11 +211,11 @@ export function oneSideStep(name: string): string {
  * or "" if it waits for no such member. Nodes up to 0.5.0 do not report `otherSide`, so for them
  * the step names both possible causes: a broken link, and snapshots that do not match.
  */
-export function misfitStep(name: string, named: readonly NodeId[], { view }: Situation): string {
+export function mismatchStep(name: string, named: readonly NodeId[], { view }: Situation): string {
   const waiting = [...view.members].filter(([, report]) => report?.recovery.restoring === name);
   if (!waiting.some(([, report]) => report?.recovery.otherSide)) {
     return named.length === 0 ? "" : sentences(
-      `Wait a moment, as ${predicated(named, "has")} the name already. If it lasts, mend the`,
+      `Wait a moment, as ${clauseAbout(named, "has")} the name already. If it lasts, mend the`,
       "network, URL or certificate that the logs name. If they name none, the snapshots are from",
       `both sides of an earlier restore. ${oneSideStep(name)}`,
     );

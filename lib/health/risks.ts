@@ -9,7 +9,7 @@ import { formatRanges, listed } from "../text/format.ts";
 import { isHealthy } from "./findings.ts";
 import { type ClusterView, type RangeView, shareOf } from "./health.ts";
 import { startsOf } from "./losses.ts";
-import { type Asker, predicated, sentences, Situation, storeExport } from "./situation.ts";
+import { type Asker, clauseAbout, sentences, Situation, storeExport } from "./situation.ts";
 
 interface Change {
   readonly act: MembershipAct["kind"];
@@ -23,13 +23,13 @@ interface Change {
  * at the start and without the last full stop.
  */
 export function risksOf(view: ClusterView, asker: Asker, change: Change): string[] {
-  const it = new Situation(view, asker);
+  const situation = new Situation(view, asker);
   const { act, goes } = change;
-  const silent = it.membersIn("down").filter((id) => id !== goes || act === "leave");
+  const silent = situation.membersIn("down").filter((id) => id !== goes || act === "leave");
   return [
-    goes !== null && act !== "leave" && destroyed(it, goes, change),
-    goes !== null && awaited(it, goes, change),
-    silent.length > 0 && `${predicated(silent, "is down")}, and transfers may wait for that`,
+    goes !== null && act !== "leave" && destructionRisk(situation, goes, change),
+    goes !== null && missingDiskRisk(situation, goes, change),
+    silent.length > 0 && `${clauseAbout(silent, "is down")}, and transfers may wait for that`,
   ].filter((risk) => risk !== false);
 }
 
@@ -38,10 +38,11 @@ export function risksOf(view: ClusterView, asker: Asker, change: Change): string
  * if it cannot. A write may be on only W disks. A node that is down may have coordinated writes
  * with a lower W than is known here, so the check assumes a W of at most `W_MIN`.
  */
-function destroyed(it: Situation, goes: NodeId, { lost }: Change): string | false {
-  const { view: { ranges }, asker: { config: { w } } } = it;
-  const known = new Set(startsOf(it.losses));
-  const othersOf = (range: RangeView): NodeId[] => it.unsureOf(range).filter((id) => id !== goes);
+function destructionRisk(situation: Situation, goes: NodeId, { lost }: Change): string | false {
+  const { view: { ranges }, asker: { config: { w } } } = situation;
+  const known = new Set(startsOf(situation.losses));
+  const othersOf = (range: RangeView): NodeId[] =>
+    situation.unsureOf(range).filter((id) => id !== goes);
   const risked = ranges.filter((range) =>
     !known.has(range.start) && range.primaries.includes(goes) &&
     1 + othersOf(range).length >= Math.min(w, W_MIN)
@@ -65,7 +66,7 @@ function destroyed(it: Situation, goes: NodeId, { lost }: Change): string | fals
  * Returns a warning if the departing member may have the disk that would end a loss or a doubt, and
  * otherwise false.
  */
-function awaited({ losses }: Situation, goes: NodeId, { act }: Change): string | false {
+function missingDiskRisk({ losses }: Situation, goes: NodeId, { act }: Change): string | false {
   const ownsLost = losses.lost.waitingFor.includes(goes);
   if (!ownsLost && !losses.missing.some(({ id }) => id === goes)) return false;
   const why = ownsLost ? "owns lost ranges" : "has a missing disk that ranges in doubt wait for";

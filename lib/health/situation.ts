@@ -51,7 +51,7 @@ const QUOTES_MAX = 3;
  * The conditions that already explain why a member and its peers do not reach each other. The links
  * of a member in such a condition are not reported as cut.
  */
-const UNLINKED: readonly (Condition | null)[] = [
+const EXPLAINING_CUTS: readonly (Condition | null)[] = [
   "down",
   "claimed",
   "refused",
@@ -60,7 +60,7 @@ const UNLINKED: readonly (Condition | null)[] = [
   "not-ready",
 ];
 /** The conditions in which a member's disk may lack acknowledged writes, or may be gone. */
-const UNSURE: readonly (Condition | null)[] = [
+const UNRELIABLE: readonly (Condition | null)[] = [
   "down",
   "store-gone",
   "claimed",
@@ -79,7 +79,9 @@ export class Situation {
 
   constructor(readonly view: ClusterView, readonly asker: Asker) {
     this.losses = lossesOf(view);
-    const linked = [...view.members].filter(([, each]) => !UNLINKED.includes(conditionOf(each)));
+    const linked = [...view.members].filter(([, each]) =>
+      !EXPLAINING_CUTS.includes(conditionOf(each))
+    );
     const ids = linked.map(([id]) => id);
     const cuts = linked.map(([id, report]) =>
       [id, ids.filter((peer) => report?.peers[peer]?.up === false)] as const
@@ -96,7 +98,7 @@ export class Situation {
    * The members that are *out of service*: they have a problem that must be fixed before other
    * members can copy from them.
    */
-  get out(): NodeId[] {
+  get outOfService(): NodeId[] {
     const well = this.membersIn(null, "recovering");
     return [...this.view.members.keys()].filter((id) => !well.includes(id) || this.cuts.has(id));
   }
@@ -107,7 +109,7 @@ export class Situation {
    * are out of service, whose own findings explain failed calls.
    */
   get oneWayCuts(): [id: NodeId, text: string][] {
-    return this.out.length === 0 ? this.warnings(["peer-unreachable"]) : [];
+    return this.outOfService.length === 0 ? this.warnings(["peer-unreachable"]) : [];
   }
 
   /**
@@ -120,7 +122,7 @@ export class Situation {
       // A member that waits for a restore has its data if it started on a snapshot, and none if
       // it started on an empty disk.
       if (condition === "restoring") return report?.recovery.cause === "replaced";
-      return UNSURE.includes(condition);
+      return UNRELIABLE.includes(condition);
     });
   }
 
@@ -192,7 +194,7 @@ const VERBS: Readonly<Record<string, string>> = { is: "are", has: "have", refuse
  * Makes a clause of node ids and a predicate in the singular: "n1 is down", or "n1 and n2 are
  * down".
  */
-export function predicated(ids: readonly NodeId[], predicate: string): string {
+export function clauseAbout(ids: readonly NodeId[], predicate: string): string {
   if (ids.length === 1) return `${ids[0]} ${predicate}`;
   const plural = predicate.replace(/^\w+/, (verb) => VERBS[verb] ?? verb);
   return `${listed(ids)} ${plural.replace(/\bits\b/, "their")}`;
@@ -202,10 +204,12 @@ export function predicated(ids: readonly NodeId[], predicate: string): string {
  * Formats members' warnings as sentences. Equal texts are merged, as in "n1 and n2: the disk is
  * full."
  */
-export function quotes(said: readonly (readonly [NodeId, string])[]): string[] {
-  const speakers = new Map<string, Set<NodeId>>();
-  for (const [id, text] of said) speakers.set(text, (speakers.get(text) ?? new Set()).add(id));
-  const all = [...speakers].map(([text, ids]) => `${listed([...ids])}: ${text}.`);
+export function quotes(reported: readonly (readonly [NodeId, string])[]): string[] {
+  const nodesByText = new Map<string, Set<NodeId>>();
+  for (const [id, text] of reported) {
+    nodesByText.set(text, (nodesByText.get(text) ?? new Set()).add(id));
+  }
+  const all = [...nodesByText].map(([text, ids]) => `${listed([...ids])}: ${text}.`);
   const rest = all.length - QUOTES_MAX;
   return [...all.slice(0, QUOTES_MAX), ...rest > 0 ? [`--json has ${rest} more like these.`] : []];
 }

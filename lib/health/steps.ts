@@ -15,21 +15,22 @@ import type { NodeId } from "../dynamo/types/ids.ts";
 import { quoted } from "../text/command.ts";
 import { listed, wordFor } from "../text/format.ts";
 import { lackingIn } from "./health.ts";
-import { apartStep, misfitStep, reuseStep } from "./restores.ts";
+import { apartStep, mismatchStep, reuseStep } from "./restores.ts";
 import { sentences, type Situation, storeExport } from "./situation.ts";
 import type { WarningCode } from "./warnings.ts";
 
-type Step = (nodes: readonly NodeId[], it: Situation) => string;
+/** Returns the next step for a finding about `nodes`, in words. */
+type Step = (nodes: readonly NodeId[], situation: Situation) => string;
 
 const JOIN_FLAGS = "--peers (or --join)";
 
 function renew(code: WarningCode): Step {
-  return (nodes, it) =>
-    `Replace the certificate${it.paths(nodes, code)}, and send SIGHUP. If the new one is ` +
+  return (nodes, situation) =>
+    `Replace the certificate${situation.paths(nodes, code)}, and send SIGHUP. If the new one is ` +
     "self-signed or has a new issuer, first add that to --ca on all nodes, and send them SIGHUP.";
 }
 
-function mendFirst(nodes: readonly NodeId[]): string {
+function fixFirst(nodes: readonly NodeId[]): string {
   return `First mend ${listed(nodes)}: see ${
     wordFor(nodes.length, "its finding", "their findings")
   }.`;
@@ -39,63 +40,70 @@ function mendFirst(nodes: readonly NodeId[]): string {
  * Wraps a step that needs all members. While members are out of service, the result says to fix
  * those members first.
  */
-function onceAllAreIn(step: Step): Step {
-  return (nodes, it) => it.out.length > 0 ? mendFirst(it.out) : step(nodes, it);
+function onceAllServe(step: Step): Step {
+  return (nodes, situation) =>
+    situation.outOfService.length > 0 ? fixFirst(situation.outOfService) : step(nodes, situation);
 }
 
-const wait: Step = onceAllAreIn(() => "Wait, and stop no node until this has ended.");
+const wait: Step = onceAllServe(() => "Wait, and stop no node until this has ended.");
 
 const raiseLimit: Step = (nodes) =>
   `Restart ${oneByOne(nodes)} with a higher --keys-max, and with the memory for it.`;
 
-const merge: Step = ([id], it) =>
+const merge: Step = ([id], situation) =>
   "Ask both clusters for their status, and keep the one with your data. To give up " +
   `the one at the address of ${id}, keep clients away from it, and save its keys with ${
-    it.admin("export --partial --out second.jsonl", id)
+    situation.admin("export --partial --out second.jsonl", id)
   }. Stop all its nodes, and keep their directories. Start each on the member's own disk or on ` +
   `an empty one, with the other cluster's ${JOIN_FLAGS}. Once they are ready, run ${
-    it.admin("import --in second.jsonl", id)
+    situation.admin("import --in second.jsonl", id)
   }. To keep both clusters, give this one other ports.`;
 
-const startAgain: Step = (nodes, it) => {
-  const { view: { ranges, members }, asker: { config: { r, w } } } = it;
-  const [them, one] = nodes.length === 1 ? ["it", "it"] : ["them", "one"];
+const startAgain: Step = (nodes, situation) => {
+  const { view: { ranges, members }, asker: { config: { r, w } } } = situation;
+  const them = nodes.length === 1 ? "it" : "them";
+  const one = nodes.length === 1 ? "it" : "one";
   const isAtRisk = ranges.some((range) =>
     range.primaries.some((id) => nodes.includes(id)) &&
-    it.unsureOf(range).length >= Math.min(w, W_MIN, range.primaries.length)
+    situation.unsureOf(range).length >= Math.min(w, W_MIN, range.primaries.length)
   );
-  const mayGo = !isAtRisk && it.cuts.size === 0 && members.size - nodes.length >= Math.max(r, w);
+  const mayRemove = !isAtRisk && situation.cuts.size === 0 &&
+    members.size - nodes.length >= Math.max(r, w);
   return sentences(
     `Start ${listed(nodes)} again, or restart ${them} if stuck.`,
     `If ${one} refuses to start, do what its log says before you touch its disk.`,
     isAtRisk && `Only ${wordFor(nodes.length, "its disk", "their disks")} may have some writes, ` +
         "so discard none.",
     "If a disk is gone for good, start its node on an empty one.",
-    mayGo && `To go on without a node, run ${it.admin(`remove ${nodes[1] ? "ID" : nodes[0]}`)}.`,
+    mayRemove &&
+      `To go on without a node, run ${situation.admin(`remove ${nodes[1] ? "ID" : nodes[0]}`)}.`,
     isAtRisk && 'If machines are gone, see "Most machines are gone" in docs/recovery.md.',
   );
 };
 
-const gather: Step = (_, it) => {
-  const nodes = it.membersIn("restoring");
-  const { view: { members }, asker: { config: { r, w } } } = it;
+const completeRestore: Step = (_, situation) => {
+  const nodes = situation.membersIn("restoring");
+  const { view: { members }, asker: { config: { r, w } } } = situation;
   const states = nodes.flatMap((id) => members.get(id)?.recovery ?? []);
   // A node with a misspelt name or the wrong disk waits for all other nodes. So the node with
   // the shortest list knows best which members are really missing.
-  const [{ restoring = "", waitingFor: awaited = [] } = {}] = states
-    .toSorted((a, b) => (a.waitingFor?.length ?? 0) - (b.waitingFor?.length ?? 0));
+  const [shortest] = states.toSorted((a, b) =>
+    (a.waitingFor?.length ?? 0) - (b.waitingFor?.length ?? 0)
+  );
+  const restoring = shortest?.restoring ?? "";
+  const awaited = shortest?.waitingFor ?? [];
   if (awaited.length === 0) return "Wait a moment. If it lasts, all disks are empty, or one fails.";
   const down = awaited.filter((id) => !members.get(id));
   const absent = awaited.filter((id) => members.get(id)?.recovery.restoring !== restoring);
-  const misfit = misfitStep(restoring, absent.length === 0 ? awaited : [], it);
-  if (misfit !== "") return misfit;
+  const mismatch = mismatchStep(restoring, absent.length === 0 ? awaited : [], situation);
+  if (mismatch !== "") return mismatch;
   return sentences(
     `To restore all nodes, start ${
       listed(absent)
     } with --restored ${restoring}, on the snapshots of this backup.`,
     "If a snapshot is gone for good, start its node on an empty disk.",
     down.length === 1 && members.size > Math.max(r, w) &&
-      `To go on without ${down[0]}, run ${it.admin(`remove ${down[0]}`, nodes[0])}.`,
+      `To go on without ${down[0]}, run ${situation.admin(`remove ${down[0]}`, nodes[0])}.`,
   ) + `\nIf you did not mean to restore all nodes, restart ${listed(nodes)} without the flag.`;
 };
 
@@ -103,8 +111,11 @@ const gather: Step = (_, it) => {
  * Wraps a step so that it gives way to a restore. While any node waits for a restore, the result
  * says to start the other nodes with the restore's name.
  */
-function unlessAwaited(step: Step): Step {
-  return (nodes, it) => (it.membersIn("restoring").length > 0 ? gather : step)(nodes, it);
+function unlessRestoring(step: Step): Step {
+  return (nodes, situation) => {
+    const isRestoring = situation.membersIn("restoring").length > 0;
+    return isRestoring ? completeRestore(nodes, situation) : step(nodes, situation);
+  };
 }
 
 const RESTORE_AGAIN = "If you have just restored all nodes from snapshots, stop them, put the " +
@@ -118,14 +129,15 @@ function lacksSnapshots({ view }: Situation): boolean {
  * Wraps the step for missing disks. If the disks look like a restore that lacked its flag or some
  * of its snapshots, the result first advises restoring again.
  */
-function unlessRestored(step: Step): Step {
-  return (nodes, it) => {
-    const { losses: { missing }, view: { members } } = it;
+function withRestoreAdvice(step: Step): Step {
+  return (nodes, situation) => {
+    const { losses: { missing }, view: { members } } = situation;
     const older = new Set([
       ...missing.filter(({ id, dataId }) => members.get(id)?.dataId === dataId).map(({ id }) => id),
-      ...it.warnings(["outdated-store"]).map(([id]) => id),
+      ...situation.warnings(["outdated-store"]).map(([id]) => id),
     ]);
-    return (older.size > 1 || lacksSnapshots(it) ? RESTORE_AGAIN : "") + step(nodes, it);
+    return (older.size > 1 || lacksSnapshots(situation) ? RESTORE_AGAIN : "") +
+      step(nodes, situation);
   };
 }
 
@@ -134,8 +146,8 @@ function unlessRestored(step: Step): Step {
  * removed node's ranges is not listed, because it has no earlier disk with those ranges. Nor is a
  * member that has set its earlier disk aside as outdated, because it cannot start on that disk.
  */
-function awaitedIn(it: Situation): string[] {
-  const { view: { ranges, members }, losses: { lost, missing } } = it;
+function awaitedMembers(situation: Situation): string[] {
+  const { view: { ranges, members }, losses: { lost, missing } } = situation;
   const lacks = lackingIn(members);
   // With N=1, and in releases up to 0.3.0, nodes name no missing disks. The owners of the lost
   // ranges are used instead.
@@ -144,7 +156,7 @@ function awaitedIn(it: Situation): string[] {
     : lost.waitingFor.filter((id) =>
       ranges.every(({ start, primaries }) => !primaries.includes(id) || lacks(id, start))
     ).map((id) => ({ id }));
-  const refusing = it.warnings(["outdated-store"]).map(([id]) => id);
+  const refusing = situation.warnings(["outdated-store"]).map(([id]) => id);
   return [...new Set(named.map(({ id }) => id))].filter((id) => !refusing.includes(id));
 }
 
@@ -152,14 +164,14 @@ function awaitedIn(it: Situation): string[] {
  * Returns the commands that export and import each outdated store of these members. Each export
  * gets its own file name, so that none overwrites another.
  */
-function mergeOutdated(nodes: readonly NodeId[], it: Situation, choice: string): string {
+function mergeOutdated(nodes: readonly NodeId[], situation: Situation, choice: string): string {
   return nodes.flatMap((id) => {
-    const paths = it.filesOf(id, "outdated-store");
+    const paths = situation.filesOf(id, "outdated-store");
     return (paths.length > 0 ? paths : [undefined]).map((path) => {
       const out = path ? `${id}-${path.split(/[/\\]/).at(-1)}.jsonl` : `${id}.jsonl`;
       const where = path ? `on ${id}` : `(FILE is the file that the warning of ${id} names)`;
       return `${storeExport(out, path)} ${where} and ${
-        it.admin(`import ${choice} --in ${quoted(out)}`)
+        situation.admin(`import ${choice} --in ${quoted(out)}`)
       }`;
     });
   }).join(", then ");
@@ -170,39 +182,45 @@ function mergeOutdated(nodes: readonly NodeId[], it: Situation, choice: string):
  * keys of a missing disk can be imported safely. Older data could bring deleted keys back, so it is
  * imported with `--only-lost`.
  */
-const bringDisksBack: Step = onceAllAreIn((_, it) => {
-  const copying = it.membersIn("recovering");
-  if (copying.length > 0 || it.view.ranges.some(({ primaries }) => isThin(primaries, it))) {
+const bringDisksBack: Step = onceAllServe((_, situation) => {
+  const copying = situation.membersIn("recovering");
+  if (
+    copying.length > 0 ||
+    situation.view.ranges.some(({ primaries }) => hasRemovedOwner(primaries, situation))
+  ) {
     return "Wait until the copying has ended, and run status again.";
   }
-  const isLate = lacksSnapshots(it);
-  const awaited = isLate ? [] : awaitedIn(it);
+  const isLate = lacksSnapshots(situation);
+  const awaited = isLate ? [] : awaitedMembers(situation);
   const merging = `${storeExport("disk.jsonl")} (FILE is the store in it) and ${
-    it.admin("import --in disk.jsonl")
+    situation.admin("import --in disk.jsonl")
   }`;
-  const outdated = [...new Set(it.warnings(["outdated-store"]).map(([id]) => id))];
+  const outdated = [...new Set(situation.warnings(["outdated-store"]).map(([id]) => id))];
   const rest = sentences(
     isLate && "Start no node on a snapshot that the restore lacked. If one has set it aside as " +
-        `outdated${it.paths(outdated, "outdated-store")}, merge that file.`,
+        `outdated${situation.paths(outdated, "outdated-store")}, merge that file.`,
     // An outdated store is older than the disk that a doubt waits for. It is better than nothing
     // only for a lost range.
     outdated.length > 0 && !isLate &&
       `An outdated file is no such disk: ${
-        it.losses.lost.starts.length === 0
+        situation.losses.lost.starts.length === 0
           ? "leave it out"
-          : `run ${mergeOutdated(outdated, it, "--only-lost")}`
+          : `run ${mergeOutdated(outdated, situation, "--only-lost")}`
       }.`,
     `Import your last export too, if you have not, with ${
-      it.admin("import --only-lost --in FILE")
+      situation.admin("import --only-lost --in FILE")
     }.`,
     "In lost ranges, older data can bring back keys that were deleted since.",
-  ) + `\nLast, ${it.admin("accept-loss")} gives up for good the writes that are still missing.`;
+  ) +
+    `\nLast, ${
+      situation.admin("accept-loss")
+    } gives up for good the writes that are still missing.`;
   if (awaited.length === 0) {
     return `Merge each missing disk that you can read, with ${merging}. ${rest}`;
   }
   return `If you have the earlier disk of ${listed(awaited).replace(" and ", " or ")}, and its ` +
     "node has not refused it: stop that one node, move the directory of its present store" +
-    `${it.paths(awaited)} aside, and start it on the earlier disk. ` +
+    `${situation.paths(awaited)} aside, and start it on the earlier disk. ` +
     "Merge the directory that you moved, which has the writes since, with " +
     `${merging}. Then run status again.\nOtherwise merge each missing disk that you can read in ` +
     `the same way. ${rest}`;
@@ -211,7 +229,7 @@ const bringDisksBack: Step = onceAllAreIn((_, it) => {
 /**
  * True if one of a range's owners was removed from the cluster, and the range has no new owner yet.
  */
-export function isThin(primaries: readonly NodeId[], { view }: Situation): boolean {
+export function hasRemovedOwner(primaries: readonly NodeId[], { view }: Situation): boolean {
   return primaries.some((id) => !view.members.has(id));
 }
 
@@ -223,17 +241,17 @@ function oneByOne(nodes: readonly NodeId[]): string {
  * Returns the step for damaged records. The last resort is to discard the disk: if a record's key
  * is unreadable too, and no other owner has a copy, nothing can overwrite that record.
  */
-function mendRecords(nodes: readonly NodeId[], it: Situation): string {
-  const discard = Math.min(it.asker.config.n, it.view.members.size) > 1
+function repairRecords(nodes: readonly NodeId[], situation: Situation): string {
+  const discard = Math.min(situation.asker.config.n, situation.view.members.size) > 1
     ? `start ${oneByOne(nodes)} on an empty directory. Wait for "Healthy" after each start, and ` +
       "keep the old directory"
-    : `run ${it.admin("export --partial --out rest.jsonl")}, start all nodes on empty ` +
+    : `run ${situation.admin("export --partial --out rest.jsonl")}, start all nodes on empty ` +
       "directories, and import that file. Keep the old directories";
-  const repair = it.asker.hasRepaired
+  const repair = situation.asker.hasRepaired
     ? "If the warning stays, no other owner has a copy."
-    : `Run ${it.admin("repair")}: other owners that have a copy then replace the record.\n` +
+    : `Run ${situation.admin("repair")}: other owners that have a copy then replace the record.\n` +
       "If the warning stays, none has a copy.";
-  return `${repair} Run ${it.admin("import --in FILE")} with your last ` +
+  return `${repair} Run ${situation.admin("import --in FILE")} with your last ` +
     "export, which lacks the key's later changes. If the warning names the key, add --key: an " +
     "old export brings other keys back that were deleted since.\n" +
     `If it still stays, the key is lost. To be rid of its record, ${discard}.`;
@@ -243,30 +261,34 @@ function mendRecords(nodes: readonly NodeId[], it: Situation): string {
  * The next step for each code of a finding. The order of the codes is the order of their gravity.
  */
 export const STEPS = {
-  "store-gone": (nodes, it) =>
-    `If the file${it.paths(nodes)} was only renamed, rename it back. ` +
+  "store-gone": (nodes, situation) =>
+    `If the file${situation.paths(nodes)} was only renamed, rename it back. ` +
     "Otherwise stop no node, as that ends the " +
-    `data, until ${it.admin("export --partial --out rescued.jsonl")} has saved the keys, and ` +
+    `data, until ${
+      situation.admin("export --partial --out rescued.jsonl")
+    } has saved the keys, and ` +
     `you have a copy of the secret. Then start ${oneByOne(nodes)} on an empty directory. Once ` +
-    `all members are ready, run ${it.admin("import --in rescued.jsonl")}, and status again.`,
+    `all members are ready, run ${situation.admin("import --in rescued.jsonl")}, and status again.`,
   "claimed": merge,
   "other-cluster": merge,
   "displaced": merge,
-  "restoring": gather,
-  "ranges-lost": unlessRestored(bringDisksBack),
-  "down": unlessAwaited(startAgain),
-  "storage-failing": (nodes, it) =>
+  "restoring": completeRestore,
+  "ranges-lost": withRestoreAdvice(bringDisksBack),
+  "down": unlessRestoring(startAgain),
+  "storage-failing": (nodes, situation) =>
     `Make room on the disk of ${listed(nodes)}, or repair it, and delete nothing in the ` +
-    `directory of its store${it.paths(nodes)}. It goes on by itself.`,
+    `directory of its store${situation.paths(nodes)}. It goes on by itself.`,
   "refused": (nodes) =>
     `Restart ${listed(nodes)} with the secret and the certificates of the other members.`,
   "withheld": (nodes) =>
     `Restart ${listed(nodes)} with --kv-token-file or DYNAMO_KV_TOKEN. With --no-kv-token it ` +
     "serves every client instead.",
-  "not-ready": (nodes, it) => {
-    const others = it.out.filter((id) => !it.membersIn("not-ready").includes(id));
+  "not-ready": (nodes, situation) => {
+    const others = situation.outOfService.filter((id) =>
+      !situation.membersIn("not-ready").includes(id)
+    );
     return others.length > 0
-      ? mendFirst(others)
+      ? fixFirst(others)
       : `Wait a moment. If it lasts, do what the log of ${listed(nodes)} says before you touch ` +
         "the disk.";
   },
@@ -280,47 +302,61 @@ export const STEPS = {
   "keys-at-limit": raiseLimit,
   "too-few-members": () =>
     `Start more nodes, each with a new --id, its own --url and the cluster's ${JOIN_FLAGS}.`,
-  "ranges-in-doubt": unlessRestored(bringDisksBack),
-  "recovering": unlessAwaited(wait),
-  "copying": onceAllAreIn((_, it) => `Wait for ${it.admin("transfers --watch")} to end.`),
-  "transfer-stalled": onceAllAreIn((nodes) =>
+  "ranges-in-doubt": withRestoreAdvice(bringDisksBack),
+  "recovering": unlessRestoring(wait),
+  "copying": onceAllServe((_, situation) =>
+    `Wait for ${situation.admin("transfers --watch")} to end.`
+  ),
+  "transfer-stalled": onceAllServe((nodes) =>
     `Read the logs of ${listed(nodes)} and of the other owners, which name what fails.`
   ),
-  "certificate-expired": (nodes, it) =>
-    `Check the machine's clock. ${renew("certificate-expired")(nodes, it)}`,
-  "certificate-not-yet-valid": (nodes, it) =>
+  "certificate-expired": (nodes, situation) =>
+    `Check the machine's clock. ${renew("certificate-expired")(nodes, situation)}`,
+  "certificate-not-yet-valid": (nodes, situation) =>
     "Correct the machine's clock, or else send SIGHUP with a certificate that has begun" +
-    `${it.paths(nodes, "certificate-not-yet-valid")}.`,
+    `${situation.paths(nodes, "certificate-not-yet-valid")}.`,
   "restore-apart": apartStep,
   "restore-name-used": reuseStep,
-  "record-lost": (_, it) =>
-    `Put or delete those keys, or run ${it.admin("import --key KEY --in FILE")} with your last ` +
+  "record-lost": (_, situation) =>
+    `Put or delete those keys, or run ${
+      situation.admin("import --key KEY --in FILE")
+    } with your last ` +
     "export, which lacks their later changes. The warning and the log name the keys.",
-  "record-unreadable": onceAllAreIn(mendRecords),
-  "outdated-store": (nodes, it) =>
-    (it.losses.lost.starts.length > 0
+  "record-unreadable": onceAllServe(repairRecords),
+  "outdated-store": (nodes, situation) =>
+    (situation.losses.lost.starts.length > 0
       ? "First fill the lost ranges: see their finding."
       : `Only if keys are missing, run ${
-        mergeOutdated(nodes, it, "--key KEY")
+        mergeOutdated(nodes, situation, "--key KEY")
       }. Without --key or ` +
         "--prefix, the import also brings back the keys that were deleted since.") +
-    `\nMove the file${it.paths(nodes, "outdated-store")} elsewhere, with its -wal file if it has ` +
+    `\nMove the file${
+      situation.paths(nodes, "outdated-store")
+    } elsewhere, with its -wal file if it has ` +
     "one, and keep it: it may hold the only copy of some writes.",
-  "store-set-aside": (nodes, it) =>
-    `Once the cluster is healthy, delete that file${it.paths(nodes, "store-set-aside")}, or move ` +
+  "store-set-aside": (nodes, situation) =>
+    `Once the cluster is healthy, delete that file${
+      situation.paths(nodes, "store-set-aside")
+    }, or move ` +
     "it elsewhere.",
-  "keys-near-limit": (nodes, it) =>
-    `${raiseLimit(nodes, it)} More nodes help too, and so do deletes once they are reaped.`,
-  "lagging": onceAllAreIn((_, it) =>
+  "keys-near-limit": (nodes, situation) =>
+    `${raiseLimit(nodes, situation)} More nodes help too, and so do deletes once they are reaped.`,
+  "lagging": onceAllServe((_, situation) =>
     // A repair needs Merkle trees, and nodes without anti-entropy keep none.
-    it.asker.config.antiEntropyIntervalMs === 0
-      ? `Run ${it.admin("export --out all.jsonl")} and ${it.admin("import --in all.jsonl")}.`
-      : `Run ${it.admin("repair")}. If it falls behind again, look at its disk and its network.`
+    situation.asker.config.antiEntropyIntervalMs === 0
+      ? `Run ${situation.admin("export --out all.jsonl")} and ${
+        situation.admin("import --in all.jsonl")
+      }.`
+      : `Run ${
+        situation.admin("repair")
+      }. If it falls behind again, look at its disk and its network.`
   ),
-  "single-copy": (_, it) =>
+  "single-copy": (_, situation) =>
     "N cannot change. For three copies, keep clients away, and save the keys with " +
-    `${it.admin("export --complete --out all.jsonl")}. Stop all nodes, keep their directories, ` +
-    `start them with --peers on empty ones, and run ${it.admin("import --in all.jsonl")}.`,
+    `${
+      situation.admin("export --complete --out all.jsonl")
+    }. Stop all nodes, keep their directories, ` +
+    `start them with --peers on empty ones, and run ${situation.admin("import --in all.jsonl")}.`,
   "secret-refused": (nodes) =>
     `Give ${listed(nodes)} the secret of the other members, and send SIGHUP.`,
   "settings-differ": () => "Restart the nodes that differ, one at a time, with equal flags.",

@@ -12,7 +12,7 @@ import {
   ownersNeeded,
   shortfallWithout,
 } from "./health.ts";
-import { predicated, type Situation } from "./situation.ts";
+import { clauseAbout, type Situation } from "./situation.ts";
 import type { FindingCode } from "./steps.ts";
 
 export interface StopVerdict {
@@ -31,19 +31,21 @@ interface Found {
 }
 
 /** For each code of a finding that forbids a stop, a function that words the reason. */
-type Holds = Partial<Record<FindingCode, (nodes: readonly NodeId[]) => string>>;
+type StopReasons = Partial<Record<FindingCode, (nodes: readonly NodeId[]) => string>>;
 
 /** The findings that forbid stopping any member until the operator has carried out their step. */
-const BANS: Holds = {
+const BANS: StopReasons = {
   "store-gone": (nodes) =>
-    `${predicated(nodes, CONDITIONS["store-gone"])}: save the keys first, as \`status\` says`,
+    `${clauseAbout(nodes, CONDITIONS["store-gone"])}: save the keys first, as \`status\` says`,
   "reload-failed": (nodes) =>
-    `${predicated(nodes, "has")} found files that cannot work: correct them, and send SIGHUP again`,
+    `${
+      clauseAbout(nodes, "has")
+    } found files that cannot work: correct them, and send SIGHUP again`,
 };
 
 /** The findings whose step is to wait, and to stop no node meanwhile. */
-const WAITS: Holds = {
-  "recovering": (nodes) => predicated(nodes, "is recovering"),
+const WAITS: StopReasons = {
+  "recovering": (nodes) => clauseAbout(nodes, "is recovering"),
   "copying": (nodes) => `the copies of ${listed(nodes)} are being made anew after a removal`,
   "transfer-stalled": (nodes) => `the transfers of ${listed(nodes)} do not move`,
 };
@@ -74,19 +76,23 @@ const RESTARTS: readonly FindingCode[] = [
   "unknown-variable",
 ];
 
-export function stopVerdict(id: NodeId, found: readonly Found[], it: Situation): StopVerdict {
-  const reasonsOf = (holds: Holds): string[] =>
-    found.flatMap(({ code, nodes }) => holds[code]?.(nodes) ?? []);
+export function stopVerdict(
+  id: NodeId,
+  found: readonly Found[],
+  situation: Situation,
+): StopVerdict {
+  const reasonsOf = (reasonsByCode: StopReasons): string[] =>
+    found.flatMap(({ code, nodes }) => reasonsByCode[code]?.(nodes) ?? []);
   const bans = reasonsOf(BANS);
   const cures = found.filter(({ code, nodes }) => CURES.includes(code) && nodes.includes(id))
     .map(({ code }) => code);
   // Copying, transfers and hints all wait for a member that is out of service, so that member's
   // restart must not wait for them.
-  const isAwaited = cures.some((code) => isOutWith(code, id, it));
+  const isAwaited = cures.some((code) => isOutOfService(code, id, situation));
   const waits = isAwaited
     ? []
-    : [...changes(it), ...reasonsOf(WAITS), ...disks(it), ...hints(id, it)];
-  const reasons = [...quorums(id, it), ...bans, ...cuts(id, it), ...waits];
+    : [...changes(situation), ...reasonsOf(WAITS), ...disks(situation), ...hints(id, situation)];
+  const reasons = [...quorums(id, situation), ...bans, ...cuts(id, situation), ...waits];
   return { reasons, cures: reasons.length > 0 && bans.length === 0 ? cures : [] };
 }
 
@@ -94,10 +100,14 @@ export function stopVerdict(id: NodeId, found: readonly Found[], it: Situation):
  * Returns the sentence to append to a finding's step if the step restarts a member that is not safe
  * to stop yet, and otherwise "".
  */
-export function cautionOf({ code, nodes }: Found, found: readonly Found[], it: Situation): string {
+export function cautionOf(
+  { code, nodes }: Found,
+  found: readonly Found[],
+  situation: Situation,
+): string {
   if (!RESTARTS.includes(code) && !CURES.includes(code)) return "";
-  for (const id of nodes.filter((id) => it.view.members.get(id))) {
-    const { reasons: [reason], cures } = stopVerdict(id, found, it);
+  for (const id of nodes.filter((id) => situation.view.members.get(id))) {
+    const { reasons: [reason], cures } = stopVerdict(id, found, situation);
     if (reason === undefined || cures.length > 0) continue;
     return `\nIt is not safe to stop ${id} at present: ${reason}.`;
   }
@@ -108,7 +118,7 @@ export function cautionOf({ code, nodes }: Found, found: readonly Found[], it: S
  * True if the member is really out of service for the cause that `code` names. A member that only
  * the asker cannot reach has the finding `down`, but still serves its peers.
  */
-function isOutWith(code: FindingCode, id: NodeId, { view: { members } }: Situation): boolean {
+function isOutOfService(code: FindingCode, id: NodeId, { view: { members } }: Situation): boolean {
   if (code !== "down") return conditionOf(members.get(id) ?? null) === code as Condition;
   return [...members.values()].some((report) => report?.peers[id]?.up === false);
 }
@@ -117,9 +127,9 @@ function isOutWith(code: FindingCode, id: NodeId, { view: { members } }: Situati
  * Returns a reason if some range would lack its quorums without the member. A client may ask any
  * member that keeps running, so the highest quorums among those members apply.
  */
-function quorums(id: NodeId, it: Situation): string[] {
-  const { view, asker } = it;
-  const [config = asker.config] = othersOf(id, it)
+function quorums(id: NodeId, situation: Situation): string[] {
+  const { view, asker } = situation;
+  const [config = asker.config] = othersOf(id, situation)
     .map((other) => view.members.get(other)?.config ?? asker.config)
     .sort((a, b) => ownersNeeded(b) - ownersNeeded(a));
   const shortfall = shortfallWithout(id, view, config);
@@ -149,7 +159,7 @@ function changes({ view, asker: { transfersLeft = 0, leaving = [] } }: Situation
     return [`the membership is changing: ${plural(transfersLeft, "transfer")} left`];
   }
   if (leaving.length > 0) {
-    return [`the membership is changing: ${predicated(leaving, "is leaving")}`];
+    return [`the membership is changing: ${clauseAbout(leaving, "is leaving")}`];
   }
   const rings = new Set([...view.members.values()].flatMap((report) => report?.ringVersion ?? []));
   return rings.size > 1 ? ["the members do not agree on the ring yet"] : [];
@@ -160,13 +170,15 @@ function othersOf(id: NodeId, { view: { members } }: Situation): NodeId[] {
   return [...members.keys()].filter((other) => other !== id && members.get(other) !== null);
 }
 
-function cuts(id: NodeId, it: Situation): string[] {
-  const others = othersOf(id, it);
+function cuts(id: NodeId, situation: Situation): string[] {
+  const others = othersOf(id, situation);
   const bothWays = others.flatMap((other) => {
-    const peers = others.filter((peer) => it.view.members.get(other)?.peers[peer]?.up === false);
+    const peers = others.filter((peer) =>
+      situation.view.members.get(other)?.peers[peer]?.up === false
+    );
     return peers.length > 0 ? `${other} does not reach ${peers.join(", ")}` : [];
   });
-  const oneWay = it.oneWayCuts.filter(([other]) => other !== id);
+  const oneWay = situation.oneWayCuts.filter(([other]) => other !== id);
   return [...bothWays, ...oneWay.map(([other, text]) => `${other} warns: ${text}`)];
 }
 
@@ -175,9 +187,9 @@ function cuts(id: NodeId, it: Situation): string[] {
  * write that an owner lacks. It matters if that owner keeps serving without the write, or if the
  * stopping member holds the hint.
  */
-function hints(id: NodeId, it: Situation): string[] {
-  const others = othersOf(id, it);
-  return [...it.view.members].flatMap(([holder, report]) =>
+function hints(id: NodeId, situation: Situation): string[] {
+  const others = othersOf(id, situation);
+  return [...situation.view.members].flatMap(([holder, report]) =>
     Object.entries(report?.hints ?? {})
       .filter(([owner, count]) => count > 0 && (holder === id || others.includes(owner)))
       .map(([owner, count]) => `${holder} has yet to deliver ${plural(count, "hint")} to ${owner}`)
