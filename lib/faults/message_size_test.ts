@@ -15,7 +15,8 @@ Deno.test("the size of a message is the length of its JSON", () => {
       { key: "\\é\n\ud800😀", hintFor: undefined, list: [[], undefined, true, -1, 0.5, 1e21, NaN] },
       { method: "replica.put", siblings },
       { status: "written", siblings: 2 },
-      // A process attaches the encoded siblings to its request, which JSON leaves out.
+      // A real node attaches the encoded siblings to its request in this way, and JSON leaves them
+      // out.
       { siblings, encoded: { siblings, toJSON: () => undefined } },
     ]
   ) assert.equal(sizeOf(message), JSON.stringify(message).length, JSON.stringify(message));

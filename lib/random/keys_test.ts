@@ -86,7 +86,8 @@ Deno.test("scrambled zipfian: the hottest of 1,000 keys gets 3.9%, and is YCSB's
   const found = [...counts(keyChooser("scrambled-zipfian", 1_000), 100_000)];
   const [key, count] = found.toSorted((a, b) => b[1] - a[1])[0] as [string, number];
   assert.ok(Math.abs(count - 3_900) < 200, `${count}`);
-  // YCSB's first record is "user6284781860667377211", after the same hash of 0.
+  // YCSB's first record is "user6284781860667377211", from the same hash of 0. Modulo 1,000 that is
+  // 211.
   assert.equal(key, "key-211");
   assert.equal(found.length, 1_000);
 });

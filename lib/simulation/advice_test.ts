@@ -1,6 +1,7 @@
 /**
- * An operator who only reads the findings, and does what their words say, ends with a healthy cluster and
- * with every acknowledged write that has survived. What the findings say of the cost is measured too.
+ * Tests the advice of the health findings. An operator who only reads the findings, and does what
+ * they say, must end with a healthy cluster and with every acknowledged write that has survived.
+ * The findings' claims about failing requests are tested too.
  */
 import assert from "node:assert/strict";
 import { SimulatedSite } from "../../tests/simulator/simulated_site.ts";
@@ -13,10 +14,10 @@ import { SeededRandom } from "../random/seeded.ts";
 const keysOf = (prefix: string) => Array.from({ length: 48 }, (_, i) => `${prefix}/${i}`);
 const idsIn = (text: string) => text.match(/\b[ns]\d\b/g) ?? [];
 
-/** What can happen to a node. */
+/** The accidents that can happen to a node. */
 const ACCIDENTS = {
   crash: (site, id) => site.stop(id),
-  /** It stays down, and can only start on an empty disk. */
+  /** The node stays down, and can only start again on an empty disk. */
   burn: (site, id) => void site.swap(id),
   vanish(site, id) {
     site.stop(id);
@@ -40,7 +41,9 @@ const ACCIDENTS = {
 
 class Operator {
   readonly met = new Set<string>();
-  /** A step has said that deleted keys can come back, and was taken. */
+  /**
+   * True once the operator has taken a step whose advice warned that deleted keys can come back.
+   */
   mayRevive = false;
   hasAccepted = false;
 
@@ -94,7 +97,7 @@ class Operator {
     site.start(gone);
   }
 
-  /** Returns what the plan has said. */
+  /** Removes the node, and returns the text of the removal's plan. */
   remove(id: string, force = false): string {
     const { site } = this;
     const plan = risksOf(site.view, site.world.initialConfig, { act: "remove", goes: id }).join();
@@ -142,12 +145,14 @@ function siteWithKeys(seed: number, nodes = 5, config = {}): SimulatedSite {
   return site;
 }
 
-/** Follows the advice, and compares the data. Returns the operator. */
+/**
+ * Lets the operator follow the advice, and then checks the cluster's data. Returns the operator.
+ */
 function mended(site: SimulatedSite, operator = new Operator(site)): Operator {
   site.pass(2_000);
   const survivors = site.survivors();
   operator.mend();
-  // Hints are delivered, and what is to be reaped is reaped.
+  // Waits until hints are delivered and due tombstones are reaped.
   site.pass(8_000);
   const wrong = site.wrong(survivors);
   assert.deepEqual(wrong.filter((key) => site.ledger.get(key) || !operator.mayRevive), []);
@@ -155,7 +160,7 @@ function mended(site: SimulatedSite, operator = new Operator(site)): Operator {
   return operator;
 }
 
-/** n1 and n2 miss some writes, which are then only on the others. */
+/** Makes n1 and n2 miss some writes, so that only the other nodes have them. */
 function behindTheBackOfTwo(site: SimulatedSite): void {
   for (const id of ["n1", "n2"]) site.stop(id);
   site.pass(1_500);
@@ -267,7 +272,7 @@ Deno.test("advice: an old backup waits for the owners that are down, and revives
   assert.deepEqual([met.has("not-ready"), mayRevive], [true, false]);
 });
 
-/** Two accidents, each of up to three nodes, with writes before and between them. */
+/** Draws two accidents, each of up to three nodes, with writes before and between them. */
 function badDay(seed: number) {
   const random = SeededRandom.from(seed);
   const pick = (items) => items[below(random, items.length)];
@@ -276,7 +281,7 @@ function badDay(seed: number) {
     pr: 2,
   }]);
   const site = siteWithKeys(seed, 5, config);
-  // Without a member that runs, nobody reports.
+  // No accident hits n1, because only a running member can report findings.
   const left = ["n2", "n3", "n4", "n5"];
   const story = [0, 1].map((turn) => {
     const kind = pick(Object.keys(ACCIDENTS));
@@ -313,7 +318,8 @@ Deno.test("advice: the share that the findings name is the share in which reques
   for (const { site, story } of [outage, ...DAYS.map(badDay)]) {
     site.pass(3_000);
     const { findings, world: { ring } } = site;
-    // What these cost depends on the member that is asked, or on the key.
+    // These two findings are skipped, because which requests fail then depends on the key, or on
+    // the member that is asked.
     if (findings.some(({ code }) => ["cut-off", "ranges-lost"].includes(code))) continue;
     const keyIn = (prefix: string) => {
       const all = Array.from({ length: 400 }, (_, i) => `${prefix}/${i}`);

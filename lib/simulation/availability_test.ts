@@ -1,4 +1,7 @@
-/** What clients get while the network is split, a disk is refilled, or the members change. */
+/**
+ * Tests which requests succeed while the network is split, a disk is refilled, or the members
+ * change.
+ */
 import assert from "node:assert/strict";
 import { Run } from "./run.ts";
 import { parseScenario } from "./scenario/scenario.ts";
@@ -15,7 +18,10 @@ function operationsOf(scenario: object) {
   return { operations, result: run.result() };
 }
 
-/** Each row asks for every key, as a client of its own, and through its nodes in turn. */
+/**
+ * Builds a script. Each row is one client, which sends a request for every key, to the row's nodes
+ * in turn.
+ */
 function script(...rows: [atMs: number, act: string, nodes: string[], options?: object][]) {
   const operations = rows.flatMap(([atMs, act, nodes, options = {}], client) =>
     KEYS.map((key, i) => {

@@ -1,11 +1,13 @@
-/** How the clocks of a key grow when a node that does not own it writes it again and again. */
+/**
+ * Tests how a key's clocks grow when a node that does not own the key writes it again and again.
+ */
 import assert from "node:assert/strict";
 import { Run } from "./run.ts";
 import { parseScenario } from "./scenario/scenario.ts";
 
 const KEYS = Array.from({ length: 12 }, (_, i) => `k${i}`);
 const CUTS = 10;
-/** One for each node that may write a key. */
+/** The number of nodes that may write a key. */
 const WRITERS = 4;
 
 Deno.test("clocks: a stand-in that writes a key in every partition adds one entry, not one each time", () => {

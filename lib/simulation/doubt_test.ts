@@ -1,4 +1,7 @@
-/** W disks of a range are missing at once: when that is a doubt, what waits for it, and how it ends. */
+/**
+ * Tests doubts, which arise when W disks of a range are missing at once: when one is raised, what
+ * waits for it, and how it ends.
+ */
 import assert from "node:assert/strict";
 import { each, KEYS, play, scenarioOf } from "../../tests/simulator/scripted_run.ts";
 import { isHealthy } from "../health/findings.ts";
@@ -16,7 +19,10 @@ const unmount = (node: string, atMs: number, untilMs: number) => ({
   forMs: untilMs - atMs,
 });
 
-/** n1 misses the puts. Tombstones of other keys want to be reaped all the time. */
+/**
+ * Starts a run in which n1 misses the puts. Other keys are deleted, so that there are always
+ * tombstones to reap.
+ */
 function afterLag(faults: object[], { nodes = 3, config = {}, endMs = 20_000 } = {}) {
   const lag = { kind: "crash", atMs: 400, node: "n1", downMs: 700 };
   const scenario: object = scenarioOf(
@@ -37,7 +43,7 @@ function afterLag(faults: object[], { nodes = 3, config = {}, endMs = 20_000 } =
     missing: (ms: number) => [...new Set(doubtOf(view(ms)).missing.map(({ id }) => id))],
     ranges: (ms: number) => doubtOf(view(ms)).starts.length,
     era: (ms: number) => story.until(ms).machine(0).replica!.membership.era,
-    /** The numbers of values that the last reads have returned. */
+    /** Returns how many values the last reads have returned. */
     values() {
       const { violations, holes } = story.end();
       assert.deepEqual([violations, holes], [[], []]);

@@ -1,4 +1,7 @@
-/** A node whose disk is full or fails steps aside, and returns to its work when the disk does. */
+/**
+ * Tests that requests avoid a node whose disk is full or failing, and use it again once its disk
+ * works.
+ */
 import assert from "node:assert/strict";
 import { each, play, scenarioOf } from "../../tests/simulator/scripted_run.ts";
 import { SimulatedSite } from "../../tests/simulator/simulated_site.ts";
@@ -7,7 +10,10 @@ import { fullAndFrozen, oneFullDisk } from "./mutants/availability_mutants.ts";
 import { runScenario } from "./run.ts";
 import type { Scenario } from "./scenario/scenario.ts";
 
-/** How many operations did not succeed. No checker may find anything. */
+/**
+ * Runs the scenario, asserts that it has no violation, and returns how many operations did not
+ * succeed.
+ */
 function failuresIn(scenario: Scenario): number {
   const { violations, operations } = runScenario(scenario);
   assert.deepEqual(violations, []);
@@ -24,7 +30,7 @@ const full = (node: string, forMs = 60_000): Fault => ({
 for (const nodes of [3, 4]) {
   for (const sloppy of [true, false]) {
     Deno.test(`one full disk of ${nodes} fails no ${sloppy ? "sloppy" : "strict"} write`, () => {
-      // The seed decides which node gets the first put.
+      // Several seeds are tried, because the seed decides which node gets the first put.
       for (let seed = 1; seed <= nodes; seed++) {
         assert.equal(failuresIn(oneFullDisk(seed, nodes, { sloppy })), 0, `seed ${seed}`);
       }
@@ -43,7 +49,7 @@ Deno.test("a write that full owners refuse is not forwarded to one that is belie
 Deno.test("writes that need the full disk fail honestly, until it has room again", () => {
   for (const [nodes, n] of [[1, 1], [3, 3]] as const) {
     for (const sloppy of [true, false]) {
-      // Half of the writes come before the disk has room.
+      // The disk is full for the first half of the writes.
       const scenario = oneFullDisk(1, nodes, { n, r: 1, w: n, sloppy }, [full("n1", 4_690)]);
       assert.equal(failuresIn(scenario), 60);
     }

@@ -18,7 +18,7 @@ const REAPING = { tombstoneGraceMs: 500, reapIntervalMs: 100 };
 const ONE_COPY = { n: 1, r: 1, w: 1 };
 const THREE = ["n1", "n2", "n3"];
 
-/** What `answers` gives if all gets find one value, or none. */
+/** The results of `answers` if all gets find one value, and if all find none. */
 const [PRESENT, ABSENT] = [[1], [0]];
 
 const at = (node, ...act) => each(...act).map((operation) => ({ ...operation, node }));
@@ -30,7 +30,7 @@ const restore = (node, atMs, agoMs) => fault("restore", node, atMs, { agoMs, dow
 const replicaOf = (world, id) => world.machine(world.indexOf(id)).replica;
 const isHealthy = (world) => verdictOn(world, 0, 0).isHealthy;
 
-/** A run of ten seconds, with a spare for each join. */
+/** Starts a run of ten seconds, with a spare for each join. */
 function story(nodes, { seed = 1, ...config }, faults, ...operations) {
   const scenario = scenarioOf(nodes, { timeoutMs: 200, ...config }, faults, ...operations);
   const spares = faults.filter(({ kind }) => kind === "join").map(({ node }) => ({ id: node }));
@@ -156,7 +156,8 @@ Deno.test("hole 8: two nodes take the range of an owner that is removed on both 
     fault("join", "n4", 1_000),
     ...[1_000, 1_001].map((atMs) => fault("remove", "n1", atMs, { force: true })),
   ];
-  // The seed decides which side gets each order.
+  // The seed decides which side of the partition gets each order, so this searches for a seed that
+  // shows the hole.
   const played = Array(100).keys().map((seed) => story(3, { ...ONE_COPY, seed }, faults)).find(
     ({ until }) => {
       const owns = (id, key) => replicaOf(until(4_000), id).ring.primariesOfKey(key).includes(id);

@@ -1,4 +1,7 @@
-/** A known hole is counted by its name where its cause occurs, and hides no bug beside it. */
+/**
+ * Tests that a known hole is reported under its name when its cause occurs, and that it hides no
+ * real bug.
+ */
 import assert from "node:assert/strict";
 import { alterReplica } from "./mutants/patches.ts";
 import { Run, runScenario } from "./run.ts";
@@ -10,7 +13,7 @@ function saved(name: string) {
   return JSON.parse(Deno.readTextFileSync(file));
 }
 
-/** The holes that a run meets, and the checkers that it fails. */
+/** Returns the holes that a run meets, and the checkers that it fails. */
 function outcomeOf(scenario, hook?) {
   const { holes, violations } = runScenario(parseScenario(scenario), hook && { hook });
   return [
@@ -19,7 +22,10 @@ function outcomeOf(scenario, hook?) {
   ];
 }
 
-/** Three owners with strict quorums. A key is put at n1 after 0.5 s, and read at n3 after 3 s. */
+/**
+ * Returns a scenario with three owners and strict quorums. A key is put at n1 after 0.5 s, and read
+ * at n3 after 3 s.
+ */
 const putAndGet = (config, faults, putAtUs = 500_000) => ({
   nodes: 3,
   spares: [{ id: "s1" }],
@@ -127,7 +133,7 @@ Deno.test("holes: a removed node that is cut off answers alone, from its old dis
   assert.deepEqual(outcomeOf(scenario), ["removed-unaware in quorum-reads"]);
 });
 
-/** Only n1 and n3 take the write. Then n1 stops, and n3 gets a backup from before the write. */
+/** Only n1 and n3 take the write. Then n1 stops, and n3 is rolled back to before the write. */
 const restored = (...more) =>
   putAndGet({}, [
     { kind: "loss", atMs: 0, forMs: 900, to: ["n2"], legs: ["W"], probability: 1 },
@@ -169,7 +175,8 @@ Deno.test("holes: a backup is not excused if its node trusts it without any answ
 });
 
 Deno.test("holes: a lost fence is not excused if its node does not wait, or ignores the answer", () => {
-  // n2 has not heard that s1 joins. It is the first to answer n1's new disk, and then sends it puts.
+  // n2 has not heard that s1 joins. After n1 is wiped, n2 is the first peer to answer it, and then
+  // sends it puts.
   const putsAt = (atUs) => ({
     ...putAndGet({ timeoutMs: 400 }, [
       cut(["n2"], ["n1", "n3", "s1"], 100, 1_390),
@@ -199,7 +206,7 @@ Deno.test("holes: a lost fence is not excused if its node does not wait, or igno
   }
 });
 
-/** What the simulator has recorded of a run, and its put. */
+/** Runs the scenario, and returns the simulator's record of the run together with its put. */
 function recordOf(scenario) {
   const run = Run.start(parseScenario(scenario));
   run.finish();

@@ -1,4 +1,7 @@
-/** Two things go wrong at once: what is lost, what clients are told, and how it ends. */
+/**
+ * Tests two faults at once: which data is lost, what clients are told, and how the cluster
+ * recovers.
+ */
 import assert from "node:assert/strict";
 import { each, KEYS, play, scenarioOf } from "../../tests/simulator/scripted_run.ts";
 import { lossOf } from "../health/health.ts";

@@ -1,11 +1,16 @@
-/** A key whose record was damaged on all owners is not called absent until it is written or deleted. */
+/**
+ * Tests that a key whose record was damaged on all owners is not called absent until it is written
+ * or deleted.
+ */
 import assert from "node:assert/strict";
 import { each, play, scenarioOf } from "../../tests/simulator/scripted_run.ts";
 
 const REAPING = { tombstoneGraceMs: 500, reapIntervalMs: 100, timeoutMs: 100 };
 const ids = (nodes: number) => Array.from({ length: nodes }, (_, i) => `n${i + 1}`);
 
-/** All records are damaged after one second, and gets find that out. */
+/**
+ * Starts a run in which all records are damaged after one second, and gets then find the damage.
+ */
 function afterDamage(nodes: number, n: number, faults: object[], ...operations: object[][]) {
   const damage = ids(nodes)
     .map((node) => ({ kind: "disk-corrupt", atMs: 1_000, node, records: 99 }));
@@ -76,7 +81,7 @@ Deno.test("an operator's repair fails for a peer's damaged record until that is 
       .flatMap(({ report }) => report.peer === "n2" ? report.keysFailed : []);
   };
   assert.deepEqual(failedKeysWith(), [1, 0]);
-  // A record is replaced only with the answers of all other owners.
+  // A damaged record is replaced only after all other owners have answered, and here n3 is down.
   assert.deepEqual(failedKeysWith({ kind: "crash", atMs: 900, node: "n3", downMs: 9_000 }), [1, 1]);
 });
 

@@ -6,7 +6,7 @@ import { parseScenario } from "./scenario/scenario.ts";
 const RANGES = 4_096;
 
 Deno.test("anti-entropy: of many ranges, roots of groups travel, and single ones where they differ", () => {
-  // Without hints and read repair, only the comparison of trees makes the replicas equal.
+  // Hints and read repair are off, so that only anti-entropy can make the replicas equal.
   const scenario = parseScenario({
     name: "many ranges",
     seed: 7,

@@ -1,6 +1,6 @@
 /**
- * Replaced and restored disks in simulated clusters. Strict reads never treat keys that such a disk
- * lacks as absent, and in the end the disk has all acknowledged writes again.
+ * Tests replaced and rolled-back disks in simulated clusters. Strict reads never treat keys that
+ * such a disk lacks as absent, and in the end the disk has all acknowledged writes again.
  */
 import assert from "node:assert/strict";
 import type { ClusterConfig } from "../dynamo/types/config.ts";
@@ -16,7 +16,7 @@ interface Plan {
   readonly nodes?: number;
   readonly config?: Partial<ClusterConfig>;
   readonly faults: readonly Fault[];
-  /** When and at which node every key is read, in ms. */
+  /** The times (ms) and nodes at which all keys are read. */
   readonly reads: readonly { readonly atMs: number; readonly node: string }[];
 }
 
@@ -157,7 +157,7 @@ Deno.test("an owner that stays down blocks reads from a replaced disk until it i
 });
 
 Deno.test("an owner with a failing disk blocks only the recovery of the ranges that it shares", () => {
-  // The disk of n1 fails every load, from before n2 gets an empty disk until long after.
+  // n1's disk fails every load, from before n2 gets an empty disk until long after.
   const run = Run.start(parseScenario({
     name: "one owner has a failing disk",
     nodes: 6,
@@ -306,7 +306,7 @@ Deno.test("a range does not move without the records that are damaged at its sen
     nodes: 4,
     config: { readRepair: false, hintedHandoff: false, antiEntropyIntervalMs: 5_000 },
     faults: [
-      // Each write is on two owners. For some of them, n1 is one.
+      // While n2 is down, writes reach only two owners. For some keys, n1 is one of the two.
       { kind: "crash", atMs: 100, node: "n2", downMs: 1_500 },
       { kind: "disk-corrupt", atMs: 2_000, node: "n1", records: KEYS.length },
       { kind: "leave", atMs: 2_500, node: "n1" },

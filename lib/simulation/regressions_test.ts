@@ -1,9 +1,12 @@
-/** Shrunk scenarios in `tests/scenarios` that once failed, through the protocol or through a checker. */
+/**
+ * Replays the shrunk scenarios in `tests/scenarios`, each of which has shown a bug in the protocol
+ * or in a checker.
+ */
 import assert from "node:assert/strict";
 import { runScenario } from "./run.ts";
 import { parseScenario } from "./scenario/scenario.ts";
 
-/** What each scenario shows, by the name of its file. */
+/** The behaviour that each scenario tests, by the name of its file. */
 const MENDED = {
   membership_not_taken:
     "a membership that could not be saved is saved again, even without other activity",
@@ -188,7 +191,10 @@ const MENDED = {
     "the order of merges may matter for the record of an outdated disk",
 };
 
-/** Shrinking has left these without a successful request, so their runs are not called ok. */
+/**
+ * The scenarios that shrinking has left without a successful request, so that their runs are
+ * unproven instead of ok.
+ */
 const UNPROVEN = [
   "mark_left_behind",
   "full_sole_survivor",

@@ -1,4 +1,6 @@
-/** Removed nodes that come back, and what they leave behind, in simulated clusters. */
+/**
+ * Tests removed nodes that come back, and the state that they leave behind, in simulated clusters.
+ */
 import assert from "node:assert/strict";
 import destroyed from "../../tests/scenarios/destroyed_while_joining.json" with { type: "json" };
 import newDisk from "../../tests/scenarios/removed_node_gets_new_disk.json" with { type: "json" };
@@ -29,7 +31,7 @@ Deno.test("a node that returned with an empty disk stays out with the one it was
   const faults: Fault[] = [
     { kind: "replace", atMs: 503, node: "n2", by: "s1" },
     { kind: "return", atMs: 932, node: "n2" },
-    // By then n2 is a member again, with another directory.
+    // At this time n2 is already a member again, with another directory.
     { kind: "restore", atMs: 1_554, node: "n2", agoMs: 1_430, downMs: 0 },
   ];
   const { seen, result, machines } = run(parseScenario({
@@ -144,7 +146,7 @@ Deno.test("a removal is repeated if the only disk that had it was destroyed", ()
         how: "refuse",
       },
       { kind: "remove", atMs: 500, node: "n1" },
-      // It has committed the removal of n1, and could tell nobody.
+      // n2 has committed the removal of n1, and could tell no other node.
       { kind: "remove", atMs: 1_000, node: "n2" },
     ],
   }));
@@ -169,7 +171,7 @@ Deno.test("a running node is a member as before if the only disk that had its re
         how: "refuse",
       },
       { kind: "remove", atMs: 500, node: "n1", alive: true },
-      // It has committed the removal of n1, and could tell nobody.
+      // n2 has committed the removal of n1, and could tell no other node.
       { kind: "wipe", atMs: 1_000, node: "n2", downMs: 100 },
     ],
   }));
@@ -180,7 +182,8 @@ Deno.test("a running node is a member as before if the only disk that had its re
 
 Deno.test("a node that has joined again is removed, whatever a member that was cut off remembers", () => {
   const groups = [["n3"], ["n1", "n2", "n4", "s1"]];
-  // n3 says that s1 was removed already; and n3 lets s1 join again while another member removes it.
+  // The seeds cover two cases: n3 says that s1 was removed already, and n3 lets s1 join again while
+  // another member removes it.
   for (const seed of [1, 39]) {
     const { result, machines } = run(parseScenario({
       ...BASE,
@@ -210,7 +213,7 @@ Deno.test("a node that registers its new disk while it is cut off does not undo 
     config: { n: 4, r: 1, w: 1, partitions: 8, gossipIntervalMs: 200, timeoutMs: 100 },
     workload: { kind: "script", clients: 1, operations: [put("k", "n1", 5_000)] },
     faults: [
-      // n4 has to hear from n3 before it can register.
+      // n3 is kept down, because n4 must hear from n3 before it can register its new disk.
       { kind: "kill", atMs: 400, node: "n3", downMs: 2_100, torn: 0 },
       { kind: "wipe", atMs: 500, node: "n4", downMs: 200 },
       {
@@ -257,7 +260,7 @@ Deno.test("a machine is not switched off when its node has left but is to join a
       faults: [
         { kind: "join", atMs: 500, node: "s1" },
         { kind: "leave", atMs: 800, node: "s1" },
-        // n1 knows that s1 has left, and answers the two requests later.
+        // n1 knows that s1 has left, and its pause delays its answers to the two requests.
         { kind: "pause", atMs: 1_500, forMs: 500, node: "n1" },
         { kind: "leave", atMs: endsAtMs, node: "s1", ends: true },
         { kind: "join", atMs: joinsAtMs, node: "s1" },

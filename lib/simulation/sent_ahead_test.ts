@@ -1,6 +1,7 @@
 /**
- * A replica may store and acknowledge a write before its coordinator has stored it. Whoever then
- * rebuilds that replica's copy from the others must not miss the write, as the acknowledgement counts.
+ * A replica may store and acknowledge a write before its coordinator has stored it. That
+ * acknowledgement counts towards W. So these tests check that a node which then rebuilds that
+ * replica's copy from the other owners does not miss the write.
  */
 import assert from "node:assert/strict";
 import type { Fault } from "../faults/faults.ts";
@@ -9,7 +10,10 @@ import { parseScenario } from "./scenario/scenario.ts";
 
 const US_PER_MS = 1_000;
 
-/** The store of the coordinator n1 takes a second. n2 has the write after 2 ms, and n3 misses it. */
+/**
+ * Faults under which the coordinator n1 needs a second for its store, n2 has the write after 2 ms,
+ * and n3 misses it.
+ */
 const ONLY_N2_HAS_IT: readonly Fault[] = [
   { kind: "disk-slow", atMs: 500.02, forMs: 0.1, node: "n1", factor: 5_000 },
   { kind: "partition-oneway", atMs: 500, forMs: 2, from: ["n1"], to: ["n3"], how: "drop" },
@@ -59,12 +63,12 @@ for (const { what, spares = [], faults } of LOSSES) {
         clients: 3,
         operations: [
           request(0, 500, "put", "n1"),
-          // It finds the damage.
+          // This get makes n2 find the damage.
           request(1, 505, "get", "n2"),
           request(2, 1_600, "get", "n3"),
         ],
       },
-      // The answer of n1 comes last.
+      // The clog makes n1's answer arrive last.
       faults: [...ONLY_N2_HAS_IT, ...faults, {
         kind: "clog",
         atMs: 1_600,

@@ -1,11 +1,16 @@
-/** A bug cannot excuse itself, and what the budget does excuse is counted. */
+/**
+ * Tests that the fault budget lets no bug excuse itself, and that it counts what it does excuse.
+ */
 import assert from "node:assert/strict";
 import { alterReplica } from "../mutants/patches.ts";
 import { Run, runScenario } from "../run.ts";
 import { addOutcome, emptySummary, finishSeed } from "../scenario/fuzz.ts";
 import { parseScenario } from "../scenario/scenario.ts";
 
-/** Strict 3/2/2. Four keys are put after 0.5 s, which n3 misses, and read at n2. */
+/**
+ * Returns a scenario with strict 3/2/2 quorums. Four keys are put after 0.5 s, n3 misses those
+ * puts, and the keys are later read at n2.
+ */
 function scenarioOf(faults, { readMs = 4_000, config = {}, ...more } = {}) {
   const each = (ms, act, node) =>
     [0, 1, 2, 3].map((i) => ({ atUs: (ms + i) * 1_000, client: 0, act, key: `k${i}`, node }));
@@ -41,7 +46,7 @@ Deno.test("budget: peers that forget what gossip has told them excuse no backup"
     lives.note = (id, life, status) => note(id, { ...life, writes: 0 }, status);
   };
   assertCaught(scenarioOf([RESTORE, down("n1", 2_400, 3_000)]), "quorum-reads", forgetful);
-  // A peer that keeps running needs no disk to remember.
+  // A full disk is no excuse either, because a peer that keeps running remembers without its disk.
   const full = { kind: "disk-full", atMs: 0, forMs: 2_400, node: "n3" };
   assertCaught(scenarioOf([full, RESTORE, down("n1", 2_400, 3_000)]), "quorum-reads", forgetful);
 });

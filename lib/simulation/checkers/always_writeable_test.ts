@@ -7,7 +7,7 @@ Deno.test("always-writeable: a node whose record was torn may refuse puts until 
   const put = (ms: number, node: string) => (
     { atUs: ms * 1_000, client: 0, act: "put", key: "k", node, options: {} }
   );
-  // n2 is killed as it stores its copy. It cannot get it back while n3 is down.
+  // n2 is killed while it stores its copy, and cannot repair that record while n3 is down.
   const result = runScenario(parseScenario({
     seed: 1,
     nodes: 4,
@@ -45,13 +45,16 @@ Deno.test("always-writeable: a put that is forwarded to an owner that has just f
     const { examined = 0 } = result.checks.find(({ name }) => name === "always-writeable") ?? {};
     return { examined, lost: result.operations.indeterminate };
   });
-  // Only the owner's freeze costs puts, and the checker has looked at each of them.
+  // Puts are lost only when the owner is frozen, and the checker must have examined each of those
+  // puts.
   const [owner, ...others] = outcomes.filter(({ lost }) => lost > 0);
   assert.deepEqual([owner?.examined, others], [owner?.lost, []]);
   assert.notEqual(owner, undefined);
 });
 
-/** n1 gets a put of each of 40 keys at once, just after a cut that leaves it only n2. */
+/**
+ * Sends n1 a put for each of 40 keys at once, just after a partition that lets n1 reach only n2.
+ */
 function cutOff(nodes: number, w: number, how: string) {
   const ids = Array.from({ length: nodes }, (_, i) => `n${i + 1}`);
   const operations = Array.from({ length: 40 }, (_, i) => (

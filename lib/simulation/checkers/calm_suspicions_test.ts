@@ -7,7 +7,7 @@ import type { Evidence } from "./checker.ts";
 
 const CONFIG = { sloppy: true, gossipIntervalMs: 100, timeoutMs: 1_000 };
 
-/** Whether n1's belief at that time that the peer is down is reported, for want of heartbeats. */
+/** True if the checker reports it when n1 suspects the peer at this time for missing heartbeats. */
 function isReported(peer: string, atMs: number, ...faults: readonly Fault[]): boolean {
   return isReportedFor("silent", peer, atMs, ...faults);
 }

@@ -6,7 +6,8 @@ import { Causality, Deleted, hadSeen } from "./causality.ts";
 const OPTIONS = { r: 2, w: 2, pr: 0, pw: 0, sloppy: false, timeoutMs: 1_000 };
 
 /**
- * A history of writes to one key. `parents`: which earlier writes, counted from 1, each had seen.
+ * Builds a history of writes to one key. `parents` lists the earlier writes that each had seen,
+ * counted from 1.
  */
 function historyOf(parents: readonly (readonly number[])[], blindDeletes: readonly number[] = []) {
   const history = new History(8);
@@ -30,7 +31,10 @@ function historyOf(parents: readonly (readonly number[])[], blindDeletes: readon
   return history;
 }
 
-/** The parents of up to 40 writes, drawn from the writes before each. */
+/**
+ * Generates the parents of up to 40 writes. Each write's parents are drawn from the writes before
+ * it.
+ */
 const graphs = fc.array(fc.array(fc.nat(), { maxLength: 3 }), { maxLength: 40 })
   .map((drawn) =>
     drawn.map((numbers, i) => i === 0 ? [] : [...new Set(numbers.map((n) => n % i + 1))])
@@ -56,7 +60,7 @@ Deno.test("causality: bits and searches agree with the transitive closure", () =
 });
 
 Deno.test("a write supersedes both siblings of its context, but no blind write", () => {
-  // 1 and 2 are concurrent. 3 supersedes both. 4 has no context.
+  // Writes 1 and 2 are concurrent, write 3 supersedes both, and write 4 has no context.
   const causality = new Causality(historyOf([[], [], [1, 2], []]));
   assert.ok(causality.covers(3, 1) && causality.covers(3, 2));
   assert.ok(!causality.covers(4, 1) && !causality.covers(3, 4) && !causality.covers(1, 3));

@@ -1,4 +1,7 @@
-/** The rules against work that ends too soon. Each scenario passes, and fails with one bug. */
+/**
+ * Tests the rules against hints, tombstones and doubts that end too soon. Each scenario passes with
+ * correct nodes, and fails with one planted bug.
+ */
 import assert from "node:assert/strict";
 import { each, scenarioOf } from "../../../tests/simulator/scripted_run.ts";
 import { runScenario } from "../run.ts";

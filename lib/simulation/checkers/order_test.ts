@@ -1,4 +1,7 @@
-/** All operations of these histories have one time, so only the order of events can judge them. */
+/**
+ * Tests that checkers judge by the order of events. All operations of these histories have the same
+ * time, so times cannot help.
+ */
 import assert from "node:assert/strict";
 import { News } from "../budget/news.ts";
 import { RunRecord } from "../record/run_record.ts";
@@ -11,7 +14,10 @@ import { quorumReads, staleReads } from "./quorum_reads.ts";
 
 const OPTIONS = { r: 2, w: 2, pr: 0, pw: 0, sloppy: false, timeoutMs: 1_000 };
 
-/** An event begins an operation of a kind, or ends the one with that id. Each get returns `returned`. */
+/**
+ * Builds the evidence for a list of events. An event is either a kind, which begins an operation,
+ * or an id, which ends that operation. Each get returns `returned`.
+ */
 function evidenceOf(events, returned = []) {
   const history = new History(8);
   for (const event of events) {

@@ -3,7 +3,10 @@ import { hedgesUnlimited } from "../mutants/availability_mutants.ts";
 import { type RunOptions, runScenario } from "../run.ts";
 import { parseScenario } from "../scenario/scenario.ts";
 
-/** Six nodes, and a spike of 8 s. `after` is the load that follows, of a peak of 100. */
+/**
+ * Runs six nodes through a load spike of 8 s. `after` is the load that follows, in percent of the
+ * peak.
+ */
 function check(after: number, more: object = {}, options: RunOptions = {}) {
   const scenario = parseScenario({
     nodes: 6,
@@ -33,7 +36,8 @@ Deno.test("overload-ends: a store that stays busy fails, at the load of one that
   const [right, wrong] = [check(20), check(20, {}, { hook: hedgesUnlimited() })];
   assert.ok(right.examined > 300 && right.found === 0, JSON.stringify(right));
   assert.equal(wrong.found, 1);
-  // 30 updates a second, of 19 steps each, are 47% of six nodes. The busiest has more, and gossips.
+  // 30 updates a second, of 19 steps each, use 47% of six nodes. The busiest node has more than
+  // that, and also gossips.
   for (const { load } of [right, wrong]) assert.ok(load > 47 && load <= 70, `${load}`);
 });
 

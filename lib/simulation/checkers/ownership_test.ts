@@ -5,7 +5,7 @@ import { parseScenario } from "../scenario/scenario.ts";
 import type { Evidence } from "./checker.ts";
 import { ownership } from "./ownership.ts";
 
-/** A ring of four partitions, owned by these nodes in turn. */
+/** Returns a ring of four partitions, which these nodes own in turn. */
 function ringOf(owners: readonly string[]): Ring {
   const state: RingState = {
     partitioning: "equal-partitions",

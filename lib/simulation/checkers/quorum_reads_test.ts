@@ -3,7 +3,7 @@ import { History } from "../workload/history.ts";
 import { Causality } from "./causality.ts";
 import { staleReads } from "./quorum_reads.ts";
 
-/** Runs `act` for many rounds on one key. Gives the number of stale reads. */
+/** Runs `act` for many rounds on one key, and returns the number of stale reads. */
 function judged(rounds, act) {
   const history = new History(8);
   const add = (kind, start = {}, returned = []) => {

@@ -19,7 +19,7 @@ import type { FaultHook } from "../world/fault_hook.ts";
 import { SCOPES } from "./scopes.ts";
 import { Search } from "./search.ts";
 
-/** The budget for each scope here. `deno task explore` goes further. */
+/** The most states that these tests explore in each scope. `deno task explore` goes further. */
 const STATES_MAX = 4_000;
 
 function searchIn(scope: string, createHook?: () => FaultHook): Search {
@@ -27,7 +27,7 @@ function searchIn(scope: string, createHook?: () => FaultHook): Search {
   return new Search(found, createHook);
 }
 
-/** Explores until a violation, the end, or that many states. */
+/** Explores until the search finds a violation, ends, or has visited `statesMax` states. */
 function explore(search: Search, statesMax: number): void {
   for (const _ of search.explore(2)) {
     if (search.progress.states >= statesMax) return;
@@ -44,7 +44,7 @@ for (const { name } of SCOPES) {
   });
 }
 
-/** Faults of the protocol that rare orders of events showed, each with the scope that finds it again. */
+/** Protocol bugs that only a rare order of events shows, each with the scope that must find it. */
 const FAULTS: readonly (readonly [string, string, () => FaultHook])[] = [
   ["wiped-disk", "completeness without an answer", silenceCountsAsCaughtUp],
   ["reaping-with-transfer", "reaping during a transfer", reapedWhileMoving],
@@ -61,7 +61,7 @@ for (const [scope, fault, createHook] of FAULTS) {
     explore(search, 100_000);
     const { finding } = search;
     assert.ok(finding !== null, `not found in ${search.progress.states} states`);
-    // The saved scenario shows the same violation, also after the file was read again.
+    // The saved scenario must show the same violation after it is written as a file and read again.
     const scenario = parseScenarioText(formatScenario(finding.scenario));
     const { violations, missingEvents } = runScenario(scenario, { hook: createHook() });
     assert.ok(violations.some(({ checker }) => checker === finding.violation.checker));
@@ -92,7 +92,7 @@ const ORDERED = {
   },
 };
 
-/** The names of the events of an ordered run, up to the answer of the client. */
+/** Returns the names of an ordered run's events, up to the client's answer. */
 function eventsOf(order: readonly unknown[]): string[] {
   const run = Run.start(parseScenario({ ...ORDERED, order }));
   const { simulation } = run;
@@ -136,7 +136,8 @@ Deno.test("a fork of an ordered run goes its own way, and the original does not 
 });
 
 Deno.test("a write that ends while its range is being fenced is no broken promise", () => {
-  // The fence is on the disk of n2, with another one, before n2 promises it.
+  // In this scenario, n2 saves the fence together with another one, some time before it promises
+  // that fence.
   const { checks, missingEvents } = runScenario(parseScenario(endsDuringFencing));
   const fences = checks.find(({ name }) => name === "fences-hold");
   assert.ok((fences?.examined ?? 0) > 0);

@@ -5,7 +5,10 @@ import { CALL_IDS_FROM } from "../world/dice.ts";
 import { CLOCK_START_US } from "../world/machine.ts";
 import { printOf } from "./state_print.ts";
 
-/** A node's state with two open calls. The same work may have begun later, with other ids. */
+/**
+ * Builds a node's state with two open calls. The arguments let the same work begin at another time,
+ * and with other ids.
+ */
 function stateAt(sinceUs: number, idsFrom: number, key = "k") {
   const calls = new IdTable<{ readonly key: string; readonly conversation: number }>();
   calls.set(CALL_IDS_FROM + idsFrom + 1, { key, conversation: CALL_IDS_FROM + idsFrom });

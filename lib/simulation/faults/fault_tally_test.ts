@@ -2,7 +2,10 @@ import assert from "node:assert/strict";
 import { runScenario } from "../run.ts";
 import { parseScenario } from "../scenario/scenario.ts";
 
-/** The counts of a run of four nodes, with a put after 0.5 s and a get after 2 s. s1 is a spare. */
+/**
+ * Returns the counts of effective faults in a run of four nodes, with a put after 0.5 s and a get
+ * after 2 s. s1 is a spare.
+ */
 function counted(...faults) {
   const operations = [[500_000, "put"], [2_000_000, "get"]]
     .map(([atUs, act]) => ({ atUs, client: 0, act, key: "k", node: "n1" }));
@@ -15,7 +18,10 @@ function counted(...faults) {
   })).faults;
 }
 
-/** Each of these takes effect with the first changes, and none with the second. */
+/**
+ * Each case is a fault, then fields with which it takes effect, and then fields with which it does
+ * not.
+ */
 const CASES = [
   [{ kind: "loss", forMs: 300, probability: 1 }, {}, { to: ["s1"] }],
   [{ kind: "crash", downMs: 10 }, { node: "n2" }, { node: "s1" }],

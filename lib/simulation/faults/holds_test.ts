@@ -13,7 +13,10 @@ function started(faults, operations = PUTS, w = 3) {
   return Run.start(parseScenario({ nodes: 3, config, workload, faults, ...lasts }));
 }
 
-/** For each of the two puts, in tenths of a second: when it was on this node's disk, and when it ended. */
+/**
+ * Returns, for each of the two puts, when it reached this node's disk and when it ended, in tenths
+ * of a second.
+ */
 function times(node, ...faults) {
   const run = started(faults);
   assert.deepEqual(run.finish().violations, []);

@@ -1,4 +1,7 @@
-/** A change of the protocol's timing can make a race miss its guard, and every seed would still pass. */
+/**
+ * Tests that each race still reaches its guard. A change in the protocol's timing can make a race
+ * miss its guard, and every seed would then pass unnoticed.
+ */
 import assert from "node:assert/strict";
 import { swarmRun } from "../scenario/swarm.ts";
 import { stateless } from "../world/fault_hook.ts";

@@ -5,13 +5,13 @@ import { History } from "../workload/history.ts";
 
 const OPTIONS = { r: 1, w: 1, pr: 0, pw: 0, sloppy: false, timeoutMs: 1_000 };
 
-/** A key's writes, and the nodes' disks, as a run records them. */
+/** Feeds a run's record with one key's writes and with changes to the nodes' disks. */
 class Disks {
   private readonly history = new History(8);
   private readonly record = new RunRecord(this.history, ["n1", "n2", "n3", "n4"]);
   private versions = 0;
 
-  /** A put of a client that had read these writes. */
+  /** Begins a put by a client that had read these writes. */
   put(parents: readonly number[]): { readonly id: number; readonly version: Version } {
     const { id, value } = this.history.begin({
       client: 0,
@@ -37,12 +37,12 @@ class Disks {
     this.record.committed(node, "k", { key: "k", siblings }, 0);
   }
 
-  /** The node coordinates a write, and begins to store it. */
+  /** Reports that the node coordinates a write, and begins to store it. */
   store(node: number, ...siblings: readonly Version[]): void {
     this.record.storing(node, { key: "k", siblings, actor: "a" });
   }
 
-  /** The node's copy is destroyed. Returns the writes that have vanished by then. */
+  /** Reports that the node's copy is damaged. Returns the writes that have vanished by then. */
   damage(node: number): number[] {
     this.record.destroyed(node, "k", "damaged", 0);
     return [...this.record.copies.vanished].sort((a, b) => a - b);
@@ -58,7 +58,7 @@ Deno.test("a write that was deleted and written over is lost with the last copy 
   const disks = new Disks();
   const first = disks.put([]);
   const second = disks.put([first.id]);
-  // The client read nothing: the key was deleted.
+  // This put has no parents, because its client read the key after it was deleted.
   const third = disks.put([]);
   disks.commit(1, first.version);
   disks.commit(0, first.version);

@@ -3,7 +3,7 @@ import fc from "fast-check";
 import { jsonEndsAt, placeOf } from "./json_place.ts";
 
 Deno.test("the place of an error is the first invalid token", () => {
-  // A bar marks the place.
+  // In each case, a bar marks the expected place of the error.
   const cases = [
     "|oops",
     '{"a": |oops}',
@@ -21,7 +21,7 @@ Deno.test("the place of an error is the first invalid token", () => {
     "[|1.]",
     "[|truely]",
     '["\\u00e9", |"\\x"]',
-    // Incomplete texts.
+    // The following texts are incomplete, so the error is at their end.
     "|",
     '{"a": 1|',
     "[1,|",

@@ -5,7 +5,7 @@ import { FAULT_KINDS } from "../../faults/faults.ts";
 import { formatScenario, parseScenario, parseScenarioText } from "./scenario.ts";
 import { swarmScenario } from "./swarm.ts";
 
-/** The error message for an invalid scenario. */
+/** Returns the message of the error with which an invalid scenario is rejected. */
 function messageOf(input: unknown): string {
   try {
     parseScenario(input);

@@ -1,6 +1,4 @@
-/**
- * A small fixed set of seeds. `deno task fuzz` runs more of them.
- */
+/** Runs the fuzzer on a small fixed set of seeds. `deno task fuzz` runs more seeds. */
 import assert from "node:assert/strict";
 import { FAULT_KINDS } from "../../faults/faults.ts";
 import { SOMETIMES_NAMES } from "../report/sometimes.ts";

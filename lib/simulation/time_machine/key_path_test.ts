@@ -5,7 +5,10 @@ import { holdersOf } from "./frame.ts";
 import { frameOf } from "./frame_maker.ts";
 import { Things } from "./things.ts";
 
-/** n1 misses puts, and anti-entropy repairs it. There are more keys than a frame lists. */
+/**
+ * Returns a scenario in which n1 misses puts, and anti-entropy repairs them. It has more keys than
+ * a frame lists.
+ */
 const scenarioWith = (treeFanOut: number) =>
   parseScenario({
     config: { partitions: 8, antiEntropyIntervalMs: 100 },

@@ -10,7 +10,7 @@ import { Why } from "./why.ts";
 
 type Request = readonly [atMs: number, act: string, item?: string];
 
-/** Each request comes from another client, and goes to n1. */
+/** Returns a scenario in which each request comes from a different client, and goes to n1. */
 function scenarioOf(requests: readonly Request[], more: object = {}) {
   const operations = requests.map(([atMs, act, item], client) => (
     { atUs: atMs * 1_000, client, act, key: "cart", node: "n1", item }

@@ -20,7 +20,7 @@ const example = () =>
     faults: [{ kind: "pause", atMs: 200, forMs: 300, node: "n2" }],
   }));
 
-/** The scenario with one more request and one more fault. */
+/** Returns the scenario with one more request and one more fault. */
 function changed(scenario: Scenario, atMs: number): Scenario {
   const { workload } = scenario;
   assert.equal(workload.kind, "script");
@@ -47,7 +47,7 @@ Deno.test("timeline: an edit gives the run that the edited scenario gives from i
     assert.equal(after.recorder.messages.length, whole.recorder.messages.length);
     assert.deepEqual(after.marks, whole.marks);
     assert.deepEqual(after.frameAt(200_000), whole.frameAt(200_000));
-    // And back again.
+    // Undoing the edit must give the original run again.
     const undone = finished(after.edited(scenario));
     assert.equal(undone.result?.traceHash, before.result?.traceHash);
   }
@@ -80,7 +80,7 @@ Deno.test("timeline: every message has the step that sent it, and steps have the
   for (const message of answered) {
     let cause: unknown = message.sentBy;
     let steps = 0;
-    // Every answer goes back to a client's request.
+    // Following the causes of an answer must lead back to a client's request.
     while (cause !== null && typeof cause === "object" && steps++ < 100) {
       cause = "sentBy" in cause ? cause.sentBy : "cause" in cause ? cause.cause : null;
     }

@@ -16,21 +16,25 @@ function finished(timeline: Timeline): Timeline {
   return timeline;
 }
 
-/** A random scenario in which reads can be stale, and in every third one writes are lost. */
+/**
+ * Returns a random scenario in which reads can be stale. In every third scenario, writes can be
+ * lost too.
+ */
 function weakScenario(seed: number): Scenario {
   const scenario = swarmScenario(seed, { style: "scattered" });
   const { workload } = scenario;
   const mode = seed % 3 === 0 ? "lww" : "dvv";
   return editable({
     ...scenario,
-    // The time machine has no control for knobs, so none can be a remedy.
+    // Knobs are reset, because the time machine cannot change them, and so could not offer one as a
+    // remedy.
     knobs: {},
     config: { ...scenario.config, mode, r: 1, w: 1, pr: 0, pw: 0 },
     workload: workload.kind === "mix" ? { ...workload, options: [{}] } : workload,
   });
 }
 
-/** The same operation in another run. Its time there may be another one. */
+/** Finds the same operation in another run, where its time may differ. */
 function counterpart(operation: Operation, from: Timeline, to: Timeline): Operation | undefined {
   const index = operationsOf(from.scenario).findIndex((each) =>
     each.atUs === operation.startedAt && each.client === operation.client &&
@@ -42,7 +46,7 @@ function counterpart(operation: Operation, from: Timeline, to: Timeline): Operat
   );
 }
 
-/** Whether the anomaly does not happen in the other run. */
+/** True if the anomaly does not happen in the other run. */
 function isGone(mark: Mark, from: Timeline, to: Timeline): boolean {
   const { history } = to.finished.driver;
   const inOther = (id: number) =>
@@ -54,7 +58,8 @@ function isGone(mark: Mark, from: Timeline, to: Timeline): boolean {
     case "refused":
       return operation.outcome === "ok";
     case "siblings":
-      // The first two are named. An update's write follows its read.
+      // An explanation is about the two oldest siblings. If a write has become an update, its put
+      // is found through its get.
       return !mark.operations.slice(1).toSorted((a, b) => a - b).slice(0, 2).map(inOther)
         .map((id) =>
           history.operations.find(({ act, kind, contextFrom }) =>

@@ -10,7 +10,7 @@ import { Why } from "./why.ts";
 const crash = (node: string, atMs = 10) => ({ kind: "crash", node, atMs, downMs: 200 });
 const SKEW = { kind: "clock-skew", node: "n1", atMs: 20, forMs: 200, byMs: 5 };
 
-/** Three nodes, a put at 1 ms, and a get through n1 at 50 ms. */
+/** Runs three nodes with these faults, a put at 1 ms, and a get through n1 at 50 ms. */
 function played(faults: readonly object[], config: object = {}): Timeline {
   const request = (atUs: number, act: string) => ({ atUs, client: 0, act, key: "k", node: "n1" });
   const timeline = Timeline.start(parseScenario({

@@ -1,6 +1,6 @@
 /**
- * Background work under random faults: gossip, hints, anti-entropy, recovery and reaping are
- * switched on in swarm scenarios that would not have them. Uses a small fixed set of seeds.
+ * Tests background work under random faults, with a small fixed set of seeds. Gossip, hints,
+ * anti-entropy, recovery and reaping are switched on in swarm scenarios that would not have them.
  */
 import assert from "node:assert/strict";
 import type { ClusterConfig } from "../../dynamo/types/config.ts";
@@ -19,7 +19,7 @@ const BACKGROUND: Partial<ClusterConfig> = {
 const DRAIN_US = 5_000_000;
 
 interface Corpus {
-  /** `seed: checker: message` for each violation of an asserted checker. */
+  /** One line `seed: checker: message` for each violation of an asserted checker. */
   readonly found: string[];
   readonly observed: Map<string, number>;
 }
@@ -52,9 +52,15 @@ function runSeeds(
   return { found, observed };
 }
 
-/** Gossip never stops, so some request is always in progress; and reaping draws new actors. */
+/**
+ * Selects every checker but `bounds`. That one would fail, because gossip always has a request in
+ * progress, and reaping draws new actors.
+ */
 const NOT_BOUNDS = (checker: string) => checker !== "bounds";
-/** A sloppy quorum guarantees nothing about reads, only about the final state. */
+/**
+ * The checkers of the final state. A sloppy quorum guarantees only that state, and nothing about
+ * reads.
+ */
 const FINAL_STATE = new Set([
   "no-exceptions",
   "no-lost-write",
@@ -90,7 +96,7 @@ Deno.test("background: with sloppy quorums no acknowledged write is lost, and re
 });
 
 Deno.test("background: messages that are older than a reaped tombstone do not bring its key back", () => {
-  // Many messages take longer than this grace time.
+  // The grace time is so short that many messages take longer, which must not make reaping unsafe.
   const early = { ...BACKGROUND, sloppy: false, tombstoneGraceMs: 200 };
   const { found, observed } = runSeeds(61, 60, early, NOT_BOUNDS);
   assert.deepEqual(found, []);

@@ -1,4 +1,4 @@
-/** What counts as told before it was durable. */
+/** Tests which messages are reported as sent before their content was durable. */
 import assert from "node:assert/strict";
 import type { MemberEntry, MembershipState } from "../../dynamo/membership/membership_state.ts";
 import type { Token } from "../../dynamo/ring/ring_state.ts";

@@ -3,7 +3,7 @@ import { positionOf } from "../../dynamo/ring/position.ts";
 import { SeededRandom } from "../../random/seeded.ts";
 import { PlaceIndex } from "./place_index.ts";
 
-/** Two keys share each position. */
+/** Returns the place of the i-th key. Each position is shared by two keys. */
 const placeOf = (i) => ({ key: `k${i}`, position: positionOf(`${i >> 1}`) });
 
 function scanned(index, scan) {

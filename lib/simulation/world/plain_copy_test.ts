@@ -2,7 +2,10 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import { plainCopy } from "./plain_copy.ts";
 
-/** Data as messages and records have it. Their names are the program's own, so none is `__proto__`. */
+/**
+ * Generates data like that of messages and records. Their field names come from the program, so
+ * none is `__proto__`.
+ */
 const data = fc.letrec((tie) => ({
   any: fc.oneof(
     { depthSize: "small", withCrossShrink: true },

@@ -1,5 +1,6 @@
 /**
- * Faults of processes, disks, clocks and messages, as a client of the simulated cluster sees them.
+ * Tests faults of processes, disks, clocks and messages, as a client of the simulated cluster sees
+ * them.
  */
 import assert from "node:assert/strict";
 import type { ClientRequest } from "../../dynamo/types/client_messages.ts";

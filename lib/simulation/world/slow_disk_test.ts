@@ -1,4 +1,7 @@
-/** Background work yields to clients, but makes progress even if they use the disk all the time. */
+/**
+ * Tests that background work yields to clients, but makes progress even if they use the disk all
+ * the time.
+ */
 import assert from "node:assert/strict";
 import { Run } from "../run.ts";
 import { parseScenario } from "../scenario/scenario.ts";
@@ -26,6 +29,7 @@ Deno.test("a node joins although every disk is slow and clients never pause", ()
     if (isOwner) joinedAt ??= simulation.now;
   }
   assert.deepEqual(run.result().violations, []);
-  // In virtual time. The new node soon owns some ranges, and from then on clients use its disk too.
+  // The join must end within 10 virtual seconds, although clients use the new node's disk as soon
+  // as it owns some ranges.
   assert.ok(joinedAt !== null && joinedAt < 10 * US_PER_S, `joined at ${joinedAt} µs`);
 });

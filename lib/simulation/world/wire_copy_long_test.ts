@@ -5,13 +5,15 @@ import { runScenario } from "../run.ts";
 import { swarmScenario } from "../scenario/swarm.ts";
 import { JSON_WIRE } from "./wire_copy.ts";
 
-/** The value, if it is an object, and all objects in it. */
+/** Returns all objects in the value, including the value itself if it is an object. */
 function objectsIn(value: unknown): object[] {
   if (typeof value !== "object" || value === null) return [];
   return [value, ...Object.values(value).flatMap(objectsIn)];
 }
 
-/** What an event or effect has sent or stored, and the wire's copy of that. */
+/**
+ * Returns the data that an event or effect sends or stores, together with the wire's copy of it.
+ */
 function withCopy(step: Event | Effect): readonly [unknown, unknown] | null {
   switch (step.kind) {
     case "client":
