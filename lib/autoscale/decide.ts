@@ -1,9 +1,10 @@
 /**
- * The autoscaler: samples and a policy in, a wish and its reason out. It keeps no state and reads no
- * clock, so the simulator and the launcher run the same one. They make the change by plan and commit.
+ * The autoscaler's decision: from samples of the load and a policy, it computes the desired number
+ * of nodes and the reason for it. It keeps no state and reads no clock, so the simulator and the
+ * launcher run the same code. Those callers carry out the change, by planning and committing it.
  *
- * The reactive rule is that of Kubernetes' Horizontal Pod Autoscaler. The predictive one applies it to a
- * forecast as well, so that a join can end before its node is needed.
+ * The reactive rule is that of Kubernetes' Horizontal Pod Autoscaler. The predictive rule also
+ * applies it to a forecast, so that a join can finish before its node is needed.
  */
 import type { NodeId } from "../dynamo/types/ids.ts";
 import { shorten, wordFor } from "../text/format.ts";
@@ -12,43 +13,68 @@ import type { Sample } from "./sample.ts";
 import { equalZones, forecast, type Load, loadsOf, sum, TOLERANCE } from "./signal.ts";
 
 export interface Decision {
-  /** The number of members to have. It may be several above their number, or one below. */
+  /**
+   * The desired number of members. It may be several above the current number, but at most one
+   * below.
+   */
   readonly wish: number;
   readonly reason: string;
-  /** The nodes that seem to have a hot key, and the keys that they name. The reason has both. */
+  /**
+   * The nodes that seem to have a hot key. `hotKeys` lists the keys that those nodes report, and
+   * `reason` mentions both.
+   */
   readonly hotNodes: readonly NodeId[];
   readonly hotKeys: readonly string[];
-  /** Whether ranges have to move, and nothing has moved for a load window. */
+  /** True if ranges have to move, but nothing has moved for a whole load window. */
   readonly isStalled: boolean;
 }
 
-/** What the rules look at. */
+/**
+ * The input of the scaling rules: the policy, the latest sample, and values derived from the
+ * earlier samples.
+ */
 interface Situation {
   readonly policy: Policy;
   readonly sample: Sample;
   readonly loads: readonly Load[];
-  /** The samples of the last load window. */
+  /** The samples that cover the last load window, oldest first. */
   readonly recent: readonly Sample[];
-  /** Members that have been down for a load window. A mere restart is shorter. */
+  /**
+   * The members that have been down for a whole load window. A node that merely restarts is back
+   * sooner.
+   */
   readonly dead: readonly NodeId[];
-  /** The members that count as capacity: all but the dead ones, so those that join too. */
+  /**
+   * The number of members that count as capacity: all except the dead ones. Joining members count
+   * too.
+   */
   readonly serving: number;
-  /** The forecast, in requests a second. */
+  /**
+   * The forecast load, in requests a second. Null for a reactive policy, or if there is too little
+   * history.
+   */
   readonly expected: number | null;
 }
 
-/** Keeps rounding errors from adding a node. */
+/** A margin that keeps floating-point errors from adding a node. */
 const EPSILON = 1e-9;
 /**
- * More nodes take the other keys off a hot node, but each takes less than the one before. Growth ends
- * when those keys use this share of the node's target, however hot the key is.
+ * The least share of a hot node's target load that is reserved for its other keys. More nodes take
+ * other keys off a hot node, but each takes less than the one before. So growth ends when those
+ * keys fit into this share, however hot the key is.
  */
 const ROOM_MIN = 1 / 3;
-/** A step down assumes less room, so that the noise of the estimate does not undo it. */
+/**
+ * The share that replaces `ROOM_MIN` when deciding whether to shrink. It is smaller, so that noise
+ * in the estimate does not undo a step down.
+ */
 const ROOM_TO_SHRINK = 1 / 4;
 const KEY_LENGTH_MAX = 80;
 
-/** Decides at the time of the last sample. Needs one sample or more, oldest first, and a valid policy. */
+/**
+ * Returns the desired size of the cluster at the time of the last sample. `samples` must be oldest
+ * first. Throws a `RangeError` if there is no sample, or if the policy is invalid.
+ */
 export function decide(samples: readonly Sample[], policy: Policy): Decision {
   const problem = policyProblem(policy);
   if (problem !== null) throw new RangeError(problem);
@@ -76,14 +102,16 @@ export function decide(samples: readonly Sample[], policy: Policy): Decision {
 }
 
 /**
- * The serving nodes that keep the busiest one at the target: `ceil(load / target)`, with the tolerance.
- * Beside a hot key, the other keys get the `room` that it leaves, as a share of the target.
+ * Returns the number of serving nodes that keeps the busiest one at the target load. That is
+ * `ceil(load / target)`, unless the current number is within the tolerance. With a hot key, the
+ * other keys get only `room`: the share of the target that the hot key leaves.
  */
 function nodesFor(load: Load, { policy, serving, sample }: Situation, room?: number): number {
   const target = policy.capacityPerSecond * policy.targetShare;
   const excess = [...load.excess.values()];
   room ??= Math.max(ROOM_MIN, 1 - Math.max(0, ...excess) / target);
-  // A hot key shows only beside a node that does not have it.
+  // Keep at least one node more than there are hot nodes, because a hot key can be detected only by
+  // comparison with a node that lacks it.
   const least = excess.length > 0 ? excess.length + 1 : 0;
   const exact = (load.perSecond - sum(excess)) / (room * target);
   const zones = equalZones(sample, policy).length;
@@ -96,11 +124,12 @@ function step(situation: Situation): { wish: number; outcome: string } {
   const { policy, sample, loads, dead, serving, expected } = situation;
   const now = loads.at(-1) as Load;
   const ahead = { ...now, perSecond: Math.max(now.perSecond, expected ?? 0) };
-  // A dead member counts for the bounds, as it may come back.
+  // Dead members are added to the count, because they may come back and so count towards the
+  // bounds.
   const needed = nodesFor(ahead, situation) + dead.length;
   const nodes = sample.members.length;
   const least = Math.max(policy.nodesMin, policy.n);
-  // A node that leaves still runs, so no other may take its place yet.
+  // A leaving node still runs, so it counts against the upper bound until it is gone.
   const most = Math.min(policy.nodesMax, Math.max(nodes, policy.nodesMax - sample.leaving.length));
   const bounded = Math.min(most, Math.max(least, needed));
   const bound = needed > most || nodes > most
@@ -114,7 +143,8 @@ function step(situation: Situation): { wish: number; outcome: string } {
   }
   if (bounded === nodes) return stay(bound);
   if (bounded > nodes) {
-    // Beside a hot key the need is estimated from fewer nodes, so chance moves it more.
+    // With a hot key, the needed size is estimated from fewer nodes and is noisier. So the cluster
+    // grows only if more nodes were needed throughout the load window.
     const wasEnough = (load: Load) =>
       load.atMs >= now.atMs - policy.loadWindowMs && nodesFor(load, situation) <= serving;
     if (now.excess.size > 0 && nodes >= least && loads.some(wasEnough)) {
@@ -130,14 +160,17 @@ function step(situation: Situation): { wish: number; outcome: string } {
 function whyNotShrink(situation: Situation, ahead: Load): string | null {
   const { policy, sample, loads, recent, serving } = situation;
   if (sample.transfers !== "none") return " until the transfers have ended";
-  // A leave takes a replica away from keys that may be short of one already.
+  // Do not shrink while a member is unhealthy: a leave would take a replica from keys that may
+  // already be short of one.
   if (sample.unhealthy.length > 0) return ` until ${sample.unhealthy.join(", ")} can serve again`;
-  // The disk of a node that has left cannot come back.
+  // Do not shrink while ranges in doubt wait for a member's old disk, because that disk cannot come
+  // back once its node has left.
   if (sample.awaited) {
     return ` while ranges in doubt wait for disks of ${sample.awaited.join(", ")}`;
   }
   if (serving > policy.nodesMax) return null;
-  // A hot key that has moved to a new node shows after a load window.
+  // Do not shrink right after a join, because a hot key that has moved to the new node shows only
+  // after a load window.
   if (recent.some(({ joining }) => joining.length > 0)) return " until the new nodes are measured";
   const isNeeded = (load: Load) =>
     nodesFor({ ...load, excess: new Map() }, situation) >= serving ||

@@ -1,9 +1,14 @@
-/** The settings of the autoscaler of a live cluster: one table for the flags, the API and the form. */
+/**
+ * The settings of a live cluster's autoscaler. The flags, the API and the web form are all built
+ * from this one table.
+ */
 import type { Policy } from "./policy.ts";
 
-/** A policy without N, which the cluster has. */
+/**
+ * The autoscaler's settings as a user gives them: a policy without N, which comes from the cluster.
+ */
 export interface AutoscaleSettings extends Omit<Policy, "n"> {
-  /** Decisions are reported, and not carried out. */
+  /** True if decisions are only reported, and not carried out. */
   readonly dryRun: boolean;
 }
 
@@ -73,11 +78,11 @@ export const AUTOSCALE_NUMBER_NAMES = Object.keys(AUTOSCALE_NUMBERS) as Autoscal
 export const ONE_MACHINE_NOTE =
   "All nodes share this machine, so more processes add no capacity. Use this to try a policy.";
 
-/** What the autoscaler of a live cluster has decided. */
+/** One decision of a live cluster's autoscaler, as the API reports it. */
 export interface LiveDecision {
-  /** ms since 1970. */
+  /** The time of the decision, in ms since 1970. */
   readonly at: number;
-  /** The number of members then, and the number to have. */
+  /** The number of members at the time of the decision. `wish` is the desired number. */
   readonly nodes: number;
   readonly wish: number;
   readonly reason: string;

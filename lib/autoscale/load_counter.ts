@@ -1,21 +1,38 @@
-/** What a node counts for the autoscaler. A process and a simulated node use the same counter. */
+/**
+ * Counts the requests of one node for the autoscaler, and detects a hot key. Real and simulated
+ * nodes use the same counter.
+ */
 import type { PeerRequest } from "../dynamo/types/peer_messages.ts";
 
-/** Keys are counted in blocks of so many requests, which bounds the memory and forgets old load. */
+/**
+ * The number of requests in one block. Keys are counted block by block, which bounds the memory and
+ * forgets old load.
+ */
 const BLOCK = 128;
-/** A key that makes its node half again as busy as the others has a third of that node's requests. */
+/**
+ * The share of a node's requests from which a key counts as hot. A key that makes its node 1.5
+ * times as busy as the others has a third of that node's requests, so this threshold catches it.
+ */
 const HOT_SHARE = 0.25;
 
 export class LoadCounter {
-  /** Requests that clients have sent, counted as they arrive, so refused ones too. */
+  /**
+   * The number of requests that clients have sent to this node. They are counted on arrival, so
+   * refused ones count too.
+   */
   offered = 0;
-  /** The clients' requests in which this node has taken part as a replica. */
+  /** The number of client requests in which this node has taken part as a replica. */
   asReplica = 0;
-  /** The keys of the requests in the last complete block, and in the present one. */
+  /**
+   * The keys of the requests in the last complete block. `block` collects those of the current one.
+   */
   private lastBlock: readonly string[] = [];
   private block: string[] = [];
 
-  /** The key with the most requests of the last block, if it had a quarter of them or more. */
+  /**
+   * The key with the most requests in the last complete block, if it had at least a quarter of
+   * them. Otherwise null.
+   */
   get hotKey(): string | null {
     const counts = new Map<string, number>();
     for (const key of this.lastBlock) counts.set(key, (counts.get(key) ?? 0) + 1);
@@ -23,13 +40,19 @@ export class LoadCounter {
     return count >= HOT_SHARE * BLOCK ? busiest : null;
   }
 
-  /** A node that does not own the key only forwards the request. */
+  /**
+   * Counts a request from a client. It counts as work of a replica only if this node owns the key,
+   * because other nodes only forward it.
+   */
   onClient(key: string, isOwner: boolean): void {
     this.offered++;
     if (isOwner) this.count(key);
   }
 
-  /** Counts the calls with which peers pass on a client's request, or a part of it. */
+  /**
+   * Counts a call from a peer if it is part of a client's request: a forward, or a read or write of
+   * a replica. Repairs do not count.
+   */
   onPeer(request: PeerRequest): void {
     if (request.method === "forward") this.count(request.request.key);
     else if (

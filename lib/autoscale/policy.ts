@@ -1,27 +1,35 @@
-/** What the operator tells the autoscaler, and which policies it refuses. */
+/** The autoscaler's policy, which the operator sets, and its validation. */
 
 export interface Policy {
   readonly kind: "reactive" | "predictive";
-  /** The bounds have no default: a wrong signal must not start machines without end. */
+  /**
+   * The lower and the upper bound on the number of nodes. They have no defaults, because a wrong
+   * load signal must not start machines without end.
+   */
   readonly nodesMin: number;
   readonly nodesMax: number;
-  /** The cluster's N. It never gets fewer nodes, and one key loads at most so many. */
+  /**
+   * The cluster's N. The cluster never shrinks below N nodes, and one key loads at most N nodes.
+   */
   readonly n: number;
-  /** The offered requests a second that one node can serve. */
+  /** The rate of client requests that one node can serve. */
   readonly capacityPerSecond: number;
   /** The share of its capacity that a node should use, above 0 and at most 1. */
   readonly targetShare: number;
-  /** The load is the mean of the samples of this window. With 0 it is the last sample. */
+  /** The time over which the load is averaged. With 0, only the last sample counts. */
   readonly loadWindowMs: number;
-  /** The cluster shrinks only to the highest wish of this window. */
+  /** The cluster shrinks only if fewer nodes would have been enough throughout this much time. */
   readonly downWindowMs: number;
-  /** For `predictive`: the time after which the load repeats, such as a day. */
+  /** For a `predictive` policy, the time after which the load repeats, such as a day. */
   readonly periodMs: number;
-  /** For `predictive`: how far it looks ahead. A join should take less. */
+  /**
+   * For a `predictive` policy, how far ahead the load is forecast. It should be longer than a join
+   * takes.
+   */
   readonly leadMs: number;
 }
 
-/** Why the policy cannot be used, as a sentence, or null. */
+/** Returns a sentence that says why the policy is invalid, or null if it is valid. */
 export function policyProblem(policy: Policy): string | null {
   const { kind, nodesMin, nodesMax, n, capacityPerSecond, targetShare, periodMs, leadMs } = policy;
   const windows = [policy.loadWindowMs, policy.downWindowMs, periodMs, leadMs];
@@ -57,7 +65,10 @@ export function policyProblem(policy: Policy): string | null {
   return broken === undefined ? null : `Cannot autoscale as ${broken[1]}.`;
 }
 
-/** How far back the autoscaler looks. Keep these samples and one more; older ones can be dropped. */
+/**
+ * Returns how far back the autoscaler needs samples. A caller must keep those of this time and one
+ * older sample, and may drop the rest.
+ */
 export function historyMs(policy: Policy): number {
   const { kind, loadWindowMs, downWindowMs, periodMs, leadMs } = policy;
   const pastMs = kind === "predictive" ? periodMs + leadMs : 0;

@@ -9,7 +9,10 @@ import type { NodeId } from "../dynamo/types/ids.ts";
 
 /** The part of a node's `/status` that the autoscaler reads. */
 export interface NodeReport {
-  /** A new process counts from 0. */
+  /**
+   * The id of the node's process. If it changes, the node has restarted and its counters have
+   * started from 0.
+   */
   readonly pid: number;
   readonly uptimeMs: number;
   readonly ready: boolean;
@@ -20,46 +23,55 @@ export interface NodeReport {
   readonly hotKey?: string | null | undefined;
 }
 
-/** One look at the cluster. */
+/** The raw state of the cluster from one poll of all nodes. */
 interface Reading {
   readonly atMs: number;
-  /** Those that join and those that are down included. */
+  /** The ids of all members, including those that are joining or down. */
   readonly members: readonly NodeId[];
-  /** The zones of the members that have one. */
+  /** The zone of each member that has one. */
   readonly zones?: Readonly<Record<NodeId, string>>;
-  /** Former members whose process still runs. */
+  /** The nodes that are leaving: they are not members any more, but their processes still run. */
   readonly leaving: readonly NodeId[];
-  /** For each range that has to move, the node that gets it, if any. */
+  /** For each range that has to move, the node that receives it, or null if no node does. */
   readonly receivers: readonly (NodeId | null)[];
-  /** A node that does not answer has no entry. */
+  /** The status of each node that answered the poll. */
   readonly reports: ReadonlyMap<NodeId, NodeReport>;
 }
 
 export interface Sample extends Pick<Reading, "atMs" | "members" | "zones" | "leaving"> {
-  /** Requests a second since the last sample, refused ones included. A silent node has no entry. */
+  /**
+   * Each member's share of the offered load since the last sample, in requests a second. Refused
+   * requests count too. A node that did not answer has no entry.
+   */
   readonly offeredPerSecond: Readonly<Record<NodeId, number>>;
-  /** By node, the key that has much of its load. */
+  /** For each node that reports a hot key, that key. */
   readonly hotKeys: Readonly<Record<NodeId, string>>;
-  /** `waiting`: ranges have to move, and nothing has moved since the last sample. */
+  /**
+   * The state of range transfers. `waiting` means that ranges have to move, but nothing has moved
+   * since the last sample.
+   */
   readonly transfers: "none" | "moving" | "waiting";
-  /** Members that do not have all their ranges yet. */
+  /** The members that have not received all their ranges yet. */
   readonly joining: readonly NodeId[];
-  /** Members and leaving nodes that do not answer. */
+  /** The members and leaving nodes that did not answer the poll. */
   readonly down: readonly NodeId[];
-  /** Members that are down, are believed down, or do not have their data. */
+  /** The members that are down, are believed down by a peer, or are still recovering their data. */
   readonly unhealthy: readonly NodeId[];
-  /** Members whose earlier disks ranges in doubt wait for. */
+  /** The members whose earlier disks are awaited by ranges in doubt. Absent if there are none. */
   readonly awaited?: readonly NodeId[];
 }
 
-/** Remembers the last reading, since rates count from there. */
+/**
+ * Turns successive readings of the cluster into samples. It keeps the previous reading, because
+ * rates are computed from the difference.
+ */
 export class Sampler {
   private reports: Reading["reports"] = new Map();
   private established: readonly NodeId[] = [];
 
   take(reading: Reading): Sample {
     const { members, leaving, receivers, reports } = reading;
-    // In a leave, established members get ranges too.
+    // During a leave, established members receive ranges too, but they do not count as joining.
     const joining = members.filter((id) =>
       receivers.includes(id) && (leaving.length === 0 || !this.established.includes(id))
     );
@@ -97,7 +109,8 @@ function sampleOf(reading: Reading, earlier: Reading["reports"]): Omit<Sample, "
     members.every((peer) => reports.get(peer)?.peers[id]?.up !== false);
   const missing = [...reports.values()].flatMap(({ recovery }) => recovery.missing ?? []);
   const awaited = members.filter((id) => missing.some((disk) => disk.id === id));
-  // A transfer that waits for a dead node starts again and again, and copies the latest writes each time.
+  // While a node is down, copied keys are no sign of progress: a transfer that waits for that node
+  // restarts again and again, and copies the latest writes each time.
   const hasMoved = rates.some(({ keys, ranges, hints }) =>
     ranges > 0 || keys + hints > 0 && down.length === 0
   );

@@ -1,31 +1,45 @@
 /**
- * The autoscaler's signal: the requests that the cluster is offered. Latency would tell of overload
- * only when it has begun, and served requests never exceed the capacity, however many nodes are missing.
+ * Computes the signal that the autoscaler acts on: the rate of requests that clients offer to the
+ * cluster. Latency would show an overload only after it has begun. The rate of served requests
+ * would not do either, because it never exceeds the capacity, however many nodes are missing.
  */
 import type { NodeId } from "../dynamo/types/ids.ts";
 import type { Policy } from "./policy.ts";
 import type { Sample } from "./sample.ts";
 
-/** The means over the load window that ends with one sample. */
+/** The cluster's load, averaged over the load window that ends at `atMs`. */
 export interface Load {
   readonly atMs: number;
-  /** The cluster's offered requests a second. */
+  /** The requests a second that clients offered to the whole cluster. */
   readonly perSecond: number;
-  /** By hot node, the requests a second that it has above the others. More nodes would not share them. */
+  /**
+   * For each hot node, the requests a second that it gets beyond the mean of the other nodes.
+   * Adding nodes would not spread this part of the load.
+   */
   readonly excess: ReadonlyMap<NodeId, number>;
 }
 
-/** Loads within this share of each other count as the same. */
+/**
+ * Two loads that differ by at most this share count as equal, so that small changes do not resize
+ * the cluster.
+ */
 export const TOLERANCE = 0.1;
-/** An even ring keeps its nodes well within this factor of each other. */
+/**
+ * A node counts as hot only above this multiple of the usual load. An even ring keeps its nodes
+ * well within this factor of each other.
+ */
 const HOT_FACTOR = 1.5;
 
-/** Random arrivals hardly ever set two nodes so many standard deviations apart. */
+/**
+ * A node counts as hot only this many standard deviations above the usual load. Random arrivals
+ * hardly ever cause such a gap.
+ */
 const HOT_DEVIATIONS = 4;
 
 /**
- * One key loads at most N nodes, however many there are. So a node has a hot key if it is far above the
- * busiest node after the first N, and above half the target. `seconds`: the time that the rates cover.
+ * Returns the excess load of each hot node. One key loads at most N nodes, so the baseline is the
+ * busiest node after the first N. A node is hot if it is far above that baseline, and above half
+ * its target load. `seconds` is the time that the rates cover.
  */
 function excessOf(rates: Load["excess"], seconds: number, policy: Policy): Load["excess"] {
   const sorted = [...rates.values()].sort((a, b) => b - a);
@@ -38,15 +52,19 @@ function excessOf(rates: Load["excess"], seconds: number, policy: Policy): Load[
 }
 
 /**
- * The members by zone, if every zone has the same part of each key, as with N = 3 in three zones. Then
- * the nodes of a small zone are busier, and only a node in each zone adds capacity. Else one group.
+ * Returns the members grouped by zone if every zone holds the same number of copies of each key, as
+ * with N = 3 in three zones. The nodes of a smaller zone are then busier, and capacity grows only
+ * by adding a node to every zone. Otherwise returns all members as one group.
  */
 export function equalZones({ members, zones }: Sample, { n }: Policy): (readonly NodeId[])[] {
   const groups = [...Map.groupBy(members, (id) => zones?.[id]).values()];
   return n % groups.length === 0 ? groups : [members];
 }
 
-/** What the node's rate would be if all zones had the same size, as a factor. */
+/**
+ * Returns the factor that converts a node's rate into the rate it would have if all zones had the
+ * same size.
+ */
 function zoneFactor(id: NodeId, zones: readonly (readonly NodeId[])[]): number {
   const size = zones.find((zone) => zone.includes(id))?.length;
   return size === undefined ? 1 : size / mean(zones.map(({ length }) => length));
@@ -62,7 +80,10 @@ export function mean(values: readonly number[]): number {
 
 const ratesOf = (loads: readonly Load[]) => loads.map(({ perSecond }) => perSecond);
 
-/** The load at each sample. Only nodes that had their ranges for the whole window are compared. */
+/**
+ * Returns the averaged load at the time of each sample. To find hot nodes, it compares only the
+ * healthy nodes that had their ranges for the whole window.
+ */
 export function loadsOf(samples: readonly Sample[], policy: Policy): Load[] {
   const totals = samples.map(({ offeredPerSecond }) => sum(Object.values(offeredPerSecond)));
   const sums = new Map<NodeId, { samples: number; rates: number }>();
@@ -94,16 +115,17 @@ export function loadsOf(samples: readonly Sample[], policy: Policy): Load[] {
 }
 
 /**
- * The highest load expected within the lead, or null until a period and a lead have been seen. The load is
- * taken to be that of one period ago, plus the amount by which it has lately differed from that
- * beyond the tolerance.
+ * Returns the highest load that is expected within the next `leadMs`, or null until the samples
+ * cover a period plus the lead. The forecast is the load of one period ago, shifted by the amount
+ * by which the recent load has differed from that beyond the tolerance.
  */
 export function forecast(loads: readonly Load[], { periodMs, leadMs }: Policy): number | null {
   const thenMs = (loads.at(-1) as Load).atMs - periodMs;
   const index = loads.findLastIndex(({ atMs }) => atMs <= thenMs);
   if ((loads[0] as Load).atMs > thenMs - leadMs) return null;
   const ahead = loads.slice(index).filter(({ atMs }) => atMs <= thenMs + leadMs);
-  // The difference is a mean, as that of two single samples would add the noise of both.
+  // Today's load is compared with the last period's as a mean over several samples, because the
+  // difference of two single samples would have the noise of both.
   const then = loads.slice(0, index + 1).filter(({ atMs }, i) =>
     i === index || atMs > thenMs - leadMs
   );

@@ -1,6 +1,7 @@
 /**
- * Which cluster answers a question. Its size is arithmetic, what it survives follows from
- * docs/guarantees.md, and its latency and freshness come from the model.
+ * Finds the cluster that meets a user's load and targets, for the `choose` command. The number of
+ * nodes is plain arithmetic, the failures that it survives follow from docs/guarantees.md, and its
+ * latency and freshness come from the WARS model.
  */
 import { type ClusterConfig, clusterConfig, TIMEOUT_MS_MAX } from "../dynamo/types/config.ts";
 import { legDelayMs, type Legs, parseLegs } from "../random/latency.ts";
@@ -18,11 +19,14 @@ import {
 } from "./load.ts";
 import { type Failure, FAILURES, latencyOf, type Question } from "./question.ts";
 
-/** The limit of open requests is so many times their mean, for a failure and for bursts. */
+/**
+ * The advised limit on a node's open requests is this multiple of their mean number, to leave room
+ * for a failure and for bursts.
+ */
 const OPEN_HEADROOM = 3;
 const REQUESTS_MAX = 1_000_000;
 export const COPIES_MAX = 5;
-/** The most nodes with which a cluster can be founded. */
+/** The most nodes with which a new cluster can be started. */
 export const CLUSTER_NODES_MAX = 100;
 
 export interface Shape {
@@ -36,9 +40,15 @@ export interface Shape {
 export type Target = "size" | "survive" | "fresh" | "p99";
 
 export interface Candidate extends Shape {
-  /** The worst failure that it survives, up to the one asked for. It is sized for that one. */
+  /**
+   * The worst failure that this cluster survives, up to the one that the user asked for. The
+   * cluster is sized for that failure.
+   */
   readonly survives: Failure;
-  /** It has more nodes than the load takes, so that their queues are short enough for the p99. */
+  /**
+   * True if the cluster has more nodes than the load needs, so that their queues are short enough
+   * to meet the p99.
+   */
   readonly grown?: true;
   readonly calm: Prediction;
   readonly misses: readonly Target[];
@@ -46,19 +56,30 @@ export interface Candidate extends Shape {
 
 export interface Advice {
   readonly question: Question;
-  /** The spec for every message. */
+  /** The latency spec for all messages of the cluster, built from the question's latencies. */
   readonly latency: string;
-  /** Null if no candidate meets all targets. */
+  /** The advised cluster, or null if no candidate meets all targets. */
   readonly best: Candidate | null;
-  /** Each misses other targets. Without a best one, they miss as little as they can. */
+  /**
+   * A few other clusters to show, each missing a different set of targets. If there is no best
+   * cluster, they are the ones that come closest.
+   */
   readonly alternatives: readonly Candidate[];
-  /** The best first. */
+  /** All clusters that were considered, best first. */
   readonly candidates: readonly Candidate[];
-  /** Only for a failure that the cluster survives. */
+  /**
+   * Predicts a cluster's latency and freshness after a failure, which must be one that the cluster
+   * survives.
+   */
   predict(shape: Shape, failure: Failure, load?: Question): Prediction;
-  /** The same with intervals. */
+  /**
+   * Predicts latency and freshness like `predict`, but with a confidence interval for each figure.
+   */
   estimate(shape: Shape, failure: Failure, load?: Question): Prediction<Estimate>;
-  /** The best cluster if clients asked the owners; null unless only that fits, or takes fewer nodes. */
+  /**
+   * The best cluster if clients sent each request to an owner of its key. Null unless that would
+   * need fewer nodes, or is the only way to meet the targets.
+   */
   readonly withOwners: Candidate | null;
   configOf(
     shape: Shape,
@@ -67,7 +88,10 @@ export interface Advice {
 
 let latest: Advice | null = null;
 
-/** The same question gets the same advice. A run asks for each of its points and reports. */
+/**
+ * Returns the advice for a question. The latest result is cached, because a run asks the same
+ * question for each of its points and reports.
+ */
 export function adviceFor(question: Question): Advice {
   if (JSON.stringify(latest?.question) !== JSON.stringify(question)) latest = advise(question);
   return latest as Advice;
@@ -82,7 +106,8 @@ function advise(question: Question): Advice {
     sloppy &&= failure !== "none";
     const stepMs = 1_000 / stepsPerSecondOf(load);
     const queue = { stepMs, utilisation: utilisationOf({ nodes, n, sloppy }, failure, load) };
-    // Beyond this size nearly all requests are forwarded, and more nodes change no path.
+    // The modelled size is capped. In a larger cluster nearly all requests are forwarded anyway, so
+    // more nodes would not change the prediction.
     nodes = Math.min(nodes, zones * CLUSTER_NODES_MAX);
     const situation: Situation = { nodes, zones, n, sloppy, failure, routing, queue };
     const key = JSON.stringify(situation);
@@ -120,21 +145,26 @@ function advise(question: Question): Advice {
     estimate,
     withOwners: routed !== null && routed.nodes < (best?.nodes ?? Infinity) ? routed : null,
     configOf: ({ nodes, n, r, w, sloppy }) => {
-      // A request stays open until all replicas have answered, and a forwarded one on two nodes.
+      // Estimate a node's open requests. A request stays open until all replicas have answered, and
+      // a forwarded one is open on two nodes.
       const { getMeanMs, putMeanMs } = predict({ nodes, n, r: n, w: n, sloppy }, "none");
       const open = 2 * question.rate / nodes * Math.max(getMeanMs, putMeanMs) / 1_000;
       const requestsMax = Math.min(
         REQUESTS_MAX,
         Math.max(clusterConfig().requestsMax, 2 ** Math.ceil(Math.log2(OPEN_HEADROOM * open))),
       );
-      // With few partitions for each node, their shares would differ by more than the headroom.
+      // Each node needs enough partitions, or the nodes' shares of the load would differ by more
+      // than the headroom.
       const partitions = Math.max(clusterConfig().partitions, 8 * nodes);
       return { n, r, w, sloppy, timeoutMs, partitions, requestsMax };
     },
   };
 }
 
-/** What the failure does to the cluster, as the guarantees have it; null if it survives. */
+/**
+ * Returns what a failure does to the cluster, according to docs/guarantees.md: it `loses`
+ * acknowledged writes, or `refuses` requests. Returns null if the cluster survives.
+ */
 export function harmOf(
   { nodes, n, r, w, sloppy }: Shape,
   failure: Failure,
@@ -142,13 +172,18 @@ export function harmOf(
 ): "loses" | "refuses" | null {
   const lost = lostNodes(nodes, failure, zones);
   const ownersLost = Math.min(lost, Math.ceil(n / zones));
-  // Stand-ins ignore zones, so any W nodes may be all that have a sloppy write.
+  // Stand-ins ignore zones, so a sloppy write may be on any W nodes, all of which may be in the
+  // lost zone.
   if (w <= (sloppy ? lost : ownersLost)) return "loses";
-  // Stand-ins do not count: they serve only until they hold as many hints as they may.
+  // Only owners count towards availability, because stand-ins serve only until they reach their
+  // limit of hints.
   return Math.max(r, w) > n - ownersLost ? "refuses" : null;
 }
 
-/** Of the kinds of requests that there are. */
+/**
+ * Returns the higher of the p99 of gets and that of puts, ignoring a kind of request that the load
+ * does not have.
+ */
 export function p99Of(
   { getP99Ms, putP99Ms }: Prediction,
   { puts }: Pick<Question, "puts">,
@@ -156,26 +191,33 @@ export function p99Of(
   return Math.max(puts < 1 ? getP99Ms : 0, puts > 0 ? putP99Ms : 0);
 }
 
-/** The share of fresh reads that can be vouched for: the guarantee, or what the trials show. */
+/**
+ * Returns a share of fresh reads that can be relied on: 1 if strict quorums overlap, or else the
+ * lower end of the model's confidence interval.
+ */
 export function surelyFresh({ n, r, w, sloppy, calm }: Shape & Pick<Candidate, "calm">): number {
   return !sloppy && r + w > n ? 1 : shareOf(Math.round(calm.fresh * TRIALS), TRIALS).low;
 }
 
-/** The smallest cluster with equal zones for the worst failure that these quorums can survive. */
+/**
+ * Returns the smallest cluster with equal zones that has these quorums. It is sized for the worst
+ * failure that the quorums can survive, up to the one asked for.
+ */
 function sized(
   quorums: Omit<Shape, "nodes">,
   question: Question,
 ): Omit<Candidate, "calm" | "misses"> {
   const { zones, survive, rate, nodeRate, keys, nodeKeys } = question;
   const { n } = quorums;
-  // No smaller cluster carries the load even in calm. Keys need no more nodes if each holds all.
+  // This is a lower bound on the nodes, which holds even without a failure. The keys set no bound
+  // if a single node can hold them all.
   const needed = Math.max(rate / nodeRate, keys > LOAD_MAX * nodeKeys ? n * keys / nodeKeys : 0);
   for (let level = FAILURES.indexOf(survive);; level--) {
     const survives = FAILURES[level] as Failure;
     if (survives === "zone" && zones === 1) continue;
     const isTooSmall = (nodes: number) => !hasHeadroom({ nodes, n }, survives, question);
     let nodes = zones * Math.ceil(Math.max(n, needed) / zones);
-    // Large steps first, because the load may ask for millions of nodes.
+    // Find the smallest size by binary search, because the load may need millions of nodes.
     for (let step = zones * 2 ** 40; step >= zones; step /= 2) {
       if (isTooSmall(nodes + step - zones)) nodes += step;
     }
@@ -184,7 +226,10 @@ function sized(
   }
 }
 
-/** More nodes have shorter queues. Each candidate that misses only the p99 grows, while it can still win. */
+/**
+ * Returns enlarged versions of the candidates that miss only the p99, because more nodes have
+ * shorter queues. A candidate is not enlarged beyond the size of the best cluster so far.
+ */
 function withShortQueues(
   candidates: readonly Candidate[],
   { zones }: Question,
@@ -204,7 +249,8 @@ function withShortQueues(
       else large = middle;
     }
     const grown = at(large);
-    // A sloppy quorum survives the loss of a zone only while that has fewer than W nodes.
+    // Check again that the larger cluster survives. A sloppy quorum survives the loss of a zone
+    // only while a zone has fewer than W nodes.
     if (grown.misses.length > 0 || harmOf(grown, grown.survives, zones) !== null) return [];
     most = large;
     return [grown];
@@ -222,9 +268,14 @@ function missesOf(candidate: Omit<Candidate, "misses">, question: Question): Tar
 }
 
 /**
- * Of equally small clusters, the best is one whose reads overlap its writes, then one with the copies
- * that a node's rate was measured with, then one that waits for fewer replicas, then the fastest,
- * then a sloppy one, as it outlasts more.
+ * Returns the sort key of a candidate, in which lower is better. The criteria, in order:
+ *
+ * 1. Fewer nodes.
+ * 2. Reads that overlap writes.
+ * 3. An N close to the one with which a node's rate was measured.
+ * 4. Waiting for fewer replicas in the larger of R and W.
+ * 5. A lower p99, and then a lower R + W.
+ * 6. Sloppy quorums, which keep serving through more failures.
  */
 function rankOf({ nodes, n, r, w, sloppy, calm }: Candidate, question: Question): number[] {
   const overlaps = r + w > n;
@@ -263,14 +314,19 @@ function alternativesTo(
     .sort(by((each) => [each.misses.length, -FAILURES.indexOf(each.survives), ...shortfall(each)]));
   const byMisses = Map.groupBy(nearest, ({ misses }) => misses.join());
   const found = [...byMisses.values()].map(([first]) => first as Candidate).slice(0, 3);
-  // Where little is missed, the next best ones show what other quorums would cost.
+  // If fewer than two candidates miss a target in an interesting way, add the next best ones, which
+  // show what other quorums would cost.
   const others = candidates.filter((each) =>
     !found.includes(each) && each !== best && each.sloppy === (best ?? each).sloppy
   );
   return [...found, ...others].slice(0, Math.max(2, found.length));
 }
 
-/** The default, or so long that hardly any request waits a quarter of it, when others are asked. */
+/**
+ * Returns the request timeout to advise: the default, or longer if the latency needs it. After a
+ * quarter of the timeout a coordinator asks further nodes, and hardly any request should wait that
+ * long.
+ */
 function timeoutFor(legs: Legs): number {
   const random = SeededRandom.from("timeout");
   const delayMs = (leg: "W" | "A" | "R" | "S" | "other") => legDelayMs(legs, leg, random, false);
@@ -284,7 +340,10 @@ function timeoutFor(legs: Legs): number {
   return Math.min(TIMEOUT_MS_MAX, Math.max(clusterConfig().timeoutMs, 1_000 * seconds));
 }
 
-/** Compares by the first number that differs. */
+/**
+ * Returns a comparator that orders items by their lists of numbers: the first number that differs
+ * decides.
+ */
 function by<T>(numbersOf: (item: T) => readonly number[]): (a: T, b: T) => number {
   return (a, b) => {
     const others = numbersOf(b);

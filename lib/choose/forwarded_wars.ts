@@ -1,7 +1,8 @@
 /**
- * The WARS model (`wars/wars.ts`) on the paths of this store. A node that does not own the key forwards
- * the request to the first running owner, and the coordinator's own copy takes no message. After a
- * failure, sloppy quorums ask stand-ins in place of the lost owners. Each step waits in its node's queue.
+ * Extends the WARS model (`wars/wars.ts`) to the path that a request takes in this store. A node
+ * that does not own the key forwards the request to the first running owner, and the coordinator's
+ * own copy needs no message. After a failure, sloppy quorums ask stand-ins in place of the lost
+ * owners. Each step of a request waits in its node's queue.
  */
 import { below, pick } from "../dynamo/types/random.ts";
 import { legDelayMs, type Legs, type MessageLeg } from "../random/latency.ts";
@@ -11,14 +12,23 @@ import { type Failure, isLost, type Question } from "./question.ts";
 import { type Estimate, latencyOfSamples, shareOf, SURE } from "../stats/intervals.ts";
 
 export const TRIALS = 20_000;
-/** More than the rounding of a sum of delays. */
+/**
+ * Two times that differ by less than this count as a tie. It exceeds the floating-point error of a
+ * sum of delays.
+ */
 const TIE_MS = 1e-6;
-/** An overloaded node has no steady queue. Its wait is taken to be that of this load. */
+/**
+ * The highest utilisation that is modelled. An overloaded node has no steady queue, so its wait is
+ * taken to be that at this utilisation.
+ */
 const UTILISATION_MAX = 0.99;
-/** What a step waits at an idle node, and for each request ahead of it, in steps. Fitted to the simulator. */
+/**
+ * A step's wait at a node, in units of one step's time: `OWN_STEP` at an idle node, plus
+ * `STEP_AHEAD` for each request ahead of it. Both are fitted to the simulator.
+ */
 const [OWN_STEP, STEP_AHEAD] = [0.5, 0.8];
 
-/** A cluster in which each key has a running owner. */
+/** The cluster and the failure to predict for. Every key must still have a running owner. */
 export interface Situation {
   readonly nodes: number;
   readonly zones: number;
@@ -26,7 +36,10 @@ export interface Situation {
   readonly sloppy: boolean;
   readonly failure: Failure;
   readonly routing?: Question["routing"];
-  /** Without it, steps take no time. */
+  /**
+   * The time that a node needs for one step, and the share of time that it is busy. If absent,
+   * steps take no time.
+   */
   readonly queue?: { readonly stepMs: number; readonly utilisation: number };
 }
 
@@ -39,15 +52,23 @@ export interface Prediction<Figure = number> {
   readonly fresh: Figure;
 }
 
-/** One replica's part in a request. Times count from the request's start at the client's node. */
+/**
+ * One replica's part in a request. Its times count from the moment when the request reaches the
+ * node that the client asks.
+ */
 interface Trip {
   readonly node: number;
   readonly arrivesMs: number;
-  /** When the client's node would have its answer, if this replica's completed the quorum. */
+  /**
+   * The time at which the client would get its answer if this replica's reply completed the quorum.
+   */
   readonly endsMs: number;
 }
 
-/** Draws a put and a get of a key many times, and then predicts any quorum that enough nodes serve. */
+/**
+ * Simulates a put and a get of a key in many trials, and returns a function that predicts latency
+ * and freshness from them. It accepts any R and W for which enough nodes are running.
+ */
 export function predictor(
   legs: Legs,
   situation: Situation,
@@ -61,9 +82,12 @@ export function predictor(
     const replicas = paths.replicasOfKey();
     const [written, read] = [paths.trips(replicas, "W", "A"), paths.trips(replicas, "R", "S")];
     written.forEach(({ endsMs }, w) => puts[w]?.push(endsMs));
-    // How long after the put's start a get must begin so that one of its first R replicas has the put.
+    // `neededMs` is how long after the put's start a get must begin, so that one of its first R
+    // replicas has the put.
     let neededMs = Infinity;
-    // A read that arrives together with the write misses it, unless that replica has acknowledged it.
+    // A read that reaches a replica together with the write misses it, unless that replica has
+    // already acknowledged the write. `firstAck` is the earliest acknowledgement among the read's
+    // first R replicas.
     let firstAck = n;
     read.forEach(({ node, arrivesMs, endsMs }, r) => {
       gets[r]?.push(endsMs);
@@ -85,11 +109,11 @@ export function predictor(
 }
 
 interface Replicas {
-  /** The running owners, in the order of the preference list. */
+  /** The key's owners that are running, in the order of the preference list. */
   readonly owners: readonly number[];
-  /** The share of all owners that they are. */
+  /** The share of the key's N owners that are running. */
   readonly left: number;
-  /** With the stand-ins. */
+  /** The nodes that a request goes to: the running owners, followed by any stand-ins. */
   readonly all: readonly number[];
 }
 
@@ -103,7 +127,10 @@ class Paths {
       .filter((node) => !isLost(node, failure, zones));
   }
 
-  /** The ring is a random order of the nodes. Owners fill the zones in rounds; stand-ins ignore zones. */
+  /**
+   * Draws the replicas of a random key. The ring is modelled as a random order of the nodes. Owners
+   * are taken from each zone in turn, while stand-ins ignore zones.
+   */
   replicasOfKey(): Replicas {
     const { random, running, situation: { nodes, n, sloppy, failure, zones } } = this;
     const walk: number[] = [];
@@ -124,7 +151,7 @@ class Paths {
     return { owners, left: owners.length / n, all };
   }
 
-  /** The trips of one request, in the order of their answers. */
+  /** Draws the trip to each replica of one request, sorted by the time of their answers. */
   trips({ owners, left, all }: Replicas, there: "W" | "R", back: MessageLeg): Trip[] {
     const { random, running, situation: { routing } } = this;
     const asked = pick(random, routing === "owners" && random.float() < left ? owners : running);
@@ -132,7 +159,8 @@ class Paths {
     const forwardMs = this.delayMs("other", asked, coordinator);
     const returnMs = this.delayMs("other", coordinator, asked);
     const [atAsked, atCoordinator] = [asked === coordinator ? 0 : this.waitMs(), this.waitMs()];
-    // A replica takes the request, loads, and for a put stores. A put is sent once it is loaded.
+    // A replica takes one step to accept a request, one to load the record, and for a put one to
+    // store it. The coordinator sends a put on after its load, and a get at once.
     const [steps, stepsToSend] = there === "W" ? [3, 2] : [2, 1];
     const sentMs = atAsked + forwardMs + stepsToSend * atCoordinator;
     return all.map((node) => {
@@ -144,8 +172,9 @@ class Paths {
   }
 
   /**
-   * The wait of each of a request's steps at one node. They follow each other closely, and so meet the
-   * same queue. Its length is geometric, as with any server that takes its jobs in turns.
+   * Draws the time that each of a request's steps waits at one node. The steps follow each other
+   * closely, and so find the same queue. The queue's length is geometric, as at any server that
+   * takes its jobs in turns.
    */
   private waitMs(): number {
     const { stepMs = 0, utilisation = 0 } = this.situation.queue ?? {};

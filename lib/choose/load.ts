@@ -1,15 +1,27 @@
-/** How much of its rate and of its keys a node uses, and how busy that makes its queue. */
+/**
+ * Computes how much of its capacity for requests and for keys each node uses, and how busy that
+ * keeps the node.
+ */
 import type { Failure, Question } from "./question.ts";
 
-/** The load after the failure, as a share of what the nodes sustain. Up to it, an overload ends. */
+/**
+ * The largest share of a node's capacity that may be used after the failure. Up to this share, the
+ * cluster can recover from an overload.
+ */
 export const LOAD_MAX = 0.7;
-/** The rate of the busiest node once a lost one is removed, which lasts only until it is replaced. */
+/**
+ * The largest share of its rate that the busiest node may use after a lost node is removed. It is
+ * higher than `LOAD_MAX`, because that state lasts only until the node is replaced.
+ */
 export const REMOVED_LOAD_MAX = 0.9;
-/** The copies of the cluster on which a node's rate is measured. */
+/** The N of the cluster on which users measure a node's rate. */
 export const COPIES_MEASURED = 3;
-/** A node's timers, and its gossip with a peer. */
+/** The steps a second that an idle node takes: for its timers, and for gossip if it has a peer. */
 const IDLE_STEPS_PER_SECOND = { timers: 2, gossip: 5 };
-/** The timers of a request, as measured. A saturated node handles many of them in one step. */
+/**
+ * The measured number of steps that the timers of one request cost. A saturated node needs fewer,
+ * because it handles many timers in one step.
+ */
 const TIMER_STEPS = { saturated: 0.2, usual: 1.2 };
 
 interface Size {
@@ -26,18 +38,23 @@ export function lostNodes(nodes: number, failure: Failure, zones: number): numbe
   return { none: 0, node: 1, zone: nodes / zones }[failure];
 }
 
-/** The shares of their rate and of their keys that the nodes use if those that are left share evenly. */
+/**
+ * Returns the shares of a node's request rate and of its key capacity that are in use, if the nodes
+ * that survive the failure share the load evenly.
+ */
 export function loadOf({ nodes, n }: Size, failure: Failure, question: Question): Load {
   const { zones, rate, nodeRate, keys, nodeKeys } = question;
   const left = nodes - lostNodes(nodes, failure, zones);
-  // Fewer copies than were measured are cheaper, but by how much is not known.
+  // More copies than were measured cost proportionally more. Fewer are cheaper, but by how much is
+  // not known, so they get no discount.
   const cost = Math.max(1, n / COPIES_MEASURED);
   return { requests: rate * cost / nodeRate / left, keys: keys * Math.min(1, n / left) / nodeKeys };
 }
 
 /**
- * The same for the other nodes of a removed node's zone. Each zone keeps its copies of every key, so they
- * take all of its work. Null if that is no more than an even share.
+ * Returns the load, as `loadOf` does, of the other nodes in the zone of a removed node. Each zone
+ * keeps its copies of every key, so those nodes take over all the removed node's work. Returns null
+ * if that is no more than an even share.
  */
 export function loadAfterRemoval(size: Size, question: Question): Load | null {
   const { nodes, n } = size;
@@ -50,7 +67,10 @@ export function loadAfterRemoval(size: Size, question: Question): Load | null {
   return { requests: skew * requests, keys: skew * keys };
 }
 
-/** Whether the nodes keep their headroom after this failure, and after each milder one. */
+/**
+ * Returns true if the nodes stay within their load limits after this failure, and after each milder
+ * one.
+ */
 export function hasHeadroom(size: Size, failure: Failure, question: Question): boolean {
   const { requests, keys } = loadOf(size, failure, question);
   const removed = failure === "none" ? null : loadAfterRemoval(size, question);
@@ -59,14 +79,18 @@ export function hasHeadroom(size: Size, failure: Failure, question: Question): b
 }
 
 /**
- * The steps of all nodes for one request with so many copies. Each takes the request and loads; for a put
- * it stores too. The coordinator also takes the others' answers.
+ * Returns the steps that all nodes together take for one request. Each of the `copies` replicas
+ * accepts the request and loads the record, and for a put it also stores it. The coordinator also
+ * handles the other replicas' answers. `puts` is the share of puts.
  */
 function stepsOf(copies: number, puts: number): number {
   return copies * (3 + puts) - 1;
 }
 
-/** The requests a second that saturate nodes of this capacity, if they share the load evenly. */
+/**
+ * Returns the rate of requests that saturates a cluster whose nodes each take `stepsPerSecond`, if
+ * they share the load evenly.
+ */
 export function requestsPerSecondOf(
   stepsPerSecond: number,
   { nodes, n }: Size,
@@ -81,13 +105,19 @@ function idleStepsOf(nodes: number): number {
   return IDLE_STEPS_PER_SECOND.timers + (nodes > 1 ? IDLE_STEPS_PER_SECOND.gossip : 0);
 }
 
-/** The capacity with which three simulated nodes with N=3 each sustain the node's rate. */
+/**
+ * Returns the steps a second that a simulated node needs, so that in a cluster of three with N=3 it
+ * sustains the user's `nodeRate`.
+ */
 export function stepsPerSecondOf({ nodeRate, puts }: Question): number {
   return nodeRate * (stepsOf(COPIES_MEASURED, puts) + TIMER_STEPS.saturated) +
     idleStepsOf(COPIES_MEASURED);
 }
 
-/** The share of its time that a running node spends on steps. Stand-ins do the work of lost owners. */
+/**
+ * Returns the share of its time that a running node is busy. With sloppy quorums, stand-ins do the
+ * work of the lost owners.
+ */
 export function utilisationOf(
   { nodes, n, sloppy }: Size & { readonly sloppy: boolean },
   failure: Failure,
@@ -96,7 +126,8 @@ export function utilisationOf(
   const { zones, rate, puts, routing } = question;
   const left = nodes - lostNodes(nodes, failure, zones);
   const copies = sloppy ? Math.min(n, left) : n * left / nodes;
-  // A client whose owner is lost asks any other node.
+  // A client that routes to owners asks any other node if its owner is lost, so some of its
+  // requests are forwarded too.
   const forwarded = (1 - n / nodes) * (routing === "any" ? 1 : 1 - left / nodes);
   const steps = stepsOf(copies, puts) + 2 * forwarded + TIMER_STEPS.usual;
   return (rate * steps / left + idleStepsOf(left)) / stepsPerSecondOf(question);

@@ -1,4 +1,7 @@
-/** What `choose` is asked: a network, a load and targets. */
+/**
+ * The input of the `choose` command: the network, the load, and the targets that a cluster must
+ * meet.
+ */
 import {
   choice,
   decimal,
@@ -10,14 +13,17 @@ import {
 } from "../config/parameters.ts";
 import { forAllMessages, parseLegs, SpecError } from "../random/latency.ts";
 
-/** From the mildest to the worst. */
+/** The failures that a user can ask a cluster to survive, from the mildest to the worst. */
 export const FAILURES = ["none", "node", "zone"] as const;
 export type Failure = typeof FAILURES[number];
 
 const SPEC = "ms such as 2, a spec such as exp(0.5), or a profile such as LNKD-DISK";
 const P99 = decimal({ default: 1, least: 0.001, most: 600_000, about: "" });
 
-/** A latency that holds for every message. An empty one is allowed if it is the default. */
+/**
+ * Defines a parameter for a one-way latency that applies to every message. It may be left empty
+ * only if its default is empty.
+ */
 function oneWay(usual: string, about: string) {
   const spec = latency({ default: usual, about });
   const parse = (text: string) => text.trim() === "" && usual === "" ? "" : spec.parse(text.trim());
@@ -76,20 +82,26 @@ export const QUESTION = {
 
 export type Question = Values<typeof QUESTION>;
 
-/** Whoever speaks of zones and gives no number means three. */
+/**
+ * Returns the given parameters with `zones` set to three if the user has not set it, but has asked
+ * to survive a zone or given a latency between zones.
+ */
 export function withZones(given: Readonly<Record<string, string>>): Record<string, string> {
   const isMeant = given["survive"] === "zone" || (given["zoneLatency"] ?? "") !== "";
   return { ...isMeant && { zones: "3" }, ...given };
 }
 
-/** Throws `ParameterError`. */
+/** Parses the parameters of `choose`. Throws `ParameterError` if one is invalid. */
 export function readQuestion(given: Readonly<Record<string, string>>): Question {
   const question = readParameters(QUESTION, given);
   latencyOf(question);
   return question;
 }
 
-/** The spec for every message of the cluster. Throws `ParameterError` if the two do not fit into one. */
+/**
+ * Combines the latency inside a zone and the one between zones into one spec for all messages.
+ * Throws `ParameterError` if they cannot be combined.
+ */
 export function latencyOf({ latency, zones, zoneLatency }: Question): string {
   const far = zones === 1 || zoneLatency === "" ? "" : `;far=${zoneLatency}`;
   try {
@@ -103,12 +115,15 @@ export function latencyOf({ latency, zones, zoneLatency }: Question): string {
   }
 }
 
-/** Node i is in the zone i mod zones. The failure takes the first node, or the first zone. */
+/**
+ * Returns true if the failure takes out this node. Node i is in the zone i mod `zones`, and a
+ * failure hits the first node or the first zone.
+ */
 export function isLost(node: number, failure: Failure, zones: number): boolean {
   return failure === "zone" ? node % zones === 0 : failure === "node" && node === 0;
 }
 
-/** How the command `choose` takes each part of the question. */
+/** The flag of the `choose` command for each parameter. */
 export const FLAGS: Readonly<Record<keyof Question, string>> = {
   latency: "--latency <spec>",
   zones: "--zones <count>",

@@ -1,4 +1,6 @@
-/** The advice in sentences and tables, the same in a terminal and on the page. */
+/**
+ * Formats the advice of `choose` as sentences and tables, for both the terminal and the web page.
+ */
 import { clusterConfig } from "../dynamo/types/config.ts";
 import type { Row, SummaryPart } from "../tables/rows.ts";
 import { commandLine, quoted } from "../text/command.ts";
@@ -18,7 +20,7 @@ import { type Prediction, TRIALS } from "./forwarded_wars.ts";
 import { LOAD_MAX, loadAfterRemoval, loadOf, REMOVED_LOAD_MAX } from "./load.ts";
 import type { Failure, Question } from "./question.ts";
 
-/** "6 nodes, 3/2/2 strict". */
+/** Returns a cluster's short name, such as "6 nodes, 3/2/2 strict". */
 export function nameOf({ nodes, n, r, w, sloppy }: Shape): string {
   return `${plural(nodes, "node")}, ${n}/${r}/${w} ${sloppy ? "sloppy" : "strict"}`;
 }
@@ -31,7 +33,10 @@ export function zonesOf(nodes: number, zones: number): string[] {
   return Array.from({ length: nodes }, (_, i) => "abcdefghi".charAt(i % zones));
 }
 
-/** The answer: the cluster, or what to relax. */
+/**
+ * Returns the advice in one or two sentences: the cluster to use or, if none fits, which targets to
+ * relax.
+ */
 export function answerFor(advice: Advice): string {
   const { best, alternatives, withOwners, question } = advice;
   const { zones, survive } = question;
@@ -56,7 +61,9 @@ export function answerFor(advice: Advice): string {
   return `No cluster meets all targets${why} ${[...new Set(ways)].join("; or ")}.`;
 }
 
-/** The command that starts the best cluster on one machine; null without one. */
+/**
+ * Returns the command that starts the advised cluster on one machine, or null if no cluster fits.
+ */
 export function commandFor(
   { best, configOf, latency, question: { zones } }: Advice,
 ): string | null {
@@ -73,7 +80,10 @@ export function commandFor(
   ].join(" "));
 }
 
-/** What the best cluster costs, and the alternatives. */
+/**
+ * Returns the tables of the advice: the latency and load of the best cluster, and the nearest
+ * alternatives.
+ */
 export function partsFor(advice: Advice): SummaryPart[] {
   const { best, alternatives } = advice;
   const rows = alternatives.map((each) => ({
@@ -149,7 +159,7 @@ function missOf(target: Target, candidate: Candidate, { question }: Advice): str
   }
 }
 
-/** The change of the question with which the candidate meets the target. */
+/** Describes how the user could relax a target so that the candidate meets it. */
 function wayOut(target: Target, candidate: Candidate, question: Question): string {
   const { survives, nodes, calm } = candidate;
   switch (target) {
@@ -157,7 +167,7 @@ function wayOut(target: Target, candidate: Candidate, question: Question): strin
       return `use stronger nodes, as this load takes ${formatCount(nodes)} and a cluster starts ` +
         `with at most ${CLUSTER_NODES_MAX}`;
     case "p99":
-      // Rounded up, so that the advice can be followed.
+      // The suggested p99 is 5% higher before rounding, so that the candidate really meets it.
       return `allow a p99 of ${Number((1.05 * p99Of(calm, question)).toPrecision(2))} ms`;
     case "fresh":
       return `accept ${Math.floor(1_000 * surelyFresh(candidate)) / 10}% fresh reads`;
@@ -200,7 +210,10 @@ export function assumptionsFor({ question }: Advice): string[] {
   ];
 }
 
-/** The workload of `load` with the next higher share of puts. */
+/**
+ * Returns the workload of the `load` command whose share of puts is the lowest that is at least
+ * `puts`.
+ */
 function workloadFor(puts: number): string {
   return puts === 0 ? "gets" : puts <= 0.05 ? "B" : puts <= 0.5 ? "A" : "puts";
 }

@@ -1,6 +1,7 @@
 /**
- * Whether a cluster can work. Each setting may be valid by itself, and yet no request can succeed with
- * all of them: with fewer nodes than a quorum, or with a timeout that no message can keep.
+ * Checks that a cluster's settings work together. Each setting may be valid by itself while no
+ * request can succeed, for example with fewer nodes than a quorum, or with a timeout that is
+ * shorter than the latency.
  */
 import { type ClusterConfig, ConfigError } from "../dynamo/types/config.ts";
 import {
@@ -17,29 +18,34 @@ import { formatBytes } from "../text/format.ts";
 interface PlannedCluster {
   readonly config: ClusterConfig;
   readonly nodes: number;
-  /** The injected latency, as for `--latency`. */
+  /** The spec of the latency that is injected between nodes, as `--latency` takes it. */
   readonly latency?: string | undefined;
 }
 
-/** The most messages that a launched cluster may lose; with more, its nodes would hardly find each other. */
+/**
+ * The largest share of messages that a launched cluster may be told to lose. With more loss, its
+ * nodes would hardly find each other.
+ */
 export const LOSS_MAX = 0.5;
 
-/** Requests that are drawn to see how many end in time. */
+/** The number of requests that are sampled to estimate how many would finish within the timeout. */
 const DRAWS = 1_000;
 const IN_TIME_MIN = 0.99;
-/** The memory of a node under load. */
+/** The approximate memory that one node needs under load. */
 const NODE_BYTES = 100 * 1_048_576;
 
 /**
- * Throws {@link ConfigError} unless a new cluster can serve requests. The message begins with the name
- * of the field.
+ * Throws {@link ConfigError} if a new cluster with these settings could not serve requests. The
+ * message begins with the name of the field to change.
  */
 export function requireFits(cluster: PlannedCluster): void {
   const why = whyImpossible(cluster);
   if (why !== null) throw new ConfigError(why);
 }
 
-/** Why no request can succeed; null if some can. */
+/**
+ * Returns the reason why gets or puts can never succeed with these settings, or null if some can.
+ */
 export function whyImpossible(cluster: PlannedCluster): string | null {
   const { config, nodes } = cluster;
   const { partitioning, partitions, r, w, pr, pw, timeoutMs } = config;
@@ -60,7 +66,10 @@ export function whyImpossible(cluster: PlannedCluster): string | null {
     `of ${DRAWS} drawn ${late.name} has the answers it needs by then. Raise it, or lower the latency`;
 }
 
-/** What will surprise somebody who starts this cluster, as sentences. */
+/**
+ * Returns a sentence for each consequence of these settings that is likely to surprise the user who
+ * starts the cluster.
+ */
 export function warningsOf(cluster: PlannedCluster, freeBytes = Infinity): string[] {
   const { config, nodes, latency } = cluster;
   const { n, timeoutMs, patienceMs, hintsMax, hintTtlMs, handoffIntervalMs, sloppy } = config;
@@ -109,11 +118,14 @@ export function warningsOf(cluster: PlannedCluster, freeBytes = Infinity): strin
 
 interface DrawnRequests {
   readonly name: "gets" | "puts";
-  /** How many of them have enough answers within that time, 0 to 1. */
+  /** Returns the share of the sampled requests, from 0 to 1, that have their quorum within `ms`. */
   readonly shareWithin: (ms: number) => number;
 }
 
-/** Draws gets and puts with the injected latency. The coordinator's own replica has none. */
+/**
+ * Samples the durations of gets and puts under the injected latency. The coordinator's own replica
+ * answers without delay.
+ */
 function requestsOf({ config, nodes, latency }: PlannedCluster): DrawnRequests[] {
   if (latency === undefined) return [];
   const { n, r, w, pr, pw } = config;

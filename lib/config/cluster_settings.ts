@@ -12,7 +12,10 @@ import {
 import { LOSS_MAX } from "./cluster_fits.ts";
 import type { ParameterInput } from "./parameter_input.ts";
 
-/** What the settings of a group have in common. The usual settings come first. */
+/**
+ * The headings under which the settings are grouped. The group of the most common settings comes
+ * first.
+ */
 export const SETTING_GROUPS = [
   "Cluster",
   "Ring",
@@ -27,19 +30,22 @@ export type SettingGroup = typeof SETTING_GROUPS[number];
 interface Description {
   readonly group: SettingGroup;
   readonly label: string;
-  /** Continues "--flag" and, with a capital, stands below a field. */
+  /**
+   * The setting's help text. It follows the flag in `--help`, and appears with a capital letter
+   * below the form's field.
+   */
   readonly about: string;
   readonly unit?: string;
-  /** The default, where it is not a fixed value. */
+  /** A description of the default, if the default depends on other settings. */
   readonly otherwise?: string;
-  /** What each choice means. */
+  /** For a setting with a fixed set of choices, what each choice means. */
   readonly options?: Readonly<Record<string, string>>;
 }
 
 export interface ClusterSetting extends Description {
   readonly name: string;
   readonly input: ParameterInput;
-  /** Null: none. */
+  /** The default value, or null if the setting has no fixed default. */
   readonly default: string | number | boolean | null;
 }
 
@@ -48,7 +54,7 @@ type ConfigField = Exclude<keyof ClusterConfig, "cluster">;
 const MS = { unit: "ms" };
 const INTERVAL = "0 turns it off";
 
-/** In the order in which the form shows them. */
+/** The description of each setting, in the order in which the form shows them. */
 const CONFIG: { readonly [field in ConfigField]: Description } = {
   n: { group: "Cluster", label: "N", about: "copies of each key" },
   r: { group: "Cluster", label: "R", about: "nodes that must answer a get" },
@@ -269,7 +275,7 @@ const CONFIG: { readonly [field in ConfigField]: Description } = {
   },
 };
 
-/** What the other settings of a launch mean. */
+/** The help texts of the launch options that are not part of the cluster's configuration. */
 export const LAUNCH_ABOUT = {
   nodes: "number of node processes",
   latency:
@@ -282,7 +288,7 @@ export const LAUNCH_ABOUT = {
   allowOrigin: "a web origin that may read answers; can be given several times",
 } as const;
 
-/** The settings of a cluster's configuration. */
+/** Every setting of a cluster's configuration, with its description, kind of input and default. */
 export const CONFIG_SETTINGS: readonly ClusterSetting[] = (() => {
   const defaults = clusterConfig();
   return (Object.keys(CONFIG) as ConfigField[]).map((name) => ({
@@ -299,7 +305,8 @@ function inputOf(name: ConfigField): ParameterInput {
     const [least, most] = CONFIG_BOUNDS[name];
     return { kind: "number", isWhole: name !== "phiThreshold", least, most };
   }
-  // A setting that is no choice, number or switch needs a kind of input of its own.
+  // Only booleans are left here. This line stops compiling if a setting of another type is added,
+  // which then needs its own kind of input.
   name satisfies SettingOf<boolean>;
   return { kind: "flag" };
 }
@@ -308,7 +315,10 @@ function isIn<T extends object>(table: T, name: PropertyKey): name is keyof T {
   return name in table;
 }
 
-/** `gossipIntervalMs` is `--gossip-interval-ms` on the command line. */
+/**
+ * Returns the command-line flag of a setting, such as `--gossip-interval-ms` for
+ * `gossipIntervalMs`.
+ */
 export function flagOf(setting: string): string {
   return `--${setting.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`;
 }

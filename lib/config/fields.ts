@@ -4,12 +4,15 @@
  */
 import { parseDistribution, parseLegs, SpecError } from "../random/latency.ts";
 
-/** The name of a node or a zone. */
+/** Matches a valid name of a node or a zone. */
 export const ID = /^[A-Za-z0-9][A-Za-z0-9_-]{0,31}$/;
 export const ID_RULE = "1 to 32 of A-Z a-z 0-9 _ -";
 export const ZONE_RULE = `${ID_RULE}, such as West-Europe for West Europe`;
 
-/** Of a scenario. Pages read it here, so that they need not load the scenario's reader. */
+/**
+ * The most nodes that a scenario may have. It is defined here so that web pages can use it without
+ * loading the scenario's reader.
+ */
 export const NODES_MAX = 10_000;
 
 /** Thrown for an invalid scenario. The message is for the person who wrote it. */
@@ -21,14 +24,17 @@ export class ScenarioError extends Error {
   }
 }
 
-/** The value as JSON, shortened for a message. */
+/** Formats a value as JSON for an error message, cut to 120 characters. */
 function shown(value: unknown): string {
   if (typeof value === "number" || typeof value === "bigint") return `${value}`;
   const text = value === undefined ? "missing" : JSON.stringify(value) ?? `a ${typeof value}`;
   return text.length <= 120 ? text : `${text.slice(0, 120)}…`;
 }
 
-/** One JSON object, with its path in the scenario. */
+/**
+ * Reads the fields of one JSON object, and remembers which were read. `path` is the object's place
+ * in the scenario, for error messages.
+ */
 export class Fields {
   private readonly values: Readonly<Record<string, unknown>>;
   private readonly read = new Set<string>();
@@ -40,12 +46,15 @@ export class Fields {
     this.values = value as Record<string, unknown>;
   }
 
-  /** The names of all fields that are given. */
+  /** Returns the names of all fields that the object has. */
   names(): string[] {
     return Object.keys(this.values).filter((name) => this.values[name] !== undefined);
   }
 
-  /** The field counts as known from now on. */
+  /**
+   * Returns true if the field is present. It also marks the field as known, so that `refuseOthers`
+   * accepts it.
+   */
   has(name: string): boolean {
     this.read.add(name);
     return this.values[name] !== undefined;
@@ -59,13 +68,13 @@ export class Fields {
     throw new ScenarioError(this.at(name), allowed, this.values[name]);
   }
 
-  /** The raw value. The field counts as known from now on. */
+  /** Returns the field's value without checking it, and marks the field as known. */
   raw(name: string): unknown {
     this.read.add(name);
     return this.values[name];
   }
 
-  /** A finite number in min … max. */
+  /** Reads a finite number from `min` to `max`. Without a `fallback`, the field is required. */
   number(name: string, min: number, max: number, fallback?: number): number {
     const value = this.raw(name) ?? fallback;
     if (
@@ -107,7 +116,7 @@ export class Fields {
       this.fail(name, allowed.length === 1 ? `'${allowed[0]}'` : `one of ${allowed.join(", ")}`);
   }
 
-  /** A list of distinct names from `allowed`. */
+  /** Reads a list of at least `min` distinct names, each from `allowed`. */
   listOf<T extends string>(name: string, allowed: readonly T[], min: number): T[] {
     const value = this.raw(name);
     const description = `a list of at least ${min} of ${abridged(allowed)}, each only once`;
@@ -119,7 +128,7 @@ export class Fields {
     return value as T[];
   }
 
-  /** A list of objects, each read by `read`. */
+  /** Reads a list of objects by calling `read` on each. A missing field is an empty list. */
   objects<T>(name: string, itemsMax: number, read: (fields: Fields) => T): T[] {
     const value = this.raw(name) ?? [];
     if (!Array.isArray(value) || value.length > itemsMax) {
@@ -132,23 +141,29 @@ export class Fields {
     return new Fields(this.at(name), this.raw(name) ?? {});
   }
 
-  /** The specification of a latency distribution, in ms (see `lib/random/latency.ts`). */
+  /** Reads the spec of one latency distribution, in ms (see `lib/random/latency.ts`). */
   latency(name: string, fallback?: string): string {
     return this.spec(name, fallback, parseDistribution);
   }
 
-  /** The specification of the latencies of all legs. */
+  /** Reads a latency spec that may give each kind of message its own distribution. */
   legs(name: string, fallback?: string): string {
     return this.spec(name, fallback, parseLegs);
   }
 
-  /** Commands put what a file says in place of its path, so a path that is left cannot be read. */
+  /**
+   * Throws if the field still holds a file's path. Commands replace each path with the file's
+   * content before parsing, so a remaining path means that nothing here can read the file.
+   */
   refuseFile(name: string): void {
     if (typeof this.raw(name) !== "string") return;
     this.fail(name, "left out here, as only a command such as simulate --replay can read a file");
   }
 
-  /** Throws {@link ScenarioError} for a field that has not been read. */
+  /**
+   * Throws {@link ScenarioError} if the object has a field that was never read, and so is unknown.
+   * Call this last.
+   */
   refuseOthers(): void {
     for (const name of Object.keys(this.values)) {
       if (this.read.has(name) || this.values[name] === undefined) continue;

@@ -1,4 +1,6 @@
-/** The kind of field in which a person enters a value. A list of numbers is a text. */
+/**
+ * The kind of form field in which a user enters a parameter. A list of numbers uses a text field.
+ */
 export type ParameterInput =
   | {
     readonly kind: "number";

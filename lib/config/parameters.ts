@@ -9,31 +9,40 @@ import { parseLegs, SpecError } from "../random/latency.ts";
 import { CURVE_FORMAT, parseCurve } from "../random/load_curve.ts";
 import type { ParameterInput } from "./parameter_input.ts";
 
-/** What is wrong with one parameter; null: with the request as a whole. */
+/**
+ * One problem with a user's parameters. `parameter` is null if it concerns the request as a whole.
+ */
 interface ParameterIssue {
   readonly parameter: string | null;
   readonly message: string;
 }
 
-/** Parameters are not allowed. The message is meant for the user. */
+/** The error for invalid parameters. Its message is meant for the user. */
 export class ParameterError extends Error {
   override name = "ParameterError";
 
   constructor(
     message: string,
-    /** One for each parameter, for forms that show an error at its field. */
+    /**
+     * One entry for each invalid parameter, so that a form can show each error next to its field.
+     */
     readonly issues: readonly ParameterIssue[] = [{ parameter: null, message }],
   ) {
     super(message);
   }
 
-  /** The error of one parameter. `message` continues its name: "must be at least 1". */
+  /**
+   * Returns the error for one parameter. `message` follows the parameter's name, as in "must be at
+   * least 1".
+   */
   static of(parameter: string, message: string): ParameterError {
     return new ParameterError(`parameter '${parameter}' ${message}`, [{ parameter, message }]);
   }
 }
 
-/** Values are JSON, so that a result can record its parameters. */
+/**
+ * The value of a parameter. It is always valid JSON, so that a result can record its parameters.
+ */
 export type ParameterValue = string | number | boolean | readonly (string | number)[];
 
 const TEXT: ParameterInput = { kind: "text" };
@@ -41,10 +50,10 @@ const TEXT: ParameterInput = { kind: "text" };
 interface Parameter<V extends ParameterValue = ParameterValue> {
   readonly about: string;
   readonly default: V;
-  /** What is allowed, as text. */
+  /** A description of the allowed values, for help and error messages. */
   readonly allowed: string;
   readonly input: ParameterInput;
-  /** Parses a value. Throws {@link ParameterError} saying what is allowed. */
+  /** Parses the parameter's text. Throws a {@link ParameterError} that says what is allowed. */
   readonly parse: (text: string) => V;
 }
 
@@ -116,7 +125,7 @@ export function choice<const T extends string>(
   return { ...described(given), allowed, input, parse };
 }
 
-/** Any of the given names. */
+/** Defines a parameter whose value is a list of some of the names in `all`. */
 export function choices<const T extends string>(
   all: readonly T[],
   given: Described<readonly NoInfer<T>[]>,
@@ -127,20 +136,28 @@ export function choices<const T extends string>(
   return { ...described(given), allowed, input: { kind: "choices", options: all }, parse };
 }
 
-/** A latency spec for all legs (`lib/random/latency.ts`). */
+/**
+ * Defines a parameter whose value is a latency spec for all kinds of messages (see
+ * `lib/random/latency.ts`).
+ */
 export function latency(given: Described<string>): Parameter<string> {
   const allowed = "a latency spec such as all=10, exp(1), W=…;A=…;R=…;S=… or a profile's name";
   return { ...described(given), allowed, input: TEXT, parse: readLatency };
 }
 
-/** Several specs, separated by `|`: commas and semicolons are part of a spec. */
+/**
+ * Defines a parameter whose value is a list of latency specs. They are separated by `|`, because
+ * specs contain commas and semicolons.
+ */
 export function latencies(given: Described<readonly string[]>): Parameter<readonly string[]> {
   const allowed = "latency specs or profile names, separated by |";
   const parse = (text: string) => listOf(text, readLatency, "|");
   return { ...described(given), allowed, input: TEXT, parse };
 }
 
-/** A load that varies in time. It stays text until `parseCurve` parses it. */
+/**
+ * Defines a parameter whose value is a load curve. The value stays text, for `parseCurve` to parse.
+ */
 export function curve(given: Described<string>): Parameter<string> {
   const parse = (text: string) => {
     try {
@@ -154,7 +171,9 @@ export function curve(given: Described<string>): Parameter<string> {
   return { ...described(given), allowed: CURVE_FORMAT, input: TEXT, parse };
 }
 
-/** N replicas; a get waits for R replies, a put for W acknowledgements. */
+/**
+ * N, R and W: a key has N replicas, a get waits for R replies, and a put for W acknowledgements.
+ */
 export interface Quorums {
   readonly n: number;
   readonly r: number;
@@ -162,7 +181,8 @@ export interface Quorums {
 }
 
 /**
- * Configurations such as `3/1/1`: N, R and W. They stay text until {@link quorumsOf} parses them.
+ * Defines a parameter whose value is a list of N/R/W configurations such as `3/1/1`. They stay
+ * text, for {@link quorumsOf} to parse.
  */
 export function quorums(
   given: Described<readonly string[]>,
@@ -186,7 +206,10 @@ export function quorumsOf(text: string): Quorums {
   return { n, r, w };
 }
 
-/** The width of a histogram's buckets. The lines of a plot need the same one to be comparable. */
+/**
+ * Defines the parameter for the width of a histogram's buckets. All lines of one plot need the same
+ * width to be comparable.
+ */
 export function bucketMs(defaultMs: number): Parameter<number> {
   return decimal({
     default: defaultMs,
@@ -199,8 +222,8 @@ export function bucketMs(defaultMs: number): Parameter<number> {
 // Reading -----------------------------------------------------------------------------------------
 
 /**
- * Parses the given values; others get their defaults. Throws a {@link ParameterError} with all that are
- * not allowed.
+ * Parses the given texts, and uses the defaults for the other parameters. Throws one {@link
+ * ParameterError} that lists every invalid or unknown parameter.
  */
 export function readParameters<P extends Parameters>(
   parameters: P,
@@ -214,7 +237,8 @@ export function readParameters<P extends Parameters>(
   }
   const values: [string, ParameterValue][] = [];
   for (const [name, parameter] of Object.entries(parameters)) {
-    // Names end with their unit. A time may be given in another one, also in a list.
+    // A parameter whose name ends in "Ms" also accepts times in other units, such as "2s", even
+    // inside a list.
     const text = name.endsWith("Ms")
       ? given[name]?.split(",").map(withoutUnit).join()
       : given[name];
@@ -232,22 +256,28 @@ export function readParameters<P extends Parameters>(
   return Object.fromEntries(values) as Values<P>;
 }
 
-/** The text that parses to the value. */
+/** Formats a parameter's value as the text that would parse to that value. */
 export function formatValue(value: ParameterValue): string {
   if (!Array.isArray(value)) return `${value}`;
-  // Latency specs may contain commas.
+  // A list of latency specs is joined with "|", because a spec may contain commas.
   const isSpecs = value.some((item) => typeof item === "string" && /[,;(]/.test(item));
   return value.join(isSpecs ? "|" : ",");
 }
 
-/** Checks a parameter against another one. Throws {@link ParameterError}. */
+/**
+ * Throws {@link ParameterError} if the parameter `name` exceeds `most`. `limit` names that bound in
+ * the message, and is usually another parameter.
+ */
 export function requireAtMost(name: string, value: number, limit: string, most: number): void {
   if (value > most) {
     throw ParameterError.of(name, `must be at most ${limit}, ${most}: it is ${value}`);
   }
 }
 
-/** Checks that there are at least N nodes. Throws {@link ParameterError}. */
+/**
+ * Throws {@link ParameterError} if any of the N/R/W configurations has an N above the number of
+ * nodes.
+ */
 export function requireNodes(quorums: readonly string[], nodes: number): void {
   for (const each of quorums) {
     if (quorumsOf(each).n > nodes) {
@@ -268,7 +298,10 @@ function refuse(text: string, allowed: string): never {
   throw new ParameterError(`must be ${allowed}: it is '${text}'`);
 }
 
-/** Items must differ: a point that runs twice would be drawn over itself. */
+/**
+ * Parses a list with `read`, and refuses duplicates, because a point that runs twice would be drawn
+ * over itself.
+ */
 function listOf<T>(text: string, read: (item: string) => T, separator = ","): T[] {
   const items = text.split(separator).map((item) => read(item.trim()));
   const twice = items.find((item, i) => items.indexOf(item) < i);

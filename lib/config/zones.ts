@@ -19,12 +19,15 @@ export function readZones(network: Fields): ZoneSpecs | undefined {
   return network.fail("zones", `like {"eu": {"us": "40"}}, with names of ${ID_RULE}`);
 }
 
-/** In the order of their first mention. */
+/** Returns the names of all zones in the specs, in the order of their first mention. */
 export function zoneNames(specs: ZoneSpecs): string[] {
   return [...new Set(Object.entries(specs).flatMap(([from, row]) => [from, ...Object.keys(row)]))];
 }
 
-/** The part of `specs` between the zones that have nodes or clients. Throws if it lacks a pair. */
+/**
+ * Returns the latencies between only those zones that have nodes or clients. Throws {@link
+ * ScenarioError} if one of those zones, or a pair of them, is missing from `specs`.
+ */
 export function zonesInUse(
   specs: ZoneSpecs,
   lists: Readonly<Record<"nodes" | "spares", readonly RingMember[]>>,

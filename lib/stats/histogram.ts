@@ -1,18 +1,21 @@
 /**
- * Latencies of many operations in little memory: an HDR histogram (Gil Tene's) of whole
- * microseconds with three significant digits, so every percentile is accurate to 0.1%. Mean and
- * standard deviation are exact.
+ * Records the latencies of many operations in little memory. It uses Gil Tene's HDR histogram of
+ * whole microseconds with three significant digits, so every percentile is accurate to 0.1%. The
+ * mean and the standard deviation are exact.
  */
 import { Int32Histogram } from "hdr-histogram-js";
 
-/** Counts of latencies in [fromMs, toMs). */
+/** One bucket of a histogram: the number of latencies in [fromMs, toMs). */
 export interface Bucket {
   readonly fromMs: number;
   readonly toMs: number;
   readonly count: number;
 }
 
-/** All figures are null when nothing was recorded: 0 would be the best possible result. */
+/**
+ * The usual statistics of recorded latencies. All are null if nothing was recorded, because 0 would
+ * look like the best possible result.
+ */
 export interface LatencySummary {
   readonly meanMs: number | null;
   readonly sdMs: number | null;
@@ -31,24 +34,30 @@ export interface RecorderSnapshot {
   readonly squaresMs2: number;
   readonly minMs: number;
   readonly maxMs: number;
-  /** Pairs of a latency in microseconds and its count. */
+  /** Pairs of a latency in microseconds and the number of times that it was recorded. */
   readonly counts: readonly (readonly [number, number])[];
 }
 
-/** Longer latencies are recorded as this one: an hour. */
+/** The longest latency that can be recorded: an hour. Longer ones are recorded as this value. */
 export const RECORDED_MS_MAX = 3_600_000;
 export const BUCKETS_MAX = 60;
 
 export class LatencyRecorder {
   private readonly histogram;
   private mean = 0;
-  /** Sum of squared distances from the mean (Welford 1962), which does not lose precision. */
+  /**
+   * The sum of squared distances from the mean. It is updated by Welford's method (1962), which
+   * does not lose precision.
+   */
   private squares = 0;
   private least = Infinity;
   private most = 0;
   private recorded = 0;
 
-  /** With two significant digits, percentiles are accurate to 1% and take an eighth of the memory. */
+  /**
+   * `digits` is the number of significant digits to keep. With two instead of three, percentiles
+   * are accurate to 1%, and take an eighth of the memory.
+   */
   constructor(digits: 2 | 3 = 3) {
     this.histogram = new Int32Histogram(1, RECORDED_MS_MAX * 1_000, digits);
   }
@@ -61,7 +70,7 @@ export class LatencyRecorder {
     return this.recorded === 0 ? null : this.mean;
   }
 
-  /** The standard deviation. */
+  /** The standard deviation of the latencies, or null if none were recorded. */
   get sdMs(): number | null {
     return this.recorded === 0 ? null : Math.sqrt(this.squares / this.recorded);
   }
@@ -74,7 +83,7 @@ export class LatencyRecorder {
     return this.recorded === 0 ? null : this.most;
   }
 
-  /** Throws {@link RangeError} when the latency is negative or not a number. */
+  /** Records one latency. Throws {@link RangeError} if it is negative or NaN. */
   record(ms: number): void {
     if (!(ms >= 0)) {
       throw new RangeError(`Cannot record a latency of ${ms} ms: it must be 0 or more`);
@@ -89,7 +98,10 @@ export class LatencyRecorder {
     this.most = Math.max(this.most, kept);
   }
 
-  /** The latency that `percent` of all do not exceed; null when there are none. */
+  /**
+   * Returns the latency that `percent` of all latencies do not exceed, or null if none were
+   * recorded.
+   */
   percentileMs(percent: number): number | null {
     if (!(percent >= 0 && percent <= 100)) {
       throw new RangeError(`Cannot take percentile ${percent}: it must be from 0 to 100`);
@@ -99,7 +111,7 @@ export class LatencyRecorder {
     return Math.min(this.histogram.getValueAtPercentile(percent) / 1_000, this.most);
   }
 
-  /** The longest latencies, at most `most` of them, the longest first. */
+  /** Returns up to `most` of the longest latencies, the longest first. */
   slowestMs(most: number): number[] {
     return this.counts().slice(-most).reverse()
       .flatMap(([us, count]) => new Array<number>(Math.min(count, most)).fill(us / 1_000))
@@ -120,9 +132,9 @@ export class LatencyRecorder {
   }
 
   /**
-   * At most `most` + 1 buckets for a plot. They have an equal, round width and reach from 0 to the
-   * 99.9th percentile. One more holds the rest, so that a single outlier does not flatten the plot.
-   * Pass `widthMs` to compare several recorders in one plot.
+   * Returns the buckets of a histogram for a plot. Up to `most` buckets of an equal, round width
+   * reach from 0 to the 99.9th percentile. One more holds all longer latencies, so that a single
+   * outlier does not flatten the plot. Pass `widthMs` to compare several recorders in one plot.
    */
   buckets(most = BUCKETS_MAX, widthMs = this.bucketWidthMs(most)): Bucket[] {
     const counts: number[] = new Array(most).fill(0);
@@ -143,7 +155,10 @@ export class LatencyRecorder {
     return buckets;
   }
 
-  /** The smallest of 1, 2 or 5 times a power of ten µs that needs at most `most` buckets. */
+  /**
+   * Returns the smallest round bucket width (1, 2 or 5 times a power of ten µs) with which `most`
+   * buckets reach the 99.9th percentile.
+   */
   bucketWidthMs(most = BUCKETS_MAX): number {
     const needed = Math.max((this.percentileMs(99.9) ?? 0) * (1 + 1e-9) / most, 0.001);
     return roundStep(needed);
@@ -159,7 +174,7 @@ export class LatencyRecorder {
     const total = this.recorded + count;
     const distance = meanMs - this.mean;
     this.squares += squaresMs2 + distance * distance * this.recorded * count / total;
-    // An empty recorder becomes an exact copy.
+    // If this recorder was empty, take the other's mean exactly, without rounding errors.
     this.mean += count === total ? distance : distance * count / total;
     this.recorded = total;
     this.least = Math.min(this.least, minMs);
@@ -188,14 +203,16 @@ export class LatencyRecorder {
   }
 }
 
-/** The smallest of 1, 2 or 5 times a power of ten that is at least `needed`. */
+/**
+ * Returns the smallest number of the form 1, 2 or 5 times a power of ten that is at least `needed`.
+ */
 export function roundStep(needed: number): number {
   const power = 10 ** Math.floor(Math.log10(needed));
   const step = [1, 2, 5, 10].find((candidate) => candidate * power >= needed * (1 - 1e-9)) ?? 10;
   return rounded(step * power);
 }
 
-/** Removes the error of binary fractions: 0.1 * 3 becomes 0.3. */
+/** Removes floating-point noise, so that 0.1 * 3 becomes 0.3. */
 function rounded(ms: number): number {
   return Number(ms.toPrecision(10));
 }

@@ -1,4 +1,7 @@
-/** Figures from samples, each with its confidence interval: by default of 95%. */
+/**
+ * Confidence intervals for figures that are estimated from samples. Unless a function says
+ * otherwise, the confidence is 95%.
+ */
 
 export interface Estimate {
   readonly measured: number;
@@ -6,11 +9,18 @@ export interface Estimate {
   readonly high: number;
 }
 
+/** The z value of a two-sided 95% interval. */
 const USUAL = 1.96;
-/** For 99.9%. A run compares dozens of figures, of which at 95% some would be off by chance. */
+/**
+ * The z value of a two-sided 99.9% interval. It is for runs that compare dozens of figures, some of
+ * which would fall outside their 95% intervals by chance.
+ */
 export const SURE = 3.29;
 
-/** The share of `count` in `total`, with Wilson's score interval (1927), which holds at 0 and 1 too. */
+/**
+ * Returns `count / total` with Wilson's score interval (1927), which is also valid for shares of 0
+ * and 1.
+ */
 export function shareOf(count: number, total: number, z: number = USUAL): Estimate {
   const middle = (count + z * z / 2) / (total + z * z);
   const half = z * Math.sqrt(count * (total - count) / total + z * z / 4) / (total + z * z);
@@ -18,17 +28,21 @@ export function shareOf(count: number, total: number, z: number = USUAL): Estima
   return { measured: count / total, low, high };
 }
 
-/** The two-sided 95% quantiles of Student's t, from 1 degree of freedom. */
+/** The two-sided 95% quantiles of Student's t, for 1 to 9 degrees of freedom. */
 const STUDENT: readonly number[] = [12.71, 4.3, 3.18, 2.78, 2.57, 2.45, 2.36, 2.31, 2.26];
 
-/** The first term of the Cornish-Fisher expansion is within 2% of Student's t at the end of the table. */
+/**
+ * Returns the two-sided 95% quantile of Student's t. Beyond the table, it uses the first term of
+ * the Cornish-Fisher expansion, which is within 2% there.
+ */
 function studentFactor(freedom: number): number {
   return STUDENT[freedom - 1] ?? USUAL + (USUAL ** 3 + USUAL) / (4 * freedom);
 }
 
 /**
- * The two-sided p-value of the difference between two figures of so many runs each. An interval may
- * reach further on one side, so each standard error is taken from the side that faces the other figure.
+ * Returns the two-sided p-value of the difference between two figures, each estimated from `runs`
+ * runs. An interval may reach further on one side, so each standard error is taken from the side
+ * that faces the other figure.
  */
 export function chanceOfDifference(lower: Estimate, higher: Estimate, runs: number): number {
   const error = Math.hypot(lower.high - lower.measured, higher.measured - higher.low) /
@@ -45,10 +59,13 @@ export function chanceOfDifference(lower: Estimate, higher: Estimate, runs: numb
 }
 
 /**
- * A figure of all runs together, with an interval from how far the single runs lie from it (the method
- * of sectioning). The operations of one run share a ring, queues and faults, so only runs are
- * independent. The mean of the runs would be a worse middle: a high percentile of a short run is biased.
- * The interval is NaN with fewer than two runs.
+ * Adds a confidence interval to `measured`, a figure of all runs together. The interval comes from
+ * how far the figures of the single runs lie from it (the method of sectioning), and is NaN with
+ * fewer than two runs.
+ *
+ * The operations of one run share a ring, queues and faults, so only whole runs are independent.
+ * The mean of the runs' figures would be a worse centre, because a high percentile of a short run
+ * is biased.
  */
 export function overRuns(measured: number, runs: readonly number[]): Estimate {
   const freedom = runs.length - 1;
@@ -59,22 +76,28 @@ export function overRuns(measured: number, runs: readonly number[]): Estimate {
 }
 
 /**
- * The upper end of an interval for an amount that comes in lumps, such as the requests that fail in
- * outages. Runs that have met few lumps give a low amount and a small spread as well, so Student's
- * `half` width is too short on this side. As in Wilson's interval, the end is instead the amount from
- * which the measured one is just far enough by that amount's own spread, which grows with the lumps.
+ * Returns the upper end of the confidence interval for an amount that comes in bursts, such as the
+ * requests that fail in outages. Runs that happened to see few bursts show both a low amount and a
+ * small spread, so Student's half width, `half`, is too short on the upper side. As in Wilson's
+ * interval, the end is instead the true amount whose own, larger spread just reaches down to the
+ * measured one.
  *
- * The size of a lump is estimated from the spread, but is at least `lumpMin`. So if no outage was seen,
- * the end allows for almost four.
+ * The size of a burst is estimated from the spread, but is at least `burstMin`. So if no outage was
+ * seen, the interval still allows for almost four.
  */
 export function upperEnd(measured: number, half: number, lumpMin: number = 0): number {
-  // A half width above the amount comes from having few runs, and tells nothing of larger lumps.
+  // A half width that exceeds the amount comes from having few runs, and is no evidence of larger
+  // bursts.
   const bySpread = half < measured ? half ** 2 / measured : half;
   const shift = Math.max(USUAL ** 2 * lumpMin, bySpread) / 2;
   return measured + shift + Math.hypot(half, shift);
 }
 
-/** The number of samples below a quantile is binomial, so two of them enclose it. NaN without any. */
+/**
+ * Returns a quantile of the samples with its confidence interval, or NaN without samples. The
+ * number of samples below a quantile is binomial, so the interval's ends are the samples at two
+ * ranks.
+ */
 export function quantileOf(samples: readonly number[], share: number, z: number = USUAL): Estimate {
   const sorted = Float64Array.from(samples).sort();
   const { length } = sorted;
@@ -84,7 +107,7 @@ export function quantileOf(samples: readonly number[], share: number, z: number 
   return { measured: at(rank), low: at(rank - half), high: at(rank + half) };
 }
 
-/** NaN without samples. */
+/** Returns the mean of the samples with its confidence interval, or NaN without samples. */
 function meanOf(samples: readonly number[], z: number): Estimate {
   const measured = samples.reduce((sum, each) => sum + each, 0) / samples.length;
   const squares = samples.reduce((sum, each) => sum + (each - measured) ** 2, 0);
@@ -92,7 +115,10 @@ function meanOf(samples: readonly number[], z: number): Estimate {
   return { measured, low: Math.max(0, measured - half), high: measured + half };
 }
 
-/** The median would do worse than the mean: it jumps where half of the requests are forwarded. */
+/**
+ * Returns the mean and the 99th percentile of latencies, each with its interval. The median is not
+ * used, because it jumps where half of the requests are forwarded.
+ */
 export function latencyOfSamples(
   samplesMs: readonly number[],
   z: number,
@@ -100,12 +126,17 @@ export function latencyOfSamples(
   return [meanOf(samplesMs, z), quantileOf(samplesMs, 0.99, z)];
 }
 
-/** A run is cut into so many stretches. Student's t for their nine degrees of freedom, at 99.9%. */
+/**
+ * The number of batches into which a run is cut, and Student's t for their nine degrees of freedom
+ * at 99.9%.
+ */
 const [BATCHES, T_SURE] = [10, 4.78];
 
 /**
- * For samples in the order of time. Requests that meet one long queue are slow together, so an interval
- * is also as wide as the stretches of the run differ (the method of batch means).
+ * Returns the mean and the 99th percentile of one run's latencies, with 99.9% intervals. The
+ * samples must be in the order of time. Requests that wait in one long queue are slow together, so
+ * each interval is widened to cover how much consecutive batches of the run differ (the method of
+ * batch means).
  */
 export function latencyOfRun(samplesMs: readonly number[]): [mean: Estimate, p99: Estimate] {
   const size = samplesMs.length / BATCHES;

@@ -1,15 +1,21 @@
 /**
- * Latencies counted in fixed buckets. Counts can be added and subtracted: those of several nodes
- * give the percentiles of the whole cluster, and two looks at one node give those of the time
- * between them. Percentiles themselves can be neither added nor averaged.
+ * Counts latencies in fixed buckets. Such counts can be added and subtracted: those of several
+ * nodes give the percentiles of the whole cluster, and two polls of one node give those of the time
+ * in between. Percentiles themselves can be neither added nor averaged.
  *
- * A bucket is at most 5% wide. Its bounds are round in decimals, so that Prometheus' usual buckets
- * (1, 2.5, 5, 10, …) consist of whole ones.
+ * A bucket is at most 5% wide. Its bounds are round decimal numbers, so that each of Prometheus'
+ * usual buckets (1, 2.5, 5, 10, …) is a union of whole buckets.
  */
 
-/** From 10 µs to 10 s; slower requests have a bucket of their own. */
+/**
+ * The start of each decade of buckets, in ms. Together they cover 10 µs to 10 s, and one further
+ * bucket holds all slower requests.
+ */
 const DECADES = [0.01, 0.1, 1, 10, 100, 1_000];
-/** Steps within a decade, in hundredths of its start. */
+/**
+ * The width of the buckets in each part of a decade. `from` and `step` are in hundredths of the
+ * decade's start.
+ */
 const STEPS = [
   { from: 100, step: 5 },
   { from: 250, step: 10 },
@@ -17,7 +23,9 @@ const STEPS = [
   { from: 1_000, step: 0 },
 ];
 
-/** The upper bounds of the buckets, ascending, ms. The last bucket has none. */
+/**
+ * The upper bound of each bucket, ascending. The last bucket has no upper bound, and no entry here.
+ */
 export const BOUNDS_MS: readonly number[] = DECADES.flatMap((decade, i) => {
   const hundredths = STEPS.flatMap(({ from, step }, j) => {
     const end = STEPS[j + 1]?.from ?? from;
@@ -34,7 +42,7 @@ export function latencyCounts(): LatencyCounts {
   return new Uint32Array(BOUNDS_MS.length + 1);
 }
 
-/** The bucket of a latency: the first whose bound is not below it. */
+/** Returns the index of a latency's bucket: the first whose upper bound is at least `ms`. */
 export function bucketOf(ms: number): number {
   let low = 0;
   let high = BOUNDS_MS.length;
@@ -50,7 +58,10 @@ export function totalOf(counts: LatencyCounts): number {
   return counts.reduce((sum, count) => sum + count, 0);
 }
 
-/** The latency that a share `p` of all do not exceed, accurate to a few percent; null without any. */
+/**
+ * Returns the latency that a share `p` of all latencies do not exceed, accurate to a few percent.
+ * Returns null if nothing was counted.
+ */
 export function quantileMs(counts: LatencyCounts, p: number): number | null {
   const total = totalOf(counts);
   if (total === 0) return null;
@@ -63,7 +74,10 @@ export function quantileMs(counts: LatencyCounts, p: number): number | null {
   return from + (to - from) * (wanted - below) / Math.max(1, counts[bucket] as number);
 }
 
-/** Counts with the sum of what was counted, as a histogram of Prometheus needs them. */
+/**
+ * Bucket counts together with the sum of all durations in seconds, as a Prometheus histogram needs
+ * them.
+ */
 export interface Durations {
   readonly counts: LatencyCounts;
   sumS: number;

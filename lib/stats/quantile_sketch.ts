@@ -1,13 +1,16 @@
 /**
- * The distribution of hundreds of millions of times in a fixed array. It counts by the leading bits
- * of the double, so finding a bucket is a shift. A bucket is 1/512 of its octave wide and quantiles
- * interpolate within a bucket, so they are accurate to a thousandth. Values of 0 or less count as
- * 0. Merging sketches gives the same result in any order.
+ * Keeps the distribution of hundreds of millions of times in a fixed array. A value's bucket is
+ * given by the leading bits of its double, so finding it takes one shift. A bucket is 1/512 of its
+ * octave wide and quantiles interpolate within a bucket, so they are accurate to a thousandth.
+ * Values of 0 or less count as 0. Merging sketches gives the same result in any order.
  */
 
-/** Bits of the fraction that select a bucket. */
+/** The number of leading bits of a double's fraction that select a bucket within an octave. */
 const FRACTION_BITS = 9;
-/** The range of times, from 2^-20 ms (a nanosecond) to 2^36 ms (two years). Shorter ones are 0. */
+/**
+ * The exponents of the shortest and the longest time: 2^-20 ms (a nanosecond) and 2^36 ms (two
+ * years). Shorter times count as 0.
+ */
 const OCTAVE_LEAST = -20;
 const OCTAVE_MOST = 36;
 const LEAST = 2 ** OCTAVE_LEAST;
@@ -18,14 +21,20 @@ const FIRST = (1023 + OCTAVE_LEAST) << FRACTION_BITS;
 
 const double = new Float64Array(1);
 const halves = new Uint32Array(double.buffer);
-/** Which half of a double holds its exponent. */
+/**
+ * The index of the 32-bit half of a double that holds its exponent. It depends on the machine's
+ * byte order.
+ */
 const HIGH = new Uint8Array(new Uint32Array([1]).buffer)[0] === 1 ? 1 : 0;
 
 export class QuantileSketch {
-  /** Plain counts, which can be posted to another thread and merged there ({@link merge}). */
+  /**
+   * The number of values in each bucket. The array can be posted to another thread, and added to a
+   * sketch there with {@link merge}.
+   */
   readonly counts = new Uint32Array(BUCKETS);
 
-  /** Adds one value, without a branch: a run adds some 200 million. */
+  /** Adds one value. The code avoids branches, because a run adds some 200 million values. */
   add(value: number): void {
     const bucket = bucketOf(value);
     this.counts[bucket] = (this.counts[bucket] as number) + 1;
@@ -37,7 +46,10 @@ export class QuantileSketch {
     return total;
   }
 
-  /** The edges of the buckets that are not empty, ascending: where the distribution bends. */
+  /**
+   * Returns the edges of the non-empty buckets, ascending. The distribution function is linear
+   * between them.
+   */
   edges(): number[] {
     const edges = new Set<number>();
     for (let bucket = 0; bucket < BUCKETS; bucket++) {
@@ -47,7 +59,10 @@ export class QuantileSketch {
     return [...edges];
   }
 
-  /** The smallest value that a share `p` of all values does not exceed; NaN for an empty sketch. */
+  /**
+   * Returns the smallest value that a share `p` of all values do not exceed, or NaN for an empty
+   * sketch.
+   */
   quantile(p: number): number {
     if (!(p >= 0 && p <= 1)) throw new RangeError(`a quantile must be from 0 to 1: it is ${p}`);
     const { count } = this;
@@ -66,12 +81,15 @@ export class QuantileSketch {
     return edgeOf(BUCKETS);
   }
 
-  /** The share of values that are at most `value`; NaN for an empty sketch. */
+  /** Returns the share of the values that are at most `value`, or NaN for an empty sketch. */
   shareUpTo(value: number): number {
     return this.distribution()(value);
   }
 
-  /** The same for many values; it adds up the counts only once. */
+  /**
+   * Returns the distribution function, which computes `shareUpTo` for any value. Use it for many
+   * values, because it adds up the counts only once.
+   */
   distribution(): (value: number) => number {
     const upTo = new Float64Array(BUCKETS + 1);
     for (let bucket = 0; bucket < BUCKETS; bucket++) {
@@ -85,7 +103,8 @@ export class QuantileSketch {
       const below = upTo[bucket] as number;
       const here = (upTo[bucket + 1] as number) - below;
       const from = edgeOf(bucket);
-      // The first bucket stands for 0, the last for everything beyond.
+      // The first bucket holds exactly 0 and the last one everything too large, so neither is
+      // interpolated.
       const part = bucket === 0 || value >= MOST ? 1 : (value - from) / (edgeOf(bucket + 1) - from);
       return (below + here * part) / total;
     };
@@ -103,7 +122,7 @@ function bucketOf(value: number): number {
   return ((halves[HIGH] as number) >>> SHIFT) - FIRST;
 }
 
-/** The lower edge of a bucket. The first bucket stands for 0. */
+/** Returns the lower edge of a bucket. That of the first bucket is 0. */
 function edgeOf(bucket: number): number {
   if (bucket === 0) return 0;
   const octave = (bucket >> FRACTION_BITS) + OCTAVE_LEAST;

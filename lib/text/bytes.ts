@@ -1,9 +1,12 @@
-/** Bytes as text, with what Node.js 20 and every browser have. */
+/** Converts bytes to text, using only APIs that Node.js 20 and every browser have. */
 
-/** So many arguments fit on every stack. */
+/**
+ * The number of bytes that are passed to `String.fromCharCode` at once. That many arguments fit on
+ * the stack of every runtime.
+ */
 const CHUNK_BYTES = 8_192;
 
-/** One character for each byte, as `btoa` takes them. */
+/** Returns a string with one character for each byte, which is the form that `btoa` accepts. */
 export function charactersOf(bytes: Uint8Array): string {
   let characters = "";
   for (let at = 0; at < bytes.length; at += CHUNK_BYTES) {
@@ -12,7 +15,7 @@ export function charactersOf(bytes: Uint8Array): string {
   return characters;
 }
 
-/** The text that the bytes encode in UTF-8; null if they encode none. */
+/** Decodes the bytes as UTF-8. Returns null if they are not valid UTF-8. */
 export function textIn(bytes: Uint8Array): string | null {
   try {
     return new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(bytes);
@@ -21,7 +24,7 @@ export function textIn(bytes: Uint8Array): string | null {
   }
 }
 
-/** A copy of the pieces, in a buffer that holds nothing else. */
+/** Concatenates the pieces into a new array, whose buffer holds nothing else. */
 export function joinedBytes(pieces: readonly Uint8Array[]): Uint8Array<ArrayBuffer> {
   const whole = new Uint8Array(pieces.reduce((sum, { length }) => sum + length, 0));
   let at = 0;

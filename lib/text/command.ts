@@ -1,22 +1,25 @@
 /**
- * The names of the commands in help, messages, pages and reports. A clone has tasks, and the npm package
- * has the program `dynamo`.
+ * Spells the project's commands for help texts, messages, pages and reports. In a clone they are
+ * Deno tasks, and in the npm package they are subcommands of the program `dynamo`.
  */
 
 /**
- * Only the package declares this name, with {@link PACKAGE_HEADER} at the top of each file. So it is
- * known in programs, workers and pages alike. A test can set it on `globalThis`.
+ * Defined only in the npm package, whose build puts {@link PACKAGE_HEADER} at the top of each file.
+ * So programs, workers and pages can all tell where they run. A test can set it on `globalThis`.
  */
 declare const DYNAMO_PACKAGE: true | undefined;
 
 export const PACKAGE_HEADER = "const DYNAMO_PACKAGE = true;\n";
 
-/** For `fuzz --seeds 1`: `deno task fuzz --seeds 1` in a clone, `dynamo fuzz --seeds 1` in the package. */
+/**
+ * Returns the full command line for `words`. For example, `fuzz --seeds 1` becomes `deno task fuzz
+ * --seeds 1` in a clone, and `dynamo fuzz --seeds 1` in the package.
+ */
 export function commandLine(words: string): string {
   return `${typeof DYNAMO_PACKAGE === "undefined" ? "deno task" : "dynamo"} ${words}`;
 }
 
-/** The text as one argument of a shell command. */
+/** Quotes the text, if needed, so that a shell reads it as one argument. */
 export function quoted(text: string): string {
   return /^[\w./=,:+-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;
 }

@@ -1,49 +1,81 @@
 /**
- * Looks at the structure of a large JSON text from a client before it is parsed.
+ * Checks the structure of a large JSON text from a client before it is parsed, to bound the memory
+ * that parsing takes.
  *
- * `JSON.parse` takes memory for each value, however short its text: nested lists take 80 times their
- * size. So one pass over the text adds up what the parser would take, and a text is refused if that is
- * more than any valid one needs. The pass checks no syntax. The parser stops at the first error, and up
- * to there the two read the text alike.
+ * `JSON.parse` takes memory for each value, however short its text: nested lists take 80 times
+ * their size. So one pass over the text adds up what the parser would take, and the text is refused
+ * if that is more than any valid one needs. The pass does not check the syntax. The parser stops at
+ * the first syntax error, and up to there both read the text alike.
  */
 
-/** What the valid texts of one place look like. */
+/**
+ * Describes the JSON texts that are valid for one use, such as one route's body, so that denser
+ * ones can be refused.
+ */
 export interface JsonForm {
-  /** A text up to this length is parsed unseen. */
+  /** A text up to this length is parsed without being checked first. */
   readonly smallCharactersMax: number;
-  /** The parser's memory that the densest valid text needs for a character, beside its strings. */
+  /**
+   * The parser's memory, per character of text, that the densest valid text needs. The content of
+   * strings is not included.
+   */
   readonly bytesPerCharacter: number;
   /**
-   * True if the outermost value may hold no list or object. Those that it holds are emptied and not
-   * refused, so that the caller can still name the wrong field, and read the others.
+   * True if the outermost value must not contain lists or objects. Any that it contains are emptied
+   * instead of refused, so that the caller can still name the wrong field, and read the other
+   * fields.
    */
   readonly isFlat?: boolean;
 }
 
-/** Mostly strings, such as a list of keys. */
+/** The form of JSON that consists mostly of strings, such as a list of keys. */
 export const SPARSE_JSON: JsonForm = { smallCharactersMax: 65_536, bytesPerCharacter: 2 };
-/** The densest valid JSON is a clock with short actors: `["a",1],` takes 80 bytes. */
+/**
+ * The form of JSON with many small values. The densest valid case is a clock with short actors, in
+ * which the 8 characters `["a",1],` take 80 bytes.
+ */
 export const DENSE_JSON: JsonForm = { smallCharactersMax: 65_536, bytesPerCharacter: 10 };
 
-/** Any text may take so much more. That is room for unknown fields, or a list of 100,000 numbers. */
+/**
+ * The memory that any text may take beyond its allowance per character. It leaves room for unknown
+ * fields, or a list of 100,000 numbers.
+ */
 const SPARE_BYTES = 4 * 1_048_576;
-/** No valid text comes near this. The parser takes more memory for each open level. */
+/**
+ * The deepest nesting that is accepted, far beyond that of any valid text. The parser needs memory
+ * for each open level.
+ */
 const DEPTH_MAX = 1_000;
 
-/** What V8 takes, roughly. A new name needs a hidden class, or an entry in a dictionary. */
+/**
+ * The approximate memory that V8 takes for each part of parsed JSON. A field name that has not
+ * occurred before costs more, because it needs a hidden class or a dictionary entry.
+ */
 const BYTES = { container: 56, name: 40, newName: 200, string: 24, value: 8, unfinishedValue: 24 };
-/** Valid texts repeat a few names. Any name beyond so many counts as new each time. */
+/**
+ * The most field names that are remembered as already seen. Valid texts repeat a few names, so any
+ * further name is charged as new each time.
+ */
 const KNOWN_NAMES_MAX = 1_000;
-/** There are few strings up to this length, and V8 keeps each of them once. */
+/**
+ * Strings up to this length are not charged, because there are few of them and V8 stores each only
+ * once.
+ */
 const SHARED_CHARACTERS_MAX = 3;
 
 const [QUOTE, BACKSLASH, COMMA, COLON] = [0x22, 0x5c, 0x2c, 0x3a];
 const [OPEN_LIST, CLOSE_LIST, OPEN_OBJECT, CLOSE_OBJECT] = [0x5b, 0x5d, 0x7b, 0x7d];
 
-/** The message completes a sentence about the text: "the body …". */
+/**
+ * The error for a JSON text that would take too much memory to parse. Its message continues a
+ * sentence about the text, such as "the body …".
+ */
 export class JsonStructureError extends Error {}
 
-/** Returns the text that may be parsed. Throws {@link JsonStructureError}. */
+/**
+ * Returns a text that is safe to parse: the same one, or for a flat form one with its inner lists
+ * and objects emptied. Throws {@link JsonStructureError} if the text is too dense or too deep.
+ */
 export function screenedJson(text: string, form: JsonForm): string {
   if (text.length <= form.smallCharactersMax) return text;
   const bytesMax = SPARE_BYTES + form.bytesPerCharacter * text.length;
@@ -63,7 +95,8 @@ export function screenedJson(text: string, form: JsonForm): string {
       const name = text.slice(stringStart, stringEnd);
       bytes += names.has(name) ? BYTES.name : BYTES.newName;
       if (names.size < KNOWN_NAMES_MAX) names.add(name);
-      // Each string is looked up once, however many colons follow it.
+      // Forget the string, so that it is sliced and looked up only once, however many colons follow
+      // it.
       stringStart = stringEnd;
     } else if (code === COMMA) {
       bytes += BYTES.value;
@@ -71,7 +104,8 @@ export function screenedJson(text: string, form: JsonForm): string {
     } else if (code === OPEN_LIST || code === OPEN_OBJECT) {
       bytes += BYTES.container + BYTES.value;
       if (form.isFlat === true && unfinishedAtOpening.length === 1) {
-        // Spaces keep the positions in the parser's errors right.
+        // The content is replaced with spaces, so that the positions in the parser's errors stay
+        // right.
         const end = endOfContainer(text, at);
         emptied += text.slice(copiedUpTo, at + 1) + " ".repeat(end - at - 1);
         at = copiedUpTo = end;
@@ -92,7 +126,10 @@ export function screenedJson(text: string, form: JsonForm): string {
   return emptied + text.slice(copiedUpTo);
 }
 
-/** The place of the closing quote; the text's length if there is none. */
+/**
+ * Returns the index of the quote that closes the string at `start`, or the text's length if there
+ * is none.
+ */
 function endOfString(text: string, start: number): number {
   for (let at = text.indexOf('"', start + 1); at !== -1; at = text.indexOf('"', at + 1)) {
     let backslashes = 0;
@@ -102,7 +139,10 @@ function endOfString(text: string, start: number): number {
   return text.length;
 }
 
-/** The place of the closing bracket; the text's length if there is none. */
+/**
+ * Returns the index of the bracket that closes the list or object at `start`, or the text's length
+ * if there is none.
+ */
 function endOfContainer(text: string, start: number): number {
   for (let at = start, depth = 0; at < text.length; at++) {
     const code = text.charCodeAt(at);

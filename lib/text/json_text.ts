@@ -1,15 +1,24 @@
-/** Writes JSON that holds users' text: for readers of lines, and for error messages. */
+/**
+ * Writes JSON that may contain any text from users: as single lines for line-based readers, and
+ * shortened for error messages.
+ */
 
 /**
- * JSON leaves these in strings as they are. Python's `splitlines` ends a line at each of them, and
- * Node's `readline` at the last two. JSON escapes all other line ends.
+ * The line separators that JSON does not escape, each with its escape sequence. Python's
+ * `splitlines` ends a line at all three, and Node's `readline` at the last two.
  */
 const LINE_ENDS = { "\u0085": "\\u0085", "\u2028": "\\u2028", "\u2029": "\\u2029" } as const;
 const ANY_LINE_END = /[\u0085\u2028\u2029]/;
-/** A replacement takes memory for each match, so a long text is done in pieces. */
+/**
+ * The length of the pieces in which a long text is escaped. A replacement takes memory for each
+ * match, so the whole text is not done at once.
+ */
 const PIECE_CHARACTERS = 16_384;
 
-/** JSON text with the same meaning, which every reader of lines splits only at its newlines. */
+/**
+ * Escapes the Unicode line separators in a JSON text. The meaning stays the same, and every
+ * line-based reader then splits the text only at its newlines.
+ */
 export function withEscapedLineEnds(json: string): string {
   if (!ANY_LINE_END.test(json)) return json;
   let escaped = "";
@@ -21,14 +30,14 @@ export function withEscapedLineEnds(json: string): string {
   return escaped;
 }
 
-/** A value as one line of JSON, without a newline. */
+/** Returns a value as one line of JSON, without a trailing newline. */
 export function jsonLine(value: unknown): string {
   return withEscapedLineEnds(JSON.stringify(value));
 }
 
 /**
- * JSON whose first `length` characters are those of the value's. It leaves out most of a large or deep
- * value, which would cost memory or overflow the stack.
+ * Returns JSON whose first `length` characters equal those of `JSON.stringify(value)`. It leaves
+ * out most of a large or deep value, which would cost memory or overflow the stack.
  */
 export function startOfJson(value: unknown, length: number): string | undefined {
   let valuesLeft = length + 1;

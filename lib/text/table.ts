@@ -1,4 +1,4 @@
-/** Tables for a terminal. */
+/** Lays out tables as aligned text for a terminal. */
 
 type Rows = readonly (readonly string[])[];
 
@@ -13,7 +13,10 @@ export function paddedCells(rows: Rows, isRight?: (column: number) => boolean): 
   );
 }
 
-/** A line for each row, with two spaces between the columns. An empty first cell indents a row. */
+/**
+ * Returns a line of text for each row, with two spaces between the columns. An empty first cell
+ * indents a row.
+ */
 export function tableLines(rows: Rows, isRight?: (column: number) => boolean): string[] {
   return paddedCells(rows, isRight).map((cells) => cells.join("  ").trimEnd());
 }

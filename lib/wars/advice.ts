@@ -1,26 +1,36 @@
-/** What the `pbs` command and the PBS page both say beside their figures. */
+/**
+ * The explanations and caveats that both the `pbs` command and the PBS page show beside their
+ * figures.
+ */
 import type { Legs } from "../random/latency.ts";
 import type { WarsCoordinator } from "./wars.ts";
 
 /**
- * A node that stores the key coordinates its requests itself, whatever the setting `coordinator` says.
- * So a write and the next read may be coordinated by different replicas.
+ * The model of coordination that matches this store. A node that owns the key coordinates a request
+ * itself, whatever the setting `coordinator` says. So a write and the next read may be coordinated
+ * by different replicas.
  */
 export const OWN_COORDINATOR: WarsCoordinator = "replica";
 
-/** The way of a request, by who coordinates it. */
+/** For each model of coordination, a description of the request path that it represents. */
 export const PATHS: Readonly<Record<WarsCoordinator, string>> = {
   "proxy": "a coordinator that stores no copy, as in the PBS paper. This store has none",
   "replica": "this store, where any owner of the key coordinates",
   "same-replica": "this store, if each key's requests all go to the same owner",
 };
 
-/** Whether a read and a write that leave together always arrive together. */
+/**
+ * Returns true if a read and a write that are sent together always arrive together, because both
+ * have the same constant latency.
+ */
 export function hasTies({ W, R }: Legs): boolean {
   return [W, R].every(({ shape }) => shape.kind === "constant") && W.mean() === R.mean();
 }
 
-/** What the figures leave out, and for W=1 what a lost disk costs. */
+/**
+ * Returns sentences on what the model's figures leave out. For W=1, one more says what a lost disk
+ * costs.
+ */
 export function caveats(coordinator: WarsCoordinator, legs: Legs, n: number, w: number): string[] {
   const loss = n === 1
     ? "With N=1, one lost disk loses all of its keys."

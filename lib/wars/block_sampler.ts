@@ -1,8 +1,8 @@
 /**
- * Draws latencies by the thousand, from the same distributions as `lib/random`. It inverts the
- * distribution function at given random words, in tight loops over typed arrays. A word's rank in
- * its range is the latency's rank in its distribution. So evenly spread words (`strata.ts`) give
- * evenly spread latencies.
+ * Draws latencies by the thousand, from the same distributions as `lib/random`. It applies the
+ * inverse distribution function to given random *words* (32-bit integers), in tight loops over
+ * typed arrays. A word's rank in its range is the latency's rank in its distribution. So evenly
+ * spread words (`strata.ts`) give evenly spread latencies.
  *
  * PBS fits exponentials, Pareto tails and mixtures of the two. These need a logarithm or a power,
  * which takes 15 to 30 ns. A word is u = f · 2^-(e + 1) with f from 1 to 2, so
@@ -15,20 +15,21 @@ import { type Distribution, distributionOf, type Shape } from "../random/distrib
 import type { RandomWords } from "./random_words.ts";
 
 /**
- * Draws latencies of one distribution. The implementations are classes, because V8 compiles a long loop in
- * a closure for that one closure. With the next one, which had to wait for new code, a run took up to
- * half as long again.
+ * Draws many latencies of one distribution at a time. The implementations are classes and not
+ * closures, because V8 compiles a long loop in a closure for that one closure only. Each new
+ * closure would wait for new code, which makes a run up to 1.5 times as long.
  */
 export interface BlockSampler {
   /**
-   * Fills `out` with a latency, ms, for each given word. `more` serves draws that need several words.
+   * Fills `out` with one latency in ms for each random word in `given`. `more` supplies further
+   * words to distributions that need several for one draw.
    */
   fill(out: Float64Array, given: Int32Array, more: RandomWords): void;
 }
 
 const WORDS = 2 ** 32;
 
-/** Compiles a distribution. */
+/** Returns the fastest sampler that can draw from the distribution. */
 export function blockSampler(distribution: Distribution): BlockSampler {
   const { shape } = distribution;
   const terms = flattened(shape, 1).filter(({ weight }) => weight > 0);
@@ -45,7 +46,10 @@ export function blockSampler(distribution: Distribution): BlockSampler {
   return new PlainSampler(distributionOf(shape));
 }
 
-/** For the normal distribution, also in a mixture: it has no simple inverse. */
+/**
+ * The fallback sampler, which draws one value at a time. It serves the normal distribution and
+ * mixtures that contain one, because that distribution has no simple inverse.
+ */
 class PlainSampler implements BlockSampler {
   constructor(private readonly distribution: Distribution) {}
 
@@ -59,7 +63,7 @@ interface Term {
   readonly shape: Shape;
 }
 
-/** A mixture of mixtures as one mixture. */
+/** Flattens nested mixtures into one list of weighted terms. */
 function flattened(shape: Shape, weight: number): Term[] {
   if (shape.kind !== "mix") return [{ weight, shape }];
   return shape.terms.flatMap((term) => flattened(term.shape, weight * term.weight));
@@ -67,9 +71,15 @@ function flattened(shape: Shape, weight: number): Term[] {
 
 // Choosing a term -----------------------------------------------------------------------------------
 
-/** Which words select which term, and how to scale the rest of a word to a full word again. */
+/**
+ * The tables with which one random word selects a term of a mixture. `from` and `scale` then expand
+ * the word's position within that term's range to a full word again.
+ */
 interface Cuts {
-  /** A half word of upTo[i] or more selects a term after i. */
+  /**
+   * The upper bound of each term's range, halved to fit 31 bits. A word whose half is at least
+   * `upTo[i]` selects a term after i.
+   */
   readonly upTo: Int32Array;
   readonly from: Float64Array;
   readonly scale: Float64Array;
@@ -87,7 +97,10 @@ function cutsOf(terms: readonly Term[]): Cuts {
   };
 }
 
-/** Has no branch, which would cost more than all the arithmetic. */
+/**
+ * Returns the index of the term of a mixture that a word selects. It avoids branches, which would
+ * cost more than all the arithmetic.
+ */
 function termOf(word: number, upTo: Int32Array): number {
   const half = word >>> 1;
   let term = 0;
@@ -103,11 +116,14 @@ const REST_BITS = 31 - CELL_BITS;
 const REST = (1 << REST_BITS) - 1;
 const EXPONENTS = 32;
 
-/** The value at u is add[e] + times[e] · parabola(f). */
+/**
+ * The lookup tables of an exponential or Pareto distribution. For a word u = f · 2^-(e + 1), the
+ * latency is add[e] + times[e] · parabola(f).
+ */
 interface Tail {
   readonly add: Float64Array;
   readonly times: Float64Array;
-  /** Four numbers for each cell, of which the last is unused. */
+  /** The three coefficients of each cell's parabola, padded to four numbers for each cell. */
   readonly parabolas: Float64Array;
 }
 
@@ -160,7 +176,7 @@ class TailSampler implements BlockSampler {
 
 class TailsSampler implements BlockSampler {
   private readonly cuts: Cuts;
-  /** All tables in one array, so that a term is an index. */
+  /** The tables of all terms, concatenated, so that choosing a term only changes an index. */
   private readonly all: Tail;
 
   constructor(terms: readonly Term[], tails: readonly Tail[]) {
@@ -191,7 +207,7 @@ function pointOf(
   times: Float64Array,
   parabolas: Float64Array,
 ): number {
-  // The word must not be 0, which has no logarithm.
+  // Set the lowest bit, because a word of 0 has no logarithm.
   const word = given | 1;
   const e = Math.clz32(word);
   const fraction = word << e;
@@ -205,7 +221,10 @@ function pointOf(
 
 // Other distributions that can be inverted ----------------------------------------------------------
 
-/** The value at u, with u from 0 to below 1. */
+/**
+ * An inverse distribution function: it returns the latency at the quantile u, with u from 0 to
+ * below 1.
+ */
 type Inverse = (u: number) => number;
 
 function inverseOf(shape: Shape): Inverse | null {

@@ -12,22 +12,27 @@ import type { FloatSource } from "../random/seeded.ts";
 import type { QuantileSketch } from "../stats/quantile_sketch.ts";
 
 interface CrossingOptions {
-  /** The share of consistent reads to reach; below 1. */
+  /**
+   * The share of consistent reads that an estimate must reach, such as 0.999. It must be below 1.
+   */
   readonly share: number;
-  /** Trials of each estimate. */
+  /** The number of trials behind each estimate of the sweep. */
   readonly trials?: number;
-  /** The sweep's step, ms; by default a hundredth of the quantile. */
+  /** The step by which the sweep increases t. The default is a hundredth of the true quantile. */
   readonly stepMs?: number;
-  /** Sweeps to average over. */
+  /** The number of sweeps to average over. */
   readonly sweeps?: number;
 }
 
 const TRIALS = 50_000;
 const SWEEPS = 200;
-/** Steps of a sweep from 0 to the true quantile. */
+/** The default number of steps of a sweep from 0 to the true quantile. */
 const STEPS = 100;
 
-/** The mean first crossing, ms; 0 for a strict quorum (`sketch` null). */
+/**
+ * Returns the mean time at which a sweep's estimate first reaches the wanted share. Returns 0 if
+ * `sketch` is null, which means a quorum with R + W > N.
+ */
 export function firstCrossingMs(
   sketch: QuantileSketch | null,
   options: CrossingOptions,
@@ -51,13 +56,17 @@ export function firstCrossingMs(
   return sum / sweeps;
 }
 
-/** Whether at most `most` of `trials` reads are stale, each with probability `stale`. */
+/**
+ * Draws whether at most `most` of `trials` reads are stale, if each is stale with the probability
+ * `stale`.
+ */
 function crosses(stale: number, trials: number, most: number, random: FloatSource): boolean {
   if (stale <= 0) return true;
-  // More than ten standard deviations of luck do not happen.
+  // Skip the drawing if success would take more than ten standard deviations of luck.
   const expected = stale * trials;
   if (expected - most > 10 * Math.sqrt(expected)) return false;
-  // The gaps between stale reads are geometric: count how many fit.
+  // The gaps between stale reads are geometric, so draw gaps and count how many fit into the
+  // trials.
   const logKept = Math.log1p(-Math.min(stale, 1 - 1e-12));
   let at = 0;
   for (let count = 0; count <= most; count++) {

@@ -1,20 +1,23 @@
 /**
- * Measured latencies as a latency spec: text that fits into a link, and that a form, a simulation
- * and a cluster accept. A file of samples fits into none of them.
+ * Approximates measured latencies by a latency spec: a short text that fits into a link, and that a
+ * form, a simulation and a cluster accept. None of those can take a file of samples.
  *
  * The samples are cut at some of their quantiles, and between two cuts all latencies are equally
  * likely. The cuts are closer in the tail, because a quorum waits for the slow replicas.
  */
 import { type Distribution, LEGS, type Legs } from "../random/latency.ts";
 
-/** Shares of the samples below each cut. */
+/** The quantiles at which the samples are cut, each as the share of samples below it. */
 const CUTS: readonly number[] = [
   ...Array.from({ length: 15 }, (_, i) => Number((0.06 * i).toFixed(2))),
   ...[0.9, 0.94, 0.965, 0.98, 0.99, 0.994, 0.997, 0.9985, 0.9993, 0.9997, 0.9999, 1],
 ];
 const DIGITS = 4;
 
-/** The spec of legs that were read from samples (`lib/readers/latencies/samples.ts`). */
+/**
+ * Returns a latency spec that approximates legs which were read from a file of samples (see
+ * `lib/readers/latencies/samples.ts`).
+ */
 export function measuredSpec(legs: Legs): string {
   const specs = LEGS.map((leg) => distributionSpec(legs[leg]));
   const [first] = specs;
@@ -32,7 +35,8 @@ function distributionSpec({ shape, spec }: Distribution): string {
     if (low === undefined || high === undefined) continue;
     const weight = share - (CUTS[i - 1] as number);
     const last = pieces.at(-1);
-    // Samples that repeat one latency make several pieces without width.
+    // Many equal samples yield several pieces of zero width at the same latency, which are merged
+    // into one.
     if (last !== undefined && last.low === low && last.high === high) last.weight += weight;
     else pieces.push({ weight, low, high });
   }
@@ -42,7 +46,10 @@ function distributionSpec({ shape, spec }: Distribution): string {
   return `mix(${terms.join("+")})`;
 }
 
-/** The value below which a share of the sorted samples lies, interpolated. */
+/**
+ * Returns the value below which the given share of the sorted samples lies, interpolating between
+ * two samples.
+ */
 function quantile(sorted: Float64Array, share: number): number {
   const place = share * (sorted.length - 1);
   const below = sorted[Math.floor(place)] as number;

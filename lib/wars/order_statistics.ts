@@ -1,25 +1,29 @@
 /**
- * The k-th smallest of N replicas' times, from the distribution of a single replica's time.
+ * Computes the distribution of the k-th fastest of N replicas' answers from that of a single
+ * replica's answer.
  *
- * Replicas are independent and alike, so the time of the k-th answer follows from the time of a
- * single one. If F(x) is the share of single answers within x, the number of answers within x is
- * binomial with N and F(x). Each trial gives N samples of F. So the percentiles of the k-th answer
- * are several times as accurate as those taken from the k-th answer of each trial.
+ * Replicas are independent and alike. If F(x) is the share of single answers within x, the number
+ * of answers within x is binomial with N and F(x). Each trial gives N samples of F. So the
+ * percentiles of the k-th answer are several times as accurate as those taken from the k-th answer
+ * of each trial.
  */
 import type { QuantileSketch } from "../stats/quantile_sketch.ts";
 
-/** N replicas, of which one may be nearer than the others. */
+/**
+ * The round-trip times to N replicas, one of which may be nearer to the coordinator than the
+ * others.
+ */
 export interface Replicas {
   readonly n: number;
-  /** The round trip to one replica, without `remoteMs`. */
+  /** The distribution of the round trip to one replica, not including `remoteMs`. */
   readonly one: QuantileSketch;
-  /** What the round trip to all replicas but one takes in addition, ms. */
+  /** The extra time of a round trip to each replica except the near one. */
   readonly remoteMs: number;
-  /** The near replica is the coordinator itself and takes no time. */
+  /** True if the near replica is the coordinator itself, and so answers in no time. */
   readonly ownIsFree: boolean;
 }
 
-/** The time by which at least `k` replicas have answered with probability `p`, ms. */
+/** Returns the time by which at least `k` replicas have answered, with probability `p`. */
 export function kthQuantile(replicas: Replicas, k: number, p: number): number {
   const answered = answeredBy(replicas, k);
   if (answered(0) >= p) return 0;
@@ -35,7 +39,8 @@ export function kthQuantile(replicas: Replicas, k: number, p: number): number {
 }
 
 /**
- * The mean time until `k` have answered, ms: the integral of the probability that they have not.
+ * Returns the mean time until `k` replicas have answered. It is the integral of the probability
+ * that they have not answered yet.
  */
 export function kthMean(replicas: Replicas, k: number): number {
   const answered = answeredBy(replicas, k);
@@ -56,7 +61,10 @@ export function kthMean(replicas: Replicas, k: number): number {
   return sum;
 }
 
-/** The probability that at least `k` have answered within x. */
+/**
+ * Returns a function that computes the probability that at least `k` replicas have answered within
+ * the time x.
+ */
 function answeredBy({ n, one, remoteMs, ownIsFree }: Replicas, k: number): (x: number) => number {
   const within = one.distribution();
   return (x) => {
@@ -66,7 +74,7 @@ function answeredBy({ n, one, remoteMs, ownIsFree }: Replicas, k: number): (x: n
   };
 }
 
-/** The probability of at least `k` successes in `n` trials with probability `p` each. */
+/** Returns the probability of at least `k` successes in `n` trials with probability `p` each. */
 function atLeast(k: number, n: number, p: number): number {
   if (k <= 0) return 1;
   let sum = 0;
@@ -76,7 +84,7 @@ function atLeast(k: number, n: number, p: number): number {
   return Math.min(1, sum);
 }
 
-/** The binomial coefficient. */
+/** Returns the binomial coefficient: the number of ways to choose `count` of `n` items. */
 export function choose(n: number, count: number): number {
   if (count < 0 || count > n) return 0;
   let ways = 1;

@@ -1,6 +1,6 @@
 /**
- * WARS on several cores. The trials are divided into blocks with a seed each. So the same seed
- * gives the same result, however many workers share the run and however fast they are.
+ * Runs the WARS model on several cores. The trials are divided into blocks with a seed each. So the
+ * same seed gives the same result, however many workers share the run and however fast they are.
  *
  * Each worker has up to two blocks to run. A run that is stopped keeps its finished blocks.
  */
@@ -19,9 +19,11 @@ interface PoolOptions {
   readonly signal?: AbortSignal;
 }
 
-/** The counts of a tally have 32 bits. */
+/** The most trials of one run, because the counts of a tally have 32 bits. */
 export const TRIALS_MAX = 4_000_000_000;
-/** Blocks that are sent to a worker before it has answered. */
+/**
+ * The number of blocks that a worker is given at once, so that it never waits for its next block.
+ */
 const AHEAD = 2;
 
 interface Start {
@@ -31,7 +33,10 @@ interface Start {
   readonly remoteMs: number;
 }
 
-/** Runs `trials` on workers, or fewer when the signal is aborted. */
+/**
+ * Runs `trials` trials of the model on workers. If the signal is aborted, it returns the tally of
+ * the trials that are done.
+ */
 export async function runWarsOnWorkers(
   model: WarsModel,
   trials: number,
@@ -74,7 +79,8 @@ export async function runWarsOnWorkers(
 
 function startOf(model: WarsModel, seed: number | string): Start {
   const { legs, ...rest } = model;
-  // Shapes are plain data and can be posted. The specs of measured samples could not be parsed.
+  // The legs are sent as shapes, which are plain data. Their specs would not do, because the spec
+  // of measured samples is only a name.
   return {
     seed,
     model: rest,
@@ -83,7 +89,10 @@ function startOf(model: WarsModel, seed: number | string): Start {
   };
 }
 
-/** The worker's side. */
+/**
+ * The object that runs inside a worker. It runs the blocks of trials that it is given, and keeps
+ * their counts.
+ */
 export class WarsWorker {
   private engine: WarsEngine | null = null;
   private random = SeededRandom.from(0);
@@ -97,7 +106,7 @@ export class WarsWorker {
     this.started().runBlock(index, trials, this.random);
   }
 
-  /** The counts from this worker's share of the blocks. */
+  /** Returns the counts of all blocks that this worker has run. */
   counts(): readonly Uint32Array[] {
     return this.started().tally.counts();
   }

@@ -5,11 +5,15 @@
 import { allQuorums, type Quorum, type WarsTally } from "./wars.ts";
 
 export interface Target {
-  /** The share of reads that must be consistent … */
+  /**
+   * The share of reads that must be consistent, from 0 to 1, if they begin `afterMs` after a write.
+   */
   readonly consistent: number;
-  /** … when they begin this long after the answer to the write, ms. */
+  /** The time from the answer to a write until the reads begin that must be consistent. */
   readonly afterMs: number;
-  /** Limits on the latency at the 99.9th percentile, ms; no limit by default. */
+  /**
+   * The limits on the 99.9th percentile of read and of write latency. If absent, there is no limit.
+   */
   readonly readMs?: number;
   readonly writeMs?: number;
 }
@@ -19,14 +23,17 @@ const LATENCY_SHARE = 0.999;
 export interface QuorumFigures extends Quorum {
   readonly readMs: number;
   readonly writeMs: number;
-  /** The time until the target's share of reads is consistent. */
+  /** The time after a write by which the target's share of reads is consistent. */
   readonly tVisibilityMs: number;
-  /** The share of reads that are consistent after `afterMs`. */
+  /** The share of reads that are consistent if they begin the target's `afterMs` after a write. */
   readonly pConsistent: number;
   readonly meets: boolean;
 }
 
-/** All quorums of a tally, those that meet the target first, and of these the fastest first. */
+/**
+ * Returns the figures of every R and W. Those that meet the target come first, and within each
+ * group the fastest come first.
+ */
 export function rankQuorums(tally: WarsTally, target: Target): QuorumFigures[] {
   if (!(target.consistent > 0 && target.consistent <= 1)) {
     throw new RangeError(`consistent must be above 0 and at most 1: it is ${target.consistent}`);
@@ -45,10 +52,10 @@ export function rankQuorums(tally: WarsTally, target: Target): QuorumFigures[] {
   return figures.sort((a, b) => Number(b.meets) - Number(a.meets) || costMs(a) - costMs(b));
 }
 
-/** A limit that a quorum does not keep. */
+/** The names of the target's three limits: on consistency, on read latency and on write latency. */
 type MissedLimit = "consistent" | "read" | "write";
 
-/** The limits of the target that a quorum misses. */
+/** Returns the limits of the target that a quorum misses. */
 export function missedLimits(
   { pConsistent, readMs, writeMs }: Omit<QuorumFigures, "meets">,
   target: Target,
@@ -61,8 +68,8 @@ export function missedLimits(
 }
 
 /**
- * The quorum to choose: the fastest that meets the target, or else the fastest of those that miss
- * the fewest limits. `ranking` is what {@link rankQuorums} returned.
+ * Returns the quorum to recommend: the fastest that meets the target, or else the fastest of those
+ * that miss the fewest limits. `ranking` is the result of {@link rankQuorums}.
  */
 export function suggestedQuorum(
   ranking: readonly QuorumFigures[],

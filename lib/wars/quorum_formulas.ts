@@ -6,7 +6,10 @@
 import { requireWhole } from "../whole_numbers.ts";
 import { WARS_N_MAX } from "./wars.ts";
 
-/** The probability that a read quorum misses a write quorum: C(N - W, R) / C(N, R) (equation 1). */
+/**
+ * Returns the probability that a read quorum misses a write quorum: C(N - W, R) / C(N, R) (PBS,
+ * equation 1).
+ */
 export function missProbability(n: number, r: number, w: number): number {
   requireWhole("n", n, 1, WARS_N_MAX);
   requireWhole("r", r, 1, n);
@@ -16,15 +19,19 @@ export function missProbability(n: number, r: number, w: number): number {
   return probability;
 }
 
-/** The probability that a read returns one of the last `k` versions, k ≥ 1 (equation 2). */
+/**
+ * Returns the probability that a read returns one of the last `k` versions, for k ≥ 1 (PBS,
+ * equation 2).
+ */
 export function kFreshness(n: number, r: number, w: number, k: number): number {
   requireWhole("k", k, 1, Number.MAX_SAFE_INTEGER);
   return 1 - missProbability(n, r, w) ** k;
 }
 
 /**
- * The probability that a client's next read of a key is not older than its last (equation 3).
- * `writesPerRead` is the number of writes to the key, by any client, for each read by this client.
+ * Returns the probability that a client's next read of a key is not older than its last one (PBS,
+ * equation 3). `writesPerRead` is the number of writes to the key, by any client, for each read by
+ * this client.
  */
 export function monotonicReads(n: number, r: number, w: number, writesPerRead: number): number {
   if (!(writesPerRead >= 0)) {

@@ -17,7 +17,7 @@ export class RandomWords implements FloatSource {
     for (let i = 0; i < 4; i++) this.state[i] = random.uint32();
   }
 
-  /** Fills an array with words. */
+  /** Fills an array with random 32-bit words. */
   fill(out: Int32Array | Uint32Array): void {
     const { state } = this;
     let a = state[0] as number;
@@ -39,7 +39,7 @@ export class RandomWords implements FloatSource {
     state[3] = d;
   }
 
-  /** One word, from an internal block. */
+  /** Returns one random 32-bit word. Words are generated a block at a time. */
   uint32(): number {
     if (this.at === BLOCK) {
       this.fill(this.block);
@@ -48,7 +48,7 @@ export class RandomWords implements FloatSource {
     return this.block[this.at++] as number;
   }
 
-  /** Uniform in [0, 1), 53 bits. */
+  /** Returns a uniform random number in [0, 1), with 53 bits of precision. */
   float(): number {
     const high = this.uint32() >>> 5;
     return (high * 0x4000000 + (this.uint32() >>> 6)) / 0x20000000000000;

@@ -7,10 +7,13 @@ import { firstCrossingMs } from "./first_crossing.ts";
 import { kFreshness, monotonicReads } from "./quorum_formulas.ts";
 import type { Quorum, WarsTally } from "./wars.ts";
 
-/** Times are in ms. "P999" means the 99.9th percentile. */
+/**
+ * The results of the WARS model for one R and W. Times are in ms, and "P999" means the 99.9th
+ * percentile.
+ */
 export interface WarsReport extends Quorum {
   readonly n: number;
-  /** Trials run: fewer than requested if the run was stopped. */
+  /** The number of trials that were run. It is lower than requested if the run was stopped. */
   readonly trials: number;
   readonly readMean: number;
   readonly readP50: number;
@@ -20,14 +23,26 @@ export interface WarsReport extends Quorum {
   readonly writeP50: number;
   readonly writeP99: number;
   readonly writeP999: number;
-  /** The time after the answer to a write when 99.9% of reads see it: the true quantile. */
+  /**
+   * The time after the answer to a write by which 99.9% of reads see that write. It is the true
+   * quantile.
+   */
   readonly tVisibility999: number;
-  /** The same as PBS estimates it, to compare with published figures: see `first_crossing.ts`. */
+  /**
+   * The time to 99.9% consistent reads as the PBS paper estimates it, for comparison with its
+   * published figures. See `first_crossing.ts`.
+   */
   readonly tVisibility999FirstCrossing: number;
   readonly pConsistent: readonly { readonly t: number; readonly p: number }[];
-  /** The probability of reading one of the last k versions, in closed form, k = 1, 2, 3, 5, 10. */
+  /**
+   * The probability `p` of reading one of the last `k` versions, in closed form, for k = 1, 2, 3, 5
+   * and 10.
+   */
   readonly kFreshness: readonly { readonly k: number; readonly p: number }[];
-  /** The probability of monotonic reads, with one write for each of the client's reads. */
+  /**
+   * The probability that a client's read is not older than its previous one, assuming one write
+   * between the two.
+   */
   readonly monotonicReads: number;
 }
 
@@ -35,7 +50,9 @@ const P999 = 0.999;
 const VERSIONS: readonly number[] = [1, 2, 3, 5, 10];
 
 /**
- * `times`: where to report P(consistent), ms; by default chosen so that they show the whole rise.
+ * Returns the figures of one R and W. `times` are the times after a write, in ms, at which to
+ * report the share of consistent reads. By default they are chosen to show the whole rise of that
+ * share.
  */
 export function warsReport(
   tally: WarsTally,
@@ -71,7 +88,10 @@ export function warsReport(
   };
 }
 
-/** 0, then 1, 2 and 5 times powers of ten over the four decades that end beyond `visibleMs`. */
+/**
+ * Returns the times at which to plot the share of consistent reads: 0, then 1, 2 and 5 times powers
+ * of ten, over the four decades that end just beyond `visibleMs`.
+ */
 export function tellingTimes(visibleMs: number): number[] {
   const last = visibleMs > 0 ? Math.ceil(Math.log10(visibleMs) * 3 - 1e-9) + 1 : 3;
   const times = Array.from({ length: 12 }, (_, i) => {

@@ -1,10 +1,14 @@
 /**
- * Latencies multiplied by a factor, so that the delays of the real machine are small in comparison.
+ * Multiplies latencies by a factor. Runs on real processes use this so that the machine's own
+ * delays are small in comparison.
  */
 import { type Distribution, distributionOf, type Shape } from "../random/distribution.ts";
 import { type Legs, legsFrom, parseLegs } from "../random/latency.ts";
 
-/** All legs times `factor`, including the remote part. */
+/**
+ * Returns the legs with every latency multiplied by `factor`, including the extra delay to remote
+ * replicas.
+ */
 export function scaledLegs(legs: Legs, factor: number): Legs {
   if (!(factor > 0)) throw new RangeError(`factor must be above 0: it is ${factor}`);
   const scaled = ({ shape }: Distribution) => distributionOf(scale(shape, factor));

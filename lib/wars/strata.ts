@@ -1,8 +1,9 @@
 /**
- * Evenly spread random words (Latin hypercube sampling; McKay, Beckman and Conover 1979). A column
- * gets 65,536 words in a block, one from each 65,536th of the range. So one trial in a thousand
- * falls into a tail of one in a thousand, almost exactly, and the percentiles of the tail need a
- * hundredth of the trials.
+ * Generates evenly spread random words (Latin hypercube sampling; McKay, Beckman and Conover 1979).
+ * A *column* is one random variable of a trial, such as the W leg of one replica. In a block of
+ * trials, each column gets 65,536 words, one from each 65,536th, or *stratum*, of the range. So
+ * almost exactly one trial in a thousand falls into a tail of one in a thousand, and the
+ * percentiles of the tail need a hundredth of the trials.
  *
  * A single trial still draws every column uniformly and independently of the other columns, because
  * a random word shifts its stratum. Only the trials of one block depend on each other.
@@ -13,30 +14,35 @@
 import { SeededRandom } from "../random/seeded.ts";
 import { RandomWords } from "./random_words.ts";
 
-/** Words of a column that are drawn at once. */
+/** The number of trials in a batch, whose words are drawn at once. */
 export const STRATA_BATCH = 256;
-/** After this many batches, every stratum has been drawn once. */
+/** The number of batches in a block. After that many, every stratum has been drawn once. */
 export const STRATA_BATCHES = 256;
 
 const SHUFFLES = 64;
 
-/** Fixed shuffles of 0 … 255. Each use shifts one by a random amount. */
+/**
+ * Precomputed permutations of 0 … 255. Each use picks one, and varies it by XOR with a random byte.
+ */
 const pool = shuffles();
 
 export class Strata {
-  /** For each column: the shuffle that orders the parts, and its shift. */
+  /**
+   * For each column, the index of the permutation that orders the parts of its strata. `turns` has
+   * the byte with which that permutation is varied.
+   */
   private readonly orders: Int32Array;
   private readonly turns: Int32Array;
   private readonly low: Int32Array;
 
-  /** For blocks of that many columns. */
+  /** `columns` is the number of random variables in each trial. */
   constructor(readonly columns: number) {
     this.orders = new Int32Array(columns);
     this.turns = new Int32Array(columns);
     this.low = new Int32Array(STRATA_BATCH / 2);
   }
 
-  /** Begins a block. */
+  /** Begins a block of trials, by drawing a new order of the strata for each column. */
   begin(words: RandomWords): void {
     for (let column = 0; column < this.columns; column++) {
       const word = words.uint32();
@@ -46,7 +52,8 @@ export class Strata {
   }
 
   /**
-   * Fills `out` with a batch of `count` columns from `first`: word i of column c at i * count + c.
+   * Fills `out` with one batch of words for `count` columns, starting at the column `first`. Word i
+   * of column c goes to the index i * count + c.
    */
   fill(out: Int32Array, first: number, count: number, batch: number, words: RandomWords): void {
     const { low, orders, turns } = this;
@@ -57,7 +64,8 @@ export class Strata {
       const shift = pick >>> 24;
       const order = (orders[first + column] as number) << 8;
       const turn = turns[first + column] as number;
-      // One random word supplies the lower halves of two words.
+      // The strata fix only the upper 16 bits, so one random word supplies the lower halves of two
+      // results.
       for (let pair = 0, at = column; pair < STRATA_BATCH / 2; pair++, at += 2 * count) {
         const word = low[pair] as number;
         const one = (pool[shuffle + 2 * pair] as number) ^ shift;
@@ -71,7 +79,10 @@ export class Strata {
   }
 }
 
-/** Fisher-Yates. */
+/**
+ * Returns `SHUFFLES` permutations of 0 … 255 in one array, made by the Fisher-Yates shuffle from a
+ * fixed seed.
+ */
 function shuffles(): Uint8Array {
   const words = new RandomWords(SeededRandom.from("strata"));
   const all = new Uint8Array(SHUFFLES * STRATA_BATCH);

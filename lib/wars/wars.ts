@@ -24,10 +24,14 @@ import { RandomWords } from "./random_words.ts";
 import { Strata, STRATA_BATCH, STRATA_BATCHES } from "./strata.ts";
 
 /**
- * Who coordinates. `proxy`, as published: a node that is not a replica, so every replica has four
- * legs. `replica`: a replica that has no legs to itself, drawn for each write and each read, as
- * when clients ask any replica. `same-replica`: the same replica for both, as with the coordinator
- * choice `first`.
+ * Which node coordinates a request in the model.
+ *
+ * - `proxy`: a node that is not a replica, so every replica has all four legs. The PBS paper
+ *   assumes this.
+ * - `replica`: a replica, which needs no messages to itself. It is drawn anew for the write and the
+ *   read, as when clients ask any replica.
+ * - `same-replica`: the same replica for the write and the read, as with the coordinator choice
+ *   `first`.
  */
 export type WarsCoordinator = "proxy" | "replica" | "same-replica";
 export const WARS_COORDINATORS: readonly WarsCoordinator[] = ["proxy", "replica", "same-replica"];
@@ -36,7 +40,7 @@ export interface WarsModel {
   readonly n: number;
   readonly legs: Legs;
   readonly coordinator: WarsCoordinator;
-  /** The quorums to study; all N × N by default. */
+  /** The pairs of R and W whose staleness is measured. The default is all N × N pairs. */
   readonly pairs?: readonly Quorum[];
 }
 
@@ -46,17 +50,26 @@ export interface Quorum {
 }
 
 export const WARS_N_MAX = 20;
-/** Trials that share a seed. Blocks make the result independent of the number of workers. */
+/**
+ * The number of trials in a block. Each block has its own seed, so the result does not depend on
+ * the number of workers.
+ */
 export const BLOCK_TRIALS = STRATA_BATCH * STRATA_BATCHES;
-/** Trials drawn at once, so few that the arrays stay in the cache. */
+/**
+ * The number of trials that are drawn at once. It is small enough for the arrays to stay in the CPU
+ * cache.
+ */
 const BATCH = STRATA_BATCH;
 
-/** Every R and W of N replicas. */
+/** Returns every pair of R and W for N replicas. */
 export function allQuorums(n: number): Quorum[] {
   return Array.from({ length: n * n }, (_, i) => ({ r: Math.floor(i / n) + 1, w: i % n + 1 }));
 }
 
-/** Throws {@link RangeError} for a model out of range, saying what is allowed. */
+/**
+ * Throws a {@link RangeError} that says what is allowed if the model's N, R, W or coordinator is
+ * invalid.
+ */
 export function requireModel({ n, coordinator, pairs }: WarsModel): void {
   requireWhole("n", n, 1, WARS_N_MAX);
   for (const { r, w } of pairs ?? []) {
@@ -70,7 +83,10 @@ export function requireModel({ n, coordinator, pairs }: WarsModel): void {
   }
 }
 
-/** Runs `trials` on this thread. `pool.ts` gives the same result on several. */
+/**
+ * Runs `trials` trials of the model on this thread. `pool.ts` computes the same result on several
+ * threads.
+ */
 export function runWars(model: WarsModel, trials: number, random: SeededRandom): WarsTally {
   requireModel(model);
   requireWhole("trials", trials, 1, Number.MAX_SAFE_INTEGER);
@@ -81,10 +97,13 @@ export function runWars(model: WarsModel, trials: number, random: SeededRandom):
   return engine.tally;
 }
 
-/** The results of trials. Tallies of the same model can be merged. */
+/** The accumulated results of WARS trials. Tallies of the same model can be merged. */
 export class WarsTally {
   readonly n: number;
-  /** The times that single replicas take to answer, without the remote part, ms. */
+  /**
+   * The distribution of the time that a single replica takes to answer a read, without the extra
+   * delay to remote replicas. `writes` has the same for writes.
+   */
   readonly reads = new QuantileSketch();
   readonly writes = new QuantileSketch();
   private readonly staleness = new Map<number, QuantileSketch>();
@@ -92,7 +111,8 @@ export class WarsTally {
   constructor(private readonly model: WarsModel) {
     this.n = model.n;
     for (const { r, w } of model.pairs ?? allQuorums(model.n)) {
-      // Strict quorums overlap and are always consistent: there is nothing to count.
+      // With R + W > N, the quorums overlap and every read is consistent, so there is nothing to
+      // count.
       if (r + w <= model.n) this.staleness.set(this.indexOf(r, w), new QuantileSketch());
     }
   }
@@ -101,13 +121,13 @@ export class WarsTally {
     return this.reads.count / this.n;
   }
 
-  /** The latency that a share `p` of reads with this R does not exceed, ms. */
+  /** Returns the latency that a share `p` of the reads with this R do not exceed. */
   readMs(r: number, p: number): number {
     requireWhole("r", r, 1, this.n);
     return kthQuantile(this.replicas(this.reads), r, p);
   }
 
-  /** The same for writes with this W. */
+  /** Returns the latency that a share `p` of the writes with this W do not exceed. */
   writeMs(w: number, p: number): number {
     requireWhole("w", w, 1, this.n);
     return kthQuantile(this.replicas(this.writes), w, p);
@@ -123,23 +143,32 @@ export class WarsTally {
     return kthMean(this.replicas(this.writes), w);
   }
 
-  /** The probability that a read `t` ms after the answer to a write sees it, or a newer one. */
+  /**
+   * Returns the probability that a read sees a write, or a newer one, if it begins `t` ms after the
+   * answer to that write.
+   */
   pConsistent(quorum: Quorum, t: number): number {
     return this.sketchOf(quorum)?.shareUpTo(t) ?? 1;
   }
 
-  /** t-visibility: the time after the answer when a share `p` of reads see the write, ms. */
+  /**
+   * Returns the t-visibility: the time after the answer to a write by which a share `p` of reads
+   * see it.
+   */
   tVisibilityMs(quorum: Quorum, p: number): number {
     return this.sketchOf(quorum)?.quantile(p) ?? 0;
   }
 
-  /** Null for a strict quorum. */
+  /**
+   * Returns the distribution of the time after a write's answer from which a read sees it. Returns
+   * null if R + W > N, because every read then does.
+   */
   sketchOf({ r, w }: Quorum): QuantileSketch | null {
     if (r + w > this.n) return null;
     return studied(this.staleness.get(this.indexOf(r, w)), `R=${r} W=${w}`);
   }
 
-  /** All counts, which can be posted to another thread. */
+  /** Returns the tally's raw counts, which can be posted to another thread and merged there. */
   counts(): readonly Uint32Array[] {
     return this.sketches().map((sketch) => sketch.counts);
   }
@@ -167,10 +196,13 @@ function studied(sketch: QuantileSketch | undefined, what: string): QuantileSket
   return sketch;
 }
 
-/** W, A, R and S: replica by replica within each trial. */
+/**
+ * The drawn latencies of the legs W, A, R and S for a batch of trials. In each array, replica i of
+ * trial t is at the index t * N + i.
+ */
 type FourLegs = readonly [Float64Array, Float64Array, Float64Array, Float64Array];
 
-/** Draws trials and counts their results. */
+/** Runs WARS trials in blocks, and adds their results to `tally`. */
 export class WarsEngine {
   readonly tally: WarsTally;
   private readonly n: number;
@@ -181,14 +213,21 @@ export class WarsEngine {
   private readonly remoteMs: number;
   private readonly ownLegs: boolean;
   private readonly sameReplica: boolean;
-  /** One trial: acknowledgements, ascending; responses, ascending, each with its W - R. */
+  /**
+   * Scratch arrays for one trial. `acked` has the times of the acknowledgements and `responded`
+   * those of the read's responses, both ascending. `behind` has each responding replica's W leg
+   * minus its R leg.
+   */
   private readonly acked: Float64Array;
   private readonly responded: Float64Array;
   private readonly behind: Float64Array;
-  /** The largest R and W whose staleness is counted. Later answers need not be sorted. */
+  /**
+   * The largest R and the largest W whose staleness is measured. Answers beyond those ranks need
+   * not be sorted.
+   */
   private readonly rMost: number;
   private readonly wMost: number;
-  /** The quorums whose staleness is counted, each with its sketch. */
+  /** The pairs of R and W whose staleness is measured, each with the sketch that collects it. */
   private readonly pairs: readonly (Quorum & { readonly sketch: QuantileSketch })[];
 
   constructor(model: WarsModel) {
@@ -213,7 +252,7 @@ export class WarsEngine {
     this.wMost = Math.max(1, ...this.pairs.map(({ w }) => w));
   }
 
-  /** Runs block `index`. */
+  /** Runs the block of trials with this index, which determines its random numbers. */
   runBlock(index: number, trials: number, random: SeededRandom): void {
     const words = new RandomWords(random.child(`wars-${index}`));
     this.strata.begin(words);
@@ -236,7 +275,10 @@ export class WarsEngine {
     }
   }
 
-  /** Counts what each replica takes, without the remote part. */
+  /**
+   * Adds each replica's round trips for the write and the read to the tally, without the extra
+   * delay to remote replicas.
+   */
   private countAnswers(trials: number): void {
     const [writeOut, writeBack, readOut, readBack] = this.legs as FourLegs;
     const { reads, writes } = this.tally;
@@ -247,8 +289,9 @@ export class WarsEngine {
   }
 
   /**
-   * Chooses the local replica. The replicas' legs are alike, so the first one may always be local
-   * for the write. The read's local replica is drawn, unless both must be the same.
+   * Adjusts the drawn legs for the replicas' locations: remote ones get the extra delay, and a
+   * coordinating replica has no delay at all. All replicas are alike, so the first may always be
+   * the local one for the write. The read's local replica is drawn, unless both must be the same.
    */
   private place(words: RandomWords): void {
     const { n, remoteMs, ownLegs, sameReplica } = this;
@@ -276,7 +319,10 @@ export class WarsEngine {
     }
   }
 
-  /** Replicas take turns to win ties, or the write's local one would win them all. */
+  /**
+   * Returns the replica that wins ties in this trial. Replicas take turns, because the write's
+   * local replica would otherwise win them all.
+   */
   private firstOfTies(trial: number): number {
     return this.sameReplica ? 0 : trial % this.n;
   }
@@ -305,7 +351,10 @@ export class WarsEngine {
     }
   }
 
-  /** The same for R=W=1 alone: only first answers count, so none are sorted. */
+  /**
+   * Measures staleness for the special case that only R=W=1 is studied. Only the first answers
+   * count then, so nothing is sorted.
+   */
   private judgeFirst(trials: number): void {
     const { n } = this;
     const [{ sketch }] = this.pairs as [(typeof this.pairs)[number]];
@@ -331,12 +380,16 @@ export class WarsEngine {
   }
 }
 
-/** Equal legs share one sampler, so that its tables stay in the cache. */
+/**
+ * Returns a sampler for each leg. Legs with equal specs share one, so that its tables stay in the
+ * CPU cache.
+ */
 function samplersOf(legs: Legs): BlockSampler[] {
   const made = new Map<string, BlockSampler>();
   return LEGS.map((leg) => {
     const { spec } = legs[leg];
-    // The spec of measured samples is only a name: equal specs may have different samples.
+    // Samplers of measured samples are not shared, because their spec is only a name, and equal
+    // names may have different samples.
     const known = spec.includes("empirical") ? undefined : made.get(spec);
     const sampler = known ?? blockSampler(legs[leg]);
     made.set(spec, sampler);
@@ -345,7 +398,8 @@ function samplersOf(legs: Legs): BlockSampler[] {
 }
 
 /**
- * Insertion sort that keeps the `most` smallest values, after `length` earlier ones. N is small.
+ * Inserts a value into a sorted array that keeps only the `most` smallest values. `length` is the
+ * number of values inserted before. Insertion sort is fast here, because N is small.
  */
 function insertAscending(values: Float64Array, length: number, most: number, value: number): void {
   let at = length;
