@@ -3,7 +3,7 @@ import { decide, type Decision } from "./decide.ts";
 import { historyMs, type Policy } from "./policy.ts";
 import type { Sample } from "./sample.ts";
 
-/** A node should get 50 requests a second. */
+/** Under this policy, the target load of a node is 50 requests a second. */
 const POLICY: Policy = {
   kind: "reactive",
   nodesMin: 4,
@@ -18,7 +18,10 @@ const POLICY: Policy = {
 };
 const PREDICTIVE = { kind: "predictive" } as const;
 
-/** One sample a second, each with the rates of its nodes. `last` changes the last one. */
+/**
+ * Returns one sample for each second, from the rates of the nodes in that second. `last` overrides
+ * fields of the last sample.
+ */
 function samplesOf(rows: readonly (readonly number[])[], last: Partial<Sample> = {}): Sample[] {
   return rows.map((rates, second) => ({
     atMs: second * 1000,
@@ -34,12 +37,18 @@ function samplesOf(rows: readonly (readonly number[])[], last: Partial<Sample> =
   }));
 }
 
-/** So many nodes, with one rate for all of them in each second. */
+/**
+ * Returns samples of `nodes` nodes that all have the same rate, with one of `rates` for each
+ * second.
+ */
 function even(nodes: number, rates: readonly number[], last: Partial<Sample> = {}): Sample[] {
   return samplesOf(rates.map((rate) => Array(nodes).fill(rate)), last);
 }
 
-/** A lead and a period. */
+/**
+ * The load in each second of a history that is just long enough for a forecast: one lead and one
+ * period.
+ */
 const DAY = [20, 20, 20, 20, 100, 100, 20, 20];
 const ILL = { unhealthy: ["n2"] };
 const MOVING = { transfers: "moving" } as const;
@@ -47,7 +56,7 @@ const DEAD = { down: ["n2"], unhealthy: ["n2"] };
 const STALLED = { ...DEAD, transfers: "waiting", joining: ["n5"] } as const;
 const WINDOW = { loadWindowMs: 2_000 };
 
-/** Three seconds with these rates, in all of which `change` holds. */
+/** Returns three seconds of samples with these rates. `change` overrides fields of all three. */
 function lasting(rates: readonly number[], change: Partial<Sample> = {}): Sample[] {
   return samplesOf(Array(3).fill(rates)).map((sample) => ({ ...sample, ...change }));
 }

@@ -38,7 +38,8 @@ Deno.test("choose: the first owner may be alone in its zone, and a tie is a stal
     w: 1,
   });
   assert.ok(fresh < 0.9, `${fresh}`);
-  // A quarter is forwarded. The third owner is the node that the walk has passed in two of three rings.
+  // With four nodes and N=3, a quarter of the requests are forwarded. In two of three rings, the
+  // third owner is the node that the walk has already passed.
   const { getMeanMs } = measuredBy("all=0;far=30", { ...zoned, nodes: 4 })({
     r: 1,
     w: 1,
@@ -51,13 +52,16 @@ Deno.test("choose: the smallest cluster has headroom after the failure, and surv
     [{}, "3 nodes, 3/2/2 sloppy"],
     [{ survive: "none" }, "1 node, 1/1/1 sloppy"],
     [{ fresh: "100%" }, "3 nodes, 3/2/2 strict"],
-    // Five nodes at 70% of 2,000 carry 7,000 requests, and one more may fail.
+    // Five nodes at 70% of 2,000 requests a second carry 7,000, and a sixth node is needed because
+    // one may fail.
     [{ rate: "7000" }, "6 nodes, 3/2/2 sloppy"],
     [{ rate: "7001" }, "7 nodes, 3/2/2 sloppy"],
-    // With N=W=2, each put of a lost node's keys would need a hint, and hints have a limit.
+    // N=W=2 is not advised: each put of a lost node's keys would need a hint, and hints have a
+    // limit.
     [{ keys: "7000000" }, "16 nodes, 3/2/2 sloppy"],
     [ZONE, "3 nodes, 3/2/2 sloppy"],
-    // Two nodes of one zone could be all that have a sloppy write.
+    // Quorums must be strict here, because a sloppy write could be on only the two nodes of one
+    // zone.
     [{ ...ZONE, rate: "5000" }, "6 nodes, 3/2/2 strict"],
   ];
   for (const [given, name] of cases) assert.equal(nameOf(advise(given).best), name);

@@ -9,7 +9,8 @@ function planOf(more = {}) {
     question: "q",
     runs: 6,
     network: { latency: "all=exp(1)" },
-    // Runs last a little more or less than 6 s, where the step of the time axis changes.
+    // These runs last slightly more or less than 6 s, which is where the step of the time axis
+    // changes.
     workload: { operations: 120, rate: 20 },
     plots: [{ x: "time", y: "mean" }],
     ...more,
@@ -17,7 +18,10 @@ function planOf(more = {}) {
   return { experiment: "own", engine: "simulated", seed: "1", given: {}, definition };
 }
 
-/** `before` is called with the point and the number of each run. Gives the runs that each worker made. */
+/**
+ * Runs a plan on workers, and returns the runs that each worker made. `before` is called before
+ * each run, with its point and its number.
+ */
 async function spread(plan, workers, points, before = () => {}, stop = new AbortController()) {
   const made = [];
   const newWorker = () => {
@@ -42,7 +46,7 @@ Deno.test("workers: they share the runs of one point, and give what one thread g
   const alone = await runPoint(preparePlan(plan), 0, "1", new AbortController().signal);
   const third = Promise.withResolvers();
   const points = [];
-  // The first run is the last of three to be simulated.
+  // Hold the first run back until the third has begun, so that it is simulated last.
   const before = (_, run) => run === 0 ? third.promise : run === 2 && third.resolve();
   const made = await spread(plan, 3, points, before);
   assert.deepEqual(made.map(({ length }) => length > 0), [true, true, true]);

@@ -84,7 +84,7 @@ Deno.test("load test: workload D reads only inserts that were acknowledged", asy
         if (Number(key.slice(4)) >= SETTINGS.keys) newKeysRead++;
         return stored.has(key) ? "ok" : ABSENT;
       }
-      // Other clients go on meanwhile.
+      // Delay the answer by some microtasks, so that other clients go on meanwhile.
       for (let turn = 0; turn < 20; turn++) await Promise.resolve();
       if (operation === "insert" && ++inserts % 3 === 0) return "indeterminate";
       stored.add(key);

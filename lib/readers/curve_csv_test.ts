@@ -151,7 +151,7 @@ Deno.test("of several possible columns, one that is plainly named is read, with 
 
 Deno.test("curve files that release 0.2.0 read keep their points", () => {
   const cases: [string, string][] = [
-    // Another column shows the decimal mark.
+    // In these tables, the column of times shows which decimal mark the loads use.
     ['time,load\n0.5,"1,250"\n1.5,3', "0:1250,1:3"],
     ["time;load\n0,5;1.250\n1,5;3", "0:1250,1:3"],
     ["time\tload\n0,5\t950\n1,5\t1.240", "0:950,1:1240"],
@@ -160,9 +160,9 @@ Deno.test("curve files that release 0.2.0 read keep their points", () => {
     ['time load note\n0 5 "at night"\n10 9 "at noon"', "0:5,10:9"],
     ["time load share\n0 5/s 0.5\n10 9/s 0.5", "0:5,10:9"],
     ["time unit load\n0 rps 5\n10 rps 9", "0:5,10:9"],
-    // One of the numbers looks like a date.
+    // Only one of these numbers looks like a date, so both are read as plain numbers.
     ["time,load\n20010110,1\n20010150,2", "0:1,40:2"],
-    // Steps have two rows for each time.
+    // A curve with steps has two rows for each time, which must not be taken for two series.
     [
       "time,load,phase\n0,0,off\n0,5,low\n9,5,low\n9,8,high\n20,8,high\n20,0,off",
       "0:0,0:5,9:5,9:8,20:8,20:0",

@@ -5,13 +5,13 @@ import { readYcsb } from "./ycsb.ts";
 import { readZoneMatrix } from "./zone_matrix.ts";
 
 const lines = (count, line) => Array.from({ length: count }, (_, i) => `${line(i)}\n`).join("");
-/** Makes a file large at little cost. */
+/** Two megabytes of blank lines, which make a file large but are cheap to read. */
 const PADDING = lines(20, () => " ".repeat(100_000));
 
 Deno.test("the first rows refuse a large file of the wrong kind", () => {
   const log = "when,user,page,ms\n" +
     lines(11_000, (i) => `${1_700_000_000 + i},user${i % 97},/item/${i % 53},${i % 300}`) + PADDING;
-  // A reader that gets as far as the last line complains of that line instead.
+  // The last line is malformed, so a reader that gets that far would report that line instead.
   assert.throws(() => readZoneMatrix(`${log}\0`, undefined, {}), /format is unknown/);
   assert.throws(() => readCurveCsv(`${log}"`, "f"), /line 1: .*several metrics/);
   assert.throws(() => readSamples(`${log}"`, "f"), /line 1: none of the columns/);

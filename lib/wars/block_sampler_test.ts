@@ -15,7 +15,7 @@ function fastSamples(distribution: ReturnType<typeof parseDistribution>, seed = 
   return out;
 }
 
-/** The Kolmogorov-Smirnov distance between two samples. */
+/** Returns the Kolmogorov-Smirnov distance between two samples. */
 function distance(a: Float64Array, b: Float64Array): number {
   const first = a.toSorted();
   const second = b.toSorted();
@@ -32,7 +32,7 @@ function distance(a: Float64Array, b: Float64Array): number {
 }
 
 Deno.test("fast draws have the same distribution as those of lib/random", () => {
-  // With equal distributions, each family passes in 999 of 1,000 cases.
+  // Two samples of the same distribution stay within this distance in 999 of 1,000 cases.
   const allowed = 1.95 * Math.sqrt(2 / COUNT);
   for (
     const spec of [
@@ -66,7 +66,8 @@ Deno.test("a word's rank in its range is the latency's rank in its distribution"
     ["exp(0.183)", (u) => -Math.log(u) / 0.183],
     ["pareto(1.05,1.51)", (u) => 1.05 * u ** (-1 / 1.51)],
     ["uniform(2,20)", (u) => 2 + 18 * u],
-    // The upper part of the words belongs to the second term, scaled.
+    // The upper three quarters of the words select the mixture's second term, and are scaled to its
+    // full range.
     [
       "mix(0.25*pareto(1,2)+0.75*exp(1))",
       (u) => u < 0.25 ? (u / 0.25) ** -0.5 : -Math.log((u - 0.25) / 0.75),

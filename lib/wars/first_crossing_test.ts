@@ -3,7 +3,7 @@ import { SeededRandom } from "../random/seeded.ts";
 import { QuantileSketch } from "../stats/quantile_sketch.ts";
 import { firstCrossingMs } from "./first_crossing.ts";
 
-/** Exponential with mean 10 ms. */
+/** Returns a sketch of the exponential distribution with a mean of 10 ms. */
 function exponential(): QuantileSketch {
   const sketch = new QuantileSketch();
   const random = SeededRandom.from("exponential");

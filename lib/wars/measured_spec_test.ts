@@ -5,7 +5,9 @@ import { readSamples } from "../readers/latencies/samples.ts";
 import { measuredSpec } from "./measured_spec.ts";
 import { allQuorums, runWars } from "./wars.ts";
 
-/** Four columns with long tails, as measured in production. */
+/**
+ * Returns a file of latencies for the four legs, with long tails like those measured in production.
+ */
 function measured(rows: number): string {
   const random = SeededRandom.from("measured");
   const [slow, fast] = [parseLegs("LNKD-DISK").W, parseLegs("LNKD-SSD").W];

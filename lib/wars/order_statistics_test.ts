@@ -5,7 +5,7 @@ import { kthMean, kthQuantile } from "./order_statistics.ts";
 
 const COUNT = 200_000;
 
-/** Times of single answers: exponential with rate 1, plus a constant. */
+/** Returns the times of single replicas' answers: a constant plus an exponential with rate 1. */
 function answers(random: SeededRandom): Float64Array {
   return Float64Array.from({ length: COUNT }, () => 2 - Math.log(1 - random.float()));
 }

@@ -6,7 +6,7 @@ import { Strata, STRATA_BATCH, STRATA_BATCHES } from "./strata.ts";
 const COLUMNS = 4;
 const TOGETHER = 2;
 
-/** All words of a block, by column. */
+/** Returns all random words of one block, as one array for each column. */
 function blockOf(seed: string): Uint32Array[] {
   const words = new RandomWords(SeededRandom.from(seed));
   const strata = new Strata(COLUMNS);
@@ -39,7 +39,8 @@ Deno.test("strata: in a column, a block has every stratum once, a batch every co
 });
 
 Deno.test("strata: the columns of a trial are independent", () => {
-  // How often two columns are both in their topmost 64th is binomial.
+  // If two columns are independent, the number of trials in which both are in their top 64th is
+  // binomial.
   const share = 1 / 64;
   let both = 0;
   let trials = 0;

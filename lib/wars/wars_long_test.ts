@@ -44,8 +44,9 @@ for (const profile of ["LNKD-SSD", "LNKD-DISK"] as const) {
       const quantile = tally.tVisibilityMs({ r, w }, 0.999);
       if (visible === 0) assert.equal(quantile, 0, what);
       else {
-        // The published figure is 5 to 14% too low. It agrees with the mean of its estimator,
-        // within the noise of its single sweep and of the tail of our trials.
+        // The published figure is 5 to 14% below the true quantile. It agrees with the mean of the
+        // paper's estimator, within the noise of the paper's single sweep and of the tail of our
+        // trials.
         assert.ok(quantile > visible, `${what}: ${quantile}`);
         const crossing = firstCrossingMs(
           tally.sketchOf({ r, w }),
@@ -62,7 +63,8 @@ for (const profile of ["LNKD-SSD", "LNKD-DISK"] as const) {
 }
 
 Deno.test("a million trials determine the 99.9th percentiles, with any seed", () => {
-  // Table 4 as printed. With plain random draws, 3% would be less than two standard errors.
+  // These are the figures of PBS Table 4. The tolerance of 3% needs the stratified draws: with
+  // plain ones it would be less than two standard errors.
   const cases = [
     { profile: "YMMR", r: 2, w: 1, readP999: 32.6, writeP999: 10.73 },
     { profile: "YMMR", r: 1, w: 3, readP999: 5.63, writeP999: 1870.86 },
@@ -105,14 +107,14 @@ Deno.test("the smallest of N sums of two exponentials agrees with the formula", 
   within(tally.readMean(1), integral(beyond), 0.01, "mean");
 });
 
-/** The mean of a positive time from its survival function. */
+/** Returns the mean of a positive time, by integrating its survival function. */
 function integral(beyond: (x: number) => number): number {
   let sum = 0;
   for (let x = 0.0005; x < 30; x += 0.001) sum += beyond(x) * 0.001;
   return sum;
 }
 
-/** The definition, one trial at a time, which the typed arrays must agree with. */
+/** Runs one trial straight from the model's definition. The optimised engine must agree with it. */
 function plainTrial(
   legs: Legs,
   n: number,
@@ -166,7 +168,7 @@ Deno.test("the engine agrees with the definition: any legs, N, coordinator, loca
       for (const t of [0, 0.5, 3, 12]) {
         const expected = visible.filter((ms) => ms <= t).length / trials;
         const measured = tally.pConsistent({ r, w }, t);
-        // At most four standard deviations.
+        // The tolerance is four times the largest possible standard deviation.
         assert.ok(
           Math.abs(measured - expected) < 0.015,
           `${what} t=${t}: ${measured}, ${expected}`,
@@ -202,7 +204,8 @@ Deno.test("strict quorums are always consistent, and larger quorums are never st
         for (const { r, w } of allQuorums(n)) {
           const p = tally.pConsistent({ r, w }, 1);
           if (r + w > n) assert.equal(p, 1);
-          // One trial serves all quorums, so this holds in each trial, not only on average.
+          // One trial serves all quorums, so a larger R or W is at least as consistent in each
+          // trial, and not only on average.
           if (r < n) assert.ok(tally.pConsistent({ r: r + 1, w }, 1) >= p - 1e-12);
           if (w < n) assert.ok(tally.pConsistent({ r, w: w + 1 }, 1) >= p - 1e-12);
         }

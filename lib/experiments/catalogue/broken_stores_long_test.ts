@@ -1,4 +1,7 @@
-/** Breaks the mechanism behind each experiment. A check must fail then, and none without the break. */
+/**
+ * Breaks the mechanism that each experiment studies. At least one of the experiment's checks must
+ * then fail, and none may fail without the break.
+ */
 import assert from "node:assert/strict";
 import { Exchange } from "../../dynamo/repair/exchange.ts";
 import { Ring } from "../../dynamo/ring/ring.ts";
@@ -28,7 +31,10 @@ function replacing<T, Name extends keyof T>(
   };
 }
 
-/** The hook is in every node that starts, whichever engine has made it. */
+/**
+ * Returns a break that installs the hook in every simulated node that starts, whichever engine has
+ * created the node.
+ */
 const hooked = (hook: FaultHook) =>
   replacing(Processes.prototype, "start", (start) =>
     function (this: Processes, machine) {
@@ -39,7 +45,7 @@ const hooked = (hook: FaultHook) =>
 const mutant = (name: string) =>
   hooked(mutantNamed(name)?.createHook() ?? assert.fail(`there is no mutant '${name}'`));
 
-/** Nodes use these settings, whatever the experiment has set. */
+/** Returns a break that forces these settings on all nodes, whatever the experiment has set. */
 const always = (settings: Partial<ClusterConfig>) =>
   replacing(Processes.prototype, "start", (start) =>
     function (this: Processes, machine) {
@@ -47,7 +53,7 @@ const always = (settings: Partial<ClusterConfig>) =>
       start.call(this, machine);
     });
 
-/** A put is acknowledged with its first copy, whatever W is. */
+/** A break in which a put is acknowledged after its first copy, whatever W is. */
 const W_IGNORED = hooked(stateless({
   event: (_world, _machine, event) =>
     event.kind === "client" && event.request.method === "put"
@@ -138,7 +144,10 @@ const CASES: readonly Case[] = [
   ["zone-loss", "quorums=3/2/2 situations=cut-off writes=40", W_IGNORED, /strict quorums lose no write/],
 ];
 
-/** More seeds, such as `SEEDS=1,2,3`, show whether a check holds only by chance. */
+/**
+ * The seeds to run with. Set more, such as `SEEDS=1,2,3`, to see whether a check holds only by
+ * chance.
+ */
 const SEEDS = (Deno.env.get("SEEDS") ?? "1").split(",");
 
 async function failedChecks(name: string, parameters: string, seed: string): Promise<string> {
@@ -173,7 +182,8 @@ for (const [name, parameters, bug, fails] of CASES) {
 }
 
 Deno.test("every experiment is broken once", () => {
-  // Its break needs a single policy, and is in elasticity_long_test.ts.
+  // The experiment `elasticity` is broken in elasticity_long_test.ts instead, because that needs
+  // only one of its policies.
   const broken = new Set([...CASES.map(([name]) => name), "elasticity"]);
   assert.deepEqual(CATALOGUE.filter(({ name }) => !broken.has(name)), []);
 });

@@ -1,4 +1,4 @@
-/** The formulas of single experiments, against cases that can be calculated by hand. */
+/** Tests the formulas of single experiments against cases that can be calculated by hand. */
 import assert from "node:assert/strict";
 import { boundaryOf } from "../../dynamo/ring/position.ts";
 import { Ring } from "../../dynamo/ring/ring.ts";
@@ -10,9 +10,10 @@ import { isOnFront } from "./tuning.ts";
 Deno.test("availability: the closed form agrees with counting", () => {
   const owners = { n: 3, r: 1, w: 1 };
   assert.equal(servedStrictly(8, 0, owners, 3), 1);
-  // All three of one key's owners among six of eight: 20 of 56 choices.
+  // With six of eight nodes down, all three owners of a key are down in 20 of the 56 possible sets
+  // of owners.
   assert.ok(Math.abs(servedStrictly(8, 6, owners, 1) - (1 - 20 / 56)) < 1e-12);
-  // Both running nodes are owners: 6 of 56.
+  // Both running nodes are owners in 6 of the 56 possible sets of owners.
   assert.ok(Math.abs(servedStrictly(8, 6, owners, 2) - 6 / 56) < 1e-12);
   assert.equal(servedStrictly(8, 6, owners, 3), 0);
   assert.equal(servedStrictly(3, 1, owners, 2), 1);
@@ -30,7 +31,8 @@ Deno.test("load-balance: efficiency is the mean load divided by the largest", ()
     return new Ring({ partitioning: "equal-partitions", partitions, tokens, members }, n);
   };
   assert.equal(efficiencyOf(ringOf(["a", "b", "a", "b"], 1)), 1);
-  // Three quarters on one of two nodes: 1/2 over 3/4.
+  // One of two nodes has three quarters of the ring, so the efficiency is the mean 1/2 divided by
+  // 3/4.
   assert.ok(Math.abs(efficiencyOf(ringOf(["a", "a", "a", "b"], 1)) - 2 / 3) < 1e-9);
   // With two replicas on two nodes, each node has everything.
   assert.ok(Math.abs(efficiencyOf(ringOf(["a", "a", "a", "b"], 2)) - 1) < 1e-9);

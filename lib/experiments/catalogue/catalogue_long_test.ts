@@ -12,7 +12,7 @@ import { answerOf, type PointResult, type Result, resultOf } from "../report/res
 import { runPoint } from "../runner.ts";
 import { CATALOGUE, experimentNamed, prepare } from "./catalogue.ts";
 
-/** The names are a contract. */
+/** The names of all experiments. Users rely on them, so they must not change. */
 const NAMES = [
   "table-1",
   "response-times",
@@ -48,7 +48,7 @@ const NAMES = [
 
 interface Small {
   readonly given: Readonly<Record<string, string>>;
-  /** Whether this size must pass the experiment's own checks. */
+  /** True if the experiment must pass its own checks at this small size. */
   readonly passes?: true;
 }
 
@@ -144,7 +144,7 @@ Deno.test("catalogue: R and W above N are rejected in every experiment that has 
     ["table-1", { quorums: "4/1/5" }],
     ["write-buffer", { w: "4" }],
     ["routing", { r: "4" }],
-    // N above the number of nodes.
+    // In these cases N is above the number of nodes.
     ["table-1", { nodes: "3" }],
     ["response-times", { nodes: "3" }],
     ["hot-keys", { quorums: "9/1/1" }],
@@ -173,7 +173,8 @@ for (const { name, engines, columns, plots, headline, claims = {} } of CATALOGUE
         if (engine === "model" && plot.name === "latency") continue;
         assert.ok(plotSvg(plot, result) !== null, `plot '${plot.name}' has something to draw`);
       }
-      // A claim is listed as not checked whenever its checks are missing, so none of these can vanish.
+      // Every check must belong to a claim. A claim is listed as not checked whenever its checks
+      // are missing, so no check can then vanish unnoticed.
       for (const check of result.checks) {
         assert.ok(Object.keys(claims).some((claim) => isCheckOf(claim, check.name)), check.name);
       }
@@ -241,6 +242,7 @@ Deno.test("catalogue: delta-p shows what read repair contributes", async () => {
     return Number(rows.find(({ t }) => t === 40)?.latest);
   };
   const [bare, repaired] = [await latest("none"), await latest("read-repair")];
-  // Earlier reads have repaired the replicas. With 300 reads, the standard error is below 3 points.
+  // With read repair, more reads are fresh because earlier reads have repaired the replicas. With
+  // 300 reads, the standard error is below 3 points.
   assert.ok(repaired > bare + 10, `${bare}% → ${repaired}%`);
 });

@@ -13,8 +13,9 @@ import { runPolicy } from "./elasticity_run.ts";
 const SMALL = { dayMs: "60000", repeats: "1" };
 
 /**
- * A receiver takes every page of keys for empty, so ranges change owners without their data. With
- * `dropsCopies`, the former owners do not make up for it before they drop theirs.
+ * Returns a bug in which the receiver of a range treats every page of keys as empty, so that ranges
+ * change owners without their data. With `dropsCopies`, the former owners also fail to hand their
+ * copies over before they drop them.
  */
 const transfersMoveNoData = (dropsCopies: boolean) =>
   alterReplica(({ parts: { rangeReceiver, orphanedReplicas } }) => {

@@ -1,4 +1,6 @@
-/** Experiments that expect no failures say so if their parameters make requests fail. */
+/**
+ * Tests that an experiment which expects no failures warns if its parameters make requests fail.
+ */
 import assert from "node:assert/strict";
 import { preparePlan } from "../prepare.ts";
 import { runPoint } from "../runner.ts";

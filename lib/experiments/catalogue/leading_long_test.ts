@@ -1,4 +1,7 @@
-/** The leading experiments: their checks and answers follow the run. */
+/**
+ * Tests that the checks and the opening sentences of the catalogue's leading experiments reflect
+ * what their runs measured.
+ */
 import assert from "node:assert/strict";
 import { RELEASE } from "../../simulation/scenario/release.ts";
 import { mutantNamed } from "../../simulation/mutants/mutants.ts";
@@ -30,7 +33,10 @@ async function run(name: string, given: Given, count = Infinity, engine?: Engine
   return { experiment, result, answer: answerOf(experiment, result) };
 }
 
-/** Puts the bug into every node that starts during the action, whichever engine has made it. */
+/**
+ * Injects the bug into every simulated node that starts during `action`, whichever engine has
+ * created the node.
+ */
 async function withBug<T>(hook: FaultHook, action: () => Promise<T>): Promise<T> {
   const { start } = Processes.prototype;
   Processes.prototype.start = function (this: Processes, machine) {
@@ -51,7 +57,10 @@ function mutant(name: string): FaultHook {
 const SLOW_WRITES = "W=pareto(100,1.5);A=0;R=0;S=0";
 const FEW = { warmUp: "0", operations: "100" };
 
-/** Runs of a right store that cannot make a check, and that check with its reason. */
+/**
+ * Parameters with which an experiment cannot make one of its checks even on a correct store. Each
+ * entry has a pattern for that check and its reason.
+ */
 const UNFIT: readonly (readonly [string, Given, RegExp])[] = [
   [
     "table-1",

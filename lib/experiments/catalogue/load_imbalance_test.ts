@@ -20,7 +20,7 @@ Deno.test("load-imbalance: an uneven ring is out of balance at high load too", a
   assert.ok(uneven.high("ring") >= 50);
   assert.ok(uneven.high("imbalance") > 3 * even.high("imbalance"));
   assert.deepEqual(uneven.failed(), []);
-  // The closed form of an even ring does not fit these measurements.
+  // The ring is uneven, so the check must fail if it is given the closed form of an even ring.
   const asIfEven = uneven.rows.map((row) => ({ ...row, ringAndChance: row.chance ?? null }));
   assert.match(uneven.failed(asIfEven).join(), /closed form/);
 });

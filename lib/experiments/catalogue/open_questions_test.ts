@@ -1,4 +1,7 @@
-/** The figures of the chapter "What the paper leaves open" mean what their columns say. */
+/**
+ * Tests that the figures of the experiments in the chapter "What the paper leaves open" mean what
+ * their columns say.
+ */
 import assert from "node:assert/strict";
 import { numberIn, type Row } from "../experiment.ts";
 import { runPoint } from "../runner.ts";

@@ -1,4 +1,7 @@
-/** Checks of the original's and PBS's experiments, on rows that contradict what they claim. */
+/**
+ * Tests that the experiments which reproduce the original simulator and PBS fail their checks on
+ * rows that contradict the published claims.
+ */
 import assert from "node:assert/strict";
 import type { Row } from "../experiment.ts";
 import { runPoint } from "../runner.ts";

@@ -11,7 +11,7 @@ const SETTINGS = {
   processingMs: FITTED_PROCESSING_MS,
 };
 
-/** The means are the exact ones of the delays. */
+/** Rows of `table-1` whose mean latencies are exactly those that the injected delays imply. */
 const ROWS = [
   { N: 4, R: 1, W: 3, operation: "get", mean: 5, sd: 5.8, p999: 19.7 },
   { N: 4, R: 1, W: 3, operation: "put", mean: 15, sd: 7.1, p999: 35.1 },

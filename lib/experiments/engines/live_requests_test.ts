@@ -1,4 +1,4 @@
-/** What an experiment makes of a write whose connection breaks. */
+/** Tests the outcome that an experiment records for a write whose connection breaks. */
 import assert from "node:assert/strict";
 import { BreakingNode } from "../../../tests/store/breaking_node.ts";
 import { liveGet, livePut } from "./live_requests.ts";

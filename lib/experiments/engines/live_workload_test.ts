@@ -1,4 +1,4 @@
-/** Live workloads and timed reads against fake nodes, which record the requests. */
+/** Tests live workloads and timed reads against fake nodes, which record the requests. */
 import assert from "node:assert/strict";
 import { SeededRandom } from "../../random/seeded.ts";
 import type { PointContext } from "../experiment.ts";
@@ -15,14 +15,17 @@ interface Seen {
   readonly context: string | null;
 }
 
-/** A store with one copy behind several nodes. A context is the number of the write it covers. */
+/**
+ * Several fake nodes that share one copy of the data. A context is simply the number of the write
+ * that it covers.
+ */
 class FakeNodes {
   readonly seen: Seen[] = [];
   readonly launched: LiveClusterPlan[] = [];
   closed = 0;
-  /** The status to answer with instead; null to serve the request. */
+  /** Returns the HTTP status with which to refuse a request, or null to serve it. */
   refuse: (method: string) => number | null = () => null;
-  /** Indexes of nodes whose reads never see the last write of a key. */
+  /** The indexes of the nodes whose reads never see the last write of a key. */
   readonly stale = new Set<number>();
   private readonly values = new Map<string, string[]>();
   private servers: Deno.HttpServer[] = [];
@@ -194,7 +197,8 @@ Deno.test("live timed reads: reads from a stale node are one version behind", as
   assert.deepEqual([readMs.count, writeMs.count], [400, 400]);
   for (const at of times) {
     assert.equal(at.reads, 200);
-    // One of two nodes is stale; four standard errors.
+    // One of the two nodes is stale, so half of the reads should be fresh. The tolerance is four
+    // standard errors.
     const latest = shareWithin(at, 1);
     assert.ok(Math.abs(latest - 0.5) < 0.15, `${latest}`);
     assert.equal(shareWithin(at, 2), 1);

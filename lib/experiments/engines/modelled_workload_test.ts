@@ -52,7 +52,8 @@ Deno.test("modelled workload: the coordinator's own copy takes no time", () => {
 Deno.test("modelled workload: a node that is not an owner forwards once, in both directions", () => {
   const plan = planOf({ nodes: 6 });
   const { minMs, maxMs, meanMs } = latencyOf(plan, "read-modify-write");
-  // The same node serves both halves of a read-modify-write.
+  // The same node serves both halves of a read-modify-write, so either both are forwarded or
+  // neither is.
   assert.deepEqual([minMs, maxMs], [GET + PUT, GET + PUT + 2 * FORWARD]);
   // With 200,000 trials, the standard error of the mean is 0.013 ms.
   assert.ok(Math.abs((meanMs ?? NaN) - (GET + PUT + FORWARD)) < 0.06, `${meanMs}`);

@@ -10,7 +10,10 @@ const CONTEXT = { engine: "simulated", signal: new AbortController().signal, onP
 const ofClients = ({ operations }) => operations.filter(({ healing }) => !healing);
 const lossesIn = (checks) => checks.find(({ name }) => name === noLostWrite.name);
 
-/** Compares a question's run with the whole one, which the time machine replays. */
+/**
+ * Runs a scenario both as a question does, with its shortcuts, and in full, as the time machine
+ * replays it, and compares the two.
+ */
 async function compared(scenario) {
   const sent = ({ content }) => assert.equal(sizeOf(content), JSON.stringify(content).length);
   const whole = Run.start(scenario, { tracer: { sent } });

@@ -3,7 +3,8 @@ import { SeededRandom } from "../../random/seeded.ts";
 import { SimulatedCluster, type Steps } from "./simulated_cluster.ts";
 
 Deno.test("a join ends while clients overload the cluster, and they are served meanwhile", () => {
-  // The cluster serves about 200 requests a second. A full queue takes as long as a call may take.
+  // This cluster serves about 200 requests a second. Working off a full queue takes as long as a
+  // call's timeout.
   const cluster = new SimulatedCluster({
     nodes: 4,
     spares: 1,

@@ -1,4 +1,7 @@
-/** With constant legs, no model is needed to know which replicas have a put at t. */
+/**
+ * Tests timed reads with constant latencies, for which it is obvious without a model which replicas
+ * have a put at each time.
+ */
 import assert from "node:assert/strict";
 import { latestReplyShare, shareWithin } from "../workload/timed_reads.ts";
 import { type SimulatedTimedReadsPlan, simulateTimedReads } from "./simulated_timed_reads.ts";
@@ -11,7 +14,7 @@ const PLAN: SimulatedTimedReadsPlan = {
   timesMs: [0, 9, 11],
   trials: 900,
 };
-/** Three standard errors of a share of 1/3 over 900 reads. */
+/** The tolerance: three standard errors of a share of 1/3 over 900 reads. */
 const MARGIN = 0.048;
 
 function sharesOf(plan: SimulatedTimedReadsPlan): number[] {
@@ -45,7 +48,8 @@ Deno.test("simulated timed reads: a read that misses the last put may miss earli
   const { times: [atOnce, after] } = simulateTimedReads(plan);
   assert.ok(atOnce !== undefined && after !== undefined);
   const within = [1, 2, 3].map((k) => shareWithin(atOnce, k));
-  // The coordinator is drawn for each put. A replica has the newest put that it coordinated.
+  // Each put has a random coordinator, and at first a replica has only the newest put that it
+  // coordinated itself.
   for (const [i, share] of within.entries()) {
     const expected = 1 - (2 / 3) ** (i + 1);
     assert.ok(Math.abs(share - expected) < MARGIN + 0.01, `k=${i + 1}: ${share}, not ${expected}`);

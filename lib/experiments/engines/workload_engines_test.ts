@@ -28,7 +28,8 @@ Deno.test("workload engines: the model and the simulation agree about a plan", a
     assert.deepEqual([ok, attempted], [4_000, 4_000]);
     const expected = model.get(operation)?.latency;
     assert.ok(expected !== undefined);
-    // The deviation of gets is above their mean: with 4,000 gets, its standard error is 2%.
+    // The standard deviation of gets exceeds their mean, so with 4,000 gets the mean has a standard
+    // error of 2%.
     for (
       const [found, modelled] of [
         [latency.meanMs, expected.meanMs],

@@ -1,4 +1,7 @@
-/** Figures at the edges of a run, a fault or a queue, where the laws of `tests/laws` are easily broken. */
+/**
+ * Tests figures at the start and end of a run, of a fault or of a queue, where the laws of
+ * `tests/laws` are easily broken.
+ */
 import assert from "node:assert/strict";
 import { ask } from "../../../tests/support/own_results.ts";
 
@@ -41,7 +44,7 @@ Deno.test("edges: the throughput of a short load is right or marked", async () =
   const slow = { nodes: 1, config: { n: 1 }, network: { clients: "200" } };
   const overloaded = { capacity: { stepsPerSecond: 100, queueMax: 10_000 } };
   const cases = [
-    // The clients ask in step, and only a few times each.
+    // The clients send their requests in lockstep, and only a few times each.
     [{ clients: 100, think: "600", warmUpMs: 1_500 }, {}, "marked"],
     [{ clients: 300, think: "600" }, {}, "marked"],
     [{ clients: 300, think: "600", openLoop: true }, {}, "marked"],

@@ -4,7 +4,7 @@ import { readDefinition } from "../questions/definition.ts";
 import { answerSentence } from "../questions/summary.ts";
 import { exposureOf } from "./exposure.ts";
 
-/** No get is served while a node is away. */
+/** A question in which no get can be served while a node is down. */
 const FILE = {
   question: "q",
   nodes: 3,

@@ -31,7 +31,8 @@ Deno.test("intervals cover a known value about as often as they claim", async ()
     const { length } = rows.filter((row) =>
       row[`${name}Low`] <= value && value <= row[`${name}High`]
     );
-    // 190 are expected, with a standard deviation of 3.
+    // A 95% interval should cover the true value in 190 of the trials, with a standard deviation of
+    // 3.
     assert.ok(length >= 181 && length <= 198, `${name}: ${length} of ${TRIALS}`);
   }
 });

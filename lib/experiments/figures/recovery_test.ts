@@ -125,7 +125,7 @@ Deno.test("bandwidth: spares the preload and the clients, and lasts through the 
     ...LONG,
     durationMs: 301,
   });
-  // A value has 40,000 bytes in base64, and takes a tenth of a second.
+  // A value has 40,000 bytes in base64, and takes a tenth of a second to cross a link.
   assertNear(row.p50, 100, 0.02);
   assertNear(row.recoverMs, 2_000, 0.05);
   assertNear(row.convergeMs, 2_000, 0.05);

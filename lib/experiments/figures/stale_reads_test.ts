@@ -20,7 +20,8 @@ Deno.test("stale: a get that follows its put in the same microsecond can miss it
 });
 
 Deno.test("stale: a get that comes just before the acknowledgement has missed nothing", async () => {
-  // The put is acknowledged after 1 ms, and a script's request comes first in its microsecond.
+  // The put is acknowledged after 1 ms. A scripted get at exactly that time begins before the
+  // acknowledgement, so it is not stale.
   for (const [ms, expected] of [[1, 0], [1.001, 100]]) {
     const workload = script([0, "put", "n1"], [ms, "get", "n2"]);
     const { rows: [get] } = await ask({ ...PARTIAL, disk: { load: 0, store: 1 }, workload });

@@ -16,7 +16,7 @@ const gets = (...p99s) =>
   p99s.map((p99, i) => ({ nodes: 3 + i, operation: "get", p99, throughput: 9 + i, served: 100 }));
 const all = (svg, selector) => [...parseHTML(svg).document.querySelectorAll(selector)];
 const wordsOf = (svg) => all(svg, "text").map(({ textContent }) => textContent).join(" ");
-/** The number of points in each unbroken piece of the lines. */
+/** Returns the number of points in each unbroken piece of a plot's lines. */
 const piecesOf = (svg) =>
   all(svg, "g[stroke-linejoin] > path").flatMap((path) =>
     path.getAttribute("d").split("M").slice(1).map((piece) => piece.split("L").length)

@@ -15,7 +15,10 @@ import {
   resultOf,
 } from "./result.ts";
 
-/** Draws from its point's generator, so that the tests would notice an error in sharding. */
+/**
+ * An experiment that draws from each point's random generator, so that the tests would notice an
+ * error in sharding.
+ */
 const DICE = defineExperiment({
   name: "dice",
   title: "Dice",
@@ -198,7 +201,8 @@ Deno.test("report: is self-contained, escapes text, draws, and compares publishe
   assert.match(html, /prefers-color-scheme:dark/);
   assert.match(html, /relative error/);
   assert.match(html, /✓ passed/);
-  // Namespaces are names: nothing is loaded from them.
+  // The URLs of XML namespaces are ignored, because they are only names and nothing is loaded from
+  // them.
   const links = html.replaceAll(/xmlns(:\w+)?="[^"]*"/g, "");
   assert.doesNotMatch(links, /https?:|<script|<link|<img|@import|url\(/);
 });

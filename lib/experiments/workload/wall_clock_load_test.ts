@@ -23,7 +23,7 @@ class FakeClock implements Clock {
     });
   }
 
-  /** Advances time until the work is done. */
+  /** Advances the fake time until `work` has settled. */
   async run<T>(work: Promise<T>): Promise<T> {
     const done = { yet: false };
     void work.finally(() => done.yet = true).catch(() => {});
@@ -88,7 +88,7 @@ Deno.test("closed loop: clients think between an answer and the next operation",
     },
   })));
   assert.equal(result.operations[0]?.meanMs, 10, "thinking is no part of a latency");
-  // Three operations of each client, with two pauses in between.
+  // Each client makes three operations, with two pauses in between.
   assert.equal(result.elapsedMs, 90);
 });
 
@@ -129,8 +129,8 @@ Deno.test("open loop: a stall is charged to every operation it delayed", async (
     },
   })));
   const [gets] = result.operations;
-  // The first takes a second. About a hundred arrive meanwhile and wait for half a second on
-  // average.
+  // The first operation takes a second. About a hundred more arrive meanwhile, and wait for half a
+  // second on average.
   assert.ok((gets?.p50Ms ?? 0) > 300, `p50 ${gets?.p50Ms}`);
   assert.equal(gets?.ok, 100);
 });

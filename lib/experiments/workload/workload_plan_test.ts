@@ -1,4 +1,7 @@
-/** One plan on two engines, and the meaning of its parameters. */
+/**
+ * Tests that a workload's plan gives the same result on the model and in the simulator, and what
+ * its parameters mean.
+ */
 import assert from "node:assert/strict";
 import { readParameters } from "../../config/parameters.ts";
 import { SeededRandom } from "../../random/seeded.ts";
@@ -64,7 +67,7 @@ for (const arrivals of ["closed", "open"]) {
 }
 
 Deno.test("workload plan: open arrivals do not wait for a slow store", () => {
-  // Each leg takes 100 ms. A thousand operations arrive per second all the same.
+  // Each message takes 100 ms, but in an open loop a thousand operations still arrive each second.
   const own = planOf({ workload: "C", arrivals: "open", ratePerSecond: "1000" });
   const plan = { ...own, latency: "100", operations: 500, warmUp: 0, keys: 50 };
   const cluster = new SimulatedCluster({
@@ -78,8 +81,8 @@ Deno.test("workload plan: open arrivals do not wait for a slow store", () => {
     onProgress: () => {},
   });
   assert.equal(tallies.get("get")?.ok, 500);
-  // The fill, half a second of arrivals and one operation. A single client would take 500
-  // operations.
+  // The run takes the fill, half a second of arrivals and one operation's latency. A single client
+  // would need the latency of 500 operations.
   assert.ok(cluster.nowMs < 3_000, `${cluster.nowMs} ms`);
 });
 

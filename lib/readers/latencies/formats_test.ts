@@ -107,7 +107,7 @@ Deno.test("formats: other output of known tools is refused by name, whatever the
   }
 });
 
-/** 20 rows, in which `ms` is 3 to 7 with the median 5. */
+/** Returns a file with a header and 20 rows, in which `ms` ranges from 3 to 7 with the median 5. */
 const rows = (head: string, row: (ms: number, i: number) => string) =>
   [head, ...Array.from({ length: 20 }, (_, i) => row(3 + i * 2 % 5, i))].join("\n");
 const ALL_READ = /^Read 20 latencies .* median 5 ms, largest 7 ms/;
