@@ -129,15 +129,17 @@ async function main(): Promise<void> {
   if (attached === null) warnOfIgnoredToken(say);
   const live = attached && registry.attach(attached).live;
   print(`Dynamo Simulator: http://${HOST}:${server.addr.port}/`);
-  print(
-    live !== null
-      ? `Attached to a running cluster: http://${HOST}:${server.addr.port}/clusters/${live.id}\n` +
-        "Every user of this machine can read and write its keys there. Ctrl-C leaves its nodes running."
-      : options.cluster
-      ? "Open it in a browser. Five nodes are starting. Ctrl-C stops everything."
-      : "Open it in a browser and start a cluster. Ctrl-C stops everything.",
-  );
-  void assets.then(({ warning }) => warning !== null && say(warning));
+  if (live !== null) {
+    print(
+      `Attached to a running cluster: http://${HOST}:${server.addr.port}/clusters/${live.id}\n` +
+        "Every user of this machine can read and write its keys there. Ctrl-C leaves its nodes running.",
+    );
+  } else if (options.cluster) {
+    print("Open it in a browser. Five nodes are starting. Ctrl-C stops everything.");
+  } else print("Open it in a browser and start a cluster. Ctrl-C stops everything.");
+  void assets.then(({ warning }) => {
+    if (warning !== null) say(warning);
+  });
   for (const warning of attached?.warnings ?? []) say(`warning: ${warning}`);
   if (options.cluster && attached === null) void printDemoHelp(startDemo(registry));
   await ending;

@@ -57,11 +57,16 @@ const VERIFY_LIMITS =
   `One machine cannot verify capacity. Below about ${LIVE_MS_MIN} ms, the times ` +
   "are those of this machine, and other work on it adds to them all.";
 
+/** True for the parameters that take a latency spec or a file of measured latencies. */
+function isLatency(name: keyof Question): boolean {
+  return /latency/i.test(name);
+}
+
 function readFlags(): Flags {
   const command = userCommand("choose", "How many nodes, and which N, R and W.");
   for (const name of NAMES) {
     const { about, allowed, default: usual } = QUESTION[name];
-    const forms = /atency/.test(name) ? `: ${allowed}, or a file of measurements` : "";
+    const forms = isLatency(name) ? `: ${allowed}, or a file of measurements` : "";
     const choices = name === "survive" || name === "routing" ? `: ${allowed}` : "";
     const implied = name === "zones" ? ", or 3 with --zone-latency or --survive zone" : "";
     command.option(
@@ -95,7 +100,7 @@ function givenBy(flags: Flags): Record<string, string> {
     // A number is a latency spec even if a file has that name. Text with a slash or a file
     // extension is always a file, as no spec looks like that.
     const isFile = /\/|\.[a-z]{3,5}$/.test(text) || (!isQuantity(text) && existsSync(text));
-    if (!/atency/.test(name) || !isFile) continue;
+    if (!isLatency(name) || !isFile) continue;
     const { legs, summary } = readSamplesFile(flagOf(name), text, flags);
     log(`${describeSamples(summary)} Used for ${flagOf(name)}.`);
     given[name] = measuredSpec(legs);
@@ -176,11 +181,9 @@ if (flags.save !== undefined && !existsSync(dirname(flags.save))) {
 }
 const advice = adviceFor(questionOf(given));
 const { best, alternatives, candidates, question } = advice;
-const [answer, command, assumptions] = [
-  answerFor(advice),
-  commandFor(advice),
-  assumptionsFor(advice),
-];
+const answer = answerFor(advice);
+const command = commandFor(advice);
+const assumptions = assumptionsFor(advice);
 say(answer);
 if (command !== null) say(`\n  ${command}`);
 for (const part of partsFor(advice)) say(partText(part));

@@ -91,19 +91,18 @@ function explore(scope: Scope, flags: Flags): Explored {
   return { ...result, toTheEnd: false, violation, replay: files.shrunk };
 }
 
-function describe(
-  { scope, states, distinct, depth, seconds, completed, ...rest }: Explored,
-): string {
-  const rate = Math.round(states / seconds);
+function verdictOf({ violation, toTheEnd, completed }: Explored): string {
+  if (violation !== null) return `FAILED ${violation}`;
   const bound = `all runs with up to ${plural(completed, "deviation")}`;
-  const end = rest.violation !== null
-    ? `FAILED ${rest.violation}`
-    : rest.toTheEnd
-    ? `explored to the end: ${bound}`
-    : completed < 0
-    ? "not explored to the end"
-    : `not explored to the end, but ${bound}`;
-  return `${scope}: ${end}\n  ${states} states (${distinct} distinct), longest run ${depth} events, ` +
+  if (toTheEnd) return `explored to the end: ${bound}`;
+  return completed < 0 ? "not explored to the end" : `not explored to the end, but ${bound}`;
+}
+
+function describe(explored: Explored): string {
+  const { scope, states, distinct, depth, seconds } = explored;
+  const rate = Math.round(states / seconds);
+  return `${scope}: ${verdictOf(explored)}\n` +
+    `  ${states} states (${distinct} distinct), longest run ${depth} events, ` +
     `${formatSeconds(1_000 * seconds)}, ${rate} states a second`;
 }
 

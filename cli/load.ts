@@ -5,6 +5,7 @@
 import process from "node:process";
 import { InvalidArgumentError, Option } from "commander";
 import { ClusterError } from "../cluster/client/cluster_error.ts";
+import type { Fetch } from "../lib/client/http.ts";
 import type { LoadReport } from "../lib/load/report.ts";
 import { FillError } from "../lib/load/load_data.ts";
 import { type LoadFindings, runLoadTest } from "../lib/load/load_run.ts";
@@ -269,9 +270,15 @@ async function main(): Promise<void> {
     workloadNamed(settings.workload).mix.map(({ operation }) => operation),
   );
   const { r, w, timeoutMs, json = false, out } = flags;
-  const [token, trust] = [readCredential("token", flags.kvTokenFile), readTrust(flags.ca)];
+  const token = readCredential("token", flags.kvTokenFile);
+  const trust = readTrust(flags.ca);
   const hasTls = urls.some((url) => url.startsWith("https:"));
   const needsCa = trust.ca !== undefined && (hasTls || flags.ca !== undefined);
+  // With a token or a CA, the project's own `fetch` is used: Deno's refuses a self-signed
+  // certificate, and would hand the token to a proxy.
+  let send: Fetch = fetch;
+  if (token !== undefined || needsCa) send = trustingFetch(trust);
+  else if (hasTls) send = systemFetch(trust);
   const target = await findTarget(urls, {
     r,
     w,
@@ -279,13 +286,7 @@ async function main(): Promise<void> {
     multiplex: flags.multiplex === true,
     token,
     isTokenForAnyServer: flags.kvTokenFile !== undefined,
-    // With a token or a CA, the project's own `fetch` is used: Deno's refuses a self-signed
-    // certificate, and would hand the token to a proxy.
-    fetch: token !== undefined || needsCa
-      ? trustingFetch(trust)
-      : hasTls
-      ? systemFetch(trust)
-      : fetch,
+    fetch: send,
   });
   if (target.isTokenWithheld) {
     log(`warning: ${TOKEN_VARIABLE} is sent only to nodes. For this server, give --kv-token-file`);

@@ -24,7 +24,8 @@ export async function readNamedFiles(
   options: CurveOptions,
 ): Promise<Files> {
   const top = new Fields("", input);
-  const [vary, carried] = [top.object("vary"), top.object("files").names()];
+  const vary = top.object("vary");
+  const carried = top.object("files").names();
   const files = new Map<string, FileFields>();
   for (const [name, within] of Object.entries(FILE_FIELDS)) {
     const section = (top.has(within) ? top : top.object("cluster")).object(within);

@@ -92,14 +92,15 @@ function describe(losses: Losses): string[] {
 async function acceptAll(access: Access, cluster: Members, plan: Losses): Promise<Losses> {
   const planned = new Set(plan.lost.starts);
   let progress = { left: Infinity, atMs: 0 };
-  for (let failures: string[] = [];; await sleep(POLL_MS)) {
+  let failures: string[] = [];
+  for (;;) {
     const now = await survey(access, await findAgain(access, cluster));
-    ({ cluster } = now);
+    cluster = now.cluster;
     const { lost, doubtful, missing } = now.losses;
     const due = lost.starts.filter((start) => planned.has(start));
     const isPlanned = due.length === lost.starts.length &&
       missing.every(({ id, dataId }) =>
-        plan.missing.some((it) => it.id === id && it.dataId === dataId)
+        plan.missing.some((disk) => disk.id === id && disk.dataId === dataId)
       );
     const doubts = isPlanned ? doubtful.starts : [];
     // An owner that missed the request to accept the loss copies the range from an owner that got
@@ -115,10 +116,13 @@ async function acceptAll(access: Access, cluster: Members, plan: Losses): Promis
     if (work < progress.left) progress = { left: work, atMs: performance.now() };
     if (left === 0 || performance.now() - progress.atMs > STALL_MS) {
       if (lost.starts.length + doubts.length === 0) return now.losses;
-      const [state, { starts, share }, waits] = lost.starts.length > 0
-        ? ["lost", lost, "No member has taken that over yet: see `transfers`"]
-        : ["in doubt", doubtful, "Their owners have yet to copy them: see `status`"];
-      const why = due.length + doubts.length === 0 ? UNPLANNED : failures.join("; ") || waits;
+      const isLost = lost.starts.length > 0;
+      const state = isLost ? "lost" : "in doubt";
+      const { starts, share } = isLost ? lost : doubtful;
+      const waitingFor = isLost
+        ? "No member has taken that over yet: see `transfers`"
+        : "Their owners have yet to copy them: see `status`";
+      const why = due.length + doubts.length === 0 ? UNPLANNED : failures.join("; ") || waitingFor;
       throw new ClusterError(
         "failed",
         `still ${state}: ${formatRanges({ ranges: starts.length, share })}. ${why}`,
@@ -126,5 +130,6 @@ async function acceptAll(access: Access, cluster: Members, plan: Losses): Promis
     }
     const refusals = await acceptOnMembers(access, cluster.reached, due, doubts);
     failures = refusals.map(({ message }) => message);
+    await sleep(POLL_MS);
   }
 }

@@ -123,10 +123,9 @@ function explainPlan(error: unknown): never {
 /** Rethrows the error of a commit, with a sentence on whether the change may have been made. */
 function explainCommit(error: unknown): never {
   const { message, kind, code, request } = asFailure(error);
-  const advice = isPlanOutdated({ code })
-    ? "Nothing has changed: run the command again for a new plan"
-    : request?.definite
-    ? "Nothing has changed"
-    : "The plan may have been committed: look at `status`";
+  let advice = "The plan may have been committed: look at `status`";
+  if (isPlanOutdated({ code })) {
+    advice = "Nothing has changed: run the command again for a new plan";
+  } else if (request?.definite) advice = "Nothing has changed";
   throw new ClusterError(kind, `${message}. ${advice}`);
 }

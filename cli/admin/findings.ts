@@ -47,11 +47,14 @@ export function graveFindings(access: Access, found: Survey): Finding[] {
 
 /** Returns the lines to print for the findings: an empty line and a paragraph for each. */
 export function findingLines(findings: readonly Finding[]): string[] {
-  return findings.flatMap(({ code, text, next, grave }, i) => [
-    "",
-    ...wrapped(`${!grave ? "Warning" : i === 0 ? "Not healthy" : "Also"}: ${text} [${code}]`),
-    ...`Next: ${next}`.split("\n").flatMap((line, at) => wrapped(line, at === 0 ? "" : "  ")),
-  ]);
+  return findings.flatMap(({ code, text, next, grave }, i) => {
+    const graveLabel = i === 0 ? "Not healthy" : "Also";
+    return [
+      "",
+      ...wrapped(`${grave ? graveLabel : "Warning"}: ${text} [${code}]`),
+      ...`Next: ${next}`.split("\n").flatMap((line, at) => wrapped(line, at === 0 ? "" : "  ")),
+    ];
+  });
 }
 
 /** Returns the fields of `--json` output that describe the ranges that are lost or in doubt. */

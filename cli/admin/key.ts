@@ -32,10 +32,8 @@ export async function showKey(access: Access, key: string): Promise<number> {
     const rule = `a key must have 1 to ${KEY_BYTES_MAX} bytes of UTF-8, and cannot be '.' or '..'`;
     throw new ClusterError("refused", rule);
   }
-  const { cluster: { members, reached }, view, losses } = await survey(
-    access,
-    await access.members(),
-  );
+  const { cluster, view, losses } = await survey(access, await access.members());
+  const { members, reached } = cluster;
   const place = await access.ask(reached[0].url, "GET /ring/{key}", { key });
   const owners = place.preferenceList.filter(({ primary }) => primary).map(({ id }) => id);
   const answers = await Promise.all(members.map(async (member) => {

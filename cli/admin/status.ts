@@ -210,9 +210,11 @@ async function stateOf(
   if (refusesSecret(transfers)) {
     found.push({ code: "secret-refused", text: "it refuses the secret that other members accept" });
   }
-  const serving = member.isLeaving ? "leaving" : "up";
+  let state: State = member.isLeaving ? "leaving" : "up";
+  if (!ready) state = "not-ready";
+  else if (recovery.status === "recovering") state = "recovering";
   return {
-    state: !ready ? "not-ready" : recovery.status === "recovering" ? "recovering" : serving,
+    state,
     version,
     kvAccess: await access.kvAccess(member.url, member.status),
     keys,

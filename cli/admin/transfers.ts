@@ -86,7 +86,8 @@ async function follow(access: Access, cluster: Members): Promise<number> {
     // starts anew.
     if (start.left < 0 || left > last.left) start = { left, atMs };
     const made = start.left - left;
-    const msLeft = done ? 0 : made > 0 ? Math.round(left * (atMs - start.atMs) / made) : null;
+    const projectedMs = made > 0 ? Math.round(left * (atMs - start.atMs) / made) : null;
+    const msLeft = done ? 0 : projectedMs;
     const facts = sentence(state, null);
     const isStuck = facts === last.facts;
     if (!isStuck || atMs - last.atMs >= SILENCE_MS) {

@@ -126,11 +126,12 @@ export class GrpcConnection {
   private async read(): Promise<never> {
     const frames = new FrameReader((frame) => this.onFrame(frame));
     const buffer = new Uint8Array(16 * PAYLOAD_BYTES_MAX);
-    for (let length; (length = await this.socket.read(buffer)) !== null;) {
+    for (;;) {
+      const length = await this.socket.read(buffer);
+      if (length === null) throw new Error("the server closed the connection");
       frames.take(buffer.subarray(0, length));
       for (const call of this.blocked) if (this.sendBody(call)) this.blocked.delete(call);
     }
-    throw new Error("the server closed the connection");
   }
 
   private onFrame(frame: Frame): void {
@@ -213,7 +214,9 @@ export class GrpcConnection {
    * one system call.
    */
   private send(type: number, flags: number, stream: number, payload: Uint8Array): void {
-    if (this.outbox.push({ type, flags, stream, payload }) > 1) return;
+    this.outbox.push({ type, flags, stream, payload });
+    const isWriteScheduled = this.outbox.length > 1;
+    if (isWriteScheduled) return;
     this.written = this.written.then(() => this.write()).catch((error) => this.end(error));
   }
 
@@ -221,7 +224,8 @@ export class GrpcConnection {
     const frames = this.outbox.splice(0);
     const size = frames.reduce((sum, { payload }) => sum + HEADER_BYTES + payload.length, 0);
     const bytes = Buffer.allocUnsafe(size);
-    frames.reduce((at, frame) => writeFrame(bytes, at, frame), 0);
+    let offset = 0;
+    for (const frame of frames) offset = writeFrame(bytes, offset, frame);
     for (let at = 0; at < size;) at += await this.socket.write(bytes.subarray(at));
   }
 }

@@ -46,9 +46,9 @@ export async function busyMs(): Promise<number | null> {
  * nice, system, idle, iowait, irq, softirq and steal.
  */
 export function busyMsIn(stat: string): number {
-  const [user, nice, system, , , irq, softirq, steal] = stat.slice(0, stat.indexOf("\n")).split(
-    /\s+/,
-  ).slice(1).map(Number);
+  const firstLine = stat.slice(0, stat.indexOf("\n"));
+  const fields = firstLine.split(/\s+/).slice(1).map(Number);
+  const [user, nice, system, , , irq, softirq, steal] = fields;
   const ticks = [user, nice, system, irq, softirq, steal]
     .reduce<number>((sum, each) => sum + (each ?? 0), 0);
   return ticks / TICKS_PER_SECOND * 1_000;

@@ -293,7 +293,7 @@ class StoreUnderLoad {
   }
 
   /**
-   * Divides a load among the workers, and returns the outcome of each. With `countMax`, they make
+   * Divides a load among the workers, and returns the outcome of each. With `countMost`, they make
    * that many operations in total.
    */
   private async onWorkers(

@@ -99,7 +99,8 @@ export async function measureSweep(
     const system = running.adopt(await startDynamo({ r, w, situation }), (each) => each.close());
     return Object.assign(system, { name: situation });
   };
-  const [calm, down] = [await start("calm"), await start("node-down")];
+  const calm = await start("calm");
+  const down = await start("node-down");
   const byClients = await runRounds(
     [calm, down],
     settings(ascending(options.clients).map((clients) => ({ clients, valueBytes: smallest }))),

@@ -5,7 +5,11 @@
 import { deserialize, serialize } from "node:v8";
 
 const BYTES_MAX = 16 * 2 ** 20;
-const [TURN, LENGTH, HEAD_BYTES] = [0, 1, 8];
+/** The index, in the shared memory's head, of the side that may read and send next. */
+const TURN = 0;
+/** The index, in the shared memory's head, of the serialised value's length in bytes. */
+const LENGTH = 1;
+const HEAD_BYTES = 8;
 const SIDES = { checker: 0, student: 1 } as const;
 
 export class Channel {

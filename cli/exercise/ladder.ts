@@ -60,9 +60,9 @@ export function loadSolution(path: string, limits: Limits): { step: Step; soluti
   const sandbox = new Sandbox(limits);
   const { result, thrown } = sandbox.load(path);
   if (thrown !== undefined) refuse(`cannot be loaded: ${thrown}`);
-  const step =
-    [merge, ...LADDER].find((each) =>
-      wanted.includes(each) && Array.isArray(result) && result.includes(each.exported)
-    ) ?? refuse("does not");
+  const exports: readonly unknown[] = Array.isArray(result) ? result : [];
+  const isSolved = (each: Step): boolean =>
+    wanted.includes(each) && exports.includes(each.exported);
+  const step = [merge, ...LADDER].find(isSolved) ?? refuse("does not");
   return { step, solution: (...args) => sandbox.call(step, args) };
 }

@@ -135,16 +135,13 @@ function wrongResult({ a, b, result }: Call): Witness | undefined {
     these.filter(({ dot }) => !those.some((other) => sameDot(other.dot, dot)));
   const dropped = onlyIn(expected, result);
   const kept = onlyIn(result, expected);
-  const how = dropped.length > 0
-    ? "dropped a version that nothing had replaced"
-    : kept.length > 0
-    ? "kept a version that another had replaced"
-    : result.length > expected.length
-    ? "returned a version twice"
-    : null;
-  return how === null
-    ? undefined
-    : { text: `merge ${how}`, lists: { a, b, "merge(a, b)": result, expected } };
+  const witness = (how: string): Witness => (
+    { text: `merge ${how}`, lists: { a, b, "merge(a, b)": result, expected } }
+  );
+  if (dropped.length > 0) return witness("dropped a version that nothing had replaced");
+  if (kept.length > 0) return witness("kept a version that another had replaced");
+  if (result.length > expected.length) return witness("returned a version twice");
+  return undefined;
 }
 
 export function describeWitness({ text, lists }: Witness): string {

@@ -37,6 +37,12 @@ const DECISIONS = oneOf(Object.keys(REASONS) as Decision[]);
  */
 const QUORUMS = [[3, 2, 2], [3, 1, 3], [5, 2, 4], [3, 3, 1], [5, 3, 3], [4, 3, 2]] as const;
 
+function rightDecision(needed: number, answered: number, pending: number): Decision {
+  if (answered >= needed) return "succeed";
+  return answered + pending < needed ? "fail" : "wait";
+}
+
+/** Makes the coordinator ask the student's function whether its quorum is reached or hopeless. */
 function takeOver(coordinator: GetCoordinator | PutCoordinator, calls: Calls): void {
   const { options, responses } = coordinator;
   const quorum = coordinator.kind === "get" ? "r" : "w";
@@ -46,7 +52,7 @@ function takeOver(coordinator: GetCoordinator | PutCoordinator, calls: Calls): v
     if (coordinator.kind === "put" && coordinator.replyContext === null) return "wait";
     const { answered, pending } = responses;
     const failed = responses.missing().length - pending;
-    const expected = answered >= needed ? "succeed" : answered + pending < needed ? "fail" : "wait";
+    const expected = rightDecision(needed, answered, pending);
     const n = answered + failed + pending;
     // The student's function is skipped if shrinking has left fewer nodes than the quorum, as such
     // a call would make no sense to the student.

@@ -48,7 +48,7 @@ export class Sandbox {
   load(path: string): Reply {
     const read = this.limits.imports;
     // Deno denies the worker every permission that is not named here.
-    const permissions = { read, import: read === "inherit" && read };
+    const permissions = { read, import: read === "inherit" ? read : false };
     const options = { type: "module", deno: { permissions } } as const;
     this.channel.send(pathToFileURL(resolve(path)).href);
     new Worker(childUrl("cli/exercise/worker.ts"), options).postMessage(this.channel.memory);

@@ -94,8 +94,11 @@ export function explain(whole: Scenario, options: ExplainOptions): Explanation {
 
 /** Returns the ids of the nodes to draw: the founding nodes, and the spares that a fault names. */
 function nodesOf({ nodes, spares, faults, order = [] }: Scenario): string[] {
-  const named = [...faults, ...order.flatMap((each) => "fault" in each ? each.fault : [])]
-    .flatMap((fault) => "by" in fault ? fault.by : "node" in fault ? fault.node : []);
+  const orderedFaults = order.flatMap((each) => "fault" in each ? each.fault : []);
+  const named = [...faults, ...orderedFaults].flatMap((fault) => {
+    if ("by" in fault) return fault.by;
+    return "node" in fault ? fault.node : [];
+  });
   return [...nodes, ...spares.filter(({ id }) => named.includes(id))].map(({ id }) => id);
 }
 

@@ -63,7 +63,8 @@ export async function onDisk(path: string, skipped: readonly string[], depth = 0
   try {
     const { isFile, isDirectory, size, mtime } = await Deno.stat(path);
     if (depth > 0 && (await Deno.lstat(path)).isSymlink) {
-      const [target, folder] = [await Deno.realPath(path), await Deno.realPath(dirname(path))];
+      const target = await Deno.realPath(path);
+      const folder = await Deno.realPath(dirname(path));
       // A link at the top level is the teacher's, and only must not form a cycle. A student's link
       // must stay in its folder, or it could lead to another student's work.
       const isFine = depth === 1 ? !isWithin(folder, target) : isFile && isWithin(target, folder);
@@ -97,7 +98,8 @@ export async function entriesIn(entry: Entry): Promise<Entry[]> {
   for await (const packed of reader.getEntriesGenerator()) {
     const names = packed.filename.normalize().split(/[\\/]+/).filter((name) => name !== ".");
     if (names.some((name) => NOBODYS_WORK.test(name))) continue;
-    if (members.push({ names, packed }) > ZIP_MEMBERS_MAX) {
+    members.push({ names, packed });
+    if (members.length > ZIP_MEMBERS_MAX) {
       throw new Error(`A zip file must hold at most ${ZIP_MEMBERS_MAX} files`);
     }
   }
@@ -116,7 +118,8 @@ function packedIn(folder: string, members: readonly Member[]): Entry[] {
     else if (packed.symlink) entries.push(unreadable(name, path, "It is a link in a zip file"));
     else if (!packed.directory) {
       const read = async () => new Uint8Array(await packed.arrayBuffer());
-      const [timeMs, size] = [packed.lastModDate.getTime(), packed.uncompressedSize];
+      const timeMs = packed.lastModDate.getTime();
+      const size = packed.uncompressedSize;
       entries.push({ name, path, isOnDisk: false, timeMs, size, read });
     }
   }

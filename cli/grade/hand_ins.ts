@@ -44,21 +44,27 @@ const copyNumber = ({ names }: HandedFile) =>
  * exercise's step, and is absent for saved lessons.
  */
 function latestFirst(files: readonly HandedFile[], step?: string): HandedFile[] {
-  const ranks = (file: HandedFile) => [
-    // These files rank last: a CSV file, which has answers but no tasks; code that lacks the step's
-    // function; and code named after another step.
+  // These files rank last: a CSV file, which has answers but no tasks; code that lacks the step's
+  // function; and code named after another step.
+  const isFullHandIn = (file: HandedFile): boolean =>
     step === undefined
       ? !/\.csv$/i.test(file.entry.name)
-      : file.solves?.includes(step) === true && (file.named ?? step) === step,
+      : file.solves?.includes(step) === true && (file.named ?? step) === step;
+  // The criteria in the order of their importance. In each, the higher number wins.
+  const ranks = (file: HandedFile): number[] => [
+    isFullHandIn(file) ? 1 : 0,
     file.upload.serial,
-    file.named === step,
+    file.named === step ? 1 : 0,
     -file.names.length,
   ];
   return files.toSorted((a, b) => {
-    const [ofA, ofB, laterMs] = [ranks(a), ranks(b), b.entry.timeMs - a.entry.timeMs];
-    return ofB.map((rank, i) => Number(rank) - Number(ofA[i])).find(Boolean) ??
-      ((Math.abs(laterMs) > SAME_TIME_MS ? laterMs : 0) || copyNumber(b) - copyNumber(a) ||
-        b.entry.path.localeCompare(a.entry.path, "en", { numeric: true }));
+    const ranksOfA = ranks(a);
+    const byRank = ranks(b).map((rank, i) => rank - (ranksOfA[i] as number)).find(Boolean);
+    if (byRank !== undefined) return byRank;
+    const laterMs = b.entry.timeMs - a.entry.timeMs;
+    if (Math.abs(laterMs) > SAME_TIME_MS) return laterMs;
+    return copyNumber(b) - copyNumber(a) ||
+      b.entry.path.localeCompare(a.entry.path, "en", { numeric: true });
   });
 }
 
@@ -99,11 +105,12 @@ function byStudent(uploads: readonly Upload[], files: readonly HandedFile[]) {
     id !== "" && namesakes.get(student)?.some((each) => each.id !== id)
       ? `${student} (${id})`
       : student;
-  const found = Map.groupBy(
-    files,
-    ({ upload, entry, work, isSaved, solves }) =>
-      nameOf(upload) || work?.name || (isSaved || solves?.length ? parse(entry.name).name : ""),
-  );
+  // A file outside any student's folder is listed under the name typed into it, or its file name.
+  const authorOf = ({ upload, entry, work, isSaved, solves }: HandedFile): string => {
+    const isWork = isSaved || (solves ?? []).length > 0;
+    return nameOf(upload) || work?.name || (isWork ? parse(entry.name).name : "");
+  };
+  const found = Map.groupBy(files, authorOf);
   return [...new Set([...uploads.map(nameOf), ...found.keys()])].sort()
     .map((student) => [student, found.get(student) ?? []] as const);
 }

@@ -75,7 +75,8 @@ export function lessonChecks(lessons: readonly Lesson[]): Map<string, Check> {
         (work) => isForCopy(first(work)) ? COPY : gradeAnswer(question, first(work)),
       ],
       [`task:${id}`, (work) => {
-        const [answer, attempt] = [first(work), meant(work.tasks).at(-1)];
+        const answer = first(work);
+        const attempt = meant(work.tasks).at(-1);
         if (isForCopy(attempt)) return COPY;
         const isForeign = attempt !== undefined && answer !== undefined && !fits(answer);
         return isForeign && !isForCopy(answer)

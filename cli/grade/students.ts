@@ -38,6 +38,13 @@ const CANVAS =
   /^(?<student>[^_/]+(_[^\d_/]+)*?)(_LATE|[_-]late)?_(?<id>\d{3,})_((?!20\d\d_)(?<serial>\d{3,})_|(?=(text|link)\.html))(?<name>.+)$/s;
 const WRAPPERS_MAX = 4;
 
+/** Returns the student that a folder or zip file is named after; empty for any other file. */
+function studentNamedBy(entry: Entry): string {
+  if (isZip(entry)) return parse(entry.name).name;
+  return holdsFiles(entry) ? entry.name : "";
+}
+
+/** Returns the upload that a name from Moodle or Canvas describes; undefined for any other name. */
 function fromPlatform(entry: Entry): Upload | undefined {
   const found = (MOODLE.exec(entry.name) ?? (entry.list ? null : CANVAS.exec(entry.name)))?.groups;
   if (found === undefined) return undefined;
@@ -77,8 +84,7 @@ export async function uploadsIn(entries: readonly Entry[], depth = 0): Promise<U
   for (const entry of entries) {
     const known = fromPlatform(entry);
     const inner = known || depth > 1 ? undefined : await classIn(entry, entries.length === 1);
-    const student = isZip(entry) ? parse(entry.name).name : holdsFiles(entry) ? entry.name : "";
-    const own = known ?? { student, id: "", serial: 0, entry };
+    const own = known ?? { student: studentNamedBy(entry), id: "", serial: 0, entry };
     uploads.push(inner === undefined ? [own] : await uploadsIn(inner, depth + 1));
   }
   return uploads.flat();

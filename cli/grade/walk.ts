@@ -128,7 +128,7 @@ export class Walk {
     const text = fileText(await bytesOf(place.entry, FILE_MIB_MAX));
     const unknown = (reason: string) => ({ problem: `Not understood: '${path}'. ${reason}` });
     const isCode = CODE.test(name.toLowerCase());
-    const [, format] = !isCode && /"format"\s*:\s*"dynamo-(work|lesson)"/.exec(text) || [];
+    const format = isCode ? undefined : /"format"\s*:\s*"dynamo-(work|lesson)"/.exec(text)?.[1];
     if (format === "lesson") {
       return { lesson: lessonIn(text), ...unknown("It is a lesson: give it with --lessons.") };
     }

@@ -149,7 +149,10 @@ async function findPart(node: RunningNode, flags: NodeFlags, log: NodeLog): Prom
   const { join, peers, weight, zone } = flags;
   const options = { log, joinAttributes: { weight, zone } };
   try {
-    if (flags.admit && join !== undefined) return void await admit(node, { ...options, join });
+    if (flags.admit && join !== undefined) {
+      await admit(node, { ...options, join });
+      return;
+    }
     if (flags.admit && peers !== undefined && await admitThroughAny(node, options)) return;
   } catch (error) {
     await node.stop("prompt");
@@ -212,5 +215,6 @@ function fail(error: unknown): void {
   if (expected) logStartError(namingSources(error.message, given) + hints);
   else logDefect("Internal error, the node stops", error);
   const mayPass = error instanceof StartError ? error.mayPass : isSystemError(error);
-  exitAfterOutput(mayPass ? retryExitCode : expected ? EXIT_USAGE : EXIT_DEFECT);
+  if (mayPass) exitAfterOutput(retryExitCode);
+  else exitAfterOutput(expected ? EXIT_USAGE : EXIT_DEFECT);
 }

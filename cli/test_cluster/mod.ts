@@ -95,7 +95,7 @@ class LauncherChild {
   constructor(options: TestClusterOptions) {
     const program = programPath("cli/test_cluster/launcher_process.ts");
     const args = ["run", "-A", ...CACHED_ONLY, program, JSON.stringify(options)];
-    const child = this.child = spawn(IS_PACKAGE ? denoBinary() : process.execPath, args, {
+    const child = spawn(IS_PACKAGE ? denoBinary() : process.execPath, args, {
       // NODE_OPTIONS is cleared, as Deno obeys it too and would load the test runner's hooks into
       // every node.
       env: { ...process.env, NODE_OPTIONS: "", DENO_NO_UPDATE_CHECK: "1", NO_COLOR: "1" },
@@ -103,6 +103,7 @@ class LauncherChild {
       // and can delete the data.
       detached: process.platform !== "win32",
     });
+    this.child = child;
     let errors = "";
     child.stderr.on("data", (text) => errors += text);
     child.on("error", ({ message }) => errors += message);
@@ -115,8 +116,8 @@ class LauncherChild {
     });
     this.closed = new Promise((resolve) =>
       child.on("close", (code, signal) => {
-        const error = this.end ??= `The cluster's launcher ended (${signal ?? code}) ${errors}`
-          .trim();
+        this.end ??= `The cluster's launcher ended (${signal ?? code}) ${errors}`.trim();
+        const error = this.end;
         for (const [number, answer] of this.waiting) answer({ number, error });
         resolve();
       })

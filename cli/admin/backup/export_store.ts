@@ -62,9 +62,11 @@ async function exportRecords(
   const damagedRecords: NonNullable<Gaps["damagedRecords"]> = [];
   let lastWriteUs = 0;
   async function* windows(): AsyncGenerator<{ records: KeyVersions[]; done: number }> {
-    let [after, read]: [KeyPlace | null, number] = [null, 0];
+    let after: KeyPlace | null = null;
+    let read = 0;
     do {
-      const page = await store.scan({ limit: PAGE_RECORDS, ...after && { after } });
+      const from: { after?: KeyPlace } = after === null ? {} : { after };
+      const page = await store.scan({ limit: PAGE_RECORDS, ...from });
       damagedRecords.push(...page.unreadable.map(({ position, key }) => ({ position, key })));
       const records = page.records.map(({ record }) => record)
         .filter(({ siblings }) => siblings.length > 0);

@@ -135,7 +135,8 @@ export class ExportReader {
   ): AsyncGenerator<{ record: KeyVersions; length: number }[]> {
     // Without `ignoreBOM`, the decoder could strip a U+FEFF that is part of a key.
     const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
-    let [rest, bytes] = ["", 0];
+    let rest = "";
+    let bytes = 0;
     for await (const chunk of chunks) {
       if (this.lineNumber === 0 && rest === "") this.refuseOtherEncoding(chunk);
       const lines = decoder.decode(chunk, { stream: true }).split("\n");

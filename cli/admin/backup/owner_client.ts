@@ -99,8 +99,12 @@ export class OwnerClient {
       const versions = await ask(owner, own.map(({ record }) => record));
       if (versions instanceof ClusterError) return versions;
       own.forEach(({ record, copies, refusals }, i) => {
-        const [held, place] = [versions[i], `${owner.id} ${record.key}`];
-        if (held) return void copies.push(mended.has(place) ? [] : held);
+        const held = versions[i];
+        const place = `${owner.id} ${record.key}`;
+        if (held) {
+          copies.push(mended.has(place) ? [] : held);
+          return;
+        }
         refusals.set(owner.id, "it cannot read its record");
         if (mends) mended.add(place);
       });
@@ -207,7 +211,10 @@ export class OwnerClient {
       }
       const startedAtMs = performance.now();
       const failure = await call(member, own);
-      if (failure === null) return void this.silent.delete(id);
+      if (failure === null) {
+        this.silent.delete(id);
+        return;
+      }
       this.leaveOut(id, failure, performance.now() - startedAtMs);
       refuseAll(failure.message);
     }));

@@ -47,15 +47,17 @@ export class RangeChoice {
     this.chosen = new Set([...it.losses.lost.starts, ...isOutdated ? [] : this.doubtful]);
     // A range can come into doubt only if at least two owners' disks may be missing, and can be
     // lost only if all its owners' disks may be.
+    const disksForDoubt = isOutdated ? Infinity : W_MIN;
     const mayBeChosen = (range: RangeView): boolean =>
-      it.unsureOf(range).length >= Math.min(isOutdated ? Infinity : W_MIN, range.primaries.length);
+      it.unsureOf(range).length >= Math.min(disksForDoubt, range.primaries.length);
     this.counts.undecidedRanges =
       view.ranges.filter((range) => !this.chosen.has(range.start) && mayBeChosen(range)).length;
   }
 
   /** True if the key lies in a selected range. Any other key is counted as skipped. */
   takes(key: string): boolean {
-    const [{ ranges }, position] = [this.view, positionOf(key)];
+    const { ranges } = this.view;
+    const position = positionOf(key);
     // A position before the start of the first range belongs to the last range, which wraps around.
     const index = lastIndexWhere(ranges.length, (i) => (ranges[i] as RangeView).start <= position);
     const { start } = ranges.at(index) as RangeView;

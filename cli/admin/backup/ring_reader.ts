@@ -182,8 +182,8 @@ export class RingReader {
    * missing.
    */
   private merged(pages: readonly RecordPage[], end: bigint): KeyVersions[] {
-    const isInside = (position: Position) => end === RING || position < last;
     const last = toPosition(end);
+    const isInside = (position: Position) => end === RING || position < last;
     for (const [id, why] of this.absences(pages)) this.missed.set(id, why);
     const byKey = new Map<string, RecordPage["records"][number]>();
     for (const { node, records, damaged } of pages) {
@@ -254,10 +254,11 @@ function gapsIn(pages: readonly RecordPage[], from: bigint, end: bigint): Interv
  */
 function hasOtherCopy(pages: readonly RecordPage[], at: Position, key: string | null): boolean {
   const sound = pages.filter(({ damaged }) => damaged.every(({ position }) => position !== at));
-  return sound.some(({ complete }) =>
+  const hasCompleteOwner = sound.some(({ complete }) =>
     complete.some(({ start, end }) => isWithin(at, start, end))
-  ) &&
-    sound.some(({ records }) =>
-      records.some((record) => record.position === at && (key === null || record.key === key))
-    );
+  );
+  const hasReadableCopy = sound.some(({ records }) =>
+    records.some((record) => record.position === at && (key === null || record.key === key))
+  );
+  return hasCompleteOwner && hasReadableCopy;
 }
