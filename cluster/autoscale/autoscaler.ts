@@ -107,8 +107,8 @@ export class Autoscaler {
     this.change = (desired > nodes ? this.grow(members, desired) : this.shrink(members))
       .catch((error: Error) => {
         this.retryAtMs = performance.now() + RETRY_MS;
-        const { length } = this.cluster.nodes;
-        this.report(length, length, `The change to ${desired} nodes failed. ${error.message}`);
+        const size = this.cluster.nodes.length;
+        this.report(size, size, `The change to ${desired} nodes failed. ${error.message}`);
       })
       .finally(() => this.change = null);
   }

@@ -68,8 +68,9 @@ export function explain(error: NodeError, url: string, id?: string): ClusterErro
       : as("refused", ` is not a Dynamo node: it answers HTTP ${status}`);
   }
   if (status !== null) {
-    const kind = status === 400 ? "refused" : status < 500 ? "unfit" : "failed";
-    return as(kind, `${id === undefined ? " answers" : ""}: ${detail}`);
+    const text = `${id === undefined ? " answers" : ""}: ${detail}`;
+    if (status === 400) return as("refused", text);
+    return as(status < 500 ? "unfit" : "failed", text);
   }
   if (/ECONNREFUSED|connection refused/i.test(detail)) {
     return as("failed", " is down: the connection was refused");

@@ -38,7 +38,10 @@ export class DivergenceWatch {
    * nodes have trees to compare.
    */
   async look(nodes: readonly string[]): Promise<number | null> {
-    if (this.looksToSkip-- > 0) return this.last;
+    if (this.looksToSkip > 0) {
+      this.looksToSkip--;
+      return this.last;
+    }
     const trees = await this.treesOf(nodes, []);
     const roots = byPlace(trees, ({ ranges }) => ranges.map(([range, root]) => [range, root]));
     this.looksToSkip = Math.floor(hashesIn(trees) / HASHES_PER_LOOK);
@@ -54,7 +57,8 @@ export class DivergenceWatch {
     this.before = leaves;
     const isComparable = [...roots.values()].some(({ size }) => size > 1);
     const scale = differing.length / Math.max(1, sample.length);
-    return this.last = isComparable ? Math.round(lasting.length * scale) : null;
+    this.last = isComparable ? Math.round(lasting.length * scale) : null;
+    return this.last;
   }
 
   private async differingLeaves(

@@ -69,7 +69,10 @@ export class LagProbe {
       // After a stall, a sample is recorded for every probe that was due meanwhile, so that long
       // stalls are not underweighted.
       const lates: number[] = [];
-      do lates.push(Math.max(0, nowMs - dueMs - TIMER_MS)); while ((dueMs += APART_MS) <= nowMs);
+      do {
+        lates.push(Math.max(0, nowMs - dueMs - TIMER_MS));
+        dueMs += APART_MS;
+      } while (dueMs <= nowMs);
       if (this.isMeasuring()) this.probes.push(this.probe(nowMs, lates));
       this.probeAt(dueMs);
     }, Math.max(0, dueMs - performance.now()));
@@ -97,7 +100,8 @@ export class LagProbe {
 
 /** Returns the mean round trip from a client to a distant replica and back, in milliseconds. */
 function roundTripMs({ latency, clients, zones }: Scenario["network"]): number {
-  const [legs, random] = [parseLegs(latency), SeededRandom.from("round trip")];
+  const legs = parseLegs(latency);
+  const random = SeededRandom.from("round trip");
   const draws = LEGS.flatMap((leg) =>
     Array.from({ length: DRAWS }, () => legDelayMs(legs, leg, random, false))
   );

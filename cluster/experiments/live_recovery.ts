@@ -50,7 +50,8 @@ export class LiveRecovery {
     while (!signal.aborted) {
       // The pause comes before the poll, so that faults scheduled for time 0 have been applied.
       await delay(POLL_MS);
-      const [atUs, healedAtUs] = [nowUs(), this.healedAtUs];
+      const atUs = nowUs();
+      const { healedAtUs } = this;
       if (timer.advance(atUs, healedAtUs)) {
         // A failed poll counts as a change in progress, as a node that does not answer is being
         // started or stopped.

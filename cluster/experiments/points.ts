@@ -45,7 +45,9 @@ export async function computePoints(
   const { signal } = options;
   const runner: PointRunner = async (index, onProgress) => {
     const lag: Row[] = [];
-    const onLag = (each: Lag): void => void lag.push({ point: index, ...each });
+    const onLag = (each: Lag): void => {
+      lag.push({ point: index, ...each });
+    };
     const processes = {
       launch: clusterLauncher(signal, onLag),
       runScenario: scenarioRunner(onLag),

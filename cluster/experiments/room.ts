@@ -24,7 +24,8 @@ export function roomFor(prepared: Prepared, points: readonly number[], cores: nu
   const { engine, experiment: { runs }, runCount } = prepared;
   const memory = engine === "simulated" && runs !== undefined ? runs.memory(points) : [];
   // This thread's heap limit is used, as each worker gets a heap of the same size.
-  const [heapBytes, totalBytes] = [getHeapStatistics().heap_size_limit, memoryOfProcess()];
+  const heapBytes = getHeapStatistics().heap_size_limit;
+  const totalBytes = memoryOfProcess();
   const workers = workersThatFit(memory, Math.min(cores, points.length * runCount), totalBytes);
   const utmostBytes = Math.max(heapBytes, withSwap(totalBytes));
   return {

@@ -153,7 +153,8 @@ export class FaultApplier {
     const results = await Promise.allSettled(this.cluster.nodes.map(({ id }) => {
       const progress = this.progressOf(id);
       const takeSteps = () => this.takeSteps(id, progress);
-      return progress.steps = progress.steps.then(takeSteps, takeSteps);
+      progress.steps = progress.steps.then(takeSteps, takeSteps);
+      return progress.steps;
     }));
     this.callsOpen--;
     const failures = results.flatMap((each) => "reason" in each ? [each.reason.message] : []);
@@ -205,9 +206,12 @@ export class FaultApplier {
     const faults = requestFor(id, this.active, this.options.disk);
     const request = this.bandwidth === null ? faults : { ...faults, ...this.bandwidth };
     const json = JSON.stringify(request);
-    if (json === (progress.injected?.pid === pid ? progress.injected.json : "null")) return null;
+    const injectedJson = progress.injected?.pid === pid ? progress.injected.json : "null";
+    if (json === injectedJson) return null;
     return this.cluster.setFaults(id, request).then(
-      () => void (progress.injected = { pid, json }),
+      () => {
+        progress.injected = { pid, json };
+      },
       (error) => {
         // An error is ignored if the process has ended meanwhile, as it then needs no faults.
         if (this.find(id)?.pid === pid) throw error;

@@ -181,7 +181,8 @@ export class ClusterDirectory {
 
   /** Stores the member list, which tells a later launcher which nodes to start. */
   async writeMemberList(memberList: MemberList): Promise<void> {
-    const [path, draft] = [join(this.path, MEMBER_LIST), join(this.path, MEMBER_LIST_DRAFT)];
+    const path = join(this.path, MEMBER_LIST);
+    const draft = join(this.path, MEMBER_LIST_DRAFT);
     await writeAtomically(path, draft, memberList);
   }
 

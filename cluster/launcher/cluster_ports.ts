@@ -65,7 +65,8 @@ export async function requireFree(ports: readonly number[]): Promise<void> {
   const taken = await takenPorts(HOST, ports);
   if (taken.length === 0) return;
   const list = taken.map(({ port, reason }) => `\n  port ${port} is taken by ${reason}`).join("");
-  const [first, last] = [ports[0], ports.at(-1)];
+  const first = ports[0];
+  const last = ports.at(-1);
   const where = first === last ? `a node on port ${first}` : `nodes on ports ${first} to ${last}`;
   throw new LaunchError(
     "refused",

@@ -146,6 +146,7 @@ export class StoredMemberList {
       await this.write(changed);
       this.current = changed;
     };
-    return this.last = this.last.then(apply, apply);
+    this.last = this.last.then(apply, apply);
+    return this.last;
   }
 }

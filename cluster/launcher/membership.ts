@@ -384,11 +384,8 @@ export class MembershipChanges {
   private async wasCommitted(error: unknown, { act, comes, goes }: ChangePlan): Promise<boolean> {
     if (!(error instanceof ClusterError) || error.isRefusal) return false;
     const changed = comes ?? goes as NodeId;
-    const wanted: MemberStatus = comes !== null
-      ? "member"
-      : act === "leave"
-      ? "leaving"
-      : "removed";
+    const departedStatus: MemberStatus = act === "leave" ? "leaving" : "removed";
+    const wanted: MemberStatus = comes !== null ? "member" : departedStatus;
     return (await this.client.memberStatusesAt(this.running(), changed)).includes(wanted);
   }
 

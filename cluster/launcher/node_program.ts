@@ -90,9 +90,10 @@ async function bundle(project: string): Promise<void> {
   });
   // The main file is written last, as it imports the others. Files of older bundles stay, as
   // running nodes may still load them.
-  const scripts = outputFiles.filter((file) => !isMap(file))
-    .toSorted((a, b) => Number(a.path === program) - Number(b.path === program));
-  for (const script of scripts) {
+  const scripts = outputFiles.filter((file) => !isMap(file));
+  const main = scripts.filter(({ path }) => path === program);
+  const chunks = scripts.filter(({ path }) => path !== program);
+  for (const script of [...chunks, ...main]) {
     const header = script.path === program ? `// ${JSON.stringify(sources)}\n` : "";
     await replaceFile(script.path, header + script.text());
   }

@@ -17,7 +17,8 @@ let fetching: Promise<void> | undefined;
  * to do.
  */
 export function fetchPackages(): Promise<void> {
-  return fetching ??= runFetch().finally(() => fetching = undefined);
+  fetching ??= runFetch().finally(() => fetching = undefined);
+  return fetching;
 }
 
 async function runFetch(): Promise<void> {

@@ -261,9 +261,10 @@ export class RunningCluster {
 
   /** Ends every node and removes a temporary directory. A second call waits for the first. */
   close(): Promise<void> {
-    return this.closing ??= this.changes.close()
+    this.closing ??= this.changes.close()
       .then(() => this.endAll("SIGTERM"))
       .then(() => this.directory.close());
+    return this.closing;
   }
 
   /**

@@ -126,7 +126,7 @@ export class ScenarioClients {
   }
 
   private async carryOut(client: number, planned: PlannedOperation): Promise<void> {
-    const { act, key, contextOf } = planned;
+    const { act, key } = planned;
     if (act === "list") {
       this.listingsSkipped++;
       return;
@@ -134,11 +134,8 @@ export class ScenarioClients {
     this.keys.add(key);
     const isUpdate = act === "update";
     if (!isUpdate && act !== "get") {
-      const seen = act === "put-with-context" || act === "delete"
-        ? contextOf === undefined
-          ? this.seen[this.drawing.keeperOf(client)]?.get(key)
-          : this.returned.get(contextOf)
-        : undefined;
+      const sendsContext = act === "put-with-context" || act === "delete";
+      const seen = sendsContext ? this.contextFor(client, planned) : undefined;
       await this.send(client, planned, act.startsWith("delete") ? "delete" : "put", seen);
       return;
     }
@@ -151,6 +148,12 @@ export class ScenarioClients {
       const context = hasSeen ? this.seen[this.drawing.keeperOf(client)]?.get(key) : undefined;
       await this.send(client, { ...planned, node: read.node }, "put", context);
     }
+  }
+
+  /** Returns the context that a write sends: that of the operation it names, or the client's last. */
+  private contextFor(client: number, { key, contextOf }: PlannedOperation): Seen | undefined {
+    if (contextOf !== undefined) return this.returned.get(contextOf);
+    return this.seen[this.drawing.keeperOf(client)]?.get(key);
   }
 
   private async send(

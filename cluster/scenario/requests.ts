@@ -52,6 +52,8 @@ const OPTIONS: Readonly<Record<RequestKind, readonly (keyof RequestOptions)[]>> 
   delete: ["r", "pr", "w", "pw", "sloppy", "timeoutMs"],
 };
 
+const HTTP_METHODS = { get: "GET", put: "PUT", delete: "DELETE" } as const;
+
 /**
  * The fields of a `NodeProcess` that are needed to reach a node, and to tell whether it was down.
  */
@@ -66,11 +68,10 @@ export function clientDelays(
   { network, nodes, spares, workload }: Scenario,
   random: SeededRandom,
 ): ClientDelays {
-  const [usual, zones] = [parseDistribution(network.clients), new ZoneLatency(network.zones)];
-  const zoneOf = new Map([...nodes, ...spares].map(({ id, zone }) => [id, zone])).set(
-    CLIENTS,
-    workload.zone,
-  );
+  const usual = parseDistribution(network.clients);
+  const zones = new ZoneLatency(network.zones);
+  const zoneOf = new Map([...nodes, ...spares].map(({ id, zone }) => [id, zone]));
+  zoneOf.set(CLIENTS, workload.zone);
   return (from, to) => (zones.between(zoneOf.get(from), zoneOf.get(to)) ?? usual).sample(random);
 }
 
@@ -157,7 +158,7 @@ export class RestSender implements RequestSender {
     }
     const path = `/kv/${encodeURIComponent(key)}${query.size === 0 ? "" : `?${query}`}`;
     const answer = await attemptHttp(fetch, {
-      method: kind === "get" ? "GET" : kind === "put" ? "PUT" : "DELETE",
+      method: HTTP_METHODS[kind],
       url: `${this.processOf(node).url}${path}`,
       headers,
       body: kind === "get" ? undefined : value,

@@ -223,7 +223,8 @@ async function carryOut(
     // verdict always waits.
     const isCalm = meter !== undefined && scenario.faults.length === 0 &&
       clients.history.operations.every(({ outcome }) => outcome === "ok");
-    await Promise.all([isCalm || settled(scenario, clients.history), meter?.afterFaults()]);
+    const drained = isCalm ? undefined : settled(scenario, clients.history);
+    await Promise.all([drained, meter?.afterFaults()]);
     const isAtRest = () => faults.isAtRest;
     const moved = () => untilSettled(view, isAtRest, scenario.convergeWithinMs, ended.signal);
     // The transfers and the convergence share one time limit, so convergence gets what this wait
@@ -337,7 +338,8 @@ function figuresOf({ name, seed }: Scenario, { operations }: History) {
   const total = zero();
   const byKind: Record<string, OutcomeCounts & ReturnType<typeof zero>> = {};
   for (const { kind, outcome } of operations) {
-    const counts = byKind[kind] ??= zero();
+    const counts = byKind[kind] ?? zero();
+    byKind[kind] = counts;
     const ended = outcome === "pending" ? "indeterminate" : outcome;
     counts[ended]++;
     total[ended]++;

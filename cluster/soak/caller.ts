@@ -39,7 +39,10 @@ export class Caller {
   ): Promise<T> {
     const { meter, multiplex } = this.options;
     if (multiplex) {
-      await (this.gathered ??= delay(GATHER_MS).then(() => void (this.gathered = null)));
+      this.gathered ??= delay(GATHER_MS).then(() => {
+        this.gathered = null;
+      });
+      await this.gathered;
     }
     return await meter.request(kind, () => call(this.client));
   }

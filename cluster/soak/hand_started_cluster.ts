@@ -251,7 +251,8 @@ function flagsOf(settings: object): string[] {
   return Object.entries(settings).flatMap(([name, value]) => {
     const flag = flagOf(name);
     if (value === false) return [name === "sloppy" ? "--strict" : flag.replace("--", "--no-")];
-    return value === undefined ? [] : value === true ? [flag] : [flag, `${value}`];
+    if (value === undefined) return [];
+    return value === true ? [flag] : [flag, `${value}`];
   });
 }
 

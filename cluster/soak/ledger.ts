@@ -62,9 +62,7 @@ export class Ledger {
    */
   begin(key: string, element: string): void {
     this.counts.puts++;
-    let elements = this.keys.get(key);
-    if (elements === undefined) this.keys.set(key, elements = new Map());
-    elements.set(element, null);
+    this.keys.getOrInsertComputed(key, () => new Map()).set(element, null);
   }
 
   end(key: string, element: string, result: PutResult): void {

@@ -82,8 +82,13 @@ export class Nemesis {
   private next(): FaultAct {
     if (this.deck.length === 0) {
       this.deck = shuffled(this.options.acts, this.options.random);
-      const [join, leave] = [this.deck.indexOf("join"), this.deck.indexOf("leave")];
-      if (leave > join) [this.deck[join], this.deck[leave]] = ["leave", "join"];
+      const join = this.deck.indexOf("join");
+      const leave = this.deck.indexOf("leave");
+      // Acts are taken from the end of the deck, so `join` needs the higher index.
+      if (leave > join) {
+        this.deck[join] = "leave";
+        this.deck[leave] = "join";
+      }
     }
     return this.deck.pop() as FaultAct;
   }
@@ -196,8 +201,10 @@ export class Nemesis {
    * soak ends.
    */
   private async untilRepaired(signal: AbortSignal): Promise<boolean> {
-    this.isDamaged &&= !await untilRedundant(this.options.view, REPAIR_MS_MAX, signal);
-    return !this.isDamaged;
+    if (!this.isDamaged) return true;
+    const isRepaired = await untilRedundant(this.options.view, REPAIR_MS_MAX, signal);
+    this.isDamaged = !isRepaired;
+    return isRepaired;
   }
 
   private async during(

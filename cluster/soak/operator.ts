@@ -123,7 +123,9 @@ export class Operator {
       // The act alternates between all owners of the key and all but one. At least one member keeps
       // its disk, so that the emptied nodes find their cluster again.
       const owners = await view.primaries(UNMOUNTED_KEY);
-      const count = Math.min(owners.length - this.unmountings++ % 2, drawn.length - 1);
+      const ownersKept = this.unmountings % 2;
+      this.unmountings++;
+      const count = Math.min(owners.length - ownersKept, drawn.length - 1);
       return drawn.filter(({ id }) => owners.includes(id)).slice(0, count);
     }
     // These acts need the founder: a separate cluster gets the same ring only if it is created with
