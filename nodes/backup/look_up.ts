@@ -1,19 +1,22 @@
-/** Tells an import which versions this node has of some keys. */
+/** Tells `admin import` which versions of some keys this node holds. */
 import { positionOf } from "../../lib/dynamo/ring/position.ts";
 import type { Siblings } from "../../lib/dynamo/versions/versions.ts";
 import type { NodeService } from "../host/node_service.ts";
 import { StorageError } from "../storage/storage.ts";
 import { type HeldVersions, withDigests } from "./messages.ts";
 
-/** Throws {@link StorageError} if the disk fails. */
+/**
+ * Returns each key's versions with digests as values. Throws {@link StorageError} if the disk
+ * fails.
+ */
 export async function lookUp(
   { host, store, boot }: NodeService,
   keys: readonly string[],
 ): Promise<HeldVersions> {
-  // Under `buffered` durability a write is acknowledged before it is on the disk.
+  // Wait for pending writes: with `buffered` durability, they are acknowledged before being stored.
   await host.diskWritten();
   const versions: (Siblings | null)[] = [];
-  // Records may be large, so only one is in memory at a time.
+  // Records may be large, so they are loaded one at a time.
   for (const key of keys) {
     try {
       versions.push(withDigests((await store.load(key, positionOf(key)))?.siblings ?? []));

@@ -1,14 +1,16 @@
 /**
- * Merges imported records into this node's own, as if a peer had sent them. Versions keep their dots, so
- * a second merge changes nothing. No node issues such a dot again: an actor names one start of one data
- * directory, and within that start its counters only go up.
+ * Merges imported records into this node's own, as if a peer had sent them.
+ *
+ * Versions keep their dots, so merging them a second time changes nothing. No node issues an
+ * imported dot again, because an actor names one start of one data directory, and its counters only
+ * go up.
  */
 import { withEra } from "../../lib/dynamo/repair/era.ts";
 import type { DynamoError } from "../../lib/dynamo/types/errors.ts";
 import type { NodeService } from "../host/node_service.ts";
 import type { KeyVersions, MergeOutcome } from "./messages.ts";
 
-/** Resolves when each record is on the disk or refused. */
+/** Merges the records, and resolves when each one is on disk or has been refused. */
 export async function mergeRecords(
   service: NodeService,
   records: readonly KeyVersions[],

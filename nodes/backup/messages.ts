@@ -1,4 +1,4 @@
-/** What `admin export` and `admin import` exchange with a node. */
+/** The types that `admin export` and `admin import` exchange with a node, and their checks. */
 import { createHash } from "node:crypto";
 import { validateKey, validateValue } from "../../lib/dynamo/requests/request_options.ts";
 import type { Siblings } from "../../lib/dynamo/versions/versions.ts";
@@ -6,7 +6,7 @@ import type { Shape } from "../../lib/node_api/routes.ts";
 import { fits, type Invalid, isObject, validate } from "../codec/guards.ts";
 import { KEY, SIBLINGS } from "../codec/record_guards.ts";
 
-/** What one node holds in a part of the ring, as an owner or for others. */
+/** One page of the records that a node holds in a part of the ring, as an owner or a stand-in. */
 export type RecordPage = Shape<"RecordPage">;
 
 /** A key with all its versions, tombstones included. */
@@ -14,10 +14,10 @@ export type KeyVersions = Omit<RecordPage["records"][number], "position">;
 
 export type KnownMember = RecordPage["members"][number];
 
-/** The outcome of a batch. Every record that is not listed is on the node's disk. */
+/** The result of importing a batch. It lists the refused records; all others are on disk. */
 export type MergeOutcome = Shape<"MergeOutcome">;
 
-/** A node's versions of the keys that it was asked for, {@link withDigests}. */
+/** A node's versions of the keys that it was asked for, with digests in place of the values. */
 export type HeldVersions = Shape<"HeldVersions">;
 
 /** Replaces each value by its SHA-256, so that values can be compared without sending them. */
@@ -29,7 +29,7 @@ export function withDigests(siblings: Siblings): Siblings {
   );
 }
 
-/** What is wrong with a record from a file or a request; null if it is valid. */
+/** Returns what is wrong with a record from a backup file or a request, or null if it is valid. */
 export function validateKeyVersions(given: unknown): Invalid {
   if (!isObject(given) || !fits(KEY, given["key"])) return "a record must have a key, as a string";
   const invalid = validateKey(given["key"]) ?? validate(SIBLINGS, given["siblings"], "siblings");

@@ -1,4 +1,6 @@
-/** Reads a part of the ring from this node's disk, with all that an export needs to judge it. */
+/**
+ * Reads one page of an export from this node's disk, with the facts that tell if it is complete.
+ */
 import { type Interval, isWithin } from "../../lib/dynamo/ring/ownership.ts";
 import { type Position, positionAfter } from "../../lib/dynamo/ring/position.ts";
 import type { NodeApi } from "../../lib/node_api/routes.ts";
@@ -7,21 +9,22 @@ import { ProblemError } from "../http/problems.ts";
 import type { RecordStore } from "../storage/storage.ts";
 import type { RecordPage } from "./messages.ts";
 
-/** Clients wait while a page is made, so it is small. */
+/** The most records and bytes in one scan. It is small, because clients wait during a scan. */
 const PAGE_LIMITS = { limit: 2_000, bytesMax: 1_048_576 };
 const ZERO = "0".repeat(32);
 
 type Contents = Pick<RecordPage, "records" | "damaged" | "end">;
 
-/** Without `since`, the page has no records: it gives the first mark. */
+/** Reads a page of records. Without `since`, the page has no records and only supplies a `mark`. */
 export async function readPage(
   service: NodeService,
   { from = ZERO, to = ZERO, since }: NodeApi["GET /backup/records"]["query"],
 ): Promise<RecordPage> {
   const { replica, host, store, boot } = service;
-  // Under `buffered` durability a write is acknowledged before it is on the disk.
+  // Wait for pending writes: with `buffered` durability, they are acknowledged before being stored.
   await host.diskWritten();
-  // A range that is complete only by the end of the scan may have been filled behind it.
+  // Only ranges that are complete before the scan count. A range that completes during it may have
+  // received records in a part that was already scanned.
   const completeBefore = new Set(replica.completeRanges.map(nameOf));
   const recovering = replica.recovery.status !== "settled";
   const contents = since === undefined
@@ -33,7 +36,8 @@ export async function readPage(
   const { era } = replica.membership;
   const life = `${boot.dataId}.${boot.incarnation}.${boot.bootNumber}`;
   const [markedLife, markedEra, markedCount] = since?.split("~") ?? [];
-  // Within three eras a clock may be shortened, and then no longer supersedes what was read before.
+  // A mark expires after two eras. Within three, reaping may shorten a clock, which then would not
+  // supersede the versions that the export read earlier.
   const isRecent = markedLife === life && era <= Number(markedEra) + 1;
   const removed = isRecent ? host.removals.since(Number(markedCount)) : null;
   return {
@@ -54,7 +58,10 @@ export async function readPage(
 
 const nameOf = ({ start, end }: Interval) => start + end;
 
-/** A page ends between two positions, so that the pages of different nodes can be cut alike. */
+/**
+ * Scans one page. It includes every key at its last position, so that the pages of different nodes
+ * can be cut at the same place.
+ */
 async function scan(store: RecordStore, from: Position, to: Position): Promise<Contents> {
   let page = await store.scan({ from, ...to === ZERO ? {} : { to }, ...PAGE_LIMITS });
   const pages = [page];

@@ -1,10 +1,10 @@
 /**
- * The initial configuration of a cluster of local processes. It is made once, stored in `cluster.json`,
- * and read again when the cluster is restarted on the same directory.
+ * The initial configuration of a cluster of local processes. It is made once, stored in
+ * `cluster.json`, and read again when the cluster is restarted on the same directory.
  *
- * Its fixed part never changes (name, N, partitioning, Q, tokens, mode, members with their weights and
- * zones, the ring), because it determines where the objects are stored. Defaults such as R, W and
- * timeouts, and the members' addresses, can change at every start. The data ids of the members'
+ * Its fixed part never changes (name, N, partitioning, Q, tokens, mode, members with their weights
+ * and zones, the ring), because it determines where keys are stored. Defaults such as R, W and
+ * timeouts, and the members' addresses, can change at every start. The ids of the members' data
  * directories are assigned here too; see `assigned_identity.ts`.
  */
 import { closest } from "fastest-levenshtein";
@@ -29,19 +29,19 @@ import { ID } from "../codec/record_guards.ts";
 import { drawDataId } from "../storage/disk/assigned_identity.ts";
 import { defaultRingSeed } from "../system/ring_seed.ts";
 
-/** The options of a new or restarted cluster. Omitted ones have a default or the stored value. */
+/** The options of a new or restarted cluster. An omitted one takes its stored value or default. */
 export interface InitialConfigOptions {
   readonly nodes?: number;
   readonly config?: Partial<ClusterConfig>;
-  /** Relative capacities, one for each node in order of ids. Default: 1 for each. */
+  /** The relative capacity of each node, in the order of their ids. Default: 1 for each. */
   readonly weights?: readonly number[];
-  /** One for each node; the replicas of a key are placed in different zones. */
+  /** The zone of each node. The replicas of a key are placed in different zones. */
   readonly zones?: readonly string[];
   /** A latency spec (`lib/random/latency.ts`) for the messages between nodes. */
   readonly latency?: string;
-  /** The seed of the ring's tokens. Default: random. */
+  /** The seed from which the ring's tokens are drawn. Default: random. */
   readonly seed?: number | string;
-  /** A ring from elsewhere, with its members, in place of weights, zones and seed. */
+  /** An existing ring with its members, to be used instead of `weights`, `zones` and `seed`. */
   readonly drawn?: { readonly members: readonly RingMember[]; readonly ring: RingState };
 }
 
@@ -58,12 +58,12 @@ export function makeInitialConfig(
 ): InitialClusterConfig {
   const config = clusterConfig({
     ...options.config,
-    // Random, so that two clusters on one machine have different names.
+    // The default name is random, so that two clusters on one machine have different names.
     cluster: options.config?.cluster ?? `dynamo-${crypto.randomUUID().slice(0, 6)}`,
   });
   const { drawn } = options;
   if (drawn !== undefined) {
-    // Other fields of these members, such as data ids, do not apply to the new directories.
+    // Copy only id, weight and zone. The members' old URLs and data ids do not apply here.
     const members = drawn.members.map(({ id, weight, zone }, i) => ({
       id,
       url: urls[i] as string,
@@ -80,8 +80,9 @@ export function makeInitialConfig(
 }
 
 /**
- * The stored configuration, updated for this start: members at `urls`, and the given values for what
- * may change. Throws {@link ConfigError} if `options` differ from the fixed part.
+ * Returns the stored configuration, updated for this start with the members' `urls` and the given
+ * values of the settings that may change. Throws {@link ConfigError} if `options` contradict the
+ * fixed part.
  */
 export function reopenedConfig(
   stored: InitialClusterConfig,
@@ -155,21 +156,21 @@ function membersOf(options: InitialConfigOptions, urls: readonly string[]): Memb
   });
 }
 
-/** Throws {@link ConfigError} unless there is a valid weight for each node, or no list. */
+/** Throws {@link ConfigError} unless the list is absent, or has a valid weight for each node. */
 export function requireWeights(weights: readonly number[] | undefined, nodes: number): void {
   if (weights === undefined) return;
   requireOneEach("weights", weights, nodes);
   for (const weight of weights) requireWeight(weight);
 }
 
-/** Throws {@link ConfigError} unless there is a valid zone for each node, or no list. */
+/** Throws {@link ConfigError} unless the list is absent, or has a valid zone for each node. */
 export function requireZones(zones: readonly string[] | undefined, nodes: number): void {
   if (zones === undefined) return;
   requireOneEach("zones", zones, nodes);
   for (const zone of zones) requireZone(zone);
 }
 
-/** The weight, if it is valid. Throws {@link ConfigError}. */
+/** Returns the weight, or throws {@link ConfigError} if it is not a number in the allowed range. */
 function requireWeight(weight: unknown): number {
   if (typeof weight === "number" && weight > 0 && weight <= WEIGHT_MAX) return weight;
   throw new ConfigError(
@@ -179,7 +180,7 @@ function requireWeight(weight: unknown): number {
   );
 }
 
-/** The zone, if it is valid. Throws {@link ConfigError}. */
+/** Returns the zone, or throws {@link ConfigError} if it is not a valid name. */
 function requireZone(zone: unknown): string {
   if (typeof zone === "string" && NAME_PATTERN.test(zone)) return zone;
   throw new ConfigError(`a zone must be ${NAME_RULE}: current value is '${zone}'`);
@@ -214,7 +215,7 @@ function withSettings(json: InitialClusterConfig): InitialClusterConfig {
   return { config: clusterConfig(config), members, ring };
 }
 
-/** The JSON as it is written, if it has the three parts. Its settings are not checked yet. */
+/** Parses the JSON, and checks that it has `config`, `members` and `ring`, but not its settings. */
 function parseOutline(text: string, path: string): InitialClusterConfig {
   const refuse = (reason: string): never => {
     throw new ConfigError(`${path} is not a cluster's initial configuration: ${reason}`);
@@ -244,8 +245,9 @@ function parseOutline(text: string, path: string): InitialClusterConfig {
 }
 
 /**
- * Parses a file that a person may have written. Unlike a newer peer's answer, it must have no unknown
- * key: a misspelt setting would keep its default in silence. Throws {@link ConfigError}.
+ * Parses an initial configuration that a person may have written. Unknown keys are refused, unlike
+ * in a newer peer's answer, because a misspelt setting would silently keep its default. Throws
+ * {@link ConfigError}.
  */
 export function parseInitialConfigFile(text: string, path: string): InitialClusterConfig {
   const json = parseOutline(text.replace(/^\ufeff/, ""), path);

@@ -1,4 +1,6 @@
-/** The flags of a node, each with its meaning and the parser of its value, and the help. */
+/**
+ * The table of a node's flags, each with its description and its parser, and the text of `--help`.
+ */
 import { Command, InvalidArgumentError, Option } from "commander";
 import { LOSS_MAX } from "../../lib/config/cluster_fits.ts";
 import { CONFIG_SETTINGS, flagOf, LAUNCH_ABOUT } from "../../lib/config/cluster_settings.ts";
@@ -28,10 +30,10 @@ import { parsePeers } from "./peer_list.ts";
 
 export const ID_DEFAULT = "n1";
 
-/** An option whose parser gives a `T`. */
+/** A Commander option whose parser returns a `T`. */
 export type Flag<T> = Option & { readonly valueType?: T };
 
-/** Without a parser, the value is the given text. */
+/** Defines a flag. Without `parse`, the flag's value is the given text. */
 function flag<T = string>(syntax: string, about: string, parse?: (text: string) => T): Flag<T> {
   return parse ? new Option(syntax, about).argParser(parse) : new Option(syntax, about);
 }
@@ -47,7 +49,10 @@ function refuse(requirement: string): never {
 const isTrue = (text: string): boolean => text === "true";
 const name = (text: string): string => NAME_PATTERN.test(text) ? text : refuse(NAME_RULE);
 
-/** SQLite would read `file:` as a URI, and keep the data elsewhere than its lock, or only in memory. */
+/**
+ * Parses `--kv`. SQLite would read a `file:` URL as a URI, and store the data in a different place
+ * than its lock, or only in memory.
+ */
 const location = (text: string): string =>
   text.startsWith("file:") ? refuse("a path, not a file: URL") : text;
 
@@ -61,7 +66,7 @@ const weight = (text: string): number =>
     ? Number(text)
     : refuse(`a number above 0, at most ${WEIGHT_MAX}`);
 
-/** The flags that are not settings of the cluster. */
+/** The flags that configure this node itself, as opposed to the cluster's settings. */
 export const FLAGS = {
   id: flag("--id <id>", `the node's id in the cluster ${usual(ID_DEFAULT)}`, name),
   host: flag(
@@ -156,14 +161,14 @@ export const FLAGS = {
 
 const CLUSTER_DEFAULT = clusterConfig().cluster;
 const QUORUM_DEFAULT = "2, or 1 if N is 1";
-/** A node that founds a cluster alone keeps one copy, unless it is told otherwise. */
+/** The defaults that `--help` shows for N, R and W. A node that founds a cluster alone has N=1. */
 const OWN_DEFAULTS: Readonly<Record<string, string>> = {
   n: "3 with --peers, otherwise 1",
   r: QUORUM_DEFAULT,
   w: QUORUM_DEFAULT,
 };
 
-/** The flags of the cluster's settings. The `attributeName` of each is the setting's name. */
+/** The flags for the cluster's settings. Each flag's `attributeName` is the setting's name. */
 export const SETTINGS: readonly Option[] = [
   flag("--cluster <name>", `the cluster's name ${usual(CLUSTER_DEFAULT)}`, name),
   ...CONFIG_SETTINGS.map((setting) =>
@@ -171,7 +176,7 @@ export const SETTINGS: readonly Option[] = [
   ),
 ];
 
-/** Other names of flags, each with the flag that it stands for. A switch among them means `false`. */
+/** Maps each alias to its main flag. An alias without a value sets that flag to `false`. */
 export const ALIASES: ReadonlyMap<Option, string> = new Map([
   [flag("--name <name>", "the same as --cluster"), "--cluster"],
   ...CONFIG_SETTINGS.filter(({ input }) => input.kind === "flag").map(({ name }) => {

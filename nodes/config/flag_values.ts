@@ -11,7 +11,7 @@ import type { ZoneSpecs } from "../../lib/random/zone_latency.ts";
 import { Fields } from "../../lib/config/fields.ts";
 import { readZones } from "../../lib/config/zones.ts";
 
-/** Parses a flag's value as a whole number within bounds. */
+/** Returns a parser for a flag whose value is a whole number from `min` to `max`. */
 export function integer(min: number, max: number): (text: string) => number {
   return (text) => {
     const value = wholeNumberIn(text.replace(/^\+/, ""), min, max);
@@ -20,7 +20,7 @@ export function integer(min: number, max: number): (text: string) => number {
   };
 }
 
-/** Parses a flag's value as a number within bounds. */
+/** Returns a parser for a flag whose value is any number from `min` to `max`. */
 export function decimal(min: number, max: number): (text: string) => number {
   return (text) => {
     const value = text.trim() === "" ? NaN : Number(text);
@@ -29,7 +29,7 @@ export function decimal(min: number, max: number): (text: string) => number {
   };
 }
 
-/** Lets a parser of ms take a time with a unit, such as `2s`. */
+/** Wraps a parser of milliseconds, so that it also accepts a time with a unit, such as `2s`. */
 export function timed(parse: (text: string) => number): (text: string) => number {
   return (text) => {
     try {
@@ -71,7 +71,7 @@ export function origin(text: string): string {
 
 export const usual = (value: string | number | boolean): string => `(default: ${value})`;
 
-/** The flag of a setting. Its help has the setting's meaning and default. */
+/** Returns the flag for a cluster setting, with the setting's description and default as help. */
 export function settingOption(
   { name, about, unit, input, default: value, otherwise }: ClusterSetting,
 ): Option {

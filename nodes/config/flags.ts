@@ -12,22 +12,22 @@ type Values = {
     : never;
 };
 
-/** What is undefined was not given: the node's disk or a default decides. */
+/** A node's parsed flags. An undefined one was not given, so the disk or a default decides. */
 export interface NodeFlags extends Omit<Values, "noAdmit" | "allowOrigin"> {
   readonly kv: string;
-  /** Whether a node that is not a member joins by itself. */
+  /** True if a node that is not a member joins by itself, and false with `--no-admit`. */
   readonly admit: boolean;
   readonly allowOrigins: readonly string[];
-  /** The given part of the cluster's configuration. */
+  /** The cluster settings that were given as flags or variables. */
   readonly config: Partial<ClusterConfig>;
 }
 
-/** The flags of a command line alone, without variables. */
+/** Parses the flags of a command line, ignoring environment variables. */
 export function readFlags(args: readonly string[]): NodeFlags {
   return parseFlags(givenFlags(args));
 }
 
-/** Throws a {@link ConfigError} that names the flag, its value and what is allowed. */
+/** Parses and checks the given flags. Throws a {@link ConfigError} that says what is allowed. */
 export function parseFlags(given: GivenFlags): NodeFlags {
   const { noAdmit, allowOrigin: _, ...values } = Object.fromEntries(
     Object.entries(FLAGS).map(([name, option]) => [name, lastValue(given, option)]),
@@ -42,7 +42,8 @@ export function parseFlags(given: GivenFlags): NodeFlags {
   if ((cert === undefined) !== (key === undefined)) {
     throw new ConfigError("--cert and --key must be given together: one of them is missing");
   }
-  // Applications use this name for the node that they call. The flag may differ, for a member that moves.
+  // Applications often set DYNAMO_URL to the node that they call, so a mismatch is likely a
+  // mistake. The flag `--url` may differ from the list, for a member that moves.
   const listed = peers?.find((peer) => peer.id === id)?.url;
   if (given.get("--url")?.source === "DYNAMO_URL" && listed !== undefined && listed !== url) {
     throw new ConfigError(
@@ -61,7 +62,7 @@ export function parseFlags(given: GivenFlags): NodeFlags {
   };
 }
 
-/** The settings that are given. `clusterConfig` checks how they fit together. */
+/** Returns the cluster settings that were given. `clusterConfig` later checks that they agree. */
 function configIn(given: GivenFlags): Partial<ClusterConfig> {
   return Object.fromEntries(SETTINGS.flatMap((option) => {
     const value = lastValue(given, option);

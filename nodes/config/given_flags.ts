@@ -1,6 +1,6 @@
 /**
- * Collects the texts that a node's command line and environment give for its flags. Each flag has a
- * variable: `--secret-file` is `DYNAMO_SECRET_FILE`.
+ * Collects the unparsed values of a node's flags from its command line and environment. Each flag
+ * has a variable: for `--secret-file` it is `DYNAMO_SECRET_FILE`.
  */
 import { Command, Option } from "commander";
 import { flagOf } from "../../lib/config/cluster_settings.ts";
@@ -8,23 +8,29 @@ import { ConfigError } from "../../lib/dynamo/types/config.ts";
 import { items } from "../../lib/text/list.ts";
 import { ALIASES, OPTIONS } from "./flag_table.ts";
 
-/** The value of a variable; undefined if it is not set. */
+/** Returns the value of an environment variable, or undefined if it is not set. */
 type Environment = (variable: string) => string | undefined;
 
 interface Given {
-  /** The flag or variable, as the user wrote it. */
+  /** The name of the flag or variable, as the user wrote it, for error messages. */
   readonly source: string;
-  /** One for each time that it was given. The text of a switch is `true` or `false`. */
+  /** The value of each occurrence of the flag. For a switch it is `true` or `false`. */
   readonly texts: readonly string[];
 }
 
-/** By the flag's main name, such as `--cluster` for `--name`. */
+/** The flags that were given, by main name. An alias such as `--name` is under `--cluster`. */
 export type GivenFlags = ReadonlyMap<string, Given>;
 
-/** These have no variable, and turn all variables off: the launcher's children would share them. */
+/**
+ * Flags that have no variable, and make the node ignore all variables. A launcher's nodes
+ * (`--child`) would otherwise all inherit the same values.
+ */
 const WITHOUT_VARIABLES = ["--help", "--child"];
 export const CONFIG_SOURCES = ["--peers", "--join", "--initial-config"];
-/** Flags that exclude each other. One of them on the command line wins over the variables of all. */
+/**
+ * Groups of mutually exclusive flags. One on the command line overrides its whole group's
+ * variables.
+ */
 const RIVALS = [CONFIG_SOURCES, ["--kv-token-file", "--no-kv-token"]];
 
 const mainNameOf = (option: Option): string => ALIASES.get(option) ?? `--${option.name()}`;
@@ -32,13 +38,13 @@ const mainNameOf = (option: Option): string => ALIASES.get(option) ?? `--${optio
 const variableOf = (option: Option): string =>
   `DYNAMO_${option.name().toUpperCase().replaceAll("-", "_")}`;
 
-/** Each variable, with the main name of its flag. */
+/** Maps each `DYNAMO_*` variable to the main name of its flag. */
 export const VARIABLES: ReadonlyMap<string, string> = new Map(
   OPTIONS.filter((option) => !option.hidden && !WITHOUT_VARIABLES.includes(mainNameOf(option)))
     .map((option) => [variableOf(option), mainNameOf(option)]),
 );
 
-/** The command line wins over the variables. Throws {@link ConfigError}. */
+/** Collects flags from the arguments, and else from variables. Throws {@link ConfigError}. */
 export function givenFlags(args: readonly string[], environment?: Environment): GivenFlags {
   const given = fromArguments(args);
   if (WITHOUT_VARIABLES.some((flag) => given.has(flag))) return given;
@@ -47,7 +53,7 @@ export function givenFlags(args: readonly string[], environment?: Environment): 
   for (const option of OPTIONS) {
     const variable = variableOf(option);
     if (!VARIABLES.has(variable) || settled.includes(mainNameOf(option))) continue;
-    // A file of variables that was saved on Windows leaves a carriage return after each value.
+    // Trim the value: an env file saved on Windows leaves a carriage return after it.
     const texts = textsIn(environment?.(variable)?.trim() ?? "", variable, option);
     for (const text of texts) add(given, option, variable, text);
   }
@@ -55,8 +61,9 @@ export function givenFlags(args: readonly string[], environment?: Environment): 
 }
 
 /**
- * Commander only splits the line here, and suggests a flag for a misspelt one. The values are parsed
- * later, together with those of the variables, and only the last one of a repeated flag.
+ * Splits the command line into flags with Commander, which also suggests a flag for a misspelt one.
+ * Values are parsed later, together with those of the variables, and only the last value of a
+ * repeated flag is parsed.
  */
 function fromArguments(args: readonly string[]): Map<string, Given> {
   const given = new Map<string, Given>();
@@ -70,7 +77,7 @@ function fromArguments(args: readonly string[]): Map<string, Given> {
     const flag = `--${option.name()}`;
     command.addOption(new Option(option.flags).hideHelp(option.hidden));
     command.on(`option:${option.name()}`, (text?: string | null) => {
-      // An empty variable in a script must not turn the next flag into this one's value.
+      // If a script's variable is empty, the next flag must not be taken as this flag's value.
       if (/^-[-h]/.test(text ?? "") && !args.includes(`${flag}=${text}`)) {
         command.error(`${flag} needs a value, but '${text}' follows`);
       }
@@ -82,7 +89,7 @@ function fromArguments(args: readonly string[]): Map<string, Given> {
 }
 
 function textsIn(value: string, variable: string, option: Option): string[] {
-  // Kubernetes sets DYNAMO_PORT=tcp://… in every pod beside a service named dynamo.
+  // Ignore DYNAMO_PORT=tcp://…, which Kubernetes sets in every pod if a service is named dynamo.
   if (value === "" || (variable === "DYNAMO_PORT" && /^(tcp|udp|sctp):\/\//.test(value))) return [];
   if (option.required) return variable === "DYNAMO_ALLOW_ORIGIN" ? items(value) : [value];
   if (/^(true|1|false|0)$/i.test(value)) return [`${/^(true|1)$/i.test(value)}`];
@@ -98,7 +105,7 @@ function add(given: Map<string, Given>, option: Option, source: string, text: st
   given.set(mainNameOf(option), { source, texts: [...earlier.texts, value] });
 }
 
-/** A carriage return cannot be seen, and makes a terminal write over the start of the message. */
+/** Makes carriage returns in a message visible. A terminal would overwrite the line's start. */
 function showingReturns(message: string): string {
   if (!message.includes("\r")) return message;
   return `${message.replaceAll("\r", "\\r")} (\\r is a carriage return: save the script or the ` +
@@ -106,8 +113,9 @@ function showingReturns(message: string): string {
 }
 
 /**
- * Puts an error in the user's terms. A flag, or the setting at the start of the message, becomes the
- * flag or variable that the user gave, and that setting's value becomes the given text.
+ * Rewrites an error message in the user's own terms. Each flag, and a setting at the start of the
+ * message, is replaced with the flag or variable that the user gave. That setting's value is
+ * replaced with the text that was given.
  */
 export function namingSources(message: string, given: GivenFlags): string {
   const [setting = ""] = /^\w+(?= must )/.exec(message) ?? [];

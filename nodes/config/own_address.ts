@@ -1,8 +1,8 @@
 /**
- * Where a node listens, and the URL that it tells its peers.
+ * Decides where a node listens, and which URL it advertises to its peers.
  *
- * The two can differ, as behind a proxy. A flag that is left out keeps its last value. The host or
- * port of the URL follows a new `--host` or `--port` only if it was that of the old one.
+ * The two can differ, as behind a proxy. A flag that is left out keeps its value from the last
+ * start. A new `--host` or `--port` changes the URL only if the URL had the old host or port.
  */
 import { ConfigError } from "../../lib/dynamo/types/config.ts";
 
@@ -16,7 +16,7 @@ export interface Address {
   readonly url: string;
 }
 
-/** The parts of an address that the command line gives. */
+/** The parts of a node's address that its flags give. Undefined means not given. */
 export interface AddressFlags {
   readonly host: string | undefined;
   readonly port: number | undefined;
@@ -24,7 +24,7 @@ export interface AddressFlags {
   readonly cert: string | undefined;
 }
 
-/** `last` has what is known of the node's last address. Throws {@link ConfigError}. */
+/** Combines the flags with `last`, the node's previous address. Throws {@link ConfigError}. */
 export function ownAddress(flags: AddressFlags, last: Partial<Address>): Address {
   const hasTls = flags.cert !== undefined;
   if (last.hasTls === true && !hasTls && flags.url === undefined) {
@@ -42,7 +42,8 @@ export function ownAddress(flags: AddressFlags, last: Partial<Address>): Address
     if (hasTls) url.protocol = "https:";
     url.port = `${port}`;
   }
-  // Without a record of the last host, a name in the URL may well stand for the new one.
+  // If the last host is unknown, only an IP address in the URL is replaced. A name may well resolve
+  // to the new host.
   const followsHost = last.url === undefined ||
     (last.host === undefined
       ? flags.host !== undefined && /^[\d.]+$|^\[/.test(url.hostname)
@@ -53,7 +54,7 @@ export function ownAddress(flags: AddressFlags, last: Partial<Address>): Address
   return { host, port, hasTls, url: isSame ? last.url : url.origin };
 }
 
-/** Whether the host stands for all interfaces: a node can listen there, but cannot be called. */
+/** True if the host means all interfaces. A node can listen there, but cannot be called there. */
 export function isWildcard(host: string): boolean {
   return isWildcardUrl(`http://${urlHost(host)}`);
 }

@@ -1,4 +1,4 @@
-/** The list of `--peers`, and the address that a node takes from it. */
+/** Parses the list in `--peers`, and derives the node's own address from it. */
 import { ConfigError } from "../../lib/dynamo/types/config.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import { isLoopback } from "../http/access.ts";
@@ -10,9 +10,11 @@ export interface ListedPeer {
   readonly url: string;
 }
 
-/** The entries by id, so that their order does not matter. Throws {@link ConfigError}. */
+/**
+ * Parses `--peers`, and sorts it by id so that order does not matter. Throws {@link ConfigError}.
+ */
 export function parsePeers(text: string): ListedPeer[] {
-  // Lines may have comments, or end in a backslash that quotes have kept from the shell.
+  // Strip comments, and line-ending backslashes that the shell has left inside quotes.
   const entries = text.replace(/(^|\s)#.*|\\(?=\s|$)/g, " ").replace(/[ \t]*=[ \t]*/g, "=")
     .match(/[^\s,;]+/g) ?? [text];
   const peers = entries.map(parseEntry);
@@ -48,8 +50,8 @@ export function formatPeers(peers: readonly ListedPeer[]): string {
 }
 
 /**
- * Fills in the parts of the address that are not given: from the node's own entry, or from `--url`
- * if it has none. Throws {@link ConfigError}.
+ * Fills in the parts of the node's address that were not given. They come from its own entry in
+ * `--peers`, or from `--url` if it has no entry. Throws {@link ConfigError} if they conflict.
  */
 export function addressAmong(
   peers: readonly ListedPeer[],
@@ -67,7 +69,7 @@ export function addressAmong(
   if (listed !== undefined && given.port === 0) {
     throw new ConfigError(`--port must not be 0, as --peers lists '${id}' at ${listed}`);
   }
-  // On another port, a proxy may stand between the URL and the node.
+  // TLS must match the URL only on the URL's own port. On another port, a proxy may be in between.
   const isDirect = (given.port ?? portOf(called)) === portOf(called);
   if (isDirect && called.startsWith("https:") !== (given.cert !== undefined)) {
     throw new ConfigError(
@@ -84,7 +86,10 @@ export function addressAmong(
   };
 }
 
-/** A name may not resolve yet, or stand for another address here than it does for the peers. */
+/**
+ * Returns the host to listen on for a URL. A name becomes all interfaces, because it may not
+ * resolve yet, or resolve differently here than for the peers.
+ */
 function hostFor(url: string): string {
   const { hostname } = new URL(url);
   if (/^[\d.]+$|^\[/.test(hostname)) return hostname.replace(/^\[|\]$/g, "");

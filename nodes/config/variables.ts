@@ -1,24 +1,26 @@
-/** Tells which `DYNAMO_*` variables a node has taken, and which it does not know. It shows no values. */
+/**
+ * Reports which `DYNAMO_*` variables a node has used, and which are unknown. It shows no values.
+ */
 import { distance } from "fastest-levenshtein";
 import type { Warning } from "../../lib/health/warnings.ts";
 import { type GivenFlags, VARIABLES } from "./given_flags.ts";
 import { RING_SEED_VARIABLE } from "../system/ring_seed.ts";
 
 export interface VariableReport {
-  /** The line for the log; null if no known variable is set. */
+  /** A log line that lists the used and overridden variables. Null if no known variable is set. */
   readonly summary: string | null;
   readonly warnings: readonly Warning[];
 }
 
-/** The variables that hold a credential itself, each with the flag whose file wins over it. */
+/** The variables that hold a credential directly, each with the flag whose file overrides it. */
 const CREDENTIALS = new Map([
   ["DYNAMO_SECRET", "--secret-file"],
   ["DYNAMO_KV_TOKEN", "--kv-token-file"],
 ]);
 const KNOWN = [...VARIABLES.keys(), ...CREDENTIALS.keys()];
-/** The tests of this project set these. */
+/** Variables that this project's tests set. They cause no warning. */
 const OF_TESTS = ["DYNAMO_FREE_PORTS_SHARE", RING_SEED_VARIABLE];
-/** In lower case too, and after what an editor may leave at the start of a file. */
+/** Matches a variable meant for a node, even in lower case or after a byte order mark. */
 const PREFIX = /^\W*DYNAMO_/i;
 const TYPOS_MAX = 2;
 
@@ -49,13 +51,17 @@ export function reportVariables(
   };
 }
 
-/** Kubernetes sets these in every pod beside a service named `dynamo` or `dynamo-something`. */
+/**
+ * True for a variable that Kubernetes sets in every pod for a service named `dynamo` or `dynamo-…`.
+ */
 function isServiceLink(name: string, value: string): boolean {
   return /_SERVICE_(HOST|PORT(_\w+)?)$|_PORT_\d+_(TCP|UDP|SCTP)(_ADDR|_PORT|_PROTO)?$/.test(name) ||
     (name.endsWith("_PORT") && /^(tcp|udp|sctp):\/\//.test(value));
 }
 
-/** A known name is meant if it differs by a typo, or by words that one of the two leaves out. */
+/**
+ * Suggests the variable that was probably meant: one that differs by a typo, or by missing words.
+ */
 function adviceFor(name: string): string {
   const bare = (each: string) => each.replace(PREFIX, "").trim().toUpperCase();
   const hasWordsOf = (whole: string, part: string) =>

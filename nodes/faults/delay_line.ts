@@ -1,29 +1,28 @@
 /**
  * Delays messages or disk accesses by the time that an injected fault asks for.
  *
- * `setTimeout` is too coarse for this. It counts whole milliseconds and fires 1.1 to 1.3 ms late
- * (measured on Deno 2.9.6: 0.3 becomes 2.1, 10.9 becomes 11.3), as long as one leg on a fast disk.
- * Instead, a worker sleeps on a futex and wakes this thread when something is due. That is only 0.2 ms
- * late and costs no spinning. The first delay starts the worker, so a node without injected latency
- * has none.
+ * `setTimeout` is too coarse for this. It counts whole milliseconds, and on Deno 2.9.6 it fires
+ * over 1 ms late, which is as long as a whole write on a fast disk. Instead, a worker sleeps on a
+ * futex and wakes this thread when something is due. That is only 0.2 ms late, and needs no busy
+ * waiting. The first delay starts the worker, so a node without injected latency has none.
  */
 import TinyQueue from "tinyqueue";
 
-/** Most messages held at once. Further messages are not delayed, which keeps memory bounded. */
+/** The most messages held at once. Further ones are not delayed, which keeps memory bounded. */
 const HELD_MAX = 200_000;
-/** An action due within this time runs now, because another wake-up would take longer, µs. */
+/** A callback that is due within this time runs at once, as another wake-up would take longer. */
 const NEAR_US = 60;
-/** A round trip to the worker and back, µs, measured. */
+/** The measured round trip to the worker and back. Each sleep is shortened by this much. */
 const WAKE_US = 150;
 /**
- * A processor wakes up slowly from a long sleep: measured, 10 ms became 10.24. So a long sleep ends early, and
- * a short one follows, µs.
+ * A sleep longer than this ends `EARLY_US` early, and a short sleep follows. A CPU wakes slowly
+ * from a long sleep: one of 10 ms takes 10.24 ms.
  */
 const LONG_SLEEP_US = 4_000;
 const EARLY_US = 600;
-/** The worker's longest sleep, µs. It fits in an Int32, and a needless wake-up does no harm. */
+/** The worker's longest sleep. It fits in an Int32, and waking too early does no harm. */
 const SLEEP_US_MAX = 1_000_000_000;
-/** Sent instead of a sleep: the worker must end. */
+/** The sleep duration that tells the worker to exit. */
 const END = -1;
 
 interface Held {
@@ -40,11 +39,11 @@ export class DelayLine {
   private lastOrder = 0;
   private lastInOrderUs = -Infinity;
   private worker: Worker | null = null;
-  /** [a counter that changes with every new sleep, the sleep in µs]. */
+  /** Memory shared with the worker: a counter that each new sleep raises, then that sleep in µs. */
   private readonly cells = new Int32Array(new SharedArrayBuffer(8));
   private armedForUs = Infinity;
 
-  /** `nowUs` reads the clock, µs. */
+  /** `nowUs` returns the current time in microseconds. Tests pass a clock of their own. */
   constructor(private readonly nowUs: () => number = elapsedUs) {}
 
   /** Starts the worker early. Otherwise the first delay is late by the time that starting it takes. */
@@ -52,7 +51,7 @@ export class DelayLine {
     this.worker ??= this.startWorker();
   }
 
-  /** Calls `act` after the delay, or at once if the delay is 0. */
+  /** Runs the callback after the delay, or at once if the delay is 0 or too many are held. */
   after(delayMs: number, act: () => void): void {
     if (!(delayMs > 0) || this.held.length >= HELD_MAX) {
       act();
@@ -62,8 +61,8 @@ export class DelayLine {
   }
 
   /**
-   * Like {@link after}, but keeps the order of calls even when delays become shorter. The number held
-   * is not limited, because letting one pass would break the order.
+   * Like {@link after}, but callbacks run in the order of the calls even if delays become shorter.
+   * There is no limit on how many are held, because running one early would break that order.
    */
   afterInOrder(delayMs: number, act: () => void): void {
     if (!(delayMs > 0) && this.held.length === 0) {
@@ -79,14 +78,14 @@ export class DelayLine {
     this.arm();
   }
 
-  /** Messages or accesses that are being delayed. */
+  /** The number of messages or disk accesses that are being delayed. */
   get length(): number {
     return this.held.length;
   }
 
   /** Ends the worker and drops everything held, without running it. */
   close(): void {
-    // `terminate` does not wake a thread that sleeps on a futex, so the worker has to end itself.
+    // `terminate` does not wake a thread that sleeps on a futex, so the worker is told to exit.
     if (this.worker !== null) this.setSleep(END);
     this.worker = null;
     this.held.data = [];
@@ -121,7 +120,7 @@ export class DelayLine {
   }
 
   private startWorker(): Worker {
-    // A data URL needs no permission to read a file.
+    // The worker is loaded from a data URL, which needs no permission to read files.
     const source = `(${sleeper.toString()})()`;
     const url = `data:text/javascript,${encodeURIComponent(source)}`;
     const worker = new Worker(url, { type: "module", name: "delay line" });
@@ -135,7 +134,7 @@ function elapsedUs(): number {
   return performance.now() * 1_000;
 }
 
-/** Runs in the worker, so it cannot use anything else from this file. */
+/** The worker's code. It is copied as text, so it cannot use anything else from this file. */
 function sleeper(): void {
   const scope = globalThis as unknown as {
     onmessage: (message: { data: Int32Array }) => void;
@@ -144,7 +143,7 @@ function sleeper(): void {
   };
   scope.onmessage = ({ data: cells }) => {
     let change = 0;
-    // Waits for a new sleep and then sleeps that long, or until the sleep changes again.
+    // Wait for a sleep to be set, and sleep that long. Start over if it changes meanwhile.
     for (;;) {
       Atomics.wait(cells, 0, change);
       do {

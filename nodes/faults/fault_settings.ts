@@ -1,12 +1,13 @@
 /**
- * The faults that a node injects, as `PUT /faults` accepts them. They are faults of real networks and
- * disks that killing or pausing a process cannot produce.
+ * The faults that a node injects, as `PUT /faults` accepts them. They are faults of real networks
+ * and disks that killing or pausing a process cannot produce.
  *
- * A message is a call to a peer or its answer. `drop`, `duplicate` and `latency` apply to the messages
- * of calls that this node makes. A partition cuts the node off from other nodes: it loses this node's
- * calls to them (`out`), their calls to this node (`in`), or `both`. Nobody is told of a lost message.
- * `links` are faults of single links, written as in a scenario (`link_faults.ts`). `partition` and
- * `links` may name members and the nodes listed in `strangers`, for example a node that joins later.
+ * A message is a call to a peer or its answer. `drop`, `duplicate` and `latency` apply to the
+ * messages of calls that this node makes. A partition cuts the node off from other nodes: it loses
+ * this node's calls to them (`out`), their calls to this node (`in`), or `both`. Neither end is
+ * told that a message was lost. `links` are faults of single links, written as in a scenario
+ * (`link_faults.ts`). `partition` and `links` may name members and the nodes listed in `strangers`,
+ * for example a node that joins later.
  *
  * `bytesPerSecond` applies to all that this node sends. Its calls to a peer and its answers to that
  * peer share one link, so only the sender can make them wait for each other.

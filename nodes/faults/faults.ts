@@ -28,7 +28,7 @@ export class Faults {
   private readonly incoming: LinkFaults;
   private readonly outgoing: LinkFaults;
   private diskFailures = 0;
-  /** Extra latency; null: none. */
+  /** The extra latency of each kind of message, as set at `/faults`. Null if there is none. */
   legs: Legs | null = null;
 
   constructor(private readonly self: NodeId, private readonly random: SeededRandom) {
@@ -43,7 +43,7 @@ export class Faults {
     return this.current;
   }
 
-  /** Nothing is injected: messages and disk accesses need not be judged. */
+  /** True if no fault is set, so messages and disk accesses can skip all checks. */
   get isNone(): boolean {
     return this.current === NO_FAULTS;
   }
@@ -59,14 +59,15 @@ export class Faults {
     };
   }
 
-  /** What the faults of single links have done. */
+  /** How many messages the faults in `links` have dropped, refused, held, delayed or duplicated. */
   get linkCounters(): Readonly<NetworkCounters> {
     return this.links.counters;
   }
 
   /**
-   * Simple fields such as `drop` become faults of links, so that one mechanism judges every message.
-   * Only `latency` is separate: its `remote` part depends on zones, which can change.
+   * Replaces all faults. Simple fields such as `drop` are converted to link faults, so that one
+   * mechanism decides on every message. Only `latency` is separate, because its `remote` part
+   * depends on zones, which can change.
    */
   set(settings: FaultSettings): void {
     this.current = settings;
@@ -83,22 +84,22 @@ export class Faults {
     const { nodes = [], direction } = partition ?? {};
     const there = { kind: "partition-oneway", from: self, to: nodes, how: "drop" } as const;
     const back = { kind: "partition-oneway", from: nodes, to: self, how: "drop" } as const;
-    // With a cut in one direction, a node still gets the answers to those of its calls that arrive.
+    // A one-way partition loses only calls. The answers to calls that do arrive still get back.
     this.cut.set(direction === "both" ? [there, back] : direction === "out" ? [there] : []);
     this.incoming.set(direction === "both" || direction === "in" ? [back] : []);
   }
 
-  /** Decides what happens to a message of a call that this node makes. */
+  /** Decides the fate of a call that this node sends, or of the answer to such a call. */
   judge(message: InTransit, handlers: VerdictHandlers): void {
     judgeInTurn([this.cut, this.chance, this.links, this.outgoing], message, handlers);
   }
 
-  /** Decides what happens to a peer's call that has arrived here. */
+  /** Decides whether a peer's call that has arrived at this node is delivered or lost. */
   judgeIncoming(message: InTransit, handlers: VerdictHandlers): void {
     this.incoming.judge(message, handlers);
   }
 
-  /** Decides what happens to this node's answer to a peer's call. */
+  /** Decides how long this node's answer to a peer's call waits for bandwidth. */
   judgeAnswer(message: InTransit, handlers: VerdictHandlers): void {
     this.outgoing.judge(message, handlers);
   }
@@ -111,7 +112,7 @@ export class Faults {
     return true;
   }
 
-  /** How the disk is set to fail, in words for an operator; null if it is not. */
+  /** A description of the injected disk failure for an operator, or null if none is set. */
   get diskFailure(): string | null {
     const { full, failing } = this.current.disk;
     return full || failing > 0 ? `the disk ${full ? "is full" : "fails"}, as set at /faults` : null;
@@ -129,8 +130,8 @@ export class Faults {
 }
 
 /**
- * Each set of faults judges what the sets before it delivered. Delays add up. A message is duplicated
- * at most once.
+ * Passes a message through several sets of faults, each of which sees only what the previous ones
+ * delivered. Their delays add up. A message is duplicated at most once.
  */
 function judgeInTurn(
   [first, ...others]: readonly LinkFaults[],

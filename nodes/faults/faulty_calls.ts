@@ -1,6 +1,6 @@
 /**
- * The injected network between a replica and its peers. It adds latency (`--latency` and that of
- * `/faults`), and it loses, holds back or duplicates messages as `--loss` and `/faults` ask.
+ * Injects network faults between a replica and its peers. It adds the latency of `--latency` and
+ * `/faults`, and it loses, holds back or duplicates messages as `--loss` and `/faults` ask.
  *
  * Latency follows the WARS model of PBS (VLDB 2012, section 4.1): W delays a write, A its
  * acknowledgement, R a read and S its response. Each message's delay is drawn when it is sent,
@@ -27,17 +27,17 @@ type PeerHandler = (
 interface FaultyCallerOptions {
   readonly inner: PeerCaller;
   readonly self: NodeId;
-  /** The member with this id; null if there is none. */
+  /** Returns the member with this id, or null if there is none. */
   readonly memberOf: (id: NodeId) => Member | null;
-  /** Injected latency; none when left out. */
+  /** The latency that `--latency` injects for each kind of message. Default: none. */
   readonly legs?: Legs | undefined;
-  /** In place of `legs`, between the zones that it names. */
+  /** Latencies between pairs of zones. For the pairs that it names, it replaces `legs`. */
   readonly zones?: ZoneLatency | undefined;
-  /** The share of messages that are lost, whatever `faults` says; none when left out. */
+  /** The share of messages that `--loss` drops, in addition to `faults`. Default: 0. */
   readonly loss?: number | undefined;
-  /** Null: the node was started without `--allow-faults`. */
+  /** The faults set at `/faults`. Null if the node was started without `--allow-faults`. */
   readonly faults: Faults | null;
-  /** Losses and delays are drawn from it. */
+  /** The random source from which losses and delays are drawn. */
   readonly random: FloatSource;
 }
 
@@ -56,7 +56,7 @@ export class FaultyCaller implements PeerCaller {
   ): void {
     const { inner, self } = this.options;
     const [there, back] = PEER_METHODS[request.method].legs;
-    // When an answer is refused, only its sender learns of it, so the caller hears nothing.
+    // A refused answer is silently lost: only its sender, the peer, would learn of the refusal.
     const bringBack = (outcome: CallAnswer) =>
       this.travel(
         { from: to, to: self, leg: back, content: outcome },
@@ -64,7 +64,7 @@ export class FaultyCaller implements PeerCaller {
         () => answer(outcome),
       );
     if (this.isPlain) {
-      // Faults can begin before the answer comes. A failure is not a message, so nothing delays it.
+      // Check again on the way back, as faults may have begun. A local failure is never delayed.
       inner.call(to, request, timeoutMs, (outcome) => {
         if (this.isPlain || outcome.kind === "failed") answer(outcome);
         else bringBack(outcome);
@@ -72,7 +72,7 @@ export class FaultyCaller implements PeerCaller {
       return;
     }
     const deadline = performance.now() + timeoutMs;
-    // The caller learns of a refusal at once, but only after this function has returned.
+    // Report a refusal in a microtask, because `answer` must not run before `call` returns.
     const refuse = () =>
       queueMicrotask(() =>
         answer({ kind: "failed", reason: "no route to host", undelivered: true })
@@ -80,14 +80,15 @@ export class FaultyCaller implements PeerCaller {
     this.travel({ from: self, to, leg: there, content: request }, refuse, (copyAfterMs) => {
       inner.call(to, request, deadline - performance.now(), (outcome) => {
         if (outcome.kind === "failed") return answer(outcome);
-        // Not earlier: a copy must never execute a call that the caller was told is undelivered.
+        // Send a duplicate only after the original was answered. Otherwise the duplicate could
+        // execute a call that the caller was told is undelivered.
         if (copyAfterMs !== null) this.sendCopy(to, request, timeoutMs, copyAfterMs);
         bringBack(outcome);
       });
     });
   }
 
-  /** Messages that are being delayed. */
+  /** The number of messages that are being delayed at the moment. */
   get messagesDelayed(): number {
     return this.delays.length;
   }
@@ -96,13 +97,15 @@ export class FaultyCaller implements PeerCaller {
     this.delays.close();
   }
 
-  /** No message is lost or delayed at the moment. */
+  /** True if no latency, loss or other fault is injected at the moment. */
   private get isPlain(): boolean {
     const { legs, zones, loss = 0, faults } = this.options;
     return (legs ?? zones) === undefined && loss === 0 && (faults?.isNone ?? true);
   }
 
-  /** `arrive` is not called for a message that is lost. */
+  /**
+   * Applies loss, faults and latency to one message, and calls `arrive` unless the message is lost.
+   */
   private travel(
     message: InTransit,
     refuse: () => void,
@@ -117,7 +120,7 @@ export class FaultyCaller implements PeerCaller {
     else faults.judge(message, { deliver, refuse });
   }
 
-  /** The answer to a copy is ignored. */
+  /** Sends a duplicate of a call after a delay, and ignores the duplicate's answer. */
   private sendCopy(to: NodeId, request: PeerRequest, timeoutMs: number, afterMs: number): void {
     const { inner } = this.options;
     this.delays.after(afterMs, () => inner.call(to, request, timeoutMs, () => {}));
@@ -125,7 +128,7 @@ export class FaultyCaller implements PeerCaller {
 
   private latencyMs({ from, to, leg }: InTransit): number {
     const { legs, zones, faults, memberOf, random } = this.options;
-    // Looked up for every message: a joining node has no zone at its first call.
+    // Zones are looked up for each message, because a joining node has none at its first call.
     const [here, there] = [memberOf(from)?.zone, memberOf(to)?.zone];
     const drawnMs = (of: Legs | null | undefined): number =>
       of ? legDelayMs(of, leg, random, here !== undefined && here === there) : 0;
@@ -134,8 +137,8 @@ export class FaultyCaller implements PeerCaller {
 }
 
 /**
- * Loses peers' calls that a partition keeps out: their callers get no answer, not a refusal. Answers
- * wait for their link if the node's bandwidth is limited.
+ * Injects faults into the calls that this node receives. A call that a partition blocks is lost:
+ * its caller gets no answer, not a refusal. Answers are delayed if the node's bandwidth is limited.
  */
 export class FaultyListener {
   private readonly delays = new DelayLine();
@@ -151,7 +154,8 @@ export class FaultyListener {
   readonly handle: PeerHandler = (from, request, answer) => {
     if (this.faults.isNone) return this.inner(from, request, answer);
     const [leg, back] = PEER_METHODS[request.method].legs;
-    // The transport counts a call until it is answered. By then its caller has stopped waiting.
+    // A lost call still gets an error in the end, because the RPC server counts it until it is
+    // answered. The error is delayed until the caller has stopped waiting.
     const error = refusal("overloaded", "the call was lost by a fault set at /faults");
     const endLater = () =>
       this.delays.after(this.patienceMs, () => answer({ status: "error", error }));

@@ -1,6 +1,7 @@
 /**
- * The injected disk between a replica and its store: slow, failing or full, as set at `/faults`. Only
- * the replica's own accesses are affected. `/debug` and `/ready` still see the real disk.
+ * Injects disk faults between a replica and its store: the disk is slow, failing or full, as set at
+ * `/faults`. Only the replica's own accesses are affected. `/debug` and `/ready` still see the real
+ * disk.
  */
 import type { Position } from "../../lib/dynamo/ring/position.ts";
 import type { DiskState } from "../../lib/dynamo/types/boot.ts";
@@ -17,16 +18,16 @@ import {
 import { DelayLine } from "./delay_line.ts";
 import type { Faults } from "./faults.ts";
 
-/** The share of failed writes that are stored anyway, because an `io` error leaves that open. */
+/** The share of failed writes that are stored anyway, as may happen after a real `io` error. */
 const FAILED_WRITES_DONE = 0.5;
 
 export class FaultyStore implements HostStore {
-  /** Accesses to a slow disk. They keep their order even when the delay changes. */
+  /** Delays the accesses to a slow disk. They keep their order even if the delay changes. */
   private readonly delays = new DelayLine();
 
   constructor(private readonly inner: HostStore, private readonly faults: Faults) {}
 
-  /** Every load is an access to the injected disk. */
+  /** Never finds a record in memory, so that every load is subject to the injected faults. */
   loadFromMemory(): undefined {
     return undefined;
   }
@@ -67,12 +68,12 @@ export class FaultyStore implements HostStore {
     return this.faults.settings.disk.full || this.inner.refusesNewKeys;
   }
 
-  /** Drops the accesses that are being delayed. */
+  /** Drops the disk accesses that are being delayed, without running them. */
   close(): void {
     this.delays.close();
   }
 
-  /** A node that may inject faults costs nothing more while it injects none. */
+  /** True if accesses can go straight to the store: no fault is set, and none is still delayed. */
   private get isPlain(): boolean {
     return this.faults.isNone && this.delays.length === 0;
   }

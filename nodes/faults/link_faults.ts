@@ -2,8 +2,8 @@
  * Faults of single links, written as in a scenario (`lib/faults/faults.ts`). They use the
  * simulator's own rules, so a scenario means the same in virtual time and on real processes.
  *
- * A node judges the calls that it makes and their answers. When every node of a cluster has the same
- * faults, each message between them is judged exactly once.
+ * A node applies them to the calls that it makes and to their answers. So if every node of a
+ * cluster has the same faults, they apply to each message exactly once.
  */
 import { Fields, ScenarioError } from "../../lib/config/fields.ts";
 import { LINK_KINDS, type LinkFault } from "../../lib/faults/faults.ts";
@@ -16,19 +16,23 @@ import type { SeededRandom } from "../../lib/random/seeded.ts";
 
 const LINK_FAULTS_MAX = 64;
 
-/** What to do with a message once it has been judged. A message held back gets its verdict later. */
+/**
+ * A callback for each possible fate of a message. A held message gets its callback when released.
+ */
 export interface VerdictHandlers {
-  /** It arrives after `laterMs`, and a copy `copyAfterMs` after that; null: no copy. */
+  /** The message arrives after `laterMs`. A duplicate follows `copyAfterMs` later, unless null. */
   deliver(laterMs: number, copyAfterMs: number | null): void;
-  /** The sender is told that the message cannot be delivered. */
+  /** The message is refused, and its sender learns that it cannot be delivered. */
   refuse(): void;
-  /** It is lost. Neither end is told, but the transport may have to account for it. */
+  /** The message is lost. Neither end is told, but the transport may have to account for it. */
   lose?(): void;
 }
 
 export class LinkFaults {
   private readonly network = new Network<VerdictHandlers>(parseLegs("0"), parseDistribution("0"));
-  /** Ids of the active rules by the text of their faults: a fault that stays keeps its state. */
+  /**
+   * The id of each active rule, by its fault's JSON. So a fault that is set again keeps its state.
+   */
   private readonly rules = new Map<string, number>();
   private rulesMade = 0;
 
@@ -45,7 +49,7 @@ export class LinkFaults {
     return !this.network.hasRules;
   }
 
-  /** Replaces the active faults. Messages that only ended faults held back are released. */
+  /** Replaces the active faults, and releases the messages that no remaining fault holds back. */
   set(faults: readonly LastingLinkFault[]): void {
     const wanted = new Map(faults.map((fault) => [JSON.stringify(fault), fault]));
     for (const [text, fault] of wanted) {
@@ -86,8 +90,8 @@ export class LinkFaults {
 }
 
 /**
- * Reads faults of links between the nodes `ends`. Throws {@link ScenarioError} that names the field,
- * its value and what is allowed.
+ * Parses a list of faults of links between the nodes in `ends`. Throws a {@link ScenarioError} that
+ * names the invalid field, its value and what is allowed.
  */
 export function readLinkFaults(given: unknown, ends: readonly string[]): LastingLinkFault[] {
   const description = `a list of at most ${LINK_FAULTS_MAX} link faults`;

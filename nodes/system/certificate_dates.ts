@@ -1,17 +1,22 @@
-/** Says that a certificate has expired, or is not valid yet. The client library loads it in Node.js too. */
+/**
+ * Words the error for a certificate that has expired or is not yet valid. The client library uses
+ * this file too, so it must also run in Node.js.
+ */
 
-/** Deno's `node:tls` has this code for an unknown issuer, and also for a certificate out of date. */
+/**
+ * The error code of Deno's `node:tls` for both an unknown issuer and an out-of-date certificate.
+ */
 const UNVERIFIED = "UNABLE_TO_VERIFY_LEAF_SIGNATURE";
 
-/** A certificate's time, given in ms since 1970, as text. */
+/** Formats a time in ms since 1970 as a UTC date and time, for messages about certificates. */
 export function dateText(atMs: number): string {
   return new Date(atMs).toISOString().replace(/T(.{8}).*/, " $1 UTC");
 }
 
 /**
- * The message for an error of `node:tls` in the handshake with `hostname`. Where that error may hide a
- * wrong date, Deno's own TLS client makes a second handshake, as its error names the date. Nothing is
- * sent on that connection, and `signal` ends it.
+ * Returns the message for a failed `node:tls` handshake with `hostname`. If the error may hide an
+ * out-of-date certificate, a second handshake is made with Deno's own TLS client, whose error names
+ * the date. Nothing is sent on that connection, and `signal` aborts it.
  */
 export async function explainTlsError(
   error: Error & { readonly code?: string | undefined },
@@ -25,7 +30,7 @@ export async function explainTlsError(
   return side === undefined ? error.message : outOfDateText(side, Number(seconds) * 1_000);
 }
 
-/** For a certificate that is not valid `"before"` or `"after"` a time, in the words of OpenSSL. */
+/** Returns OpenSSL's wording for a certificate that is not valid `"before"` or `"after"` a time. */
 export function outOfDateText(side: string, atMs: number): string {
   return side === "after"
     ? `certificate has expired (valid until ${dateText(atMs)})`

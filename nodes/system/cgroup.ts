@@ -1,21 +1,23 @@
 /**
- * The memory limit that Linux sets for this process. A control group is also bound by the limits of its
- * parents, such as a systemd slice or a Slurm job. `process.constrainedMemory()` reads only its own.
+ * Finds the memory limit that Linux sets for this process. A control group is also bound by the
+ * limits of its parents, such as a systemd slice or a Slurm job, whereas
+ * `process.constrainedMemory()` reads only the group's own limit.
  */
 
 const MOUNT = "/sys/fs/cgroup";
 
-/** The lowest limit in bytes. Infinite without one, on other systems, and without the permission to read. */
+/** Returns the lowest limit in bytes. Infinity if there is none, or its files cannot be read. */
 export function cgroupMemoryLimit(read: (path: string) => string = readIfPermitted): number {
   const limits = read("/proc/self/cgroup").split("\n").flatMap(limitFiles)
     .map((path) => Number.parseInt(read(path), 10));
-  // A file without a limit says "max".
+  // A file without a limit says "max", which parses as NaN and is filtered out.
   return Math.min(...limits.filter((bytes) => bytes > 0));
 }
 
 /**
- * The files of a group and its parents, for a line such as `0::/a.slice/b.service` (version 2) or
- * `4:memory:/a/b` (version 1). A container has only the top ones, as its own group is mounted there.
+ * Returns the limit files of a group and its parents, given a line such as `0::/a.slice/b.service`
+ * (cgroup v2) or `4:memory:/a/b` (v1). In a container only the top files exist, because its own
+ * group is mounted there.
  */
 function limitFiles(line: string): string[] {
   const [, controllers, group = ""] = /^\d+:([^:]*):(\/.*)$/.exec(line) ?? [];
@@ -28,7 +30,7 @@ function limitFiles(line: string): string[] {
   return groups.map((each) => `${MOUNT}/memory${each}/memory.limit_in_bytes`);
 }
 
-/** Deno opens these files only with all permissions, and must not prompt for them. */
+/** Reads a system file, or returns "". Deno needs all permissions for it, and must not prompt. */
 function readIfPermitted(path: string): string {
   if (Deno.permissions.querySync({ name: "ffi" }).state !== "granted") return "";
   try {

@@ -1,27 +1,28 @@
 /**
  * Looks up the addresses of host names, with the system's resolver and its time limits.
  *
- * A lookup can take long and still succeed: glibc waits 5 s for a silent name server before it asks the
- * next. It cannot be cancelled, and it holds a thread of the pool that also serves the disk. So all
- * callers share one lookup of a name, and the name's last addresses serve while the lookup is slow.
+ * A lookup can take long and still succeed: glibc waits 5 s for a silent name server before it asks
+ * the next. A lookup cannot be cancelled, and it occupies a thread of the pool that also serves the
+ * disk. So all callers share one lookup of a name, and get the name's previous addresses while the
+ * lookup is slow.
  */
 import type { LookupAddress } from "node:dns";
 import type { LookupFunction } from "node:net";
 
-/** How long callers wait for a lookup if they can use the last addresses instead, in ms. */
+/** How long callers wait for a lookup before they fall back on the name's previous addresses. */
 const SLOW_MS = 250;
 
 const lastFound = new Map<string, LookupAddress[]>();
 const underWay = new Map<string, Promise<LookupAddress[]>>();
 
-/** The addresses of a URL's host, in the order in which to try them. */
+/** Resolves a host name to its addresses, in the order in which to try them. */
 export function addressesOf(hostname: string): Promise<LookupAddress[]> {
   const shared = underWay.get(hostname) ?? beginLookup(hostname);
   underWay.set(hostname, shared);
   return shared;
 }
 
-/** {@link addressesOf} for the sockets of `node:net`. */
+/** {@link addressesOf} in the form of the `lookup` option of `node:net` sockets. */
 export const socketLookup: LookupFunction = (hostname, { all }, done) => {
   addressesOf(hostname).then(
     (found) => all ? done(null, found) : done(null, found[0]?.address ?? "", found[0]?.family),
@@ -29,12 +30,15 @@ export const socketLookup: LookupFunction = (hostname, { all }, done) => {
   );
 };
 
-/** A process that may only call certain names may not call their addresses. Its connections look them up. */
+/**
+ * True if this process may connect to any address. A process that is limited to certain names may
+ * not use their addresses, and must leave the lookup to its connections.
+ */
 export function mayLookUp(): boolean {
   return Deno.permissions.querySync({ name: "net" }).state === "granted";
 }
 
-/** Whether the host is a name, and {@link addressesOf} may be asked for it. */
+/** True if the host is a name, not an IP address, and this process may resolve it itself. */
 export function needsLookup(hostname: string): boolean {
   return !/^[\d.]+$|:/.test(hostname) && mayLookUp();
 }
@@ -57,7 +61,7 @@ function beginLookup(hostname: string): Promise<LookupAddress[]> {
       lastFound.set(hostname, found);
       resolve(found);
     }, ({ code }) => {
-      // With this code no name server has answered, so the name may well exist.
+      // EAI_AGAIN means that no name server answered, so the previous addresses may still be right.
       if (code === "EAI_AGAIN" && last !== undefined) return resolve(last);
       lastFound.delete(hostname);
       reject(notFound(hostname));

@@ -1,9 +1,9 @@
 /**
- * Where the project's own files are. A clone runs the TypeScript sources. The npm package runs bundles
- * below `dist/`, which `tools/build.ts` writes under the paths of their sources.
+ * Locates the project's own files. A clone runs the TypeScript sources. The npm package runs
+ * bundles below `dist/`, which `tools/build.ts` writes under the paths of their sources.
  *
- * Node.js runs this module too, for `dynamo` and `startCluster`. A node does not import it, being a
- * bundle also in a clone.
+ * Node.js runs this module too, for `dynamo` and `startCluster`. A node must not import it, because
+ * a node runs as a bundle even in a clone.
  */
 import { fileURLToPath } from "node:url";
 
@@ -15,7 +15,7 @@ const ROOT = IS_PACKAGE
   ? new URL(HERE.slice(0, HERE.lastIndexOf(DIST) + DIST.length))
   : new URL("../../", HERE);
 
-/** The workers and child processes of the commands. Each is an entry point of the build. */
+/** The workers and child processes that commands start. Each is an entry point of the build. */
 export const CHILD_PROGRAMS = [
   "cli/bench/load_worker.ts",
   "cli/bench/simulation_program.ts",
@@ -28,14 +28,16 @@ export const CHILD_PROGRAMS = [
   "cluster/experiments/worker.ts",
 ] as const;
 
-/** The folder in `dist/` with the scripts of the pages. */
+/** The folder in `dist/` that holds the scripts of the dashboard's pages. */
 export const SCRIPTS_FOLDER = "scripts";
 
 /**
- * Arguments of programs that must not fetch. The lock file has the packages' versions. Without it Deno
- * looks for the registry's lists of versions, which are not in the cache.
+ * Deno's arguments for a child program that must not download anything. In a clone, the lock file
+ * supplies the packages' versions. Without it, Deno would ask for the registry's lists of versions,
+ * which are not cached.
  *
- * The bundles of the npm package need no library, and must ignore the configuration of the user's project.
+ * The bundles of the npm package need no library, and must ignore the configuration of the user's
+ * project.
  */
 export const CACHED_ONLY: readonly string[] = IS_PACKAGE
   ? ["--cached-only", "--no-config", "--no-lock", "--unstable-kv", "--unstable-worker-options"]
@@ -46,17 +48,17 @@ export const CACHED_ONLY: readonly string[] = IS_PACKAGE
     `--config=${ownPath("deno.json")}`,
   ];
 
-/** The path of a file in the clone, or in the package's `dist/`. */
+/** Returns the absolute path of a file in the clone, or in the package's `dist/`. */
 export function ownPath(path: string): string {
   return fileURLToPath(new URL(path, ROOT));
 }
 
-/** The path of the program with this source. */
+/** Returns the path to run for a program's source file: the source itself, or its bundle. */
 export function programPath(source: string): string {
   return fileURLToPath(urlOf(source));
 }
 
-/** The URL of a worker or child program. */
+/** Returns the URL to run for a worker or child program: its source, or its bundle. */
 export function childUrl(source: typeof CHILD_PROGRAMS[number]): URL {
   return urlOf(source);
 }

@@ -1,7 +1,7 @@
 /**
- * A node's log on standard error; one line for each event, as text or as JSON. It uses no library that
- * is loaded on demand, because a node that is short of file descriptors cannot load one, and has most to
- * say then.
+ * A node's log on standard error: one line for each event, as text or as JSON. It uses no library
+ * that is loaded on demand, because a node that is short of file descriptors cannot load one, just
+ * when it has most to report.
  */
 import { printError, wordLosses } from "./output.ts";
 
@@ -12,12 +12,12 @@ export const LOG_FORMATS = ["text", "json"] as const;
 type Level = typeof LOG_LEVELS[number];
 
 interface LogSettings {
-  /** Lines below this level are left out. */
+  /** The lowest level that is logged. */
   readonly level: Level;
   readonly format: typeof LOG_FORMATS[number];
 }
 
-/** Every `event` of the log. A test holds docs/monitoring.md to this list. */
+/** Every value of the log's `event` field. A test checks that docs/monitoring.md lists them all. */
 export const LOG_EVENTS = [
   ...(["storage", "recovery", "loss", "unconfirmed", "transfers", "siblings", "key-limit"] as const)
     .flatMap((condition) => [`${condition}-began`, `${condition}-ended`] as const),
@@ -63,18 +63,20 @@ export const LOG_EVENTS = [
   "defect",
 ] as const;
 
-/** What a program may search for, such as `event`, `peer` and `requestId`. Text shows only the last. */
+/**
+ * A line's structured fields, such as `event` and `peer`. The text format shows only `requestId`.
+ */
 type LogFields = Readonly<Record<string, string | number> & { event?: typeof LOG_EVENTS[number] }>;
 
 export type NodeLog = Readonly<Record<Level, (message: string, fields?: LogFields) => void>>;
 
 const TAGS = { debug: "DBG", info: "INF", warn: "WRN", error: "ERR" };
-/** What would end a line, command a terminal, or change the direction in which a line is shown. */
+/** Matches characters that would end a line, control a terminal, or change the text's direction. */
 const UNPRINTABLE = /[\p{Cc}\p{Zl}\p{Zp}\p{Bidi_Control}]/gu;
 
-/** A process has one standard error, so it has one setting. */
+/** The log's settings. They are global, because a process has only one standard error. */
 let settings: LogSettings = { level: "info", format: "text" };
-/** The node of this process, once it is known. */
+/** The id of the node that this process runs, once it is known. */
 let ownNode: string | undefined;
 
 export function configureLog(given: LogSettings): void {
@@ -82,7 +84,7 @@ export function configureLog(given: LogSettings): void {
   wordLosses((message) => lineOf("warn", ownNode, message));
 }
 
-/** Whether lines of this level are written. A caller asks before it builds a frequent line. */
+/** True if lines of this level are written. Check it before building a frequent, costly line. */
 export function isLogged(level: Level): boolean {
   return level === settings.level || LOG_LEVELS.indexOf(level) > LOG_LEVELS.indexOf(settings.level);
 }
@@ -95,18 +97,22 @@ export function openLog(node: string): NodeLog {
   return { debug: at("debug"), info: at("info"), warn: at("warn"), error: at("error") };
 }
 
-/** Logs an internal error from a place that has no node's log at hand. */
+/** Logs an internal error, for code that has no `NodeLog` at hand. */
 export function logDefect(what: string, error: unknown): void {
   printError(lineOf("error", ownNode, `${what}: ${Deno.inspect(error)}`, { event: "defect" }));
 }
 
-/** Says why the node cannot start. As text it is the bare message, as from every other command. */
+/**
+ * Logs why the node cannot start. The text format prints the bare message, as other commands do.
+ */
 export function logStartError(message: string): void {
   const isText = settings.format === "text";
   printError(isText ? message : lineOf("error", ownNode, message, { event: "start-failed" }));
 }
 
-/** Messages quote keys and what peers said, so nothing in them may begin a line of its own. */
+/**
+ * Formats a log line. Control characters are escaped, so that keys or peers cannot forge a line.
+ */
 function lineOf(level: Level, node: string | undefined, message: string, fields?: LogFields) {
   const time = new Date().toISOString();
   const request = fields?.requestId === undefined ? "" : ` (request ${fields.requestId})`;
@@ -118,7 +124,7 @@ function lineOf(level: Level, node: string | undefined, message: string, fields?
   return line.replace(UNPRINTABLE, escaped);
 }
 
-/** In JSON's notation, so a line of JSON stays valid. */
+/** Escapes a character in JSON's notation, so that a line of JSON stays valid. */
 function escaped(character: string): string {
   if (character === "\n") return "\\n";
   return `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`;

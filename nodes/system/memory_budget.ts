@@ -5,22 +5,26 @@ import { cgroupMemoryLimit } from "./cgroup.ts";
 
 const MIB = 1_048_576;
 /**
- * The most that a key costs, whatever its length: its entry in the index, and the notes on its pages and
- * chunks. Merkle trees, hints and caches have limits of their own.
+ * The most memory that a key costs, whatever its length: its index entry, and the bookkeeping of
+ * its pages and chunks. Merkle trees, hints and caches have limits of their own.
  */
 const KEY_BYTES = 512;
-/** What a node needs without any key: of V8's heap, and of the machine's memory. */
+/** The V8 heap that a node needs before it stores any key. */
 const BASE_HEAP_BYTES = 64 * MIB;
+/** The total memory that a node needs before it stores any key. */
 const BASE_BYTES = 256 * MIB;
 const KEYS_MIN = 10_000;
 
 interface MemoryBudget {
   readonly keysMax: number;
-  /** The most that the store's cache may take. */
+  /** The most memory that the store's cache may use. */
   readonly cacheBytes: number;
 }
 
-/** Keys get half of the heap, and a third of the memory: the heap grows to twice what is alive. */
+/**
+ * Returns the limits on keys and cache. Keys get at most half of the heap and a third of the
+ * memory, because the heap grows to twice its live data.
+ */
 export function memoryBudget(
   heapBytes: number = getHeapStatistics().heap_size_limit,
   memoryBytes: number = memoryOfProcess(),
@@ -32,19 +36,21 @@ export function memoryBudget(
   };
 }
 
-/** The machine's memory, or the cgroup's if that is less. Infinite without the permission to ask. */
+/** Returns the machine's memory, or the cgroup's limit if lower. Infinity without permission. */
 export function memoryOfProcess(): number {
   const { state } = Deno.permissions.querySync({ name: "sys", kind: "systemMemoryInfo" });
   if (state !== "granted") return Infinity;
   return Math.min(memoryWithoutFiles(), cgroupMemoryLimit());
 }
 
-/** What a process learns that may not read the cgroups' files. It misses the limits of parent groups. */
+/**
+ * Returns the memory limit as seen without the cgroup files, which misses parent groups' limits.
+ */
 function memoryWithoutFiles(): number {
   return Math.min(Deno.systemMemoryInfo().total, process.constrainedMemory() || Infinity);
 }
 
-/** The flags for a child with few permissions, if its memory has a limit that it cannot see. */
+/** Returns `--keys-max` for a child node that lacks the permissions to see its memory limit. */
 export function memoryFlagsOfChild(): string[] {
   const limit = cgroupMemoryLimit();
   const isHidden = limit < Infinity && limit < memoryWithoutFiles();

@@ -1,30 +1,30 @@
 /**
- * What differs between Linux, macOS and Windows. Other modules ask this table for an ability, and never
- * for the system's name. So a test can run the code for one system on another.
+ * The differences between Linux, macOS and Windows. Other modules ask this table for a capability,
+ * and never for the system's name. So a test can run the code for one system on another.
  */
 
 interface OperatingSystem {
-  /** Whether it has SIGSTOP, SIGCONT and SIGUSR2. Every system can listen for SIGINT, SIGTERM and SIGHUP. */
+  /** True if the system has SIGSTOP, SIGCONT and SIGUSR2. All have SIGINT, SIGTERM and SIGHUP. */
   readonly hasUnixSignals: boolean;
-  /** The longest path of a unix socket; 0 if Deno has no such sockets there. */
+  /** The longest path of a Unix socket, in bytes. It is 0 where Deno has no Unix sockets. */
   readonly socketPathBytesMax: number;
-  /** Windows flushes only what is open for writing, and Deno cannot open a directory there. */
+  /** True if a file or directory that is open only for reading can be fsynced. Windows cannot. */
   readonly syncsWithoutWriteAccess: boolean;
-  /** Whether an open file, or the directory that holds it, can be renamed. */
+  /** True if an open file, or the directory that holds it, can be renamed. */
   readonly renamesOpenFiles: boolean;
-  /** Where to learn about other processes: in /proc, from `lsof` and `ps`, or nowhere. */
+  /** How to learn about other processes: from /proc, from `lsof` and `ps`, or not at all (null). */
   readonly processTable: "proc" | "lsof" | null;
-  /** Between the directories of PATH. */
+  /** The character that separates the directories in PATH. */
   readonly pathDelimiter: string;
-  /** The end of a program's file name. */
+  /** The extension of an executable's file name, such as `.exe`. */
   readonly programSuffix: string;
-  /** The variable that names the directory for temporary files. */
+  /** The environment variable that names the directory for temporary files. */
   readonly temporaryVariable: string;
-  /** How to call curl. In Windows PowerShell, `curl` alone is another command. */
+  /** The command for curl. In Windows PowerShell, plain `curl` is an alias of another command. */
   readonly curl: string;
-  /** The command that ends a process at once; the process id follows. */
+  /** The shell command that kills a process at once, to be followed by the process id. */
   readonly kill: string;
-  /** A word as it must be typed in the system's shell. */
+  /** Quotes a word, if necessary, so that it can be typed in the system's shell. */
   shellWord(word: string): string;
 }
 
@@ -42,7 +42,7 @@ const LINUX: OperatingSystem = {
   shellWord: (word) => /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`,
 };
 
-/** Also right for the BSDs. */
+/** The capabilities of macOS. They also apply to the BSDs. */
 const MACOS: OperatingSystem = { ...LINUX, socketPathBytesMax: 103, processTable: "lsof" };
 
 const WINDOWS: OperatingSystem = {
@@ -56,7 +56,7 @@ const WINDOWS: OperatingSystem = {
   temporaryVariable: "TMP",
   curl: "curl.exe",
   kill: "taskkill /F /PID",
-  // Both cmd and PowerShell take double quotes. In PowerShell a bare comma makes a list.
+  // Both cmd and PowerShell accept double quotes. A comma needs them, or PowerShell makes a list.
   shellWord: (word) => /^[\w+=:./\\-]+$/.test(word) ? word : `"${word.replaceAll('"', '""')}"`,
 };
 
@@ -67,14 +67,14 @@ export function operatingSystem(): OperatingSystem {
   return current === "linux" ? LINUX : MACOS;
 }
 
-/** The memory that new processes can have, in bytes. */
+/** Returns the memory that is available for new processes, in bytes. */
 export function availableMemory(): number {
   const { available, free } = Deno.systemMemoryInfo();
-  // On Windows, Deno reports it as `free`, and `available` is 0.
+  // On Windows, Deno reports the available memory as `free`, and `available` is 0.
   return available || free;
 }
 
-/** For tests: this process behaves as on another system, until the result is disposed of. */
+/** For tests: makes this process act as on another system, until the result is disposed of. */
 export function behaveAsOn(name: typeof Deno.build.os): Disposable {
   const before = current;
   current = name;

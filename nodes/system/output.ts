@@ -1,19 +1,21 @@
 /**
- * Standard output and error of a server. They may be closed, lead to a full disk, or be a pipe that
- * nobody reads, and the server must go on. So text is written in the background, only so much of it
- * waits, and what cannot be written is lost. `console.log` would block the process at a full pipe.
+ * Non-blocking standard output and error for a server.
+ *
+ * These streams may be closed, lead to a full disk, or be a pipe that nobody reads, and the server
+ * must keep running. `console.log` would block the process on a full pipe. So text is written in
+ * the background from a bounded queue, and lines that cannot be written are dropped.
  */
 import { waitAtMost } from "./wait_at_most.ts";
 
-/** The most characters that wait for one stream. */
+/** The most characters that may be queued for one stream. Further lines are dropped. */
 const WAITING_CHARACTERS_MAX = 1_048_576;
-/** How long a process that ends waits for its last lines. */
+/** How long an exiting process waits for its last lines to be written. */
 const FLUSH_MS = 1_000;
 const ENCODER = new TextEncoder();
 
 let lossLine = (message: string) => `(${message})`;
 
-/** Sets how the note about lost lines is written, so that it has the form of the other lines. */
+/** Sets the formatter for the note about dropped lines, so that it matches the log's format. */
 export function wordLosses(line: (message: string) => string): void {
   lossLine = line;
 }
@@ -26,7 +28,7 @@ export class Output {
 
   constructor(private readonly stream: { write(bytes: Uint8Array): Promise<number> }) {}
 
-  /** Adds a line break. Never throws and never blocks. */
+  /** Queues a line, and adds a line break to it. Never throws and never blocks. */
   print(line: string): void {
     if (this.waitingCharacters >= WAITING_CHARACTERS_MAX) {
       this.lost++;
@@ -37,7 +39,7 @@ export class Output {
     this.writing ??= this.writeWaiting();
   }
 
-  /** Resolves when every line is written or lost. */
+  /** Resolves when every queued line has been written or dropped. */
   async written(): Promise<void> {
     await this.writing;
   }
@@ -77,7 +79,7 @@ export function printError(line: string): void {
   stderr.print(line);
 }
 
-/** Ends the process when its last lines are written, or after a second if nobody takes them. */
+/** Exits the process once its last lines are written, or after a second if nobody reads them. */
 export async function exitAfterOutput(code: number): Promise<never> {
   await waitAtMost(FLUSH_MS, Promise.all([stdout.written(), stderr.written()]));
   Deno.exit(code);

@@ -1,17 +1,18 @@
 /**
- * The standard input of a node that runs with `--child`. Only the parent holds the other end, so the
- * pipe closes when the parent closes it or ends. The node then stops.
+ * The standard input of a node that runs with `--child`. Only the parent holds the other end, so
+ * the pipe closes when the parent closes it or exits. The node then stops.
  *
- * On a system without SIGSTOP, the parent also pauses the node through the pipe. The node blocks its
- * only thread in a read: its connections stay open, but no request is answered and no timer runs.
+ * On a system without SIGSTOP, the parent also pauses the node through the pipe. The node blocks
+ * its only thread in a read: its connections stay open, but no request is answered and no timer
+ * runs.
  */
 
-/** The parent's orders, of one byte each. */
+/** The one-byte commands that the parent writes to the node's standard input. */
 export const ORDERS = { pause: 0x70, resume: 0x72 } as const;
-/** The node's last line on standard output before it pauses. */
+/** The line that a node prints on standard output just before it pauses, to confirm the pause. */
 export const PAUSED_LINE = '{"paused":true}';
 
-/** Obeys the parent's orders. Resolves when the pipe closes. */
+/** Carries out the parent's pause and resume commands. Resolves when the pipe closes. */
 export async function obeyParent(): Promise<void> {
   const order = new Uint8Array(1);
   try {
@@ -21,6 +22,6 @@ export async function obeyParent(): Promise<void> {
       if (Deno.stdin.readSync(order) === null) return;
     }
   } catch {
-    // A broken pipe is closed too.
+    // A broken pipe is treated like a closed one.
   }
 }

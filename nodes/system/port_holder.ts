@@ -10,7 +10,9 @@ import { operatingSystem } from "./operating_system.ts";
 
 const LISTENING = "0A";
 
-/** "pid 4711 (deno cli/node.ts)"; null if it cannot be found. */
+/**
+ * Describes the process that listens on a port, as in "pid 4711 (deno cli/node.ts)", or is null.
+ */
 export async function holderOf(port: number): Promise<string | null> {
   const { processTable } = operatingSystem();
   if (processTable === null) return null;
@@ -34,7 +36,10 @@ async function pidFromProc(port: number): Promise<number | null> {
   return null;
 }
 
-/** A line's columns: slot, local address:port in hex, remote, state, queues, timer, …; the tenth is the inode. */
+/**
+ * Returns the inodes of the sockets that listen on a port. In each line of the table, column 2 is
+ * the local address:port in hex, column 4 the state, and column 10 the inode.
+ */
 async function listeningInodes(table: string, port: number): Promise<string[]> {
   const text = await Deno.readTextFile(table).catch(() => "");
   const suffix = `:${port.toString(16).toUpperCase().padStart(4, "0")}`;
@@ -70,10 +75,10 @@ async function pidFromLsof(port: number): Promise<number | null> {
   return Number.isInteger(pid) ? pid : null;
 }
 
-/** Script files: for an interpreter, the script tells more than the program. */
+/** Matches a script's file name. For an interpreter, the script says more than the program. */
 const SCRIPT = /\.([cm]?[jt]sx?|py|rb|pl|php|sh|jar)$/;
 
-/** "deno cli/node.ts": the program and its script, without the flags. */
+/** Returns a process's program and script without its flags, as in "deno cli/node.ts". */
 async function programOf(pid: number): Promise<string | null> {
   const [program, ...args] = operatingSystem().processTable === "proc"
     ? (await Deno.readTextFile(`/proc/${pid}/cmdline`).catch(() => "")).split("\0")

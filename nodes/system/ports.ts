@@ -1,36 +1,36 @@
 /**
- * Ports for a cluster's nodes: finds free ones, and the processes on taken ones.
+ * Finds free ports for a cluster's nodes, and the processes that hold taken ones.
  *
  * Free ports are chosen below the ephemeral range, from which the operating system takes the source
- * ports of outgoing connections. While a node is down, any connection on the machine can take a port of
- * that range. Worse, a peer that keeps trying to connect to such a port can get the same port as its
- * source and connect to itself.
+ * ports of outgoing connections. While a node is down, any connection on the machine can take a
+ * port of that range. Worse, a peer that keeps trying to connect to such a port can get the same
+ * port as its source, and connect to itself.
  */
 import { holderOf } from "./port_holder.ts";
 
-/** Ports for `port: 0`: above those of common services, below the ephemeral ranges of Linux and macOS. */
+/** The range for free ports: above common services, below Linux's and macOS's ephemeral ports. */
 const FREE_PORT_MIN = 12_000;
 const FREE_PORT_MAX = 31_999;
-/** `2/4` limits free ports to the second of four parts, for programs that run side by side. */
+/** Limits the range of free ports for parallel programs: `2/4` means the second of four parts. */
 const SHARE_VARIABLE = "DYNAMO_FREE_PORTS_SHARE";
 export const PORT_MAX = 65_535;
 const ATTEMPTS_MAX = 2_000;
 
 interface TakenPort {
   readonly port: number;
-  /** The process that has it if known, or the system's error. */
+  /** Why the port is unusable: the process that holds it, or the system's error. */
   readonly reason: string;
 }
 
 /**
- * The ports that this process was given last, up to a quarter of the range. They look free until
- * their nodes have started, and while those are down.
+ * The ports most recently handed out in this process, up to a quarter of the range. They are
+ * skipped, because they look free until their nodes have started, and while those are down.
  */
 let given: readonly number[] = [];
 
 /**
- * `count` free ports at `host`, consecutive if possible. None is among `reserved`, the ports of nodes
- * that may not be listening. Throws if there are not enough.
+ * Returns `count` free ports at `host`, consecutive if possible. It skips `reserved`, the ports of
+ * nodes that may not be listening at the moment. Throws if there are not enough.
  */
 export function freePorts(host: string, count: number, reserved: readonly number[] = []): number[] {
   const found: number[] = [];
@@ -43,7 +43,7 @@ export function freePorts(host: string, count: number, reserved: readonly number
     const free = !skipped.has(port) && listenErrorOf(host, port) === null;
     skipped.add(port);
     if (free) found.push(port);
-    // After a taken port, a random one: another launcher may be taking consecutive ports from here.
+    // After a taken port, jump at random: another launcher may be taking the next ones too.
     port = free ? next : randomPort();
   }
   if (found.length < count) {
@@ -56,15 +56,18 @@ export function freePorts(host: string, count: number, reserved: readonly number
   return found;
 }
 
-/** The port of a node with `--port 0`. Throws the system's error if it cannot listen at `host`. */
+/**
+ * Returns a free port for `--port 0`. Throws the system's error if `host` cannot be listened on.
+ */
 export function freePortOn(host: string): number {
   Deno.listen({ hostname: host, port: 0 }).close();
   return freePorts(host, 1)[0] as number;
 }
 
 /**
- * The environment for the `index`-th of `count` programs that must not take each other's ports. A port
- * looks free to others until its node has started, and while that node is down.
+ * Returns the environment for the `index`-th of `count` parallel programs, which gives each its own
+ * range of ports. A port looks free to others until its node has started, and while that node is
+ * down.
  */
 export function shareOfFreePorts(index: number, count: number): Record<string, string> {
   return { [SHARE_VARIABLE]: `${index + 1}/${count}` };
@@ -81,7 +84,7 @@ function freePortRange(): [least: number, most: number] {
   return [FREE_PORT_MIN + (i - 1) * size, FREE_PORT_MIN + i * size - 1];
 }
 
-/** The ports on which this process cannot listen at `host`. */
+/** Returns each of the ports on which this process cannot listen at `host`, with the reason. */
 export async function takenPorts(host: string, ports: readonly number[]): Promise<TakenPort[]> {
   const taken: TakenPort[] = [];
   for (const port of ports) {
@@ -94,7 +97,7 @@ export async function takenPorts(host: string, ports: readonly number[]): Promis
   return taken;
 }
 
-/** The error of an attempt to listen on the port; null if it is free. */
+/** Tries to listen on the port. Returns the error, or null if the port is free. */
 function listenErrorOf(host: string, port: number): Error | null {
   try {
     Deno.listen({ hostname: host, port }).close();

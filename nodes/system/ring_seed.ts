@@ -1,7 +1,7 @@
-/** A new ring without a seed is random. A test suite sets this variable, so that its failures repeat. */
+/** The variable that seeds new rings, which are otherwise random. Tests set it to be repeatable. */
 export const RING_SEED_VARIABLE = "DYNAMO_TEST_SEED";
 
-/** The seed of new rings that were given none; undefined outside tests. */
+/** Returns the seed for new rings that were given none. It is undefined outside tests. */
 export function defaultRingSeed(): string | undefined {
   const { state } = Deno.permissions.querySync({ name: "env", variable: RING_SEED_VARIABLE });
   return state === "granted" ? Deno.env.get(RING_SEED_VARIABLE) : undefined;

@@ -13,17 +13,17 @@ const SECRET_CHARACTERS_MIN = 8;
 const SECRET_CHARACTERS_MAX = 1_024;
 const WRAP_ADVICE = "If one secret was wrapped, put it on one line";
 const COMMENT_ADVICE = "A comment needs a space after its #";
-/** In any case, and with one or more spaces after it (RFC 9110, sections 11.1 and 11.4). */
+/** Matches the Bearer scheme in any case, with its trailing spaces (RFC 9110, 11.1 and 11.4). */
 const SCHEME = /^bearer +/i;
 
-/** The secret to send, from the file of a cluster that was launched here. */
+/** Reads the secret to send, which is the first one in a locally launched cluster's secret file. */
 export async function readSecret(file: string): Promise<string> {
   return secretsIn(fileText(await Deno.readFile(file)))[0];
 }
 
 /**
- * The lines of a file of secrets or tokens, without blank lines and comments. A line that is a valid
- * secret is never a comment, as a secret may begin with `#`.
+ * Returns the lines of a file of secrets or tokens, without blank lines and comments. A line that
+ * is a valid secret never counts as a comment, because a secret may begin with `#`.
  */
 export function secretsIn(text: string): [string, ...string[]] {
   const [first = "", ...rest] = linesOf(text).filter((line) => !isComment(line));
@@ -38,12 +38,12 @@ function isComment(line: string): boolean {
   return line.startsWith("#") && validateSecret(line) !== null;
 }
 
-/** Why the text is not one or two valid secrets; null if it is. */
+/** Returns why a file's text is not one or two valid secrets, or null if it is. */
 export function validateSecrets(text: string): string | null {
   const secrets = secretsIn(text);
   const hasComment = linesOf(text).some(isComment);
   if (hasComment && secrets[0] === "") return "it has nothing but a comment";
-  // A rule such as #-------- among comments must not become the secret.
+  // A divider such as #-------- among comments must not be mistaken for the secret.
   if ((hasComment || secrets.length > 2) && secrets.some((line) => line.startsWith("#"))) {
     return `a line that begins with # could be a comment or a secret. ${COMMENT_ADVICE}`;
   }
@@ -57,8 +57,9 @@ export function validateSecrets(text: string): string | null {
 }
 
 /**
- * Why valid secrets may not be what their author meant; null if nothing suggests it. They are used as
- * they are: the other nodes of a running cluster have read them in the same way.
+ * Returns a warning if valid secrets look like a mistake, such as quotes, and otherwise null. They
+ * are still used unchanged, because the other nodes of a running cluster have read them the same
+ * way.
  */
 export function warningAbout([first, second]: readonly string[]): string | null {
   if (first === undefined) return null;
@@ -72,7 +73,7 @@ export function warningAbout([first, second]: readonly string[]): string | null 
   return /^DYNAMO_\w+=/.test(first) ? "the variable's name is read as part of the secret" : null;
 }
 
-/** Why the text is not a valid secret; null if it is. The result never contains the text. */
+/** Returns why the text is not a valid secret, or null if it is. The message never quotes it. */
 export function validateSecret(secret: string): string | null {
   if (secret.length < SECRET_CHARACTERS_MIN || secret.length > SECRET_CHARACTERS_MAX) {
     return `it must have ${SECRET_CHARACTERS_MIN} to ${SECRET_CHARACTERS_MAX} characters: it has ${secret.length}`;
@@ -87,7 +88,7 @@ export function validateSecret(secret: string): string | null {
 export class BearerCheck {
   private expected: readonly Buffer[] = [];
 
-  /** Without a secret, nothing passes. */
+  /** Takes the accepted secrets. If there are none, every request is refused. */
   constructor(...secrets: (string | null | undefined)[]) {
     this.accept(...secrets);
   }
@@ -97,7 +98,7 @@ export class BearerCheck {
     this.expected = secrets.flatMap((secret) => secret ? [Buffer.from(secret)] : []);
   }
 
-  /** `authorization`: the header's value; null if there is none. */
+  /** True if the Authorization header's value has an accepted secret. Null means no header. */
   passes(authorization: string | null): boolean {
     if (authorization === null) return false;
     const scheme = SCHEME.exec(authorization);

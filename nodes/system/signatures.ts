@@ -2,7 +2,7 @@
 import { Buffer } from "node:buffer";
 import { createHash, type X509Certificate } from "node:crypto";
 
-/** One value in DER, the encoding of certificates. */
+/** One element in DER, the binary encoding of certificates: its tag, content and whole bytes. */
 interface Element {
   readonly tag: number;
   readonly content: Buffer;
@@ -11,16 +11,18 @@ interface Element {
 
 interface Parts {
   readonly signed: Buffer;
-  /** The certificate's own public key. */
+  /** The certificate's own public key, in DER. */
   readonly key: Buffer;
-  /** Of the signature, in hex. */
+  /** The DER identifier of the signature's algorithm, in hex. */
   readonly algorithm: string;
   readonly signature: Buffer;
 }
 
 const [BIT_STRING, SEQUENCE, VERSION] = [0x03, 0x30, 0xa0];
 const P521_BYTES = 66;
-/** Object identifiers in hex: of the hash itself, which RSA-PSS names, and of the two signatures with it. */
+/**
+ * The object identifiers, in hex, of each SHA-2 hash (named by RSA-PSS) and of its two signatures.
+ */
 const HASHES = [
   { size: 256, id: "608648016503040201", rsa: "2a864886f70d01010b", ecdsa: "2a8648ce3d040302" },
   { size: 384, id: "608648016503040202", rsa: "2a864886f70d01010c", ecdsa: "2a8648ce3d040303" },
@@ -28,7 +30,7 @@ const HASHES = [
 ] as const;
 const RSA_PSS = "2a864886f70d01010a";
 
-/** The values in these bytes. Throws unless each has its one valid encoding, and under 64 KiB. */
+/** Parses a series of DER elements. Throws unless each is minimally encoded and under 64 KiB. */
 function elementsIn(bytes: Buffer): Element[] {
   const elements: Element[] = [];
   while (bytes.length > 0) {
@@ -44,7 +46,10 @@ function elementsIn(bytes: Buffer): Element[] {
   return elements;
 }
 
-/** Throws if anything but the signed part and the signature is not as its issuer wrote it. */
+/**
+ * Splits a certificate into its parts. Throws if the bytes outside the signed part are not
+ * canonical.
+ */
 function partsOf({ raw }: X509Certificate): Parts {
   const [outer, ...after] = elementsIn(raw);
   const [signed, algorithm, signature, ...more] = elementsIn(outer?.content ?? Buffer.of());
@@ -63,7 +68,9 @@ function partsOf({ raw }: X509Certificate): Parts {
   };
 }
 
-/** False if bytes that no signature covers were added or changed, which anybody can do to a copy. */
+/**
+ * False if a certificate's unsigned bytes were added to or changed, which anybody can do to a copy.
+ */
 export function isUnaltered(certificate: X509Certificate): boolean {
   try {
     return Boolean(partsOf(certificate));
@@ -72,17 +79,18 @@ export function isUnaltered(certificate: X509Certificate): boolean {
   }
 }
 
-/** Only later versions have the field for it. */
+/** True for an X.509 version 1 certificate, recognised by its lack of a version field. */
 export function isVersion1({ raw }: X509Certificate): boolean {
   const contentOf = (bytes: Buffer) => bytes.subarray(2 + Math.max(0, bytes.readUInt8(1) - 0x80));
   return contentOf(contentOf(raw))[0] !== VERSION;
 }
 
 /**
- * The name alone proves nothing: a new CA often has that of the old one, and a false one may too.
+ * True if `issuer`'s key has signed the certificate. A matching name alone proves nothing: a new CA
+ * often has the old one's name, and a forged CA may too.
  *
- * Deno's TLS takes three kinds of signature that its `verify` does not: RSA above 4,096 bits, RSA-PSS,
- * and P-521. Those are checked here.
+ * Deno's TLS accepts three kinds of signature that its `verify` cannot check: RSA above 4,096 bits,
+ * RSA-PSS, and P-521. This file checks those itself.
  */
 export async function hasSigned(
   issuer: X509Certificate,
@@ -95,13 +103,13 @@ export async function hasSigned(
     () => hasP521Signed(issuer, partsOf(certificate)),
   ];
   for (const check of checks) {
-    // Each throws for a key or an algorithm that is not its own.
+    // A check throws for a key or algorithm that it does not handle, which counts as no match.
     if (await Promise.resolve().then(check).catch(() => false)) return true;
   }
   return false;
 }
 
-/** RFC 8017, sections 8.2.2 and 9.1.2. */
+/** Verifies an RSA signature with PKCS #1 v1.5 or PSS padding (RFC 8017, 8.2.2 and 9.1.2). */
 function hasRsaSigned(issuer: X509Certificate, { signed, algorithm, signature }: Parts): boolean {
   const { modulus, exponent = "" } = issuer.toLegacyObject();
   const [n, s] = [BigInt(`0x${modulus}`), BigInt(`0x${signature.toString("hex")}`)];

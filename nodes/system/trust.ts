@@ -1,14 +1,14 @@
 /**
- * Whether a trusted CA has really signed a server's certificate. Every connection that is opened with
- * `node:tls` asks here before it sends anything.
+ * Verifies that a trusted CA has really signed a server's certificate. Every connection that is
+ * opened with `node:tls` must pass this check before it sends anything.
  *
- * If a chain has a certificate of X.509 version 1, or one that is malformed, Deno 2.9.6 only compares
- * the names of the issuers, and checks no signature and no date. A false server can add such a
- * certificate to any chain, so every chain is checked.
+ * If a chain has a certificate of X.509 version 1, or a malformed one, Deno 2.9.6 only compares the
+ * issuers' names, and checks no signature and no date. An impostor can add such a certificate to
+ * any chain, so every chain is checked.
  *
- * Deno's default roots are a built-in list, so this file also supplies the system's. Connections get
- * them as a list. DENO_TLS_CA_STORE=system would not do: Deno may read it before our code can set it,
- * and then refuses every connection if SSL_CERT_FILE names a missing file.
+ * Deno's default roots are a built-in list, so this file also supplies the system's roots, which
+ * connections get as a list. DENO_TLS_CA_STORE=system would not work: Deno may read it before this
+ * code can set it, and it then refuses every connection if SSL_CERT_FILE names a missing file.
  */
 import { Buffer } from "node:buffer";
 import { X509Certificate } from "node:crypto";
@@ -20,22 +20,23 @@ import { hasSigned, isUnaltered } from "./signatures.ts";
 type Tls = Pick<typeof import("node:tls"), "getCACertificates">;
 
 const STORE_VARIABLE = "DENO_TLS_CA_STORE";
-/** The names that `openssl rehash` gives. OpenSSL trusts no other file of SSL_CERT_DIR. */
+/** Matches the file names from `openssl rehash`, the only ones OpenSSL trusts in SSL_CERT_DIR. */
 const HASHED_NAME = /^[\da-f]{8}\.\d+$/;
 const UNSIGNED = "no trusted CA has signed the certificate";
-/** By their PEM, as the default roots are many. */
+/** A cache of parsed root certificates by their PEM text, because the default roots are many. */
 const knownRoots = new Map<string, readonly X509Certificate[]>();
 let knownSystemRoots: string[] | undefined;
 
-/** The default roots. A process without the permission cannot list them. */
+/** Returns Deno's default roots as PEM, or none if this process lacks permission to list them. */
 export function usualRoots(tls: Tls): string[] {
   const { state } = Deno.permissions.querySync({ name: "sys", kind: "ca" });
   return state === "granted" ? tls.getCACertificates() : [];
 }
 
 /**
- * The roots of the system's store, SSL_CERT_FILE and SSL_CERT_DIR, as PEM. They are read once. There
- * are none if the user has chosen Deno's stores, or if the process lacks a permission to read them.
+ * Returns the roots of the system's store, SSL_CERT_FILE and SSL_CERT_DIR, as PEM. They are read
+ * once. There are none if the user has set DENO_TLS_CA_STORE, or if the process lacks a permission
+ * to read them.
  */
 export function systemRoots(tls: Tls): string[] {
   const isAllowed = (["env", "sys", "read"] as const)
@@ -46,7 +47,9 @@ export function systemRoots(tls: Tls): string[] {
     : [];
 }
 
-/** Adds the system's store to Deno's default roots. Its KV Connect client takes no others. */
+/**
+ * Adds the system's store to Deno's default roots, the only ones that its KV Connect client uses.
+ */
 export function addSystemRootsToDefaults(tls: Tls): void {
   if (systemRoots(tls).length === 0 || rootsOfStore(tls).length === 0) return;
   Deno.env.set(STORE_VARIABLE, "mozilla,system");
@@ -56,7 +59,7 @@ function rootsOfStore(tls: Tls): string[] {
   return unlessUnreadable(() => tls.getCACertificates("system"));
 }
 
-/** Deno 2.9.6 ignores SSL_CERT_DIR, and 2.9.10 does not take a list of folders. */
+/** Reads the roots in SSL_CERT_DIR. Deno 2.9.6 ignores it, and 2.9.10 accepts only one folder. */
 function rootsOfFolders(): string[] {
   const folders = Deno.env.get("SSL_CERT_DIR")?.split(delimiter).filter(Boolean) ?? [];
   return folders.flatMap((folder) =>
@@ -66,7 +69,7 @@ function rootsOfFolders(): string[] {
   );
 }
 
-/** One missing file must not take the other roots away. */
+/** Returns what `read` returns, or nothing if it throws, so one bad file spares the other roots. */
 function unlessUnreadable<T>(read: () => T[]): T[] {
   try {
     return read();
@@ -75,39 +78,44 @@ function unlessUnreadable<T>(read: () => T[]): T[] {
   }
 }
 
-/** Whether other roots might accept the server that a handshake has refused with this message. */
+/** True if a handshake's error suggests an unknown issuer, so that other roots might succeed. */
 export function isOfUnknownIssuer(message: string): boolean {
   return /unable to (verify|get)|self.signed|signature failure|no trusted CA/.test(message);
 }
 
 /**
- * Rejects unless the server of a socket that has just connected can be trusted. `ca` is what the socket
- * was given, PEM; undefined for the default roots.
+ * Rejects unless the server of a newly connected socket can be trusted. `ca` is the PEM text that
+ * the socket was given, or undefined for the default roots.
  */
 export async function requireTrusted(
   socket: TLSSocket,
   ca: string | readonly string[] | undefined,
 ): Promise<void> {
-  // Node.js checks by itself, and only NODE_TLS_REJECT_UNAUTHORIZED=0 connects in spite of an error.
+  // Node.js checks chains correctly itself. A socket with an `authorizationError` is connected only
+  // because the user has set NODE_TLS_REJECT_UNAUTHORIZED=0.
   if (!("Deno" in globalThis) || socket.authorizationError) return;
-  // Deno links the certificates in the order in which they came, and a self-signed one to itself.
+  // Collect the chain. Deno links certificates in the order sent, and a self-signed one to itself.
   const linked = new Set([socket.getPeerCertificate(true)]);
   for (const each of linked) linked.add(each.issuerCertificate ?? each);
   const sent = [...linked].map(({ raw }) => new X509Certificate(raw));
   const roots = [ca ?? usualRoots(await import("node:tls"))].flat().flatMap(rootsIn);
-  // Deno has checked a chain in full if it leads to a root that cannot be listed, as of DENO_CERT.
+  // If the chain leads to a root that cannot be listed, such as DENO_CERT, Deno has fully checked
+  // it.
   const namesRoot = sent.some(({ issuer }) => roots.some(({ subject }) => subject === issuer));
   const refusal = ca === undefined && !namesRoot ? null : await whyUntrusted(sent, roots);
   if (refusal !== null) throw new Error(refusal);
 }
 
-/** Null if a path leads from the first of `sent` through others of them, in any order, to a root. */
+/**
+ * Returns why a chain is untrusted. Returns null if valid signatures lead from the first of `sent`,
+ * through others of them in any order, to one of the roots.
+ */
 export async function whyUntrusted(
   sent: readonly X509Certificate[],
   roots: readonly X509Certificate[],
 ): Promise<string | null> {
   const [own, ...others] = sent;
-  // Deno does not ask the server of a certificate that it cannot read to prove that it has the key.
+  // If Deno cannot parse a certificate, it does not make the server prove that it has the key.
   if (own === undefined || !isUnaltered(own)) return "the certificate is malformed";
   let refusal = UNSIGNED;
   const reached = new Set([own]);
@@ -122,7 +130,7 @@ export async function whyUntrusted(
     }
     for (const issuer of others) {
       if (reached.has(issuer) || !await hasSigned(issuer, each)) continue;
-      // Without this, any server with a real certificate could make one for every other host.
+      // Only a CA may sign. Otherwise any server with a real certificate could forge other hosts'.
       if (issuer.ca) reached.add(issuer);
       else refusal = `${UNSIGNED}: an issuer in its chain is not marked as a CA`;
     }
@@ -142,7 +150,7 @@ function rootsIn(pem: string): readonly X509Certificate[] {
     try {
       return [new X509Certificate(Buffer.from(text, "base64"))];
     } catch {
-      // The runtime too passes over a root that it cannot read.
+      // Skip a root that cannot be parsed, as the runtime does.
       return [];
     }
   });

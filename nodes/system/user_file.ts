@@ -2,8 +2,8 @@ import { Buffer } from "node:buffer";
 import { type FileKind, fileText, requireSize } from "../../lib/file_text.ts";
 
 /**
- * The text of a file that a user named. A pipe or a device has no size, so it is read until it passes
- * the limit. Throws for a file that is too large or cannot be read.
+ * Reads the text of a file that a user has named. A pipe or device has no size, so the limit is
+ * also checked while reading. Throws if the file is too large or cannot be read.
  */
 export function readUserFile(path: string, kind: FileKind): string {
   using file = Deno.openSync(path);

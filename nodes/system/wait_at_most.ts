@@ -1,6 +1,6 @@
-/** Waits for work that may never end. */
+/** Puts a time limit on waiting for work that may never end. */
 
-/** The result of `work`, or undefined if it takes longer than `ms`. The work is not cancelled. */
+/** Resolves with the result of `work`, or with undefined after `ms`. The work is not cancelled. */
 export function waitAtMost<T>(ms: number, work: Promise<T>): Promise<T | undefined> {
   const late = Promise.withResolvers<undefined>();
   const timer = setTimeout(late.resolve, ms);
