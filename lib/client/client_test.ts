@@ -17,7 +17,7 @@ interface Asked {
 }
 type Reply = (asked: Asked) => Response | Promise<Response>;
 
-/** A client whose requests `reply` answers, and the requests that it made. */
+/** Returns a client whose requests are answered by `reply`, and the list of its requests. */
 function clientOf(reply: Reply, options: Partial<ClientOptions> = {}) {
   const asked: Asked[] = [];
   const client = new DynamoClient({
@@ -113,7 +113,7 @@ Deno.test("update replaces what it has read", async () => {
   );
   const result = await client.update("k", (current) => `${text(current!.value)}!`, { r: 1, w: 3 });
   assert.equal(result.outcome, "ok");
-  // A node refuses `w` with a get, and `r` with a put.
+  // Each call sends only its own options: a node refuses `w` with a get, and `r` with a put.
   assert.equal(asked[0]?.path, "/kv/k?r=1");
   assert.equal(asked[1]?.method, "PUT");
   assert.equal(asked[1]?.path, "/kv/k?w=3");
@@ -262,7 +262,7 @@ Deno.test("an idempotent write is sent to another node when its fate is unknown"
     assert.equal(asked.length, 2);
     assert.notEqual(asked[0]?.node, asked[1]?.node);
   }
-  // The first attempt may have been made, whatever becomes of the others.
+  // The first attempt may have been stored, so the outcome is open whatever the retry gets.
   for (const then of [refuseConnection, () => problem(409, "too-many-siblings")]) {
     const put = await after(lost, then).client.put("k", "v", { isIdempotent: true });
     assert.equal(put.outcome, "indeterminate");
@@ -284,7 +284,7 @@ Deno.test("a write fails with a 4xx, and is indeterminate with a 5xx that has no
 });
 
 Deno.test("after a timeout a write is indeterminate, and a read has failed", async () => {
-  // A node gets what is left of the timeout. With a clock that stands still, that is all of it.
+  // A node is sent the rest of the timeout. The clock is frozen, so that this is all of it.
   performance.now = () => 0;
   using _ = { [Symbol.dispose]: () => void Reflect.deleteProperty(performance, "now") };
   const pending: Reply[] = [];

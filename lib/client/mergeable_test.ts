@@ -13,7 +13,7 @@ import {
 const WRITERS = ["a", "__proto__", "constructor"];
 const ELEMENTS = ["milk", "__proto__", "", "\ud800"];
 
-/** A writer merges the state of an earlier step, however old, and then changes its own. */
+/** Random histories: in each step, a writer merges any earlier state and then changes its own. */
 const HISTORY = fc.array(
   fc.record({
     writer: fc.constantFrom(...WRITERS),
@@ -25,7 +25,7 @@ const HISTORY = fc.array(
 );
 type Step = typeof HISTORY extends fc.Arbitrary<(infer One)[]> ? One : never;
 
-/** The empty state, and the state after each step. */
+/** Plays a history, and returns the empty state followed by the state after each step. */
 function statesOf<S>(
   kind: Pick<Mergeable<S>, "empty" | "merge">,
   history: readonly Step[],
@@ -71,7 +71,7 @@ testLaws(SET, setsOf);
 testLaws(COUNTER, countersOf);
 
 Deno.test("set: an element is there if no removal has seen one of its additions", () => {
-  // The model keeps every addition and every tombstone.
+  // The reference model is a naive set, which keeps every addition and every removal.
   type Model = { added: Set<Step>; removed: Set<Step> };
   const model = {
     empty: { added: new Set(), removed: new Set() } as Model,

@@ -11,7 +11,7 @@ const outcomes = async (calls) =>
     error ? `${outcome} ${error.code}` : outcome
   );
 
-/** A client whose requests the test answers, and whose clock the test moves. */
+/** Returns a client whose requests the test answers by hand, and whose clock the test advances. */
 function scripted(options = {}) {
   const sent = [];
   const timers = new Set();
@@ -30,7 +30,7 @@ function scripted(options = {}) {
           const headers = new Headers({ "content-type": type });
           end({ reply: { status, headers, bytes: bytesOf(JSON.stringify(body)) } });
         };
-        // Byte by byte, so that lines and characters arrive in pieces.
+        // Answers are sent byte by byte, so that lines and characters arrive in pieces.
         const line = (fields) =>
           bytesOf(`${JSON.stringify(fields)}\n`).forEach((byte) =>
             request.onLines(Uint8Array.of(byte))

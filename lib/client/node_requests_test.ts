@@ -1,4 +1,4 @@
-/** JSON requests to a node: an answer, a problem that becomes an error, or no answer. */
+/** Tests JSON requests to a node that answers, reports a problem, or does not answer. */
 import assert from "node:assert/strict";
 import { BreakingNode } from "../../tests/store/breaking_node.ts";
 import { askRoute, NodeError } from "./node_requests.ts";

@@ -1,15 +1,18 @@
-/** Writers and keys that are deleted, too large or full. */
+/** Tests set and counter writers on keys that are deleted, too large or full of siblings. */
 import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { VALUE_BYTES_MAX } from "../dynamo/types/config.ts";
 import { refused } from "./results.ts";
 import { CounterWriter, SetWriter, type Store } from "./writers.ts";
 
-/** One key. A context lists the writes that it replaces. */
+/** A fake store with one key. Its contexts list the writes that a put replaces. */
 class Key implements Store {
   readonly siblings = new Map<number, string>();
-  /** The next gets see no value, and this context of a delete. */
+  /**
+   * A queue of stale reads: each of the next gets finds no value, and returns one of these
+   * contexts.
+   */
   staleReads: (string | null)[] = [];
-  /** The outcomes of the next puts. Only "ok" stores anything. */
+  /** A queue of outcomes for the next puts. Only a put with "ok" stores anything. */
   outcomes: ("ok" | "failed" | "indeterminate")[] = [];
   private writes = 0;
   private tombstone: string | null = null;
@@ -75,7 +78,7 @@ Deno.test("a stale read of a delete, or of nothing, loses no change that waits f
 
 const large = (name: string) => name.padEnd(100_000, ".");
 
-/** Ten elements fit into a value. Concurrent additions have made thirteen. */
+/** Returns a key whose siblings hold 13 set elements in all, although only 10 fit into a value. */
 async function oversizedSet(): Promise<Key> {
   const key = new Key();
   await new SetWriter(key, "k").add([..."012345678"].map(large));
@@ -131,6 +134,6 @@ Deno.test("a retry is not ok if a delete has made the writer drop the change", a
   key.staleReads = ["[-1]"];
   const { outcome, error } = await writer.retry();
   deepEqual([outcome, error?.code], ["indeterminate", "deleted"]);
-  // A loop of retries ends.
+  // The next retry succeeds, so a caller's loop of retries comes to an end.
   equal((await writer.retry()).outcome, "ok");
 });

@@ -1,4 +1,4 @@
-/** The client behind proxies, and with members whose advertised addresses it cannot reach. */
+/** Tests the client behind proxies, and with members whose advertised addresses it cannot reach. */
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { makeInitialRing } from "../dynamo/ring/initial_ring.ts";
 import { clusterConfig } from "../dynamo/types/config.ts";
@@ -11,7 +11,7 @@ const GIVEN = "http://given:1";
 const HEADERS = { "x-dynamo-context": "c" };
 const served = () => Response.json({}, { headers: HEADERS });
 
-/** `reply` returns null for an address that refuses the connection. */
+/** Returns a client that `reply` answers. Null from `reply` means a refused connection. */
 function clientOf(reply: (url: URL) => Response | null, options: ClientOptions): DynamoClient {
   const fetch = (url: string) => {
     const response = reply(new URL(url));
@@ -48,7 +48,7 @@ Deno.test("a node whose proxy cannot reach it counts as silent", async () => {
       ({ host }) => host === "b:1" ? new Response("no upstream", { status }) : served(),
       { nodes: ["http://a:1", "http://b:1"] },
     );
-    // The first turn is b's.
+    // The client's rotation begins with node b, so that node is asked first.
     const read = await client.get("k");
     equal(read.outcome === "ok" && read.node, "http://a:1");
   }

@@ -3,7 +3,7 @@ import { Buffer } from "node:buffer";
 import { runInNewContext } from "node:vm";
 import { DynamoClient, type NewValue } from "./mod.ts";
 
-/** A client of a key with these siblings, and what it has put as "type: text". */
+/** Returns a client whose key has these siblings, and a log of its puts as "type: text". */
 function clientOf(...values: string[]) {
   const puts: string[] = [];
   const siblings = values.map((value) => ({ value, contentType: "text/x" }));

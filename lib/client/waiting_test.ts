@@ -1,4 +1,4 @@
-/** Probes, retries and time limits of the client and its writers, in virtual time. */
+/** Tests the probes, retries and time limits of the client and its writers, in virtual time. */
 import { deepEqual, equal, notEqual, ok } from "node:assert/strict";
 import { SeededRandom } from "../random/seeded.ts";
 import { clientOn, type ClientOptions, clientWithoutRetries } from "./client.ts";
@@ -17,7 +17,7 @@ const problem = (status: number, code: string, more: object = {}) =>
 const served = ({ method }: NodeRequest) =>
   method === "GET" ? problem(404, "absent") : reply(200, { context: "c" });
 
-/** Nodes that answer after `latencyMs`. `answer` returns null for a node that is frozen. */
+/** A fake host whose nodes answer after `latencyMs`. `answer` returns null for a frozen node. */
 class VirtualHost implements ClientHost {
   readonly sent: (NodeRequest & { atMs: number })[] = [];
   mayResend = false;
@@ -57,7 +57,7 @@ class VirtualHost implements ClientHost {
     return stop.signal;
   }
 
-  /** Runs until no timer is left. Returns the call's outcome, its error's code, and its time. */
+  /** Fires all timers, and returns the call's outcome, error code and duration as one text. */
   async run(call: Promise<{ outcome: string; error?: { code: string } }>): Promise<string> {
     const startedMs = this.atMs;
     let shown = "waits for ever";

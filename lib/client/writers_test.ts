@@ -5,7 +5,10 @@ import { CounterWriter, DynamoClient, resolveCounter, resolveSet, SetWriter } fr
 const FATES = ["ok", "stale", "refused", "lost", "unanswered"] as const;
 type Fate = typeof FATES[number];
 
-/** A node with one key. Each request meets the next fate, and succeeds when none is left. */
+/**
+ * Returns a client of a fake node with one key. Each request takes the next entry of `fates`, and
+ * succeeds when none is left.
+ */
 function storeWith(fates: Fate[], siblings = new Map<number, string>()): DynamoClient {
   let writes = siblings.size;
   const problem = (definite: boolean) =>
@@ -14,7 +17,7 @@ function storeWith(fates: Fate[], siblings = new Map<number, string>()): DynamoC
     const fate = fates.shift() ?? "ok";
     if (fate === "refused" || fate === "lost") return problem(fate === "refused");
     if (init.method === "GET") {
-      // With a context, no value would mean that the key was deleted.
+      // The 404 has no context, because one would mean that the key was deleted.
       if (fate === "stale" || siblings.size === 0) {
         return Response.json({ type: "urn:dynamo:problem:absent" }, { status: 404 });
       }
@@ -49,7 +52,7 @@ Deno.test("writers: concurrent calls count once, under stale reads and lost answ
       }
     }));
     const reader = new CounterWriter(client, "k");
-    // Each read uses up a fate, so the last one meets none.
+    // Each read uses up one fate, so the final read below is sure to succeed.
     for (const _ of fates) await reader.read();
     const value = amounts.reduce((sum, [, amount]) => sum + amount, 0);
     deepEqual(await reader.read(), { outcome: "ok", value });

@@ -1,4 +1,7 @@
-/** The client and both data types under drawn faults: `ok` is stored, and `failed` has left nothing. */
+/**
+ * Tests the outcomes of puts, sets and counters under drawn faults: an `ok` change is stored, and a
+ * `failed` one leaves nothing behind.
+ */
 import assert from "node:assert/strict";
 import { CounterWriter, SetWriter } from "../client/mod.ts";
 import { fuzz } from "./fuzz.ts";
@@ -7,7 +10,10 @@ const [from, seeds] = (Deno.env.get("SEEDS") ?? "1,40").split(",").map(Number);
 const CLIENTS = [{}, { routing: "partition-aware" }, { nodes: ["n2"], timeoutMs: 700 }];
 const CHANGES = 5;
 
-/** Each `writer(client)` makes change number i. `times(client)` gives how often each is stored. */
+/**
+ * The kinds of changes. `writer` makes change number i, and `times` counts how often each is
+ * stored.
+ */
 const KINDS = {
   "puts": {
     writer: (client) => (i) => client.put("k", `${i}`),
@@ -36,7 +42,7 @@ const KINDS = {
       return (i) => Number(!value.includes(`${i}`));
     },
   },
-  // Each change has a digit of its own.
+  // Each addition raises a different digit of the total, so the total shows which were stored.
   "additions to a counter": {
     writer(client) {
       const counter = new CounterWriter(client, "k");

@@ -7,7 +7,7 @@ import { BROWSER } from "./platform.ts";
 import { simulate } from "./simulate.ts";
 import { faultSentence } from "../simulation/time_machine/fault_sentence.ts";
 
-/** Takes the store for one that never has siblings. Only a fault shows that. */
+/** A program that wrongly assumes that keys never have siblings. It fails only under a fault. */
 async function trusting(cluster) {
   for (const [id, item] of [["n1", "milk"], ["n4", "crème"]]) {
     await cluster.client({ nodes: [id] }).update("cart", () => item);
@@ -86,7 +86,7 @@ Deno.test("fuzz: simulate repeats a run with the faults of its error, also those
         }
       };
       await Promise.all(["n1", "n4"].map(writes));
-      // A failure that does not repeat is not shrunk.
+      // This fails only in the first run. `fuzz` does not shrink a failure that does not repeat.
       assert.ok(calls++ > 0);
     };
     const { seed, faults, history } = await failureOf({ from, kinds: ["partition"] }, busy);
@@ -246,7 +246,7 @@ Deno.test("fuzz: a violation of the store fails it, though the function passes",
     cluster.partition(["n1"]);
     await cluster.client().put("k", "v");
   };
-  // No time to converge.
+  // These options leave the cluster no time to converge.
   const options = {
     kinds: [],
     convergeWithinMs: 1,

@@ -30,7 +30,7 @@ Deno.test("simulate: both sides of a partition write, and a settled cluster has 
     ["0 put n1 ok", "1 put n4 ok", "0 get n1 ok", "0 get n1 ok"],
   );
   assert.ok(history[0].startMs > 20 && history[0].endMs > history[0].startMs);
-  // Wherever the key's owners are.
+  // The result must be the same for every seed, wherever the seed places the key's owners.
   for (let seed = 1; seed <= 12; seed++) {
     assert.deepEqual((await simulate({ seed }, split)).value, value);
   }
@@ -42,14 +42,14 @@ Deno.test("simulate: a seed decides the run, the random numbers and the writers'
     await new CounterWriter(client, "visits").add(1);
     return [cluster.random(), (await client.get("visits")).text()];
   };
-  // At the same time: runs share nothing.
+  // The three runs are concurrent, which shows that runs share no state.
   const [a, b, c] = await Promise.all([1, 1, 2].map((seed) => simulate({ seed }, program)));
   assert.deepEqual(a, b);
   assert.notEqual(a.traceHash, c.traceHash);
   a.value.forEach((each, i) => assert.notEqual(each, c.value[i]));
 });
 
-/** Uses all that a cluster offers, at random. */
+/** A program that calls the methods of the cluster at random. */
 async function anything(cluster) {
   const pick = (items) => items[Math.floor(cluster.random() * items.length)];
   const contexts = { a: [null], b: [null] };
@@ -282,7 +282,7 @@ Deno.test("simulate: settle() ends beside a heartbeat that is in step with its l
     cluster.crash("n3");
     await client.put("k", "v");
     const settled = cluster.settle().finally(() => isOver = true);
-    // Each look comes just after a put has begun.
+    // The puts are timed so that regular polls by `settle` would always find one in flight.
     for (let atMs = cluster.nowMs + 274.5; !isOver; atMs += 1_000) {
       await cluster.sleep(atMs - cluster.nowMs);
       client.put("k", "beat");

@@ -1,4 +1,4 @@
-/** What a page says beside its records, on which an export relies. */
+/** Tests the fields of an export page other than its records, on which an export relies. */
 import { deepEqual, equal, rejects } from "node:assert/strict";
 import { positionOf } from "../../lib/dynamo/ring/position.ts";
 import { onNode, withNode } from "../rest/rest_under_test.ts";
@@ -6,7 +6,7 @@ import { readPage } from "./read_page.ts";
 
 const at = (digits: string) => digits.padEnd(32, "0");
 
-/** Lets a getter of the object give other values. */
+/** Replaces a property of the object with the given getter. */
 function override(object: object, name: string, get: () => unknown): void {
   Object.defineProperty(object, name, { get, configurable: true });
 }

@@ -19,7 +19,7 @@ Deno.test("a connection that has expired carries no write, although its timer ha
   try {
     await Promise.all([put(), put()]);
     await put();
-    // The program was busy, or frozen.
+    // Jump the clock ahead without running timers, as if the program had been busy or frozen.
     Date.now = () => now() + 11_000;
     deepEqual(await put(), "a");
     Date.now = () => now() + 22_000;

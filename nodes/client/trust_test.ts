@@ -1,4 +1,4 @@
-/** Which servers get a credential, over each kind of connection that this project opens with TLS. */
+/** Tests which servers are trusted with a credential, for each kind of TLS connection. */
 import { deepEqual, equal, match } from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { X509Certificate } from "node:crypto";
@@ -17,7 +17,7 @@ const chain = (leaf, ...rest) => ({
   cert: [leaf, ...rest].map(({ cert }) => cert).join(""),
 });
 
-/** What came of a POST as a node and as the client sends it: "sent", or the error. */
+/** Sends a POST as a node does and as the client does. Returns "sent" or the error for each. */
 async function outcomes(tls, ca: string): Promise<string[]> {
   let received = 0;
   const inner = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, () => {
@@ -33,7 +33,7 @@ async function outcomes(tls, ca: string): Promise<string[]> {
       port: inner.addr.port,
     }),
   });
-  // A certificate of version 1 cannot name an address.
+  // An X.509 version 1 certificate cannot name an IP address, so it is reached by name.
   const host = new X509Certificate(tls.cert).subjectAltName ? "127.0.0.1" : "localhost";
   const found: string[] = [];
   try {
@@ -84,7 +84,7 @@ Deno.test("TLS: a false server gets no request", async (t) => {
   const real = makeCertificate({ name: "middle", issuer: ours, isCa: true });
   const [server, oldServer] = [makeCertificate({ issuer: ours }), v1(ours, { name: "elsewhere" })];
   const ended = makeCertificate({ name: "ended", issuer: ours, isCa: true, endsInMs: -DAY_MS });
-  // From 2.9.10 on, Deno refuses these itself, in the words of OpenSSL.
+  // From 2.9.10 on, Deno refuses these chains itself, with OpenSSL's messages.
   const unsigned = /no trusted CA has signed the|signature failure|certificate purpose/;
   const cases = {
     "another CA with the name of ours": [v1(other), unsigned],
@@ -109,7 +109,7 @@ Deno.test("TLS: a false server gets no request", async (t) => {
   }
 });
 
-// Deno's own server cannot show these, and its client does not ask their server for the key.
+// Deno's server cannot present such copies, and its client would skip the proof of the key.
 Deno.test("TLS: a copy of a real certificate is refused if its unsigned bytes were changed", async () => {
   const { raw } = new X509Certificate(makeCertificate({ issuer: ours }).cert);
   const why = (...bytes) =>

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { withDirectory } from "../../tests/support/live_cluster.ts";
 import { PROJECT } from "../../tests/support/sources.ts";
 
-/** A type, the type after a change, and a guard that fits only the first. */
+/** Each case is a type, the same type after a change, and a guard that must fit only the first. */
 const CHANGES = [
   ["{ a: string }", "{ a: string; b: string }", "g.object({ a: g.TEXT })"],
   ["{ a: string }", "{ a: string; b?: true }", "g.object({ a: g.TEXT })"],

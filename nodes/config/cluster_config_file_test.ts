@@ -39,7 +39,7 @@ Deno.test("members are n1, n2, … with URLs, weights and zones, and all have to
 });
 
 Deno.test("each seed gives its own ring, and no seed gives a random ring, except in tests", () => {
-  // With equal partitions there are only six ways to assign them to three nodes.
+  // Random tokens make rings differ. Equal partitions allow only six rings for three nodes.
   const config = { partitioning: "random-tokens" } as const;
   const ring = (seed?: number | string) =>
     JSON.stringify(

@@ -1,4 +1,4 @@
-/** A node's flags, from the command line and the environment. */
+/** Tests how a node reads its flags from the command line and the environment. */
 import { deepEqual, equal, match, ok, throws } from "node:assert/strict";
 import { CONFIG_SETTINGS } from "../../lib/config/cluster_settings.ts";
 import { clusterConfig } from "../../lib/dynamo/types/config.ts";
@@ -8,7 +8,7 @@ import { givenFlags, namingSources } from "./given_flags.ts";
 
 const PEERS = "n1=http://127.0.0.1:1,n2=http://127.0.0.1:2";
 
-/** Throws the errors that a node would print. */
+/** Parses a command line and variables. Errors have the messages that a node would print. */
 function flagsOf(line: string, variables: Record<string, string> = {}) {
   const given = givenFlags(line.split(" ").filter(Boolean), (name) => variables[name]);
   try {

@@ -2,7 +2,7 @@ import { deepEqual, equal } from "node:assert/strict";
 import { DelayLine } from "./delay_line.ts";
 import { until } from "../../tests/support/until.ts";
 
-/** A line with a clock that its test moves. Its worker sleeps in real time, and then reads that clock. */
+/** Returns a delay line whose clock the test sets. Its worker still sleeps in real time. */
 function lineAt() {
   const clock = { ms: 0 };
   const line = new DelayLine(() => clock.ms * 1_000);

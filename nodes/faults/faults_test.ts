@@ -1,4 +1,4 @@
-/** Faults that a node injects: which requests are accepted, and their effect on calls and on the disk. */
+/** Tests which fault settings a node accepts, and their effect on calls and on the disk. */
 import { deepEqual, equal, match, rejects, throws } from "node:assert/strict";
 import { ConfigError } from "../../lib/dynamo/types/config.ts";
 import type { Member } from "../../lib/dynamo/types/ids.ts";
@@ -116,7 +116,7 @@ class Bench {
     this.caller.call(to, GET, 1_000, (answer) => this.heard.push(answer));
   }
 
-  /** Whether calls to the node go out, its calls come in, and its answers arrive. */
+  /** Reports whether calls reach the node (`out`), its calls get in, and its answers arrive. */
   reach(node: string): { out: boolean; in: boolean; heard: boolean } {
     const [sent, received, heard] = [this.sent.length, this.received.length, this.heard.length];
     this.call(node);
@@ -216,7 +216,7 @@ Deno.test("faults: a call from the other side of a partition gets no answer in t
   listener.close();
 });
 
-/** A disk that records its accesses in order. */
+/** Returns a fake store that appends the name of each access to `done`. */
 function recordingStore(done: string[]): HostStore {
   const note = (access: string) => Promise.resolve(void done.push(access));
   return {

@@ -1,4 +1,4 @@
-/** Latency that is injected into the messages of calls, by `--latency` and by `/faults`. */
+/** Tests the latency that `--latency` and `/faults` inject into calls and their answers. */
 import { deepEqual, equal } from "node:assert/strict";
 import type { PeerRequest } from "../../lib/dynamo/types/peer_messages.ts";
 import { parseLegs } from "../../lib/random/latency.ts";
@@ -19,7 +19,7 @@ interface Bench {
   readonly caller: FaultyCaller;
   /** How much time each call had left when it was sent. */
   readonly leftMs: number[];
-  /** Resolves with the time that the call took, there and back. */
+  /** Makes a call, and resolves with the time of its round trip. */
   ask(request: PeerRequest, to?: string): Promise<number>;
 }
 
@@ -85,7 +85,7 @@ Deno.test("latency: calls made at the same time are delayed independently", asyn
 Deno.test("latency: each leg is drawn from the distribution", async () => {
   await withLatency("uniform(0,4000)", async ({ ask }) => {
     const took = await Promise.all(Array.from({ length: 4_000 }, () => ask(PUT)));
-    // The sum of two such legs has a triangular distribution.
+    // The sum of two uniform delays, there and back, has a triangular distribution.
     const sharesBelow = [2_000, 4_000, 6_000]
       .map((limit) => Math.round(8 * took.filter((ms) => ms < limit).length / took.length));
     deepEqual(sharesBelow, [1, 4, 7]);

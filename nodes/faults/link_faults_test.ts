@@ -1,4 +1,4 @@
-/** Faults of single links on a node: which of its calls and their answers they affect. */
+/** Tests which of a node's calls and answers the faults of single links affect. */
 import { deepEqual, equal, match, throws } from "node:assert/strict";
 import { ConfigError } from "../../lib/dynamo/types/config.ts";
 import type { PeerRequest } from "../../lib/dynamo/types/peer_messages.ts";
@@ -16,7 +16,7 @@ const GET: PeerRequest = { method: "replica.get", key: "k" };
 const PUT: PeerRequest = { method: "replica.put", key: "k", siblings: [], purpose: "replicate" };
 const STORED: CallAnswer = { kind: "reply", reply: { status: "stored" } };
 
-/** Node n1. The test answers the calls itself. */
+/** The calling side of node n1, with injected faults. The test answers its calls by hand. */
 class Bench {
   readonly arrived: { readonly to: string; readonly answer: (answer: CallAnswer) => void }[] = [];
   readonly heard: CallAnswer[] = [];
@@ -46,7 +46,7 @@ class Bench {
     this.caller.call(to, request, 1_000, (answer) => void this.heard.push(answer));
   }
 
-  /** Which calls arrive, and which of their answers come back. */
+  /** Makes calls to peers, and returns which of them arrived and how many answers came back. */
   exchange(): { readonly arrived: string[]; readonly heard: number } {
     this.arrived.length = 0;
     this.heard.length = 0;

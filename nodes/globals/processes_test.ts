@@ -124,7 +124,7 @@ Deno.test("process: simulate repeats all that fuzz draws, and setup is spared", 
           for (const value of "12") steps.push((await client.put(key, value)).outcome, Date.now());
         }).catch(({ code }) => steps.push(code));
       }
-      // A failure that does not repeat is not shrunk.
+      // This fails only in the first run. `fuzz` does not shrink a failure that does not repeat.
       assert.ok(runs++ > 0);
     };
     const { seed, faults } = await fuzz({ nodes: 3, from, setup }, busy).catch((error) => error);

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import http from "node:http";
 import { fuzz } from "../client/simulation.ts";
 
-/** Each gives a function that puts a key. */
+/** The ways in which a test can write. Each entry returns a function that puts a key. */
 const WRITERS = {
   "a client": (cluster) => (key) => cluster.client().put(key, "v"),
   "run()": (cluster) => {
@@ -18,7 +18,7 @@ const WRITERS = {
   },
 };
 
-/** A single letter puts that key. */
+/** Test programs as words, with their expected verdicts. A single letter is a put of that key. */
 const SHAPES = [
   ["a settle b", "unfaulted"],
   ["a settle b c read", "unfaulted"],

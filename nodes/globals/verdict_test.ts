@@ -8,7 +8,7 @@ const errorOf = (call) => call.then(() => assert.fail("passed"), (error) => erro
 const writes = (cluster) => cluster.client().put("k", "v");
 
 Deno.test("strict: a warning rejects the call, unless the function fails", async () => {
-  // This gives a warning unless the function declares the process.
+  // Listing this fault causes a warning unless the function declares the process.
   const faults = [{ kind: "restart", atMs: 1, node: "process shop" }];
   for (const [call, options] of [[fuzz, CALM], [simulate, { nodes: 1 }]]) {
     const strict = { ...options, faults, strict: true };

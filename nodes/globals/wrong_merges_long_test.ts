@@ -2,9 +2,12 @@ import "./mod.ts";
 import assert from "node:assert/strict";
 import { fuzz } from "../client/simulation.ts";
 
-/** In how many seeds a merge that keeps the first sibling loses an item. Each entry of `asked` is a writer. */
+/**
+ * Returns the number of seeds in which a merge that keeps only the first sibling loses an item.
+ * Each entry of `asked` is one writer.
+ */
 async function lossesOf(asked, from, hasProcesses) {
-  // A set, as fuzz repeats some seeds.
+  // Seeds are collected in a set, because `fuzz` runs some of them twice.
   const losses = new Set();
   await fuzz({ from, seeds: 300 }, async (cluster) => {
     const writers = asked.map((nodes, i) => {

@@ -7,7 +7,7 @@ Deno.test("HEAD has the length of the answer to GET, and an event stream has non
   app.use(measureHead);
   app.get("/text", (c) => c.text("hello"));
   app.get("/events", (c) => c.body("", 200, { "content-type": "text/event-stream" }));
-  // Deno adds the length when it sends the answer.
+  // A real server is needed, because Deno adds Content-Length only when it sends the answer.
   const server = Deno.serve({ port: 0, onListen: () => {} }, (request) => serveApp(app, request));
   try {
     for (const [path, length] of [["text", "5"], ["events", null]] as const) {

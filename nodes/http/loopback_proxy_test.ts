@@ -1,4 +1,7 @@
-/** Programs on a machine with a proxy. Each runs in a process of its own, as Deno reads the variables once. */
+/**
+ * Tests programs on a machine with a proxy. Each runs in its own process, because Deno reads the
+ * proxy variables only once.
+ */
 import { deepEqual, ok } from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 
@@ -8,7 +11,7 @@ const LOCAL = { hostname: "127.0.0.1", port: 0, onListen: () => {} };
 async function proxiedBy(args: string[], more: Record<string, string> = {}): Promise<string[]> {
   const seen: string[] = [];
   await using proxy = Deno.serve(LOCAL, ({ url }) => (seen.push(url), new Response()));
-  // Once a day Deno itself asks for its latest version, rightly through the proxy.
+  // Deno's own daily check for a new version would rightly use the proxy, and disturb the test.
   const env: Record<string, string> = {
     NO_PROXY: "",
     no_proxy: "",

@@ -5,7 +5,7 @@ const KB = 1_000;
 const BYTES_MAX = 1_000 * KB;
 const NEVER_MS = 3_600_000;
 
-/** An upload whose client sends what the test tells it to. */
+/** Starts an upload whose body the test sends chunk by chunk. */
 function upload(reader: BodyReader, headers: Record<string, string> = {}) {
   const { readable: body, writable } = new TransformStream<Uint8Array, Uint8Array>();
   const writer = writable.getWriter();
@@ -47,7 +47,7 @@ Deno.test("when memory is short, a slow upload gives way, and otherwise the newc
     for (const { send } of both) await send(150 * KB);
     await Promise.allSettled(both.toReversed().map(({ end }) => end()));
     deepEqual(await Promise.all(both.map(({ kind }) => kind)), kinds.split(" "));
-    // All memory is free again, and one body alone may exceed it.
+    // All memory is free again, and a body that is alone may exceed the limit.
     const next = upload(reader);
     await next.send(300 * KB);
     await next.end();

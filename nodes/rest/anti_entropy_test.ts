@@ -1,4 +1,4 @@
-/** `/anti-entropy` over REST: comparisons now, pausing, and what is refused. */
+/** Tests `/anti-entropy`: comparing at once, pausing, and the requests that are refused. */
 import { deepEqual, equal, match } from "node:assert/strict";
 import { onNode, problemOf, SECRET, type TestNode, withNode } from "./rest_under_test.ts";
 
@@ -52,7 +52,7 @@ onNode.test("a node without anti-entropy refuses to compare", async (node) => {
   const refused = await antiEntropy(node, {});
   equal(refused.status, 400);
   match((await problemOf(refused)).detail, /antiEntropyIntervalMs is 0/);
-  // Pausing what is switched off is allowed.
+  // Pausing is allowed even when anti-entropy is switched off.
   equal((await antiEntropy(node, { pause: true })).status, 200);
 });
 
@@ -71,7 +71,7 @@ Deno.test("a node shows the roots of its trees, and the leaves of the ranges tha
     );
     equal(changed.length, 1);
     const [[range, root] = [0, ""]] = changed;
-    // One key alone gives its digest to its leaf and to the root.
+    // With only one key in the tree, its leaf and the root have the same hash.
     const [leaf] = (await trees(`?leavesOf=${range},127`)).leaves;
     deepEqual([leaf[0], leaf[2]], [range, root]);
     const refused = await send("/anti-entropy/trees?leavesOf=all", { headers });

@@ -1,4 +1,4 @@
-/** Every route behaves as its table describes it: who may use it, and what it answers. */
+/** Tests that every route behaves as its table says: who may use it, and what it answers. */
 import { deepEqual, equal, match, ok } from "node:assert/strict";
 import type { ErrorCode } from "../../lib/dynamo/types/errors.ts";
 import { JSON_ROUTES } from "../../lib/node_api/routes.ts";
@@ -21,7 +21,7 @@ import {
 const AUTHORIZATION = `Bearer ${SECRET}`;
 const nameOf = ({ method, path }: ApiRoute) => `${method} ${path}`;
 
-/** A request for the route without a body, query or token. */
+/** Returns a request for the route without a body, query or token. */
 function bare({ method, path }: ApiRoute, base = BASE): Request {
   return new Request(base + path.replace("{key}", "k"), { method });
 }
@@ -68,7 +68,10 @@ Deno.test("an internal error is answered with 500, and is reported", async () =>
 });
 
 const EVENT_STREAMS_MAX = 64;
-/** Described, but it takes several nodes (421), a lack of file descriptors (503) or of memory (507). */
+/**
+ * Documented answers that no test here provokes. They need several nodes (421), or a lack of file
+ * descriptors (503) or of memory (507).
+ */
 const NOT_PROVOKED = [
   "DELETE /kv/{key} 421",
   "GET /docs 503",
@@ -79,7 +82,7 @@ const NOT_PROVOKED = [
   "PUT /kv/{key} 421",
   "PUT /kv/{key} 507",
 ];
-/** The tests above check 403 and 500 for every route, and 408 takes a whole deadline. */
+/** Statuses skipped here: other tests check 403 and 500 for every route, and 408 takes too long. */
 const OF_EVERY_ROUTE = /^(403|408|500)$/;
 
 Deno.test("each route answers with every status that is described", async () => {
@@ -178,7 +181,7 @@ async function askMembership(ask: Ask): Promise<void> {
   const asked = await ask("POST /rpc", '{"jsonrpc":"2.0","id":1,"method":"identify","params":{}}');
   const line = (await asked.text()).replace('"id":"n1"', '"id":"n4"')
     .replace(/"dataId":"[^"]+"/, '"dataId":"of-n4"');
-  // It answers like a node of the cluster that may join.
+  // This fake server answers like a node of the cluster that may join.
   const server = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen: () => {} }, () => {
     return new Response(line, { headers: { "content-type": JSON_LINES } });
   });
@@ -254,7 +257,7 @@ Deno.test("every refusal of the replica has a status that is described", async (
   });
 });
 
-/** The fields of an object, or of all its alternatives. Others are not allowed. */
+/** Returns the field names of an object schema or its alternatives, which must allow no others. */
 function fieldsOf(schema: Record<string, unknown>): string[] {
   const { oneOf, properties, additionalProperties } = schema;
   if (Array.isArray(oneOf)) return [...new Set(oneOf.flatMap(fieldsOf))];
@@ -267,7 +270,7 @@ Deno.test("queries and bodies take exactly the fields that are described", async
     const { paths, components: { schemas } } = await (await send("/openapi.json")).json();
     for (const { method, path, query, body } of rest.routes) {
       const hasFields = body !== undefined && body.type === undefined && body.schema !== "Anything";
-      // Probes may add parameters of their own to /ready.
+      // `/ready` accepts unknown parameters, because health probes may add their own.
       if ((query === undefined && !hasFields) || path === "/ready") continue;
       const { parameters, requestBody } = paths[path][method.toLowerCase()];
       const allowed = hasFields

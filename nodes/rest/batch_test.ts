@@ -16,7 +16,7 @@ const linesOf = async (response) =>
   (await response.text()).split("\n").slice(0, -1).map((line) => JSON.parse(line));
 const batch = async (node, calls) => await linesOf(await post(node, textOf(calls)));
 
-/** Makes a line's call at `/kv/{key}`, and gives the answer the form of a line. */
+/** Sends a batch line's call as a single request, and returns the answer in the form of a line. */
 async function single(
   node,
   { id, method, key, value, valueBase64, contentType, context, ...query },
@@ -41,7 +41,10 @@ async function single(
   };
 }
 
-/** Seeded calls, good and bad. Returns the answers without what differs between two nodes, and the counts. */
+/**
+ * Sends seeded valid and invalid calls. Returns the counters, and the answers without the fields
+ * that differ between two nodes.
+ */
 async function transcript(send, config) {
   const random = SeededRandom.from("batch");
   const pick = (...choices) => choices[Math.floor(random.float() * choices.length)];
@@ -165,7 +168,7 @@ onNode.test("no id, key, value or error ends a line of the answer early", async 
   await batch(node, [{ ...PUT, key: text, value: text }]);
   const calls = [{ id: text, method: "get", key: text }, { ...PUT, method: text }];
   const answer = await (await post(node, `${textOf(calls)}\n\u2028?`)).text();
-  // Python's `splitlines` knows the most line ends.
+  // Split at every line end that Python's `splitlines` knows, as no other reader knows more.
   const ends = new RegExp(`[${"\n\v\f\r\x1c-\x1e\x85\u2028\u2029"}]`);
   const lines = answer.split(ends).slice(0, -1).map((line) => JSON.parse(line));
   equal(lines.length, 3);

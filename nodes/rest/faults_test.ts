@@ -1,4 +1,4 @@
-/** `/faults` over REST: who may set faults, and what is accepted. */
+/** Tests `/faults`: who may set faults, and which bodies are accepted. */
 import { deepEqual, equal, match } from "node:assert/strict";
 import { NO_FAULTS } from "../faults/fault_settings.ts";
 import { onNode, problemOf, SECRET, type TestNode, withNode } from "./rest_under_test.ts";

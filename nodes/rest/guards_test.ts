@@ -1,4 +1,4 @@
-/** What keeps clients from harming each other: limits on puts, and credentials for the names of keys. */
+/** Tests what protects clients from each other: limits on puts, and credentials for key names. */
 import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { PutBudget } from "./put_budget.ts";
 import { onNode, problemOf, SECRET, withNode } from "./rest_under_test.ts";

@@ -1,4 +1,4 @@
-/** The contract against the parts of a node that do not use its schemas. */
+/** Tests that the API's schemas agree with the parts of a node that do not use them. */
 import { deepEqual, doesNotThrow, equal, throws } from "node:assert/strict";
 import { isNodeStatus } from "../../lib/node_api/status.ts";
 import { readLinkFaults } from "../faults/link_faults.ts";

@@ -1,4 +1,4 @@
-/** What ordinary clients and caches get from a node. */
+/** Tests the answers of `/kv` that ordinary HTTP clients and caches get from a node. */
 import { deepEqual, equal, match } from "node:assert/strict";
 import { onNode, problemOf, SECRET } from "./rest_under_test.ts";
 

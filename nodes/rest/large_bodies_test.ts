@@ -1,4 +1,4 @@
-/** Each route that takes large JSON looks at its structure first, and takes what is valid. */
+/** Tests that each route for large JSON checks its structure first, and accepts valid bodies. */
 import { deepEqual, equal, match } from "node:assert/strict";
 import { BATCH_TYPE } from "../../lib/node_api/batch_limits.ts";
 import { onNode, problemOf, SECRET } from "./rest_under_test.ts";
@@ -17,7 +17,7 @@ onNode.test("a large line is not parsed below its fields, and keeps its id", asy
   const put = '"method":"put","key":"k"';
   const nulls = (length) => Array.from({ length }, (_, i) => `"x${i}":null`);
   const body = [
-    // The parser would call this value no JSON, if it were shown the value.
+    // This value is invalid JSON, so a syntax error would show that the parser has seen it.
     `{${put},"value":[[?${" ".repeat(2_000)}]],"id":1}`,
     `{"id":2,${put},"value":"v",${nulls(100_000)}}`,
     `{"id":3,${put},"value":${JSON.stringify(OBJECTS)},${nulls(5_000)}}`,

@@ -1,4 +1,4 @@
-/** What a node answers to clients while its data may be incomplete. */
+/** Tests what a node answers to clients while its data may be incomplete. */
 import { deepEqual, equal, match } from "node:assert/strict";
 import { PROTOCOL_VERSION } from "../rpc/messages.ts";
 import { problemOf, SECRET, withNode } from "./rest_under_test.ts";

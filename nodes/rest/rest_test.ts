@@ -1,4 +1,4 @@
-/** The REST API of one node with a real store, without sockets. */
+/** Tests the REST API of one node with a real store, without sockets. */
 import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { NO_FAULTS } from "../faults/fault_settings.ts";
 import { BASE, contextOf, onNode, problemOf, SECRET, withNode } from "./rest_under_test.ts";
@@ -141,7 +141,7 @@ onNode.test("HEAD answers like GET without the body", async ({ put, send }) => {
   for (const path of ["/ring", "/docs", "/openapi.json"]) {
     equal(await lengthOf(path), (await (await send(path)).bytes()).length, path);
   }
-  // These say how long each replica took, which has more digits in one answer than in the next.
+  // These answers include timings, so their lengths vary from one request to the next.
   for (const path of ["/kv/k", "/kv/nothing"]) {
     const { length } = await (await send(path)).bytes();
     ok(Math.abs(await lengthOf(path) - length) < 20, path);

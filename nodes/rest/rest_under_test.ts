@@ -31,17 +31,19 @@ interface TestOptions {
   readonly config?: Partial<ClusterConfig>;
   readonly rest?: Partial<RestOptions>;
   readonly allowFaults?: boolean;
-  /** Start the node's own work, such as anti-entropy, and wait until its trees are built. */
+  /** True to start background work, such as anti-entropy, and wait until the trees are built. */
   readonly start?: boolean;
-  /** Further members, which are not running. */
+  /** The ids of further members of the cluster, which are not running. */
   readonly others?: readonly string[];
-  /** The address of these members. */
+  /** The URL that the members in `others` have. */
   readonly othersUrl?: string;
-  /** The node's disk was replaced: its directory has another id than the membership knows. */
+  /**
+   * True to simulate a replaced disk, whose directory id differs from the one in the membership.
+   */
   readonly replaced?: boolean;
 }
 
-/** Tests that have a node with the default options. */
+/** `onNode.test` declares a test that gets a node with the default options. */
 export const onNode = {
   test: (name: string, use: (node: TestNode) => Promise<void>) =>
     Deno.test(name, () => withNode(use)),
@@ -108,10 +110,12 @@ export async function withNode(
   deepEqual(defects, []);
 }
 
-/** Statuses without a described route: unknown path or method, no secret, a redirect, a preflight. */
+/**
+ * Statuses that need no documented route: unknown path or method, no secret, redirect, preflight.
+ */
 const UNDESCRIBED = [204, 302, 401, 404, 405];
 
-/** The route that a request is for. */
+/** Returns the route of the table that a request is for. */
 export function routeOf(
   routes: readonly ApiRoute[],
   method: string,
@@ -125,7 +129,7 @@ export function routeOf(
   );
 }
 
-/** Requires that the API's description has the answer's status and all its fields. */
+/** Asserts that the API's description covers the answer's status and all its fields. */
 async function requireDescribed(
   routes: readonly ApiRoute[],
   method: string,
@@ -152,7 +156,7 @@ async function requireDescribed(
   equal(error, undefined, `${method} ${path} answers ${status} other than as ${schema}: ${error}`);
 }
 
-/** Problems may have further members (RFC 9457, section 3.2); other bodies only described fields. */
+/** Returns a strict schema for an answer. Only problems may have extra fields (RFC 9457, 3.2). */
 function shapeOf(schema: SchemaName): z.ZodType {
   const exact = (_: string, value: unknown) =>
     schema !== "Problem" && isObject(value) && "properties" in value
@@ -162,7 +166,7 @@ function shapeOf(schema: SchemaName): z.ZodType {
   return z.fromJSONSchema({ $ref: `#/$defs/${schema}`, $defs: JSON.parse(text, exact) });
 }
 
-/** The parts of a problem that tests check. */
+/** Asserts that a response is a problem document, and returns its `type` and `detail`. */
 export async function problemOf(response: Response): Promise<{ type: string; detail: string }> {
   equal(response.headers.get("content-type"), "application/problem+json");
   const { type, detail, status } = await response.json();

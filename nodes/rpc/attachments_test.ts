@@ -23,7 +23,7 @@ function encoded(messages: readonly Message[]): Uint8Array {
 }
 
 Deno.test("large values are beside the JSON, in any order and number, however the bytes arrive", () => {
-  // The last one has a record separator and a line break among its bytes.
+  // The last value's bytes include a record separator and a line break, which frame messages.
   const value = fc.constantFrom("aGk=", null, valueOf(13_000, 1), valueOf(20_000, 7));
   const message = fc.record({ note: fc.string(), list: fc.array(fc.record({ value })) });
   const pieces = fc.array(fc.integer({ min: 1, max: 30_000 }), { minLength: 1 });
@@ -44,7 +44,7 @@ Deno.test("large values are beside the JSON, in any order and number, however th
   );
 });
 
-/** The line break after the message, and what announces its attachments. */
+/** Returns the bytes of a message's framing: its line break, and its attachments' headers. */
 function headersOf({ values }: Message): number {
   return 1 + values.reduce((sum, value) => sum + 2 + `${atob(value).length}`.length, 0);
 }

@@ -19,7 +19,7 @@ function version(counter: number, value: string | null): Version {
 
 const get = { method: "replica.get", key: "k" } as const;
 
-/** Asks n2, which has `theirs`, from a node that has `own`. Returns what was sent and the answer. */
+/** A node with the versions `own` asks n2, which has `theirs`. Returns the calls and the answer. */
 async function ask(
   own: readonly Version[],
   theirs: readonly Version[],

@@ -1,4 +1,4 @@
-/** The guards of peers' messages and of the stored membership. */
+/** Tests the guards for peers' messages and for the stored membership. */
 import { deepEqual, equal } from "node:assert/strict";
 import { lineOf } from "../../lib/dynamo/gossip/gossip_core.ts";
 import type { MembershipState } from "../../lib/dynamo/membership/membership_state.ts";

@@ -1,4 +1,4 @@
-/** The RPC client and the RPC server together, over real sockets. */
+/** Tests the RPC client and the RPC server together, over real sockets. */
 import { deepEqual, equal, match, notEqual } from "node:assert/strict";
 import type { PeerRequest } from "../../lib/dynamo/types/peer_messages.ts";
 import { RpcClient } from "./client.ts";
@@ -16,7 +16,7 @@ import { PATIENCE_MS } from "../../tests/support/until.ts";
 
 interface Pair {
   readonly client: RpcClient;
-  /** When HTTP requests arrived, ms. */
+  /** The `performance.now()` at which each HTTP request arrived. */
   readonly requests: readonly number[];
   ask(request: PeerRequest, timeoutMs?: number): Promise<CallAnswer>;
 }
@@ -25,7 +25,7 @@ interface PairOptions extends PeerOptions {
   readonly clientSecret?: string;
 }
 
-/** A client of n1, which finds n2 at the URL. */
+/** Returns an RPC client for node n1, which finds n2 at the URL. */
 function clientOf(url: string, secret = SECRET): RpcClient {
   const initialConfig = initialConfigAt(url);
   return new RpcClient({
@@ -206,7 +206,7 @@ Deno.test("a call is undelivered if the connection is refused", async () => {
     client.call("n2", get("k"), 1_000, resolve);
   });
   deepEqual(answer, { kind: "failed", reason: "connection refused", undelivered: true });
-  // The next call does not connect in its own turn, and still gets an attempt of its own.
+  // A call right after a failure waits before it connects, but still gets a new attempt.
   const next = new Promise((resolve) => client.call("n2", get("k"), 1_000, resolve));
   equal(client.counters.sessions, 1);
   deepEqual(await next, answer);
@@ -215,7 +215,7 @@ Deno.test("a call is undelivered if the connection is refused", async () => {
 });
 
 Deno.test("a call to a host that does not exist is undelivered, and names the host", async () => {
-  // Too long for DNS, so no name server is waited for.
+  // This name is too long for DNS, so the lookup fails without waiting for a name server.
   const host = `${"x".repeat(64)}.invalid`;
   const client = clientOf(`http://${host}:9101`);
   const answer = await new Promise<CallAnswer>((resolve) => {
@@ -246,7 +246,7 @@ Deno.test("an answer that comes in time counts, although this process was paused
   const peer = new Worker(new URL("testing/peer_worker.ts", import.meta.url), { type: "module" });
   const nextMessage = () => new Promise((resolve) => peer.onmessage = ({ data }) => resolve(data));
   const { url, allowed, answered } = await nextMessage();
-  // Only the pauses make a call late, however slow the machine is.
+  // The clock advances only in the pauses, so a slow machine cannot make a call late.
   using clock = stoppedClock();
   const pause = (ms: number) => {
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);

@@ -1,4 +1,4 @@
-/** The RPC server without sockets: open methods, streams, and refusals. */
+/** Tests the RPC server without sockets: methods without an envelope, streams, and refusals. */
 import { deepEqual, equal } from "node:assert/strict";
 import { makeInitialRing } from "../../lib/dynamo/ring/initial_ring.ts";
 import { clusterConfig } from "../../lib/dynamo/types/config.ts";
@@ -35,7 +35,7 @@ async function post(body: string): Promise<{ response: Response; asked: PeerRequ
   return { response, asked };
 }
 
-/** A body as the HTTP server gives it: a stream of bytes. */
+/** Returns the text as a byte stream, the form in which the HTTP server delivers a body. */
 function arriving(text: string): ReadableStream<Uint8Array> {
   return new ReadableStream({
     type: "bytes",

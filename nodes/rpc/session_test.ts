@@ -1,4 +1,4 @@
-/** What a session and a single call make of a server that refuses them, be it a node or a proxy. */
+/** Tests how a session and a one-shot call handle a refusal, from a node or from a proxy. */
 import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { problem } from "../http/problems.ts";
 import { freePorts } from "../system/ports.ts";

@@ -1,4 +1,4 @@
-/** Peers are reached through slow name servers and over slow links, and soon after a cut. */
+/** Tests that peers are reached despite slow name servers or links, and soon after a partition. */
 import { deepEqual, equal, match, ok, rejects } from "node:assert/strict";
 import { until } from "../../tests/support/until.ts";
 import { Attempts } from "./attempts.ts";
@@ -17,7 +17,7 @@ function peer() {
   return { url, [Symbol.asyncDispose]: shutdown };
 }
 
-/** A server that answers any single call over TLS. */
+/** Starts a TLS server that answers any single call. */
 function tlsPeer() {
   const options = { hostname: "127.0.0.1", port: 0, cert: CERT, key: KEY, onListen: () => {} };
   const server = Deno.serve(options, () => new Response('{"result":{"id":"n2"}}\n'));
@@ -29,7 +29,7 @@ function clientOf(url: string) {
   const initialConfig = initialConfigAt(url);
   const memberOf = (id: string) => initialConfig.members.find((each) => each.id === id) ?? null;
   const client = new RpcClient({ initialConfig, memberOf, boot: bootOf("n1"), secret: SECRET });
-  /** Resolves with "reply", or with the reason of the failure. */
+  /** Makes a call, and resolves with "reply" or with the reason why it failed. */
   const ask = (timeoutMs: number) =>
     new Promise<string>((resolve) =>
       client.call("n2", { method: "replica.get", key: "k" }, timeoutMs, (answer) => {

@@ -1,4 +1,4 @@
-/** Whatever one node writes, another reads back equal, wherever the network cuts the stream. */
+/** Tests that one node reads back exactly what another wrote, wherever the stream is split. */
 import { deepEqual, equal } from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import fc from "fast-check";
@@ -11,7 +11,7 @@ import { RPC_BYTES_MAX, RpcWriter } from "./messages.ts";
 const RUNS = { numRuns: 600 };
 const writer = new RpcWriter(null);
 
-/** What means something to a decoder, to the framing, to JSON or to the patterns that read messages. */
+/** Strings with a special meaning to a UTF-8 decoder, the framing, JSON or the message patterns. */
 const ODD = [
   ...["\ufeff", "\ufffd", "\u2028", "\0", "\n", "\x1e", "\x1e3\n", '"', "\\", "é", "😀"],
   ...["value", '"value":true', '","siblings":[]}}', ',"result":{"status":"stored"}}', "__proto__"],
@@ -26,7 +26,7 @@ const count = fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER });
 const node = fc.constantFrom("n1", "n2");
 const contentType = fc.constantFrom("text/plain", 'a/b; c="value":true', "a/b; c=\\", "value");
 
-/** From 12,286 bytes on a value is an attachment, and from 96 KiB on it is encoded in another way. */
+/** The sizes cover two limits: attachments from 12,286 bytes, and another encoder from 96 KiB. */
 const size = fc.oneof(
   fc.nat(40),
   fc.integer({ min: 12_283, max: 12_290 }),
@@ -39,7 +39,9 @@ const siblings = fc.array(
   { maxLength: 3 },
 ).map((all) => all.map((version, i) => ({ ...version, dot: ["n1/a/1.1", i + 1], clock: [] })));
 
-/** Objects with all of `always` and any of `sometimes`. Plain values stand for themselves. */
+/**
+ * Generates objects with all fields of `always` and any of `sometimes`. Plain values are constants.
+ */
 function shape(always: object, sometimes: object = {}): fc.Arbitrary<unknown> {
   const fields = Object.entries({ ...always, ...sometimes })
     .map(([name, each]) => [name, each instanceof fc.Arbitrary ? each : fc.constant(each)]);
@@ -88,8 +90,8 @@ const reply = fc.oneof(
 ) as fc.Arbitrary<PeerReply>;
 
 /**
- * The sizes of the pieces, used in turn. Most are a few bytes, so that cuts fall inside characters and
- * lengths. With one size alone, large values would take too long.
+ * The sizes of the stream's chunks, used in turn. Most are a few bytes, so that splits fall inside
+ * characters and lengths. With only small ones, large values would take too long.
  */
 const pieceSizes = fc.array(fc.integer({ min: 1, max: 9 }), {
   minLength: 1,
@@ -98,7 +100,7 @@ const pieceSizes = fc.array(fc.integer({ min: 1, max: 9 }), {
 })
   .chain((small) => fc.integer({ min: 100, max: 70_000 }).map((large) => [...small, large]));
 
-/** The messages that a reader finds. As on a socket, the buffer of a piece is used again. */
+/** Sends messages to a reader in chunks, and returns what it read. The chunks' buffer is reused. */
 function carried(messages: readonly Message[], sizes: readonly number[]): Message[] {
   const bytes = Buffer.concat(piecesOf(messages));
   const arrived: Message[] = [];
@@ -117,7 +119,7 @@ function carried(messages: readonly Message[], sizes: readonly number[]): Messag
 function checkRequests(calls: readonly [number, PeerRequest][], sizes: readonly number[]): void {
   const arrived = carried(calls.map(([id, each]) => writer.request(id, each)), sizes);
   const sent = calls.map(([id, { method, ...params }]) => ({ jsonrpc: "2.0", id, method, params }));
-  // A copy has the usual prototypes, which the objects of fast-check may lack.
+  // Compare with a clone, because the objects of fast-check may lack the usual prototypes.
   deepEqual(arrived.map(parseMessage), structuredClone(sent));
 }
 

@@ -1,7 +1,7 @@
 import { equal } from "node:assert/strict";
 import { cgroupMemoryLimit } from "./cgroup.ts";
 
-/** The paths of `files` are below /sys/fs/cgroup. */
+/** Returns the limit for these fake cgroup files, whose paths are relative to /sys/fs/cgroup. */
 function limitWith(groups: string, files: Record<string, string | number>): number {
   return cgroupMemoryLimit((path) =>
     path === "/proc/self/cgroup" ? groups : `${files[path.replace("/sys/fs/cgroup/", "")] ?? ""}\n`

@@ -1,4 +1,4 @@
-/** The log of real nodes, read as an operator or a program would. */
+/** Tests the log of real nodes, read as an operator or a program would read it. */
 import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { withCluster } from "../../tests/support/live_cluster.ts";
 import { until } from "../../tests/support/until.ts";

@@ -1,7 +1,7 @@
 import { equal, match, ok } from "node:assert/strict";
 import { Output } from "./output.ts";
 
-/** A stream that takes at most 4,096 bytes at a time, when `ready` resolves. */
+/** Returns a fake stream whose writes wait for `ready`, and take at most 4,096 bytes each. */
 function streamOf(ready: () => Promise<void>) {
   const stream = {
     text: "",

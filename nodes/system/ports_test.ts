@@ -9,7 +9,7 @@ Deno.test("free ports are distinct, usable, and outside the ephemeral range", ()
   const ports = freePorts(HOST, 8);
   assert.equal(new Set(ports).size, 8);
   const listeners = ports.map((port) => Deno.listen({ hostname: HOST, port }));
-  // While these are taken, others are found.
+  // While the first ports are taken, a second search must find different ones.
   const others = freePorts(HOST, 8);
   assert.equal(new Set([...ports, ...others]).size, 16);
   for (const listener of listeners) listener.close();
@@ -18,7 +18,7 @@ Deno.test("free ports are distinct, usable, and outside the ephemeral range", ()
 
 Deno.test("programs with different shares find their free ports in different ranges", async () => {
   const ports = JSON.stringify(new URL("./ports.ts", import.meta.url));
-  // The test only looks at the numbers. Listening would take ports from tests that run beside it.
+  // `Deno.listen` is faked, because really listening would take ports from parallel tests.
   const script = `import { freePorts } from ${ports};
     Deno.listen = () => ({ close() {} });
     console.log(JSON.stringify(freePorts("${HOST}", 200)));`;
@@ -78,7 +78,7 @@ Deno.test("a process that runs a script is reported with the script, without fla
 });
 
 Deno.test("an address of another machine is reported as such", async () => {
-  // TEST-NET-1 (RFC 5737) is reserved.
+  // 192.0.2.1 is reserved for documentation (RFC 5737), so this machine cannot listen on it.
   const taken = await takenPorts("192.0.2.1", [12_345]);
   assert.equal(taken.length, 1);
   assert.match(taken[0]?.reason ?? "", /address/i);
@@ -86,7 +86,7 @@ Deno.test("an address of another machine is reported as such", async () => {
 
 Deno.test("a port is not given out twice in a row, nor while a stopped node has it", () => {
   const { random } = Math;
-  // Every search begins at the same port, and then draws at random.
+  // Make every search begin at the same port. Its later draws are random again.
   const first = random();
   const search = () => {
     Math.random = () => (Math.random = random, first);

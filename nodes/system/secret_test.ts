@@ -1,4 +1,4 @@
-/** Files of secrets as people save them, read by a node and by the commands. */
+/** Tests secret files in the forms that people save them, as a node and the commands read them. */
 import { deepEqual, equal, match, ok, throws } from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { readCredential } from "../../cluster/client/credentials.ts";

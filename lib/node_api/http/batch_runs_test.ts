@@ -7,7 +7,7 @@ import { keyQueries } from "./key_requests.ts";
 
 const lineOf = (bytes) => [{ bytes: new Uint8Array(bytes) }];
 
-/** A node whose lines run until the test ends the oldest. */
+/** Returns a fake node whose batch lines keep running until the test ends the oldest one. */
 function nodeOf(requestsLimit) {
   const room = new BatchRoom(() => requestsLimit);
   const running = [];

@@ -7,16 +7,16 @@ const decoded = (hex: string) =>
   Object.fromEntries(decodeHeaders(Uint8Array.fromHex(hex.replaceAll(" ", ""))));
 
 Deno.test("the examples of RFC 7541 are decoded", () => {
-  // C.2.1 and C.2.3: literals with a new name.
+  // The examples C.2.1 and C.2.3 of RFC 7541: literal headers with a new name.
   deepEqual(decoded("400a 6375 7374 6f6d 2d6b 6579 0d63 7573 746f 6d2d 6865 6164 6572"), {
     "custom-key": "custom-header",
   });
   deepEqual(decoded("1008 7061 7373 776f 7264 0673 6563 7265 74"), { password: "secret" });
-  // From C.4.3: name and value in Huffman code.
+  // From example C.4.3 of RFC 7541: a name and a value in Huffman code.
   deepEqual(decoded("4088 25a8 49e9 5ba9 7d7f 8925 a849 e95b b8e8 b4bf"), {
     "custom-key": "custom-value",
   });
-  // C.6.1: a status, and three standard headers, which are left out.
+  // Example C.6.1 of RFC 7541: a status, and three standard headers that the decoder skips.
   const response = "4882 6402 5885 aec3 771a 4b61 96d0 7abe 9410 54d4 44a8 2005 9504 0b81 66e0 " +
     "82a6 2d1b ff6e 919d 29ad 1718 63c7 8f0b 97c8 e9ae 82ae 43d3";
   deepEqual(decoded(response), { ":status": "302" });

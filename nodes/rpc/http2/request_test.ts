@@ -1,6 +1,6 @@
 /**
- * The client against nghttp2, the server of `node:http2`, and against servers that send given frames.
- * `rpc_test.ts` has it against `Deno.serve`.
+ * Tests the HTTP/2 client against nghttp2, the server of `node:http2`, and against scripted
+ * servers. `rpc_test.ts` tests it against `Deno.serve`.
  */
 import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { Buffer } from "node:buffer";
@@ -10,19 +10,19 @@ import { Flag, type Frame, FrameReader, FrameType, HEADER_BYTES, writeFrame } fr
 import type { HeaderMap } from "./hpack.ts";
 import { Http2Request } from "./request.ts";
 
-/** With a mistake in flow control both sides wait for ever. Then a test fails after this time. */
+/** A test fails after this time, because a bug in flow control makes both sides wait for ever. */
 const STUCK_MS = 60_000;
 
 interface Outcome {
   status: number;
   headers: HeaderMap;
   body: Buffer;
-  /** Null if the response is complete. */
+  /** The message of the error that ended the request, or null if the response was complete. */
   error: string | null;
   isRefused: boolean;
 }
 
-/** Sends the body, and ends it: at once, or with `untilGoAway` when the server asks for that. */
+/** Posts a body, and ends it at once, or with `untilGoAway` only when the server sends GOAWAY. */
 function post(port: number, body: readonly Uint8Array[], untilGoAway = false): Promise<Outcome> {
   const pieces: Uint8Array[] = [];
   let response = { status: 0, headers: new Map() as HeaderMap };
@@ -69,7 +69,7 @@ async function postToNghttp2(
 
 Deno.test("nghttp2 understands the headers, and its Huffman code is understood", async () => {
   const printable = Array.from({ length: 94 }, (_, i) => String.fromCharCode(33 + i)).join("");
-  // Huffman code is used only where it is shorter. This is longer than a frame.
+  // This value is longer than a frame, and compressible, so that the server Huffman-codes it.
   const value = `${printable} ${"aeiost012".repeat(3_500)}`;
   const { status, headers, body, error } = await postToNghttp2((stream, given) => {
     stream.respond({ ":status": 409, "x-all": value, "content-type": "text/plain" });
@@ -121,7 +121,10 @@ const SETTINGS = frame(FrameType.settings, 0, 0);
 const OK = frame(FrameType.headers, Flag.endHeaders, 1, "88");
 const END = frame(FrameType.data, Flag.endStream, 1);
 
-/** The server sends `first`, and then what `answer` returns for each frame. Null closes the connection. */
+/**
+ * Posts to a server that sends `first`, and then the frames that `answer` returns for each frame it
+ * receives. Null from `answer` closes the connection.
+ */
 async function postToScript(
   first: readonly Frame[] | string,
   answer: (frame: Frame) => readonly Frame[] | null = () => [],
@@ -152,7 +155,7 @@ async function postToScript(
       skipped += data.length;
     }
   } catch (error) {
-    // The client may close with bytes unread.
+    // A reset is expected, because the client may close with bytes unread.
     if (!(error instanceof Deno.errors.ConnectionReset)) throw error;
   }
   return await outcome;
@@ -203,7 +206,7 @@ Deno.test("a body waits for the connection's window too, and goes on when a sett
   await postToScript([streamWindow(10)], ({ type, payload }) => {
     if (type === FrameType.data) bytes += payload.length;
     if (type === FrameType.data && bytes >= (limits[received.length] ?? 0) && !isAsked) {
-      // Whatever the client sends beyond the limit comes before its answer to this.
+      // Send a ping: any data that the client sends beyond the limit arrives before its ack.
       isAsked = true;
       return [frame(FrameType.ping, 0, 0, "0100000000000000")];
     }
