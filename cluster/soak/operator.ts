@@ -15,7 +15,6 @@ import { forEachConcurrently } from "../client/convergence.ts";
 import type { ClusterView } from "../client/cluster_view.ts";
 import { DiskCopy } from "../launcher/disk_copy.ts";
 import type { OperatorAct } from "./acts.ts";
-import { untilRedundant } from "./disks.ts";
 import { freePort, type HandStartedCluster } from "./hand_started_cluster.ts";
 import type { HandStartedNode } from "./hand_started_node.ts";
 import { shuffled, waitAbout } from "./pacing.ts";
@@ -71,7 +70,7 @@ export class Operator {
   private plannedStops = 0;
 
   constructor(private readonly options: OperatorOptions) {
-    this.probes = new Probes(options.view, options.patienceMs);
+    this.probes = new Probes(options.cluster, options.view, options.patienceMs);
   }
 
   /**
@@ -100,7 +99,7 @@ export class Operator {
     const { port } = node;
     try {
       await this.act(act, node, nodes);
-      await this.requireMember(node);
+      await this.probes.requireMember(node);
       return true;
     } catch (error) {
       onFailure({ act, node: ids.join(", "), why: (error as Error).message });
@@ -117,7 +116,7 @@ export class Operator {
 
   private async nodesFor(act: OperatorAct): Promise<HandStartedNode[]> {
     const { cluster, random, view } = this.options;
-    const drawn = shuffled(this.members, random);
+    const drawn = shuffled(this.probes.members, random);
     if (act === "refound") return cluster.listed;
     if (act === "unmounted") {
       // The act alternates between all owners of the key and all but one. At least one member keeps
@@ -159,7 +158,7 @@ export class Operator {
   }
 
   private stopAsPlanned(node: HandStartedNode): Promise<void> {
-    const nodes = this.members.map(({ url }) => url);
+    const nodes = this.probes.members.map(({ url }) => url);
     const prefix = `stop-${++this.plannedStops}`;
     const { cluster: { initialConfig: { config } }, random } = this.options;
     const multiplex = this.plannedStops % 2 === 0;
@@ -207,7 +206,7 @@ export class Operator {
       // The foreign node first runs on another port, so that it holds its keys before the members
       // can call it.
       await stranger.start(cluster.foundingFlags);
-      await this.writeAll(theirs, (key) => clientOf(stranger).put(key, "theirs", { w: 1 }));
+      await this.probes.writeAll(theirs, (key) => clientOf(stranger).put(key, "theirs", { w: 1 }));
       await Promise.all([stranger.end("SIGTERM"), node.end("SIGTERM")]);
       stranger.port = node.port;
       await stranger.start(cluster.foundingFlags);
@@ -216,7 +215,7 @@ export class Operator {
       await stranger.end("SIGKILL");
     }
     await cluster.start(node);
-    const why = await this.whyNotAbsent(theirs, "keys of the stranger");
+    const why = await this.probes.whyNotAbsent(theirs, "keys of the stranger");
     if (why !== null) throw new CheckFailure(why);
   }
 
@@ -230,7 +229,10 @@ export class Operator {
       // says otherwise.
       await delay(GOSSIP_ROUNDS * cluster.initialConfig.config.gossipIntervalMs);
       const through = clientOf(this.otherThan(node));
-      const puts = await forEachConcurrently(ours, (key) => through.put(key, "ours", this.toAll));
+      const puts = await forEachConcurrently(
+        ours,
+        (key) => through.put(key, "ours", this.probes.toAll),
+      );
       const taken = puts.filter(({ outcome }) => outcome === "ok").length;
       if (taken > 0) {
         throw new CheckFailure(`the stranger acknowledged ${taken} of ${KEYS} puts as ${node.id}`);
@@ -279,14 +281,14 @@ export class Operator {
   private async unmount(nodes: readonly HandStartedNode[]): Promise<void> {
     const { cluster, view } = this.options;
     const through = clientOf(cluster.founder);
-    await this.writeAll([UNMOUNTED_KEY], async (key) => {
+    await this.probes.writeAll([UNMOUNTED_KEY], async (key) => {
       const read = await through.get(key);
       return read.outcome === "ok"
-        ? through.put(key, "stored", { ...this.toAll, context: read.context })
+        ? through.put(key, "stored", { ...this.probes.toAll, context: read.context })
         : read;
     });
     const requireNotAbsent = async () => {
-      for (const member of this.members) {
+      for (const member of this.probes.members) {
         // The read is strict, because a sloppy read would count a stand-in's answer that the key is
         // absent.
         const read = await clientOf(member).get(UNMOUNTED_KEY, { sloppy: false });
@@ -319,7 +321,7 @@ export class Operator {
     check: () => Promise<void>,
   ): Promise<void> {
     const { cluster } = this.options;
-    await this.requireRedundant();
+    await this.probes.requireRedundant();
     const missing = new Map(nodes.map((node) => [node, new DiskCopy(node.process.data)]));
     const mount = async (node: HandStartedNode) => {
       await node.end("SIGKILL");
@@ -334,7 +336,7 @@ export class Operator {
       await check();
       for (const node of nodes) {
         await mount(node);
-        await this.requireRedundant();
+        await this.probes.requireRedundant();
       }
     } finally {
       await Promise.all([...missing.keys()].map(mount));
@@ -350,32 +352,32 @@ export class Operator {
     const { cluster } = this.options;
     const keys = await this.probes.newKeys(node.id, KEYS);
     const through = clientOf(this.otherThan(node));
-    await this.writeAll(keys, (key) => through.put(key, "deleted later", this.toAll));
+    await this.probes.writeAll(keys, (key) => through.put(key, "deleted later", this.probes.toAll));
     const backup = new DiskCopy(node.process.data);
     await this.stopAsPlanned(node);
     await backup.take();
     await cluster.start(node);
-    await this.requireMember(node);
-    await this.writeAll(keys, (key) => through.delete(key, this.toAll));
-    await this.probes.until(() => this.whyNotAbsent(keys, "tombstones to be reaped"));
+    await this.probes.requireMember(node);
+    await this.probes.writeAll(keys, (key) => through.delete(key, this.probes.toAll));
+    await this.probes.until(() => this.probes.whyNotAbsent(keys, "tombstones to be reaped"));
     // The cluster must be redundant before the rollback, or the node's disk might have the only
     // copy of a write.
-    await this.requireRedundant();
+    await this.probes.requireRedundant();
     await node.end("SIGKILL");
     await backup.putBack();
     await cluster.start(node);
-    await this.requireRedundant();
-    const why = await this.whyNotAbsent(keys, "deleted keys");
+    await this.probes.requireRedundant();
+    const why = await this.probes.whyNotAbsent(keys, "deleted keys");
     if (why !== null) throw new CheckFailure(why);
   }
 
   private async fillDisk(node: HandStartedNode): Promise<void> {
     const { cluster } = this.options;
     const { n, w, pw } = cluster.initialConfig.config;
-    const others = Math.min(n, this.members.length) - 1;
+    const others = Math.min(n, this.probes.members.length) - 1;
     const quorum = { w: Math.min(w, others), pw: Math.min(pw, others) };
     await cluster.client.setFaults(node, { disk: { full: true } });
-    for (const through of this.members) {
+    for (const through of this.probes.members) {
       const keys = await this.probes.newKeys(node.id, KEYS);
       const puts = await forEachConcurrently(keys, (key) => clientOf(through).put(key, "", quorum));
       const errors = puts.flatMap((put) => errorOf(put) ?? []);
@@ -390,73 +392,8 @@ export class Operator {
     await cluster.client.setFaults(node, { disk: { full: false } });
   }
 
-  /**
-   * Waits until every member has the node's current address, and a put through each member reaches
-   * all owners, including this node.
-   */
-  private async requireMember(node: HandStartedNode): Promise<void> {
-    const { cluster } = this.options;
-    for (const through of this.members) {
-      await this.probes.until(async () => {
-        const { members } = await cluster.client.ask(through, "GET /status");
-        const url = members.find(({ id }) => id === node.id)?.url;
-        if (url !== node.url) return `${through.id} has ${node.id} at ${url}, not at ${node.url}`;
-        const [key = ""] = await this.probes.newKeys(node.id, 1);
-        const error = errorOf(await clientOf(through).put(key, "", this.toAll));
-        if (error !== null) return `a put through ${through.id} to all owners fails: ${error}`;
-        const isStored = await this.options.view.record(node.id, key) !== null;
-        return isStored ? null : `${node.id} lacks a put that all owners have acknowledged`;
-      });
-    }
-  }
-
-  private async requireRedundant(): Promise<void> {
-    const { view, patienceMs } = this.options;
-    if (await untilRedundant(view, patienceMs, new AbortController().signal)) return;
-    throw new CheckFailure(`after ${patienceMs / 1_000} s, not all owners have all their writes`);
-  }
-
-  /**
-   * Returns a message that names a member which stores some of the keys, or null if no member has a
-   * record of any.
-   */
-  private async whyNotAbsent(keys: readonly string[], what: string): Promise<string | null> {
-    for (const { id } of this.members) {
-      const records = await forEachConcurrently(keys, (key) => this.options.view.record(id, key));
-      const found = records.filter((record) => record !== null).length;
-      if (found > 0) return `${id} stores ${found} of the ${keys.length} ${what}`;
-    }
-    return null;
-  }
-
-  /**
-   * Writes the keys that a check needs. Each write is retried until it succeeds, since a node may
-   * still believe that another is down.
-   */
-  private async writeAll(
-    keys: readonly string[],
-    write: (key: string) => Promise<Parameters<typeof errorOf>[0]>,
-  ): Promise<void> {
-    await forEachConcurrently(keys, (key) =>
-      this.probes.until(async () => {
-        const error = errorOf(await write(key));
-        return error === null ? null : `'${key}' cannot be written: ${error}`;
-      }));
-  }
-
-  /** The request options that make a write wait for all owners of its key. */
-  private get toAll(): { readonly w: number; readonly sloppy: false } {
-    const { n } = this.options.cluster.initialConfig.config;
-    return { w: Math.min(n, this.members.length), sloppy: false };
-  }
-
-  private get members(): HandStartedNode[] {
-    const { cluster } = this.options;
-    return cluster.nodes.map(({ id }) => cluster.member(id));
-  }
-
   private otherThan(node: HandStartedNode): HandStartedNode {
-    return this.members.find((each) => each !== node) as HandStartedNode;
+    return this.probes.members.find((each) => each !== node) as HandStartedNode;
   }
 
   private wait(): Promise<void> {
