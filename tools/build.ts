@@ -15,19 +15,26 @@ import { licencesOf } from "./build_licences.ts";
 const DIST = ownPath("dist");
 const EXPORTS = join(DIST, "lib");
 const NODE = COMMANDS.node.program;
-/** A program that is named by the path of its source would be missing from the package. */
+/**
+ * Matches code that locates a program by the path of its source file, which does not exist in the
+ * package.
+ */
 const SOURCE_URL = /new URL\("[^"]*\.tsx?", import\.meta\.url\)/;
-/** The bundler names a library's file by its path in Deno's cache on this machine. */
+/**
+ * Matches the path of a library's file in this machine's Deno cache, which the bundler writes into
+ * its output.
+ */
 const LIBRARY_FILE = /(\.\.\/[^"\n]*?\/npm\/[^/"\n]+\/)[^"\n]+/g;
 
-/** The paths of the files that are in the bundles. */
+/** The paths of all source files that went into the bundles, for collecting their licences. */
 const sources: string[] = [];
 
 async function build(options: Deno.bundle.Options, shebang = ""): Promise<void> {
   const { success, errors, outputFiles = [] } = await Deno.bundle({
     ...options,
     format: "esm",
-    // The maps only tell which libraries are in the bundles. Unless it is minified, the code does.
+    // The source maps are used only to list the libraries in a minified bundle. An unminified
+    // bundle names them itself.
     ...options.minify ? { sourcemap: "external" } : {},
     write: false,
   });
@@ -71,7 +78,7 @@ await Deno.remove(DIST, { recursive: true }).catch((error) => {
 const commands = Object.values(COMMANDS).map(({ program }) => program);
 await build(programs(["cli/dynamo.ts"], DIST), "#!/usr/bin/env node\n");
 await build(programs([...commands.filter((path) => path !== NODE), ...CHILD_PROGRAMS], DIST));
-// A node shares no file with the other programs, so that it loads only its own code.
+// The node is bundled separately from the other programs, so that it loads only its own code.
 await build(programs([NODE], join(DIST, dirname(NODE))));
 await build({ ...ISLAND_BUNDLING, outputDir: join(DIST, SCRIPTS_FOLDER) });
 await buildExports(EXPORTS);

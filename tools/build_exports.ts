@@ -14,13 +14,13 @@ const CLIENT = ownPath("lib/client/mod.ts");
 const SIMULATION = ownPath("lib/own_code/mod.ts");
 const TESTING = "cli/test_cluster/mod.ts";
 
-/** The bundler leaves `import.meta` empty in CommonJS. */
+/** Matches the empty object that the bundler puts in place of `import.meta` in CommonJS. */
 const EMPTY_META = /(?<=^var import_meta\d* = )\{\}/gm;
 const META = '{ url: require("node:url").pathToFileURL(__filename).href }';
 
 /**
- * What the simulator uses and Node.js 20 lacks. These names hide the globals within the module alone,
- * so the user's `Map` and `Set` stay as they are.
+ * Polyfills for the methods of `Map` and `Set` that the simulator uses and Node.js 20 lacks. They
+ * shadow the globals only within the bundle, so the user's `Map` and `Set` stay as they are.
  */
 const NEWER_COLLECTIONS = `\
 const Map = globalThis.Map.groupBy ? globalThis.Map : class extends globalThis.Map {
@@ -42,7 +42,10 @@ const Set = globalThis.Set.prototype.union ? globalThis.Set : class extends glob
 };
 `;
 
-/** Writes the files into the folder, which it creates. Throws the errors of bundler and compiler. */
+/**
+ * Builds the exports into `outDir`, which it creates. Throws the errors of the bundler and the
+ * compiler.
+ */
 export async function buildExports(outDir: string): Promise<void> {
   const clientTypes = { entry: CLIENT, specifier: "./client.cjs" };
   const files = {
@@ -63,7 +66,10 @@ export async function buildExports(outDir: string): Promise<void> {
   }
 }
 
-/** Neither Jest nor the early releases of Node.js 20 can `require` an ES module. */
+/**
+ * Bundles an export both as an ES module and as CommonJS, because neither Jest nor the early
+ * releases of Node.js 20 can `require` an ES module.
+ */
 async function forNode(name: string, source: string, prelude = ""): Promise<Files> {
   return {
     [`${name}.mjs`]: await bundle(ownPath(source), "esm", prelude),
@@ -71,7 +77,10 @@ async function forNode(name: string, source: string, prelude = ""): Promise<File
   };
 }
 
-/** Each class is declared once, because two declarations with private members are incompatible. */
+/**
+ * Returns the declaration files of an export. The ES module's file re-exports the CommonJS one,
+ * because two declarations of a class with private members would be incompatible.
+ */
 function typesOf(name: string, declarations: string): Files {
   return { [`${name}.d.cts`]: declarations, [`${name}.d.mts`]: `export * from "./${name}.cjs";\n` };
 }
@@ -79,7 +88,7 @@ function typesOf(name: string, declarations: string): Files {
 async function bundle(entry: string, format: "esm" | "cjs", prelude = ""): Promise<string> {
   const { errors, outputFiles: [file] = [] } = await Deno.bundle({
     entrypoints: [entry],
-    // The other platform adds code that only Deno can run.
+    // The platform "deno" would add code that only Deno can run.
     platform: "browser",
     external: ["node:*"],
     format,

@@ -12,7 +12,7 @@ interface Manifest {
 
 const LICENCE_FILE = /^(licen[cs]e|copying|notice)/i;
 
-/** One text with a section for each npm package that has one of these files. */
+/** Returns one text with the licence of each npm package that contains one of these files. */
 export async function licencesOf(files: readonly string[]): Promise<string> {
   const sections = new Set<string>();
   for (const folder of new Set(files.map(dirname))) {
@@ -26,7 +26,8 @@ export async function licencesOf(files: readonly string[]): Promise<string> {
 async function packageAround(folder: string): Promise<{ root: string; manifest: Manifest }> {
   const path = join(folder, "package.json");
   const manifest: Manifest = existsSync(path) ? JSON.parse(await Deno.readTextFile(path)) : {};
-  // A folder inside a package may have a manifest too. Deno's cache names the top one by its version.
+  // A subfolder of a package may have a package.json too. In Deno's cache, the package's root is
+  // the folder named after its version.
   if (manifest.name === packageJson.name || basename(folder) === manifest.version) {
     return { root: folder, manifest };
   }

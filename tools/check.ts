@@ -6,7 +6,10 @@ import { DEVELOPMENT_LOCK, fetchPackages, run } from "./set_up.ts";
 import { isTest, projectFiles } from "./test_plan.ts";
 import { readJson, usersLock } from "./users_lock.ts";
 
-/** Users must download no development package, and tests must run with the versions that users get. */
+/**
+ * Checks the two lock files: users must download no development package, and tests must run with
+ * the versions that users get.
+ */
 function lockErrors(): string[] {
   const [users, tests] = [usersLock(), readJson("tools/deno.lock")];
   const misplaced = Object.keys(readJson("deno.lock").npm).filter((name) => !(name in users.npm))
@@ -22,12 +25,12 @@ await fetchPackages();
 const source = projectFiles().filter((file) => !isTest(file) && !/^tests\/|\/testing\//.test(file));
 const errors = lockErrors();
 const checks = [
-  // A quiet formatter would not name the files.
+  // With `--quiet`, the formatter would not name the files that are wrong.
   ["fmt", "--check"],
   ["lint", "--quiet"],
   ["check", "--quiet", DEVELOPMENT_LOCK, ...source],
 ];
-// The type checker uses one core, and takes the longest.
+// Run the checks in parallel: the type checker takes the longest, and uses only one core.
 await Promise.all(checks.map(async (args) => {
   const code = await run([Deno.execPath(), ...args]);
   if (code !== 0) errors.push(`deno ${args[0]} has found something: see above`);

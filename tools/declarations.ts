@@ -1,22 +1,26 @@
 /**
- * The types of a module as one declaration file: its exports, and only those types that they mention.
- * The file exports these types too, so that a user can name whatever a signature uses.
+ * Generates one declaration file for a module, with its exports and only the types that they
+ * mention. The file exports those types too, so that a user can name whatever a signature uses.
  *
- * TypeScript and Deno write a file for each module. Those would put the whole simulator into a user's
- * type check, with imports of packages that the user does not have.
+ * TypeScript and Deno write a declaration file for each module. Those files would put the whole
+ * simulator into a user's type check, with imports of packages that the user does not have.
  */
 import { dirname, resolve } from "node:path";
 import ts from "typescript";
 
-/** A module with a declaration file of its own, and how to import that file. */
+/**
+ * Another module that has its own declaration file, and the specifier with which to import that
+ * file.
+ */
 interface Neighbour {
   readonly entry: string;
   readonly specifier: string;
 }
 
 /**
- * What `neighbour` exports is imported, and not declared again. Throws if a public type cannot stand in
- * one file: it comes from a package, or its name is taken.
+ * Returns the declaration file for the module `entry`. Whatever `neighbour` exports is imported
+ * instead of declared again. Throws if a public type comes from a package, or has the same name as
+ * another.
  */
 export function declarationsOf(entry: string, neighbour?: Neighbour): string {
   const program = ts.createProgram([entry, neighbour?.entry ?? entry], {
@@ -28,7 +32,7 @@ export function declarationsOf(entry: string, neighbour?: Neighbour): string {
     strict: true,
     exactOptionalPropertyTypes: true,
     types: [],
-    // `deno check` does that.
+    // `deno check` checks the types, so they need not be checked here.
     noCheck: true,
   });
   const collector = new Collector(program);
@@ -45,7 +49,10 @@ class Collector {
 
   constructor(private readonly program: ts.Program) {}
 
-  /** Returns the names that the module exports, and those of the types that they mention. */
+  /**
+   * Collects the module's exports. Returns their names, and the names of the types that they
+   * mention.
+   */
   addExportsOf(path: string): string[] {
     const names = this.statementsOf(path).flatMap(exportedBy);
     for (const name of names) this.add(path, name);
@@ -54,7 +61,10 @@ class Collector {
     return [...new Set([...names, ...types])];
   }
 
-  /** Returns the import statement. Call it before anything is added. */
+  /**
+   * Returns the statement that imports the neighbour's exports. Must be called before anything is
+   * collected.
+   */
   importFrom({ entry, specifier }: Neighbour): string {
     this.imported = this.addExportsOf(entry);
     for (const name of this.found.keys()) {
@@ -63,7 +73,7 @@ class Collector {
     return `import { ${this.imported.join(", ")} } from "${specifier}";`;
   }
 
-  /** The statements of a module's own declaration file. */
+  /** Returns the statements of the declaration file that TypeScript emits for one module. */
   private statementsOf(path: string): readonly ts.Statement[] {
     const known = this.emitted.get(path);
     if (known !== undefined) return known;
@@ -78,7 +88,10 @@ class Collector {
     return statements;
   }
 
-  /** Adds what the name means in that module. A global or a type parameter adds nothing. */
+  /**
+   * Collects the declaration that `name` refers to in the module at `path`, and all that it
+   * mentions. A global or a type parameter has no such declaration.
+   */
   private add(path: string, name: string): void {
     for (const statement of this.statementsOf(path)) {
       const from = originOf(statement, name);
@@ -95,7 +108,7 @@ class Collector {
     return !ts.isInterfaceDeclaration(statement) && !ts.isTypeAliasDeclaration(statement);
   }
 
-  /** Each declaration with its own comment, and without `export`. */
+  /** Returns the text of each collected declaration, with its doc comment and without `export`. */
   texts(): string[] {
     return [...this.found].flatMap(([name, statement]) => {
       if (this.imported.includes(name)) return [];
@@ -113,7 +126,7 @@ function declaredBy(statement: ts.Statement): string[] {
   return declarations.flatMap((each) => (each as ts.NamedDeclaration).name?.getText() ?? []);
 }
 
-/** The names between the braces of an import or an export. */
+/** Returns the names between the braces of an import or an export. */
 function listedBy(statement: ts.Statement): string[] {
   const list = ts.isImportDeclaration(statement)
     ? statement.importClause?.namedBindings
@@ -129,7 +142,10 @@ function exportedBy(statement: ts.Statement): string[] {
   return [...listedBy(statement), ...declaredBy(statement)];
 }
 
-/** The module from which the statement imports or exports the name; null if it does not. */
+/**
+ * Returns the module from which the statement imports or re-exports the name; null if it does
+ * neither.
+ */
 function originOf(statement: ts.Statement, name: string): string | null {
   if (!listedBy(statement).includes(name)) return null;
   const { moduleSpecifier } = statement as ts.ExportDeclaration;

@@ -2,7 +2,10 @@
 import { isAbsolute, join } from "node:path";
 import { operatingSystem } from "../nodes/system/operating_system.ts";
 
-/** The headless shell comes first: it is the smallest and starts fastest. */
+/**
+ * The browsers to look for, in order. The headless shell comes first, because it is the smallest
+ * and starts fastest.
+ */
 const PROGRAMS: readonly string[] = [
   "chromium-headless-shell",
   "chromium",
@@ -15,7 +18,7 @@ const PROGRAMS: readonly string[] = [
   "C:/Program Files (x86)/Microsoft/Edge/Application/msedge.exe",
 ];
 
-/** The path of Chromium; null when there is none. */
+/** Returns the path of Chromium, or null if none is installed. */
 export async function findChromium(): Promise<string | null> {
   const given = Deno.env.get("CHROMIUM_PATH");
   if (given !== undefined && given !== "") return given;

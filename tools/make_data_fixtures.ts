@@ -1,10 +1,11 @@
 /**
- * Lets a released version write the data that `tests/released/data_long_test.ts` opens.
+ * Makes a released version write the data that `tests/released/data_long_test.ts` opens.
  *
  *     deno run -A --config RELEASE/deno.json tools/make_data_fixtures.ts RELEASE FILE
  *
- * RELEASE is a checkout of the release, and FILE is `tests/fixtures/data_COMMIT.json.br`. The program
- * imports nothing of this version. All nodes end by SIGKILL, so their last writes are not tidied up.
+ * RELEASE is a checkout of the release, and FILE is `tests/fixtures/data_COMMIT.json.br`. The
+ * program imports nothing of the current version. All nodes are ended with SIGKILL, so their stores
+ * are as a crash leaves them.
  */
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
@@ -12,7 +13,7 @@ import { join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { brotliCompressSync, constants } from "node:zlib";
 
-/** The first port. The test moves the nodes to free ones. */
+/** The first port of the fixture's nodes. The test that opens the data moves them to free ports. */
 const PORT = 23_410;
 const CONTEXT = "x-dynamo-context";
 
@@ -21,7 +22,7 @@ if (release === undefined || target === undefined) throw new Error("Give RELEASE
 const root = await Deno.makeTempDir();
 const running = new Set<Deno.ChildProcess>();
 
-/** What a client was told: the values of a key in base64, and a context that covers them. */
+/** What a client was told about each key: its values in base64, and a context that covers them. */
 type Written = Record<string, { values: string[]; context: string }>;
 
 async function until(holds: () => Promise<boolean>): Promise<void> {
@@ -32,7 +33,10 @@ async function until(holds: () => Promise<boolean>): Promise<void> {
   }
 }
 
-/** Writes a value, an overwritten one, siblings, a tombstone, 1 MiB, an odd key and some more keys. */
+/**
+ * Writes one key of each kind: overwritten, with siblings, deleted, with 1 MiB, and with unusual
+ * characters. Then writes a dozen plain keys.
+ */
 async function writeKinds(url: string, prefix: string, written: Written): Promise<void> {
   const bytes = (text: string) => new TextEncoder().encode(text);
   const write = async (name: string, value: Uint8Array<ArrayBuffer> | null, replaces = true) => {
@@ -59,7 +63,10 @@ async function writeKinds(url: string, prefix: string, written: Written): Promis
   for (let i = 0; i < 12; i++) await write(`${i}`, bytes(`value ${i}`));
 }
 
-/** Five nodes of a launcher. One joins, one leaves, one is removed, and hints wait for n4. */
+/**
+ * Writes the data of a launched cluster of five nodes. One more joins, one leaves, one is removed,
+ * and hints wait for n4.
+ */
 async function launched(): Promise<Written> {
   const launcher = [
     "cluster/launcher/launcher.ts",
@@ -121,7 +128,9 @@ async function end(child: Deno.ChildProcess, signal: Deno.Signal): Promise<void>
   running.delete(child);
 }
 
-/** A node without a secret. Its first life ends in order. */
+/**
+ * Writes the data of a single node without a secret. It is stopped cleanly once, and then killed.
+ */
 async function lone(): Promise<Written> {
   const written: Written = {};
   for (const [prefix, signal] of [["early", "SIGTERM"], ["late", "SIGKILL"]] as const) {
@@ -132,7 +141,10 @@ async function lone(): Promise<Written> {
   return written;
 }
 
-/** A founder with random tokens and a node that has joined. A third one is in the middle of its join. */
+/**
+ * Writes the data of a founder with random tokens, a node that has joined it, and a third node that
+ * is in the middle of joining.
+ */
 async function founded(): Promise<Written> {
   const secret = "the-secret-of-a-fixture";
   await Deno.mkdir(join(root, "founded"));
@@ -163,7 +175,10 @@ async function founded(): Promise<Written> {
   return written;
 }
 
-/** The files that hold data, by their paths with `/`, in base64. */
+/**
+ * Yields each file with data below `path`: its path with `/` as the separator, and its content in
+ * base64.
+ */
 function* filesIn(path: string): Generator<[string, string]> {
   for (const { name, isDirectory } of Deno.readDirSync(join(root, path))) {
     if (isDirectory) yield* filesIn(`${path}${name}/`);

@@ -1,9 +1,12 @@
 /**
- * `deno task mutate`: are the checks able to fail? It makes one small mistake at a time in the
- * protocol core, at places drawn from a seed, and runs what should notice it: the tests of the core
- * and the transcripts that reach the place, then fuzz seeds. Mistakes that nothing notices are
- * listed. Each is dead code, or needs a test, or changes nothing (`mutate/equivalents.ts`).
- * StrykerJS has no seeded samples, no removed statements, and no fuzz seeds as its last check.
+ * `deno task mutate`: mutation testing, which shows whether the tests are able to fail. It injects
+ * one small *mistake* (a mutation) at a time into the protocol core, at places drawn from a seed.
+ * It then runs the core's tests and transcripts that reach that place, and then fuzz seeds.
+ * Mistakes that nothing catches are listed. Each is in dead code, needs a test, or changes no
+ * behaviour (`mutate/equivalents.ts`).
+ *
+ * StrykerJS is not used, because it has no seeded samples, removes no statements, and cannot run
+ * fuzz seeds as its last check.
  */
 import { Option } from "commander";
 import { SeededRandom } from "../lib/random/seeded.ts";
@@ -42,12 +45,15 @@ interface Result {
   readonly place: string;
   readonly before: string;
   readonly after: string;
-  /** The check that noticed the mistake; null when none did. */
+  /** The test or fuzz seed that caught the mutation; null if none did. */
   readonly caughtBy: string | null;
 }
 
 const EXIT_STOPPED = 130;
-/** A module that remembers results as long as it is loaded. */
+/**
+ * Matches the source of a module with a module-level cache, which can hide a mutation behind
+ * earlier results.
+ */
 const HAS_CACHE = /^const \w+ = new (Weak)?Map/m;
 const FUZZ_SEEDS_MAX = 100_000;
 
@@ -92,7 +98,7 @@ async function candidatesBelow(paths: string): Promise<Candidate[]> {
   return found;
 }
 
-/** A sample without repetition. The same seed draws the same from the same sources. */
+/** Draws a sample without replacement. The same seed and the same sources give the same sample. */
 function sampleOf(candidates: readonly Candidate[], count: number, seed: string): Candidate[] {
   const random = SeededRandom.from(seed);
   const rest = [...candidates];
@@ -110,7 +116,10 @@ function describe({ place, before, after, caughtBy }: Result): string {
     (caughtBy === null ? "" : ` (${caughtBy})`);
 }
 
-/** Puts all mistakes into the sandbox's sources, each behind the switch of its index. */
+/**
+ * Writes all mutations into the sandbox's sources, each behind a switch whose id is its index in
+ * the sample.
+ */
 async function writeSwitched(sandbox: Sandbox, sample: readonly Candidate[]): Promise<void> {
   const mistakes = sample.map((candidate, id) => ({ ...candidate, id }));
   for (const [file, inFile] of Map.groupBy(mistakes, ({ file }) => file)) {
@@ -156,8 +165,9 @@ async function mutate(flags: Flags, stop: AbortController): Promise<Result[]> {
 }
 
 /**
- * What only the type checker rejects, such as a variable that is no longer used, says nothing about
- * the tests: it does not count.
+ * True if the mutated file passes the type check. A mutation that only the type checker rejects,
+ * such as one that leaves a variable unused, says nothing about the tests, and is left out of the
+ * result.
  */
 async function hasRightTypes(
   sandbox: Sandbox,
@@ -180,7 +190,10 @@ function resultOf({ file, text, mutation }: Candidate, caughtBy: string | null):
   };
 }
 
-/** Waits for all of them. The first error stops the others, and is thrown; a stop is none. */
+/**
+ * Waits for all workers. The first error aborts the other workers, and is thrown at the end. Errors
+ * after an abort are ignored.
+ */
 async function whole(works: readonly Promise<void>[], stop: AbortController): Promise<void> {
   let cause: unknown = null;
   await Promise.all(works.map((work) =>

@@ -1,18 +1,27 @@
-/** Gives each lane of tests free ports of its own, also beside other runs on this machine. */
+/**
+ * Divides the free ports into *shares*, so that each parallel lane of tests has its own, even while
+ * other test runs use this machine.
+ */
 import { setTimeout as delay } from "node:timers/promises";
 import { shareOfFreePorts } from "../nodes/system/ports.ts";
 
 const SHARES = 8;
-/** A share belongs to the process that listens on its port here, just below the free ports. */
+/**
+ * A process claims share `i` by listening on this port plus `i`. These ports lie just below the
+ * free ports.
+ */
 const FIRST_CLAIM_PORT = 11_992;
 const LOOK_AGAIN_MS = 1_000;
 
 interface PortShare extends Disposable {
-  /** For the programs that take ports from it. */
+  /** The environment variables that restrict a program to the ports of this share. */
   readonly env: Record<string, string>;
 }
 
-/** Null if other lanes have all shares. The system ends a claim with its process. */
+/**
+ * Claims a free share of the ports, or returns null if all are taken. A claim also ends when its
+ * process does.
+ */
 export function tryPortShare(firstClaimPort: number = FIRST_CLAIM_PORT): PortShare | null {
   for (let index = 0; index < SHARES; index++) {
     try {
@@ -25,7 +34,10 @@ export function tryPortShare(firstClaimPort: number = FIRST_CLAIM_PORT): PortSha
   return null;
 }
 
-/** Waits for a share; null once it is no longer wanted. */
+/**
+ * Waits until a share of the ports is free, and claims it. Returns null once `isWanted` returns
+ * false.
+ */
 export async function claimPortShare(isWanted: () => boolean): Promise<PortShare | null> {
   for (let looks = 0; isWanted(); looks++) {
     const share = tryPortShare();

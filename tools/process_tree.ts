@@ -1,6 +1,9 @@
-/** Ends a process with all that it has started. */
+/** Ends a process together with all its descendants. */
 
-/** By the id of their parent. Empty on a machine without `ps`. */
+/**
+ * Returns the `[pid, parent]` of all processes, grouped by parent. The map is empty on a machine
+ * without `ps`.
+ */
 function processes(): Map<number, number[][]> {
   try {
     const { stdout } = new Deno.Command("ps", { args: ["-A", "-o", "pid=", "-o", "ppid="] })

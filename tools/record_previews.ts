@@ -1,6 +1,7 @@
 /**
- * Takes the small pictures of `/learn` from the lessons' own pages. Run it when a lesson or a picture
- * has changed: `deno run -A --lock=tools/deno.lock tools/record_previews.ts`. It needs Chromium.
+ * Records the lessons' previews for `/learn` as screenshots of the lessons' own pages. Run it when
+ * a lesson or a picture has changed: `deno run -A --lock=tools/deno.lock tools/record_previews.ts`.
+ * It needs Chromium.
  */
 import { join } from "node:path";
 import { LESSONS } from "../server/pages/lessons.ts";
@@ -9,7 +10,7 @@ import { launchBrowser } from "../tests/support/browser.ts";
 import { PROJECT } from "./set_up.ts";
 
 const VIEWPORT = { width: 540, height: 360 };
-/** The step that tells most of a lesson, where that is not the second. */
+/** The step of each lesson that makes the best preview. The default is step 2. */
 const STEPS: Readonly<Record<string, number>> = {
   "ring": 5,
   "siblings": 3,
@@ -23,7 +24,9 @@ const STEPS: Readonly<Record<string, number>> = {
   "join": 4,
 };
 
-/** Runs in the page. Lets the main drawing, or the second of a pair, fill the window. */
+/**
+ * Runs in the page, and makes the lesson's main drawing, or the second of a pair, fill the window.
+ */
 function fillWindow(picture: Element): void {
   const drawing = picture.querySelector<SVGSVGElement>(".picture-pair > :last-child svg") ??
     picture.querySelector("svg");
@@ -45,7 +48,7 @@ const previews: Record<string, string> = {};
 for (const { id } of LESSONS) {
   await page.goto(`${dashboard.url}/learn/${id}?step=${STEPS[id] ?? 2}`);
   await page.waitForSelector(".lesson-stop.is-reached");
-  // The picture follows the sentence, once the worker has sent its frame.
+  // The picture appears after the step's text, once the worker has sent its frame.
   await page.waitForTimeout(700);
   await page.locator(".lesson-picture").evaluate(fillWindow);
   for (const colorScheme of ["light", "dark"] as const) {

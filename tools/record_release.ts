@@ -1,7 +1,7 @@
 /**
- * Records what a release offers and the files that it writes, in `tests/fixtures/interface/NAME`.
- * From then on the tests fail if any of it stops working. Run it once for each release, as it is in
- * that release:
+ * Records the interface that a release offers, and the files that it writes, in
+ * `tests/fixtures/interface/NAME`. From then on the tests fail if any of it stops working. Run it
+ * once for each release, using that release's own version of this tool:
  *
  *     deno run -A --lock=tools/deno.lock tools/record_release.ts NAME DIRECTORY_WITH_THE_RELEASE
  */
@@ -20,7 +20,10 @@ import {
 import { DEVELOPERS_LOCK, recordFiles } from "./record_release_files.ts";
 import { recordWork } from "./record_release_work.ts";
 
-/** Some fields appear only now and then. A name is recorded if every survey finds it. */
+/**
+ * Parts that depend on timing are surveyed this many times, because some fields appear only
+ * occasionally. A name is recorded only if every survey finds it.
+ */
 const SURVEYS = 3;
 const TIMED: readonly Part[] = ["nodes", "dashboard", "long_outputs", "operations"];
 
@@ -42,7 +45,7 @@ if (release === undefined || directory === undefined || !/^\w[\w.-]*$/.test(rele
   Deno.exit(2);
 }
 const project = resolve(directory);
-// Nodes load some packages late, and only from the cache.
+// Fetch the release's packages first: nodes load some of them late, and only from the cache.
 const checkout = new Checkout(project, "");
 const fetched = await checkout.deno(["install", "--frozen", DEVELOPERS_LOCK]);
 if (fetched.code !== 0) throw new Error(`Cannot fetch the release's packages: ${fetched.err}`);

@@ -1,4 +1,4 @@
-/** Lets a release write one small file of each kind that users keep or share. */
+/** Makes a release write one small file of each kind that users keep or share. */
 import { join } from "node:path";
 import { brotliCompressSync, gzipSync } from "node:zlib";
 import { until } from "../tests/support/until.ts";
@@ -38,7 +38,7 @@ export async function recordFiles(checkout: Checkout, target: string): Promise<v
   await Deno.copyFile(exercise, join(target, "exercise.json"));
 }
 
-/** The declarations of the package's exports, as the release builds them. */
+/** Records the type declarations of the package's exports, as the release builds them. */
 async function recordTypes(checkout: Checkout, target: string): Promise<void> {
   const built = join(checkout.scratch, "exports");
   await evaluate(
@@ -48,13 +48,16 @@ async function recordTypes(checkout: Checkout, target: string): Promise<void> {
   );
   await Deno.mkdir(join(target, "types"), { recursive: true });
   for await (const { name } of Deno.readDir(built)) {
-    // With their own ending, lint and the type check would take them for source.
+    // The copies end in `.txt`, or else the linter and the type checker would treat them as source.
     if (!/\.d\.[cm]ts$/.test(name)) continue;
     await Deno.copyFile(join(built, name), join(target, "types", `${name}.txt`));
   }
 }
 
-/** The two halves of a fuzz run and of an experiment, without the files that are made from these. */
+/**
+ * Records two shards each of a fuzz run and of an experiment, without the files that are derived
+ * from them.
+ */
 async function recordShards(checkout: Checkout, target: string): Promise<void> {
   for (const shard of ["shard1", "shard2"]) {
     const half = ["--shard", `${shard.at(-1)}/2`];
@@ -69,7 +72,7 @@ async function recordShards(checkout: Checkout, target: string): Promise<void> {
   }
 }
 
-/** The points and the result of every experiment of the catalogue. This takes minutes. */
+/** Records the points and the result of every experiment in the catalogue. This takes minutes. */
 async function recordExperiments(checkout: Checkout, target: string): Promise<void> {
   const out = join(checkout.scratch, "all");
   await checkout.run("cli/experiment.ts", ["run", "--all", "--out", out]);
@@ -89,7 +92,10 @@ interface Run {
   readonly progress: { readonly done: number };
 }
 
-/** The store with two runs that are done and one that was stopped, and what the API said of them. */
+/**
+ * Records a dashboard's store with two finished runs and a stopped one, and the API's answers about
+ * them.
+ */
 async function recordDashboard(checkout: Checkout, target: string): Promise<void> {
   const data = join(checkout.scratch, "dashboard");
   {

@@ -1,6 +1,6 @@
 /**
- * Lets a release make what users keep of its pages, its lessons and its package. The programs run in the
- * release's directory, so that its own code does the work.
+ * Makes a release produce what users keep from its pages, its lessons and its package. The programs
+ * run in the release's directory, so that its own code does the work.
  */
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -8,7 +8,10 @@ import { brotliCompressSync } from "node:zlib";
 import type { Checkout } from "../tests/survey/checkout.ts";
 import { evaluate } from "./record_release_files.ts";
 
-/** The stage's address as it opens, and after every knob was turned and every act was done. */
+/**
+ * Prints the stage's URL query and state: first as the page opens, and then after every setting was
+ * changed and every action was used.
+ */
 const STAGE_PROGRAM = `
   import { queryOf } from "./islands/stage/plot.ts";
   import { staged } from "./islands/stage/testing/time_machine.ts";
@@ -30,7 +33,10 @@ const STAGE_PROGRAM = `
   console.log(JSON.stringify([fresh, shown()]));
 `;
 
-/** Links to a run, a lesson and the calculator, and the names of the bugs that links can have. */
+/**
+ * Prints links to a run, a lesson and the staleness calculator, and the names of the bugs that
+ * links can contain.
+ */
 const LINKS_PROGRAM = `
   import { pbsAddress, pbsState } from "./islands/pbs/pbs_model.ts";
   import { readLesson } from "./islands/lesson/lesson.ts";
@@ -56,8 +62,8 @@ const LINKS_PROGRAM = `
 `;
 
 /**
- * A student who answers each question rightly, and one who does not: what the browser keeps, and the
- * file for the teacher.
+ * Prints the browser's storage and the teacher's CSV for two students: one answers every question
+ * correctly, and one answers none correctly.
  */
 const ANSWERS_PROGRAM = `
   import { readLesson } from "./islands/lesson/lesson.ts";
@@ -81,7 +87,7 @@ const ANSWERS_PROGRAM = `
   console.log(JSON.stringify({ right: student(true), wrong: student(false) }, null, 2));
 `;
 
-/** Each lesson as a teacher downloads it to make one of their own, and as a link. */
+/** Prints each lesson as the file that a teacher downloads as a template, and as a link. */
 const LESSONS_PROGRAM = `
   import { linkLesson } from "./islands/time_machine/link.ts";
   import { EXERCISES, LESSONS } from "./server/pages/lessons.ts";
@@ -90,8 +96,8 @@ const LESSONS_PROGRAM = `
 `;
 
 /**
- * A student who has solved everything: the file of "Save my work", what the browser keeps, and the
- * files of the programming exercises.
+ * Prints the work of a student who has solved everything: the file of "Save my work", the browser's
+ * storage, and the files of the programming exercises.
  */
 const WORK_PROGRAM = `
   import { keepAnswer, keepAttempt, workFile } from "./islands/lesson/progress.ts";
@@ -105,7 +111,7 @@ const WORK_PROGRAM = `
   console.log(JSON.stringify({ name, localStorage: kept, files }));
 `;
 
-/** The scenario that `fuzz` saves when a user's function fails under a drawn fault. */
+/** Prints the scenario that `fuzz` saves when a user's function fails under a random fault. */
 const FAILURE_PROGRAM = `
   import { fuzz } from "./lib/own_code/mod.ts";
   const { scenario } = await fuzz({ seeds: 100 }, async (cluster) => {
@@ -118,7 +124,7 @@ const FAILURE_PROGRAM = `
   console.log(scenario.trimEnd());
 `;
 
-/** For each fixture, what makes its text. */
+/** For each fixture's file name, the function that produces its text. */
 export const RECORDS: Readonly<Record<string, (checkout: Checkout) => Promise<string>>> = {
   "stage.json.br": (checkout) => evaluate(checkout, STAGE_PROGRAM),
   "links.json": (checkout) => evaluate(checkout, LINKS_PROGRAM),
@@ -135,7 +141,7 @@ export async function recordWork(checkout: Checkout, target: string): Promise<vo
   }
 }
 
-/** The student's work with the marks that the release gives it. */
+/** Returns the student's work together with the marks that the release gives it, as JSON. */
 async function gradedWork(checkout: Checkout): Promise<string> {
   const work = JSON.parse(await evaluate(checkout, WORK_PROGRAM));
   const [handedIn, marks] = [join(checkout.scratch, "class"), join(checkout.scratch, "marks.csv")];

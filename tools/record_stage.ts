@@ -1,6 +1,6 @@
 /**
- * Records the stage for the README, and takes the manual's pictures of the other pages:
- * `deno run -A --lock=tools/deno.lock tools/record_stage.ts`. It needs Chromium and ffmpeg.
+ * Records the animation of the stage for the README, and the manual's screenshots of the other
+ * pages: `deno run -A --lock=tools/deno.lock tools/record_stage.ts`. It needs Chromium and ffmpeg.
  */
 import { join } from "node:path";
 import type { Page } from "playwright-core";
@@ -9,9 +9,15 @@ import { launchBrowser } from "../tests/support/browser.ts";
 import { fail, PROJECT, run } from "./set_up.ts";
 
 const VIEWPORT = { width: 1280, height: 720 };
-/** A frame of the film, and the page's time between two of them: the film is half as fast again. */
+/**
+ * Each frame is shown for `FRAME_MS`, and covers `PAGE_MS` of the page's time, so the animation
+ * plays at 1.5 times the real speed.
+ */
 const [FRAME_MS, PAGE_MS] = [100, 150];
-/** How many frames follow each click, which is longer than it plays. */
+/**
+ * The buttons to click, in order, each with the number of frames to record afterwards: enough for
+ * its animation to end.
+ */
 const CLICKS: readonly (readonly [button: string | null, frames: number])[] = [
   [null, 42],
   ["Split the network", 10],
@@ -28,7 +34,7 @@ const CLICKS: readonly (readonly [button: string | null, frames: number])[] = [
 const docs = (file: string) => join(PROJECT, "docs", file);
 
 async function film(page: Page, url: string, folder: string): Promise<void> {
-  // The page's time passes only from frame to frame, so the film is smooth on any machine.
+  // The page's clock advances only from frame to frame, so the recording is smooth on any machine.
   await page.clock.install({ time: 0 });
   await page.clock.pauseAt(1_000);
   await page.goto(url);

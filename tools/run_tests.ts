@@ -1,13 +1,14 @@
 /**
- * `deno task test`, `test:long`, `test:release` and `test:outside`: fetches what the tests need, and
- * runs them. With `--long` it runs the files named `*_long_test.ts`, likewise with `--release` and
- * `--outside`, and without a flag all the rest.
- * Other arguments go to one `deno test`: `deno task test lib/dynamo --filter merge`.
+ * `deno task test`, `test:long`, `test:release` and `test:outside`: fetches what the tests need,
+ * and runs them. With `--long` it runs the files named `*_long_test.ts`, likewise with `--release`
+ * and `--outside`, and without a flag all the rest. Other arguments go to a single `deno test`:
+ * `deno task test lib/dynamo --filter merge`.
  *
- * Types are not checked. Without arguments, batches of files run side by side in lanes. Each lane
- * has ports and a temporary directory of its own. Batches that only compute run at a lower priority, so
- * that they take the time that clusters and browsers leave. Each batch's output ends with its wall and
- * CPU time, and the run's with the ten slowest batches. The last line is `N passed, N failed`.
+ * Types are not checked. Without arguments, the files are grouped into *batches*, and several
+ * *lanes* run batches in parallel. Each lane has its own ports and temporary directory. CPU-bound
+ * batches run at a lower priority, so that they use the time that clusters and browsers leave. Each
+ * batch's output ends with its wall and CPU time, and the whole run ends with the ten slowest
+ * batches. The last line is `N passed, N failed`.
  */
 import { existsSync } from "node:fs";
 import { constants, getPriority, setPriority } from "node:os";
@@ -48,16 +49,21 @@ import { type BatchTime, slowestLines, timeLine } from "./test_times.ts";
 
 const TEST = ["test", "-A", "--no-check", "--cached-only", DEVELOPMENT_LOCK];
 const SANITIZERS = ["--sanitize-ops", "--sanitize-resources"];
-/** Simulations spend less time on collecting their short-lived garbage with it. */
+/** With this flag, simulations spend less time collecting their short-lived garbage. */
 const LARGE_YOUNG_GENERATION = "--v8-flags=--max-semi-space-size=64";
-/** For batches that wait, beside one lane that only computes. More would gain little. */
+/**
+ * The number of lanes for batches that mostly wait. One further lane runs only CPU-bound batches.
+ * More lanes would gain little.
+ */
 const LANES = Math.min(navigator.hardwareConcurrency, 4);
-/** Of batches that compute. With much more they would stand still beside other programs. */
+/**
+ * The niceness of CPU-bound batches. With a much higher value, other programs would starve them.
+ */
 const NICENESS = 5;
-/** Their tests need the installed package. */
+/** The folders whose tests need the installed package, and so are not run here. */
 const NEED_PACKAGE = ["examples", "tests/application"];
 const EXIT_STOPPED = 130;
-/** How much of a failed batch's errors is repeated at the end. */
+/** The most lines of a failed batch's errors that are repeated at the end. */
 const REASON_LINES = 40;
 const SEED_NOTE = `The seed was TEST_SEED=${TEST_SEED}.`;
 
@@ -68,12 +74,15 @@ interface Result extends Counts, BatchTime {
 const running = new Set<Deno.ChildProcess>();
 let isStopped = false;
 
-/** The terminal or pipe may be gone. The run must still end its tests, clean up and give its code. */
+/**
+ * Prints a line, and ignores a closed terminal or pipe: the run must still end its tests, clean up
+ * and return its exit code.
+ */
 function print(text: string): void {
   try {
     console.log(text);
   } catch {
-    // Nobody reads it.
+    // The output is closed, so the line is dropped.
   }
 }
 
@@ -118,7 +127,7 @@ async function runLane(queue: Batch[], isComputing: boolean): Promise<Result[]> 
   return results;
 }
 
-/** Resolves with the exit code. */
+/** Runs the files in parallel lanes, prints the summary, and resolves with the exit code. */
 async function runLanes(suite: string, files: readonly string[]): Promise<number> {
   const startMs = performance.now();
   const { waiting, computing } = planOf(files);
@@ -150,8 +159,8 @@ async function runLanes(suite: string, files: readonly string[]): Promise<number
 }
 
 /**
- * Runs one `deno test`, and ignores the files of `otherSuites` that are not named. If several
- * folders are given, Deno 2.9.6 ignores files only in the first.
+ * Runs one `deno test` with the given arguments. It ignores the files in `otherSuites` unless an
+ * argument names them. If several folders are given, Deno 2.9.6 ignores files only in the first.
  */
 async function runGiven(given: readonly string[], otherSuites: readonly string[]): Promise<number> {
   // Without a path, `test.include` in deno.json would limit the run to the core.
@@ -172,7 +181,8 @@ async function runGiven(given: readonly string[], otherSuites: readonly string[]
   );
   const output = stripVTControlCharacters(await new Response(kept).text());
   const { code } = await child.status;
-  // A failed test may have named a file there, such as the scenario of a seed.
+  // Keep the temporary directory after a failure: the test may have left a file there, such as a
+  // seed's scenario.
   const isNeeded = code !== 0 && !isStopped && [...Deno.readDirSync(env.TMPDIR)].length > 0;
   if (!isNeeded) await Deno.remove(env.TMPDIR, { recursive: true });
   if (isStopped) return EXIT_STOPPED;
@@ -202,8 +212,8 @@ async function main(): Promise<number> {
   await fetchPackages();
   await fetchBundler();
   Deno.env.set("DENO_NO_UPDATE_CHECK", "1");
-  // Deno caches compiled code for one value of this flag, so nodes and commands would discard each
-  // other's.
+  // Set the nodes' V8 flag for all processes. Deno caches compiled code for only one set of flags,
+  // so nodes and commands would otherwise evict each other's cached code.
   const v8Flags = [HEAP_GROWTH_FLAG, Deno.env.get("DENO_V8_FLAGS")].filter(Boolean);
   Deno.env.set("DENO_V8_FLAGS", v8Flags.join());
   const browser = suite === "quick" || suite === "long" ? await chromium() : null;

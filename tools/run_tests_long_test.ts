@@ -36,7 +36,7 @@ const CASES = [
   ["--outside", 2, /No test ran: there is no outside test/],
 ] as const;
 
-/** A copy of the project that has only these tests. */
+/** Makes a copy of the project that has only these tests, and returns its path. */
 async function projectWith(directory: string, files: Record<string, string>): Promise<string> {
   const cwd = join(directory, "project");
   await copyCheckout(PROJECT, cwd);
@@ -80,7 +80,7 @@ Deno.test("a run that is ended, also by a closed terminal, leaves no temporary f
           stdout: "piped",
         }).spawn();
         await until("the test has begun", () => existsSync(begun));
-        // Like a terminal that is gone, this pipe takes no more output.
+        // Close the runner's output, as when its terminal is gone.
         await run.stdout.cancel();
         run.kill(signal);
         assert.deepEqual(

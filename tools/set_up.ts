@@ -1,12 +1,15 @@
-/** What tests and tools need beyond the product: the development packages, and a browser. */
+/**
+ * Installs what tests and tools need beyond the product: the development packages, and a browser.
+ */
 import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
 import { findChromium, isFile } from "./find_chromium.ts";
 
 export const PROJECT = dirname(dirname(fileURLToPath(import.meta.url)));
 /**
- * Pins the product's packages and the development packages. `deno task` downloads all that is in
- * `deno.lock`, for users too, so whatever imports a development package runs with this flag.
+ * The flag for the lock file that pins both the product's and the development packages. `deno task`
+ * downloads everything in `deno.lock`, for users too, so any program that imports a development
+ * package runs with this flag instead.
  */
 export const DEVELOPMENT_LOCK = "--lock=tools/deno.lock";
 const PACKAGE = "chromium-headless-shell";
@@ -18,8 +21,8 @@ export async function fetchPackages(): Promise<void> {
 }
 
 /**
- * Deno downloads its bundler at the first use, and that can fail if two processes do it at once. If it
- * fails here, the tests that bundle say why.
+ * Makes Deno download its bundler now. It would do so at the first use, which can fail if two
+ * processes do it at once. A failure here is ignored, because the tests that bundle will report it.
  */
 export async function fetchBundler(): Promise<void> {
   const bundle = 'await Deno.bundle({ entrypoints: ["lib/text/table.ts"], write: false })';
@@ -31,7 +34,10 @@ export const CHROMIUM_ADVICE =
   "Set CHROMIUM_PATH to an installed Chromium or Chrome, or on Debian " +
   `run\n  sudo apt-get update && sudo ${INSTALL.join(" ")}`;
 
-/** An installed Chromium, or null. As root on a system like Debian, it installs the smallest one. */
+/**
+ * Returns the path of an installed Chromium, or null. If there is none and it runs as root on a
+ * Debian-like system, it installs the headless shell.
+ */
 export async function chromium(): Promise<string | null> {
   const given = Deno.env.get("CHROMIUM_PATH");
   if (given !== undefined && given !== "" && !await isFile(given)) {

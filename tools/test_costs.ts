@@ -1,8 +1,11 @@
-/** What the runner must know of the tests' costs. It prints the times by which these lists are kept. */
+/**
+ * Tells the test runner which tests are CPU-bound and which take longest. Maintain these lists from
+ * the times that the runner prints.
+ */
 
 /**
- * The starts of the paths of tests that use the processor nearly all the time. They need no lane's share
- * of the ports, start no browser, and expect no answer in time, so they can run at a low priority.
+ * The path prefixes of CPU-bound tests. They need no share of the ports, start no browser, and have
+ * no deadlines, so they can run at a low priority.
  */
 export const COMPUTING: readonly string[] = [
   "lib/",
@@ -39,11 +42,11 @@ export const COMPUTING: readonly string[] = [
 ];
 
 /**
- * These start first, in this order. A file gets a batch of its own, and a folder stands for the batch
- * of its unit tests. Each group is in the order of its times.
+ * The slowest tests, which start first, in this order. A file gets a batch of its own, and a folder
+ * means the batch of its unit tests. Each group is sorted by duration.
  */
 export const LONGEST: readonly string[] = [
-  // Long tests that wait, from about a minute of wall time on.
+  // Long tests that mostly wait, and take about a minute of wall time or more.
   "tests/package/package_long_test.ts",
   "tests/released/upgrade_long_test.ts",
   "tests/docs/commands_long_test.ts",
@@ -72,7 +75,7 @@ export const LONGEST: readonly string[] = [
   "tests/released/way_back_long_test.ts",
   "cli/bench_long_test.ts",
   "cli/soak_long_test.ts",
-  // Long tests that compute, from about 40 s of CPU time on.
+  // Long CPU-bound tests that take about 40 s of CPU time or more.
   "islands/stage/why_is_true_long_test.ts",
   "lib/simulation/mutants/mutants_long_test.ts",
   "lib/simulation/world/background_long_test.ts",
@@ -85,7 +88,7 @@ export const LONGEST: readonly string[] = [
   "cli/simulate_long_test.ts",
   "tests/simulator/overload_recovery_long_test.ts",
   "tests/laws/laws_long_test.ts",
-  // Unit tests that wait, and then those that compute.
+  // Folders of unit tests: first those that mostly wait, then the CPU-bound ones.
   "nodes/rpc/",
   "nodes/rest/",
   "lib/simulation/",

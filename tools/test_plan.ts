@@ -1,12 +1,17 @@
-/** Which test files there are, and which of them may run at the same time. */
+/**
+ * Finds the test files, groups them into batches for the runner, and reads the results of `deno
+ * test`.
+ */
 import { join, matchesGlob, resolve, sep } from "node:path";
 import { pathToFileURL } from "node:url";
 import { PROJECT } from "./set_up.ts";
 import { COMPUTING, LONGEST } from "./test_costs.ts";
 
-/** What lies at the top of a checkout and is not part of the repository. */
+/** The folders at the top of a checkout that are not part of the repository's content. */
 export const NOT_SOURCE = [".git", "node_modules", "data", "dist", "out", "tmp"];
-/** Each of these files takes seconds, so only a few share a batch. */
+/**
+ * Matches the tests of the whole system. Each such file takes seconds, so only a few share a batch.
+ */
 const WHOLE_SYSTEM = /^(tests\/\w+|cli|nodes\/process)\/[^/]+$|_(long|release|outside)_test\.ts$/;
 const WHOLE_SYSTEM_FILES_MAX = 4;
 
@@ -14,20 +19,20 @@ const WHOLE_SYSTEM_FILES_MAX = 4;
 export type Batch = readonly string[];
 
 interface Plan {
-  /** They need ports and answers in time, and wait for much of their run. */
+  /** The batches that need ports and timely answers, and spend much of their run waiting. */
   readonly waiting: Batch[];
-  /** They only need the processor. */
+  /** The batches that need nothing but CPU time. */
   readonly computing: Batch[];
 }
 
 export const isTest = (file: string): boolean => /_test\.tsx?$/.test(file);
 
-/** Which task runs a test file: `test`, `test:long`, `test:release` or `test:outside`. */
+/** Returns the suite of a test file: "quick" (the task `test`), "long", "release" or "outside". */
 export function suiteOf(file: string): string {
   return file.match(/_(long|release|outside)_test\.tsx?$/)?.[1] ?? "quick";
 }
 
-/** The TypeScript files, by their sorted paths from the project's root. */
+/** Returns the paths of the project's TypeScript files, relative to its root and sorted. */
 export function projectFiles(folder = ""): string[] {
   return [...Deno.readDirSync(join(PROJECT, folder))].flatMap(({ name, isDirectory }) => {
     if (folder === "" && NOT_SOURCE.includes(name)) return [];
@@ -36,7 +41,9 @@ export function projectFiles(folder = ""): string[] {
   }).toSorted();
 }
 
-/** The longest batches come first, so that the lanes end at about the same time. */
+/**
+ * Groups the files into batches, the longest first, so that the lanes end at about the same time.
+ */
 export function planOf(files: readonly string[]): Plan {
   const computes = (file: string) => COMPUTING.some((place) => file.startsWith(place));
   return {
@@ -60,8 +67,9 @@ function batchesOf(files: readonly string[]): Batch[] {
 }
 
 /**
- * The batch's place in `LONGEST`. A folder there stands only for its unit tests: `lib/simulation/` must
- * not put that folder's shorter long tests first.
+ * Returns the batch's index in `LONGEST`, by which batches are sorted. A folder there matches only
+ * its unit tests: `lib/simulation/` must not move that folder's shorter `*_long_test.ts` files to
+ * the front.
  */
 function rankOf([file = ""]: Batch): number {
   const place = WHOLE_SYSTEM.test(file)
@@ -71,8 +79,8 @@ function rankOf([file = ""]: Batch): number {
 }
 
 /**
- * A module that imports the batch's files. Deno would give each file an isolate, and load and compile
- * the product again for each.
+ * Returns the source of a module that imports all of the batch's files. If they were passed
+ * separately, Deno would give each its own isolate, and compile the product again for each.
  */
 export function joined(batch: Batch): string {
   return batch.map((file) => `import ${JSON.stringify(pathToFileURL(join(PROJECT, file)))};\n`)
@@ -84,19 +92,20 @@ export function nameOf(batch: Batch): string {
   return `${batch[0]} and ${batch.length - 1} more files`;
 }
 
-/** Ends the name of a test that is left out. */
+/** The suffix in the name of a test that is skipped because there is no browser. */
 export const WITHOUT_BROWSER = "(needs Chromium)";
 
 export interface Counts {
   readonly passed: number;
   readonly failed: number;
-  /** For want of a browser. */
+  /** The number of tests that were skipped because there is no browser. */
   readonly leftOut: number;
 }
 
 /**
- * The counts of a run of `deno test`. One that ends badly without a failed test counts as one. So does
- * one that has found no test: a file that exits as it loads takes the tests of the others with it.
+ * Reads the counts from the output of `deno test`. A run that exits with an error but has no failed
+ * test is counted as one failure. So is a run that found no test, because a file that exits while
+ * loading also prevents the other files' tests.
  */
 export function countsOf(output: string, success: boolean): Counts {
   const summary = /^(?:ok|FAILED) \| (\d+) passed.*? \| (\d+) failed(.* ignored)?/gm;
@@ -106,7 +115,10 @@ export function countsOf(output: string, success: boolean): Counts {
   return { passed: Number(passed), failed: Math.max(Number(failed), isSound ? 0 : 1), leftOut };
 }
 
-/** Flags of `deno test` whose value may be the next argument. Others need the form `--flag=value`. */
+/**
+ * Matches the flags of `deno test` whose value may be the next argument. Other flags need the form
+ * `--flag=value`.
+ */
 const TAKES_VALUE = new RegExp(
   "^--(filter|reporter|junit-path|retry|repeats|shard|related|seed|preload|require|config|" +
     "coverage-threshold)$",
@@ -117,13 +129,16 @@ export function pathsIn(args: readonly string[]): string[] {
     .filter((arg, i) => !arg.startsWith("-") && !TAKES_VALUE.test(args[i - 1] ?? ""));
 }
 
-/** The given paths in which no test ran, by the output of a `deno test` that succeeded. */
+/**
+ * Returns the paths among the arguments in which no test ran, judging by the output of a successful
+ * `deno test`.
+ */
 export function pathsWithoutTests(args: readonly string[], output: string): string[] {
   const has = (flags: RegExp) => args.some((arg) => flags.test(arg));
   // These flags may leave the output without a count.
   if (has(/^(-h|--help|--no-run|--reporter)/) && !/^ok \|/m.test(output)) return [];
   if (countsOf(output, true).passed === 0) return pathsIn(args);
-  // These leave files out on purpose, or do not print the results file by file.
+  // These flags skip files on purpose, or do not print the results file by file.
   if (has(/^--(filter|shard|changed|related|parallel|reporter)/)) return [];
   const ran = output.split(/^running \d+ tests? from /m).filter((part) => / ok \(\d/.test(part))
     .map((part) => resolve(part.slice(0, part.indexOf("\n"))));

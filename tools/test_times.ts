@@ -1,4 +1,4 @@
-/** How long the batches of tests took, as the runner prints it. */
+/** Formats the durations of the test batches for the runner's output. */
 import { formatSeconds } from "../lib/text/format.ts";
 import { tableLines } from "../lib/text/table.ts";
 import { type Batch, nameOf } from "./test_plan.ts";
@@ -8,7 +8,7 @@ const SLOWEST_SHOWN = 10;
 export interface BatchTime {
   readonly batch: Batch;
   readonly wallMs: number;
-  /** Null where it cannot be measured. */
+  /** The batch's CPU time; null if it could not be measured. */
   readonly cpuMs: number | null;
 }
 
@@ -18,7 +18,9 @@ export function timeLine({ batch, wallMs, cpuMs }: BatchTime): string {
   return `wall ${formatSeconds(wallMs)}, CPU ${formatCpu(cpuMs)}: ${nameOf(batch)}`;
 }
 
-/** The slowest batches, and then the whole run, which took `wallMs`. */
+/**
+ * Returns a table of the slowest batches, with a last row for the whole run, which took `wallMs`.
+ */
 export function slowestLines(times: readonly BatchTime[], wallMs: number): string[] {
   const slowest = times.toSorted((a, b) => b.wallMs - a.wallMs).slice(0, SLOWEST_SHOWN);
   const cpuMs = times.every(({ cpuMs }) => cpuMs !== null)

@@ -6,9 +6,12 @@ import { join } from "node:path";
 import { PROJECT } from "./set_up.ts";
 
 interface Lock {
-  /** From `npm:name@version` to the version in the package's id. */
+  /** Maps each `npm:name@version` specifier to the version in the package's id. */
   readonly specifiers: Readonly<Record<string, string>>;
-  /** By id. A dependency is named by its id, or by its name if that is enough. */
+  /**
+   * The packages by id. A dependency is listed by its id, or by its name alone if that is
+   * unambiguous.
+   */
   readonly npm: Readonly<
     Record<string, { dependencies?: string[]; optionalDependencies?: string[] }>
   >;
@@ -18,7 +21,7 @@ export const readJson = (file: string) => JSON.parse(Deno.readTextFileSync(join(
 
 const nameOf = (id: string) => id.slice(0, id.indexOf("@", 1));
 
-/** The lock with only what these targets of an import map need. */
+/** Returns the lock file reduced to the packages that these targets of an import map need. */
 export function lockFor(targets: readonly string[], lock: Lock): Lock {
   const wanted = new Set(
     targets.map((target) => target.replace("npm:/", "npm:").replace(/\/$/, "")),
@@ -37,7 +40,10 @@ export function lockFor(targets: readonly string[], lock: Lock): Lock {
   return { ...lock, specifiers: Object.fromEntries(specifiers), npm: Object.fromEntries(npm) };
 }
 
-/** What `deno.lock` should be. It has fast-check, so that a plain `deno test` of the core adds nothing. */
+/**
+ * Returns the content that `deno.lock` should have. It includes fast-check, so that a plain `deno
+ * test` of the core does not change the file.
+ */
 export function usersLock(): Lock {
   const { imports, scopes } = readJson("deno.json");
   const targets = [...Object.values<string>(imports), scopes["./"]["fast-check-unseeded"]];

@@ -1,22 +1,28 @@
-/** Examines mistakes one after the other, with a new process wherever an old one is of no more use. */
+/**
+ * Tests mutations one after another in an examiner process (`examiner.ts`), and replaces that
+ * process when it hangs or its state is corrupted.
+ */
 import type { Answer, Orders, Readiness } from "./examiner.ts";
 import { SandboxProcess } from "./sandbox_process.ts";
 
 const EXAMINER = "tools/mutate/examiner.ts";
 
-/** Room for a busy machine. What takes longer hangs. */
+/**
+ * The time limits of an examiner process, generous enough for a busy machine. A process that takes
+ * longer is considered hung.
+ */
 const START_MS_MAX = 1_800_000;
 const MISTAKE_MS_MIN = 120_000;
 const SEED_MS_MAX = 1_000;
 
 const HANGS = "a process that hangs or breaks down";
 
-/** A check fails although no mistake was made. */
+/** Thrown if a test fails although no mutation is active. */
 export class BrokenBaseline extends Error {}
 
 export class Examination {
   private process: SandboxProcess | null = null;
-  /** The mistakes that take effect while the modules load. */
+  /** The ids of the mutations in code that runs while the modules load. */
   private atLoad: ReadonlySet<number> = new Set();
   private examined = 0;
   private mistakeMsMax = MISTAKE_MS_MIN;
@@ -28,8 +34,9 @@ export class Examination {
   ) {}
 
   /**
-   * The check that notices the mistake; null when none does. `isCached`: its results may be
-   * remembered from before, so it is tried once more in a process of its own.
+   * Returns the test or seed that catches the mutation, or null if none does. `isCached` is true if
+   * the mutated module may have cached earlier results. An uncaught mutation is then tried again in
+   * a fresh process.
    */
   async caughtBy(mistake: number, isCached: boolean): Promise<string | null> {
     while (true) {
@@ -40,7 +47,8 @@ export class Examination {
       this.signal.throwIfAborted();
       if (answer?.isSpoilt !== false) await this.end();
       if (answer === null) return HANGS;
-      // An earlier mistake may have spoilt the process: only the first answer counts then.
+      // An earlier mutation may have corrupted the process, so try this one again in a fresh
+      // process.
       if (answer.isSpoilt && !isFirst) continue;
       return answer.caughtBy ?? (isCached ? await this.caughtAlone(mistake, 0) : null);
     }
@@ -72,7 +80,10 @@ export class Examination {
     return process;
   }
 
-  /** The check that notices the mistake when it is made from the start. */
+  /**
+   * Tries the mutation in a fresh process in which it is active from the start. Returns the test or
+   * seed that catches it, or null.
+   */
   private async caughtAlone(mistake: number, fuzzSeeds: number): Promise<string | null> {
     const orders = { ...this.orders, always: mistake, fuzzSeeds };
     const process = this.spawn(orders);

@@ -1,40 +1,46 @@
 /**
- * The process that examines mistakes. It runs in a copy of the project whose core contains all of
- * them, each behind a switch (`switched` in `mutations.ts`). So the tests are loaded once, and each
- * mistake meets only the tests that reach it, the quickest first.
+ * The process that tests mutations. It runs in a copy of the project whose core contains all
+ * sampled mutations, each behind a switch (`switched` in `mutations.ts`). So the tests are loaded
+ * only once, and each mutation runs only the tests that reach it, the quickest first. A mutation
+ * that passes them all then runs the fuzz seeds.
  *
- * Those that pass meet fuzz seeds.
+ * A value that was computed earlier, such as a constant or a cache's content, cannot be switched
+ * later. A mutation in such code gets a process of its own, in which it is active from the start.
  *
- * What was computed before, such as a constant or what a cache holds, cannot be switched later. A
- * mistake there gets a process of its own, in which it is made from the start.
- *
- * It reads the ids of mistakes, and writes a `Readiness` and then an `Answer` to each, as lines.
+ * The process writes a `Readiness`, and then a `MutationVerdict` for each mutation id that it
+ * reads. Each message is one line of JSON.
  */
 import process from "node:process";
 import { createInterface } from "node:readline";
 
-/** How an examiner is started: its only argument, as JSON. */
+/** The options of an examiner process, passed as JSON in its only argument. */
 export interface Orders {
-  /** Paths of the test files. */
+  /** The paths of the test files. */
   readonly tests: readonly string[];
-  /** The mistake that is made from the start; the process ends when it is examined. */
+  /**
+   * The id of a mutation that is active from the start. If it is set, the process tests only that
+   * mutation, and then ends.
+   */
   readonly always?: number;
-  /** How many seeds are run with it. */
+  /** The number of fuzz seeds to run for a mutation that the tests miss. */
   readonly fuzzSeeds: number;
 }
 
-/** An examiner's first answer. */
+/** The first message of an examiner process, sent when it has run all tests once. */
 export interface Readiness {
-  /** The mistakes that loading the modules reached. */
+  /** The ids of the mutations in code that ran while the modules were loading. */
   readonly atLoad: readonly number[];
-  /** The check that fails without any mistake, or with the one that is always made. */
+  /** The check that fails without any mutation, or with the mutation `always`; null if all pass. */
   readonly failing: string | null;
 }
 
-/** The examination of one mistake. */
+/** The result of testing one mutation. */
 export interface Answer {
   readonly caughtBy: string | null;
-  /** Something that outlives a test is not as it was: no further answer would count. */
+  /**
+   * True if the failing test also fails without the mutation. Shared state is then corrupted, and
+   * the process cannot be used again.
+   */
   readonly isSpoilt: boolean;
 }
 
@@ -42,18 +48,24 @@ interface Test {
   readonly name: string;
   readonly run: () => unknown;
   readonly reached: Set<number>;
-  /** How often it asks `$mistake` when no mistake is made. */
+  /** The number of times that the test calls `$mistake` when no mutation is active. */
   asks: number;
   ms: number;
 }
 
-/** A test that asks so much more often than without a mistake is in an endless loop. */
+/**
+ * A test that calls `$mistake` this many times more often than without a mutation is assumed to be
+ * in an endless loop.
+ */
 const ASKS_GROWTH_MAX = 50;
 const ASKS_MIN = 100_000;
-/** Likewise where it is not known how often it should ask. */
+/** The limit of calls to `$mistake` for a run whose usual number of calls is not known. */
 const ASKS_MAX = 1_000_000_000;
 
-/** The switches: which mistake is made, and which were asked for. */
+/**
+ * The state of the switches: the active mutation (-1 for none), the count and limit of calls, and
+ * the mutations reached.
+ */
 const switches = { active: -1, asks: 0, asksMax: Infinity, reached: new Set<number>() };
 
 function isMade(id: number): boolean {
@@ -68,7 +80,7 @@ function register(name: string, run: () => unknown): void {
   tests.push({ name, run, reached: new Set(), asks: 0, ms: 0 });
 }
 
-/** Runs something with a mistake, or with none (-1); whether it succeeds. */
+/** Calls `run` with one mutation active, or with none (-1). Returns true if it does not throw. */
 async function succeeds(run: () => unknown, mistake: number, asksMax: number): Promise<boolean> {
   Object.assign(switches, { active: mistake, asks: 0, asksMax, reached: new Set() });
   try {
@@ -81,7 +93,10 @@ async function succeeds(run: () => unknown, mistake: number, asksMax: number): P
   }
 }
 
-/** Runs all tests, which shows what each reaches and how long it takes; the first that fails. */
+/**
+ * Runs all tests, and records which mutations each reaches and how long it takes. Returns the name
+ * of the first test that fails, or null.
+ */
 async function firstFailing(mistake: number): Promise<string | null> {
   for (const test of tests) {
     const begun = performance.now();
@@ -95,13 +110,13 @@ async function firstFailing(mistake: number): Promise<string | null> {
 }
 
 async function fuzz(seed: number): Promise<void> {
-  // Nothing of the core may be loaded before there are switches.
+  // Import this late, because no code of the core may load before `$mistake` is defined.
   const { fuzzSeed } = await import("../../lib/simulation/scenario/fuzz.ts");
   const [violation] = fuzzSeed(seed).violations;
   if (violation !== undefined) throw new Error(violation.message);
 }
 
-/** The first seed that fails with a mistake. */
+/** Returns the name of the first fuzz seed that fails with the mutation; null if all pass. */
 async function firstFailingSeed(mistake: number, seeds: number): Promise<string | null> {
   for (let seed = 1; seed <= seeds; seed++) {
     if (!await succeeds(() => fuzz(seed), mistake, ASKS_MAX)) return `fuzz seed ${seed}`;
@@ -113,7 +128,8 @@ async function examine(mistake: number, fuzzSeeds: number): Promise<Answer> {
   for (const { name, run, reached, asks } of tests) {
     if (!reached.has(mistake)) continue;
     if (await succeeds(run, mistake, ASKS_MIN + ASKS_GROWTH_MAX * asks)) continue;
-    // Without the mistake it must pass again, or an earlier one may have left something behind.
+    // Run the test again without the mutation. If it still fails, a mutation has corrupted shared
+    // state.
     return { caughtBy: name, isSpoilt: !await succeeds(run, -1, Infinity) };
   }
   return { caughtBy: await firstFailingSeed(mistake, fuzzSeeds), isSpoilt: false };

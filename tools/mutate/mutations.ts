@@ -1,22 +1,22 @@
 /**
- * Small mistakes that a program could contain: an operator turned, a statement missing, a bound off
- * by one (mutation testing: DeMillo, Lipton and Sayward, 1978).
+ * Generates mutations, the small mistakes that a program could contain: a wrong operator, a missing
+ * statement, a bound that is off by one (DeMillo, Lipton and Sayward, 1978).
  *
- * Each mutation replaces one stretch of a file's text, so a mutated file reads like the original
- * with one mistake in it. Types, imports and messages are left alone, and so are asserts: they only
- * watch, and without a mistake elsewhere nothing changes when one is missing.
+ * Each mutation replaces one span of a file's text, so a mutated file reads like the original with
+ * one mistake in it. Types, imports and messages are left alone. So are asserts, because a missing
+ * assert changes nothing unless there is a mistake elsewhere.
  */
 import { parse } from "@babel/parser";
 
-/** One mistake in one file. */
+/** One mutation of one file. */
 export interface Mutation {
-  /** Offsets into the text, in UTF-16 code units. */
+  /** The offsets of the replaced text, in UTF-16 code units. */
   readonly start: number;
   readonly end: number;
   readonly replacement: string;
-  /** The line of `start`, from 1. */
+  /** The number of the line in which the mutation starts, counted from 1. */
   readonly line: number;
-  /** The whole expression or statement that is another one with the mistake. */
+  /** The whole expression or statement that the mutation changes. */
   readonly host: Host;
 }
 
@@ -26,13 +26,13 @@ interface Host {
   readonly isStatement: boolean;
 }
 
-/** A mutation that a program has and does not have: see {@link switched}. */
+/** A mutation with the id by which it is switched on at run time; see {@link switched}. */
 interface Mistake {
   readonly id: number;
   readonly mutation: Mutation;
 }
 
-/** A node of the syntax tree. Only what is read here is typed. */
+/** A node of the syntax tree, with types for only the fields that are read here. */
 interface SyntaxNode {
   readonly type: string;
   readonly start: number;
@@ -43,7 +43,7 @@ interface SyntaxNode {
 
 type Replacement = Pick<Mutation, "start" | "end" | "replacement">;
 
-/** What each operator is mistaken for. */
+/** The wrong operator that a mutation puts in place of each operator. */
 const MISTAKEN: { readonly [operator: string]: string } = {
   "+": "-",
   "-": "+",
@@ -71,7 +71,7 @@ const MISTAKEN: { readonly [operator: string]: string } = {
   "--": "++",
 };
 
-/** Statements that may be missing. */
+/** The kinds of statements that a mutation may remove. */
 const STATEMENTS = new Set([
   "ExpressionStatement",
   "IfStatement",
@@ -85,7 +85,7 @@ const STATEMENTS = new Set([
 const isNode = (value: unknown): value is SyntaxNode =>
   typeof value === "object" && value !== null && typeof (value as SyntaxNode).type === "string";
 
-/** Every mutation of a TypeScript source, in the order of the text. */
+/** Returns every mutation of a TypeScript source, in the order of the text. */
 export function mutationsOf(text: string): Mutation[] {
   const file = parse(text, { sourceType: "module", plugins: ["typescript"] });
   const found: Mutation[] = [];
@@ -99,7 +99,7 @@ export function mutationsOf(text: string): Mutation[] {
     }
     if (isNegative(node)) return;
     for (const [field, value] of Object.entries(node)) {
-      // The name of a property is no expression.
+      // The name of a property is not an expression, so it is not mutated.
       if (field === "key" && node["computed"] !== true) continue;
       if (isNode(value)) visit(value);
       else if (Array.isArray(value)) value.filter(isNode).forEach(visit);
@@ -115,8 +115,9 @@ export function mutated(text: string, { start, end, replacement }: Mutation): st
 }
 
 /**
- * The text with all these mistakes in it, each behind a switch: it is made only while
- * `$mistake(id)` is true. So one process can try them all (Untch, Offutt and Harrold, 1993).
+ * Returns the text with all these mutations in it, each behind a switch: a mutation is active only
+ * while `$mistake(id)` returns true. So one process can try them all (Untch, Offutt and Harrold,
+ * 1993).
  */
 export function switched(text: string, mistakes: readonly Mistake[]): string {
   const outerFirst = mistakes.toSorted(({ mutation: a }, { mutation: b }) =>
@@ -150,13 +151,16 @@ function switchedPart(
   return result + text.slice(at, part.end);
 }
 
-/** `-1`: a mistake in its sign is enough. */
+/** True for a negative literal such as `-1`. Only its sign is mutated, not its digits. */
 function isNegative(node: SyntaxNode): boolean {
   const argument = node["argument"];
   return node["operator"] === "-" && isNode(argument) && argument.type === "NumericLiteral";
 }
 
-/** The `break` at the end of a switch: what it skips is nothing. */
+/**
+ * Returns the `break` at the very end of a switch, if there is one. Removing that would change
+ * nothing.
+ */
 function lastBreakOf(node: SyntaxNode): SyntaxNode | undefined {
   const cases = node["cases"] as readonly SyntaxNode[] | undefined;
   const statements = cases?.at(-1)?.["consequent"] as readonly SyntaxNode[] | undefined;
@@ -166,7 +170,8 @@ function lastBreakOf(node: SyntaxNode): SyntaxNode | undefined {
 
 function isLeftAlone(node: SyntaxNode): boolean {
   if (node.type.startsWith("TS")) {
-    // `x as T` and `x!` are types around a value.
+    // `x as T`, `x!` and parameter properties contain values, so they are visited. Other TypeScript
+    // nodes are only types.
     return !["TSAsExpression", "TSNonNullExpression", "TSParameterProperty"].includes(node.type);
   }
   if (node.type === "ImportDeclaration") return true;
@@ -199,21 +204,25 @@ function replacementsOf(node: SyntaxNode, text: string): Replacement[] {
     case "BooleanLiteral":
       return all(`${node["value"] !== true}`);
     case "NumericLiteral":
-      // Of a comparison's result only the sign counts: 2 would be no mistake.
+      // Only the sign of a comparator's result matters, so its 1 becomes 0. A 2 would behave the
+      // same.
       return all(`${isSign(text, node.start) ? 0 : node["value"] as number + 1}`);
     default:
       return [];
   }
 }
 
-/** The expression with its operator turned. The operator stands between its two operands. */
+/**
+ * Returns the mutation that replaces the operator between the expression's two operands, if there
+ * is one.
+ */
 function turned(node: SyntaxNode, text: string): Replacement[] {
   const operator = node["operator"] as string;
   const mistaken = MISTAKEN[operator];
   if (mistaken === undefined) return [];
   const left = node["left"] as SyntaxNode;
   const start = text.indexOf(operator, left.end);
-  // `a ?? b && c` is no valid expression: the mutated one gets parentheses.
+  // `??` cannot be mixed with `&&` without parentheses, so the mutated expression gets them.
   if (operator === "??") {
     const right = textOf(node["right"] as SyntaxNode, text);
     return [{
@@ -233,7 +242,10 @@ function turned(node: SyntaxNode, text: string): Replacement[] {
   return [{ start, end: start + operator.length, replacement: mistaken }];
 }
 
-/** Whether the number there is the 1 of `a < b ? -1 : 1` or of `a < b ? -1 : a > b ? 1 : 0`. */
+/**
+ * True if the number at `start` is the positive 1 of `a < b ? -1 : 1` or of `a < b ? -1 : a > b ? 1 :
+ * 0`.
+ */
 function isSign(text: string, start: number): boolean {
   return /\? -1 : ([^?:]+ \? )?$/.test(text.slice(Math.max(0, start - 200), start));
 }

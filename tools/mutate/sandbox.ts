@@ -1,4 +1,4 @@
-/** A copy of the project in a temporary directory, whose sources may contain mistakes. */
+/** A copy of the project in a temporary directory, whose sources can be mutated. */
 import { join, relative } from "node:path";
 import { DEVELOPMENT_LOCK, PROJECT } from "../set_up.ts";
 
@@ -17,7 +17,7 @@ export class Sandbox {
     await Deno.writeTextFile(join(this.root, file), text);
   }
 
-  /** Whether the type checker accepts a file. */
+  /** True if the type checker accepts the file, or if the check was aborted. */
   async hasRightTypes(file: string, signal: AbortSignal): Promise<boolean> {
     const { success } = await new Deno.Command(Deno.execPath(), {
       args: ["check", "--cached-only", DEVELOPMENT_LOCK, file],
@@ -45,7 +45,10 @@ async function copyFolder(from: string, to: string): Promise<void> {
   }
 }
 
-/** The sources in these folders and files of the project, without tests: path → text. */
+/**
+ * Returns the text of each source file in these folders and files of the project, by path. Tests
+ * are left out.
+ */
 export async function sourcesBelow(paths: readonly string[]): Promise<Map<string, string>> {
   const found = new Map<string, string>();
   for (const file of await filesIn(paths)) {
@@ -54,7 +57,7 @@ export async function sourcesBelow(paths: readonly string[]): Promise<Map<string
   return found;
 }
 
-/** The paths of the test files in these folders and files of the project. */
+/** Returns the paths of the test files in these folders and files of the project. */
 export async function testsBelow(paths: readonly string[]): Promise<string[]> {
   return (await filesIn(paths)).filter(isTest);
 }

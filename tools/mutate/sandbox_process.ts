@@ -1,9 +1,9 @@
-/** The parent's side of a program that runs in a sandbox, and talks in lines of JSON. */
+/** Runs a program in a sandbox as a child process, and exchanges lines of JSON with it. */
 import { DEVELOPMENT_LOCK } from "../set_up.ts";
 
 /**
- * A mistake may use all memory: then the process ends, which is noticed. The young generation is as
- * large as for `deno task fuzz`.
+ * The child's heap limits. A mutation may use up all memory; the process then ends, and the
+ * mutation is considered caught. The young generation is as large as for `deno task fuzz`.
  */
 const MEMORY = "--v8-flags=--max-old-space-size=2048,--max-semi-space-size=64";
 
@@ -16,7 +16,9 @@ export class SandboxProcess {
     private readonly input: WritableStreamDefaultWriter<Uint8Array>,
   ) {}
 
-  /** `program`: its file in the folder, and its arguments. */
+  /**
+   * Starts the process. `program` has the path of its file within `folder`, and then its arguments.
+   */
   static start(folder: string, program: readonly string[], signal: AbortSignal): SandboxProcess {
     const child = new Deno.Command(Deno.execPath(), {
       args: ["run", "-A", "--cached-only", DEVELOPMENT_LOCK, MEMORY, ...program],
@@ -31,7 +33,10 @@ export class SandboxProcess {
     return new SandboxProcess(child, output, child.stdin.getWriter());
   }
 
-  /** Its answer to a question; null when it ended, or was ended after `limitMs`. */
+  /**
+   * Sends a question and returns the answer. Returns null if the process ends, or is killed after
+   * `limitMs`.
+   */
   async ask<T>(question: unknown, limitMs: number): Promise<T | null> {
     await this.input.write(new TextEncoder().encode(`${JSON.stringify(question)}\n`));
     return this.line<T>(limitMs);
@@ -44,7 +49,10 @@ export class SandboxProcess {
     await this.child.status;
   }
 
-  /** Its next line; null when it ended, or was ended after `limitMs`. */
+  /**
+   * Returns the process's next line, parsed. Returns null if the process ends, or is killed after
+   * `limitMs`.
+   */
   async line<T>(limitMs: number): Promise<T | null> {
     const timer = setTimeout(() => this.kill(), limitMs);
     try {
@@ -66,7 +74,7 @@ export class SandboxProcess {
     try {
       this.child.kill("SIGKILL");
     } catch {
-      // It has ended already.
+      // The process has already ended.
     }
   }
 }

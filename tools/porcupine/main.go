@@ -19,7 +19,7 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// The search can take exponential time.
+// The search for a linearization can take exponential time, so each key has a time limit.
 const timeoutPerKey = 10 * time.Second
 
 type line struct {
@@ -52,7 +52,8 @@ func setOf(v values) set {
 
 type request struct {
 	line
-	// What the context's line read or wrote. Whatever those values replaced is gone already.
+	// The values that the operation which gave the context read or wrote. The values that those
+	// replaced are already gone from the state.
 	covered set
 }
 
@@ -78,7 +79,8 @@ var siblings = porcupine.Model{
 	},
 }
 
-// Pairs the lines into operations. Their order is the clock, because times can be equal.
+// Pairs the history's lines into operations. The order of the lines serves as the clock, because
+// their times can be equal.
 func operationsByKey(text []byte) (map[string][]porcupine.Operation, error) {
 	byKey := map[string][]porcupine.Operation{}
 	open := map[int64]request{}
