@@ -8,7 +8,7 @@ import { manifest } from "./manifest.ts";
 
 const FOLDER = fileURLToPath(new URL(".", import.meta.url));
 
-/** The files that Fresh would find: all but the tests. */
+/** Returns the route files that Fresh would find: all but the tests. */
 async function routeFiles(): Promise<string[]> {
   const found: string[] = [];
   for await (const path of filesBelow(FOLDER)) {

@@ -12,7 +12,7 @@ async function rpc({ send }: TestNode, method: string): Promise<Record<string, n
   return (await (await send("/rpc", { method: "POST", body, ...AUTHORIZED })).json()).result;
 }
 
-/** The member status of n2 at every place where a node shows it. */
+/** Returns the member status of n2 from every place where the node shows it. */
 async function shownStatuses(node: TestNode): Promise<Record<string, unknown>> {
   type Members = { members: { id: string; memberStatus: string }[] };
   const of = ({ members }: Members) =>

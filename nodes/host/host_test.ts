@@ -186,8 +186,9 @@ Deno.test("a new timer replaces the old one", async () => {
 });
 
 Deno.test("after a pause of the process, answers that came meanwhile are read before a timer rings", async () => {
-  // The peer answers when the file has a question, and then empties it. So the test asks and pauses
-  // within one turn, and no timer can ring in between.
+  // The peer is a shell script that answers when the file has a question, and then empties the
+  // file. So the test can ask and pause within one turn of the event loop, and no timer can fire in
+  // between.
   const question = await Deno.makeTempFile();
   const args = ["-c", 'until [ -s "$0" ]; do sleep 0.01; done; echo answer; : >"$0"', question];
   const peer = new Deno.Command("sh", { args, stdout: "piped" }).spawn();
@@ -246,7 +247,7 @@ Deno.test("a node whose turns are all slow is busy, and its timer waits only thr
   host.client({ method: "get", key: "k" }, () => {});
   let turns = 0;
   for (; replica.events.length === 1; turns++) {
-    // It is due after the host's timer.
+    // This timer is due after the host's timer.
     const nextTurn = new Promise((resolve) => setTimeout(resolve, 20));
     pause(100);
     await nextTurn;
@@ -382,7 +383,7 @@ Deno.test("a scan past every cache reaches the store as one, and says what is da
 });
 
 Deno.test("a listener that throws stops neither the replica nor other listeners", {
-  // The line about it is written in the background.
+  // The log line about the failure is written in the background, and may outlast the test.
   sanitizeOps: false,
 }, () => {
   const replica = new ScriptedReplica(() => [{ kind: "emit", observation: { type: "caught-up" } }]);

@@ -2,7 +2,10 @@ import { deepEqual, equal } from "node:assert/strict";
 import { StorageError } from "../storage/storage.ts";
 import { KvGate } from "./kv_gate.ts";
 
-/** The gate of n1, beside n2 and n3. `listed` is the data id with which the cluster was founded. */
+/**
+ * Returns the gate of n1, whose peers are n2 and n3. `listed` is n1's data id in the initial
+ * configuration.
+ */
 function gateOf({ stored = "undecided", isFounder = false, listed = "first" } = {}) {
   const disk = { stored, fails: false };
   const writeMeta = (_name, state) =>

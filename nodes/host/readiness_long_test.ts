@@ -10,7 +10,9 @@ import { CERT, KEY, NEW_CERT, NEW_KEY } from "../rpc/testing/certificates.ts";
 
 const PROBES = ["/ready", "/ready?quorum", "/ready?started"];
 
-/** The status of each probe, and the title and detail of the first that fails. */
+/**
+ * Returns the status of each of the three probes, and the title and detail of the first that fails.
+ */
 async function probe(url) {
   const { get } = url.startsWith("https") ? https : http;
   const answers = await Promise.all(PROBES.map(async (path) => {

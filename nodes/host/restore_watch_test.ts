@@ -1,11 +1,14 @@
-/** When a node records that it runs, and which starts it takes for a used name. */
+/**
+ * Tests when a node records its run on the disk, and when it warns that a `--restored` name was
+ * used before.
+ */
 import { deepEqual, equal } from "node:assert/strict";
 import type { LastRun } from "../storage/storage.ts";
 import { RestoreWatch } from "./restore_watch.ts";
 
 const RESTORED = { era: 9, names: ["first", "night"], absent: [] };
 
-/** A settled node whose disk has been through both restores. */
+/** Returns the watch of a node whose disk is settled, and has been through both restores. */
 function watched(restored?: string, lastRun: Partial<LastRun> | null = null) {
   const membership = { restored: RESTORED, timeline: RESTORED.era };
   const recovery = { status: "settled" };

@@ -1,4 +1,7 @@
-/** Which certificates count for a node, which changes of them are refused, and what a node says of them. */
+/**
+ * Tests which certificates a node watches, which changes of them it refuses, and which warnings it
+ * gives.
+ */
 import { deepEqual, equal, match, rejects } from "node:assert/strict";
 import { Access } from "../../cli/admin/access.ts";
 import { until } from "../../tests/support/until.ts";
@@ -12,7 +15,7 @@ const URL = "https://127.0.0.1:9101";
 const SECRET = "the-secret-of-the-nodes";
 const ca = makeCertificate({ name: "ca", endsInMs: 300 * DAY_MS });
 const middle = makeCertificate({ name: "middle", issuer: ca, isCa: true, endsInMs: 200 * DAY_MS });
-/** It has the name of the first, as a CA has that is made by the same command. */
+/** The new CA has the same name as the first, as it would if the same command had made it. */
 const newCa = makeCertificate({ name: "ca" });
 const [own, ofMiddle] = [makeCertificate({ issuer: ca }), makeCertificate({ issuer: middle })];
 const expired = makeCertificate({ issuer: ca, endsInMs: -DAY_MS });
@@ -130,7 +133,8 @@ const textsOf = ({ cert, key }: TestCertificate) => ({
 const statusOf = async ({ ready }: Started) => await (await send(`${ready.url}/status`, {})).json();
 
 inDirectory.test("a node warns of a certificate's end and of a failed reload until it has good files", async (parent) => {
-  // Too long for a unix socket, for which the node has no permission here.
+  // The path is too long for a Unix socket, so the node uses none. It has no permission for one
+  // here.
   const directory = `${parent}/${"d".repeat(100)}`;
   const soon = makeCertificate({ issuer: ca, endsInMs: 29 * DAY_MS });
   const node = await start(directory, ["--port", "0", ...filesIn(directory, textsOf(soon))]);

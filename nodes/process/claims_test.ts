@@ -9,7 +9,10 @@ import { readFlags } from "../config/flags.ts";
 const at = (node: number) => `http://127.0.0.1:${node}`;
 const PEERS = `--peers n1=${at(1)},n2=${at(2)}`;
 
-/** A cluster of n1, n2, …, which the nodes with the numbers `joined` have joined. */
+/**
+ * Returns a cluster with the founders n1, n2, …, which the nodes with the numbers in `joined` have
+ * joined.
+ */
 function cluster(name: string, founders: number, joined: readonly number[] = []) {
   const made = makeInitialConfig(
     { config: { r: 1, w: 1 } },
@@ -33,7 +36,7 @@ interface Case extends Partial<Pick<ClaimFacts, "isEmpty" | "file">> {
   readonly args?: string;
   readonly holdsWrites?: boolean;
   readonly theirs?: ReturnType<typeof cluster>;
-  /** Whether the caller has keys. */
+  /** True if the calling node's store has keys. */
   readonly hasKeys?: boolean;
   readonly peers?: readonly PeerAnswer[];
 }

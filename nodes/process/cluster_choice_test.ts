@@ -1,4 +1,6 @@
-/** The decision of a start with `--peers`, over disks and answers. */
+/**
+ * Tests how a node with `--peers` decides to start, for different disks and answers of its peers.
+ */
 import { deepEqual, equal, match, ok, throws } from "node:assert/strict";
 import type { MemberStatus } from "../../lib/dynamo/types/ids.ts";
 import type { PeerAnswer } from "./cluster_choice.ts";
@@ -48,7 +50,10 @@ const founding = started(`--id n1 ${PEERS}`, empty("disk1"), [none(2), none(3)])
 const member: DiskMemory = { ...empty("disk1"), ...founding, condition: "whole" };
 const unused = { ...empty("lone"), ...started("--id n1 --port 1", empty("lone")).remembered };
 
-/** The answer of a member, with what it knows of one node beyond the founding. */
+/**
+ * Returns the answer of a member of this cluster. If `id` is given, its membership also has an
+ * entry for that node.
+ */
 function ours(node: number, id?: string, memberStatus: MemberStatus = "member"): PeerAnswer {
   const members = id === undefined ? [] : [{
     member: { id, url: at(+id.slice(1)), weight: 1, dataId: "old" },

@@ -1,4 +1,7 @@
-/** Changes without downtime: new secrets, tokens and certificates on SIGHUP. */
+/**
+ * Tests that SIGHUP switches running nodes to new secrets, tokens and certificates without
+ * downtime.
+ */
 import { deepEqual, doesNotMatch, equal, match, rejects, throws } from "node:assert/strict";
 import { once } from "node:events";
 import { get } from "node:https";
@@ -21,7 +24,7 @@ function bearer(secret: string) {
   return { headers: { authorization: `Bearer ${secret}` } };
 }
 
-/** Resolves with the context of the write. */
+/** Puts a value, and resolves with the context of the write. */
 async function put({ ready }: Started, key: string, value: string, context?: string) {
   const headers = context === undefined ? {} : { [CONTEXT]: context };
   const response = await fetch(`${ready.url}/kv/${key}`, { method: "PUT", body: value, headers });
@@ -46,7 +49,8 @@ inDirectory.test("files that cannot be used are refused, and the error names the
 });
 
 inDirectory.test("SIGHUP brings a new certificate, token and secret, and ends the old one's streams", async (parent) => {
-  // Too long for a unix socket, for which the node has no permission here.
+  // The path is too long for a Unix socket, so the node uses none. It has no permission for one
+  // here.
   const directory = `${parent}/${"d".repeat(100)}`;
   const files = { "secret-file": OLD, "kv-token-file": "the-old-token", cert: CERT, key: KEY };
   const node = await start(directory, ["--port", "0", ...filesIn(directory, files)]);
@@ -146,7 +150,7 @@ inDirectory.test("a new secret under load fails no write, and contexts outlast t
 
     await Promise.all(nodes.map((node) => node.end("SIGKILL")));
     await Promise.all([startNode(0, NEW), startNode(1, NEW)]);
-    // This one has never known the old secret.
+    // This node has never known the old secret.
     await startNode(2, NEW);
     for (const node of nodes) {
       await until("it serves", async () => await isReady(node) === 200);

@@ -1,4 +1,7 @@
-/** Nodes that were started without the cluster's token, and nodes whose store is deleted under them. */
+/**
+ * Tests nodes that were started without the cluster's token, and nodes whose store is deleted while
+ * they run.
+ */
 import { deepEqual, equal, match } from "node:assert/strict";
 import { makeInitialConfig } from "../config/cluster_config_file.ts";
 import { QUICK, until, withSite } from "./site_under_test.ts";
@@ -15,7 +18,7 @@ const adminOf = (site) => (command: string) => site.run(`${command} --url ${site
 Deno.test("token: a new disk without it serves no key, also after a restart, until it is told to", () =>
   withSite(async (site) => {
     const [token, admin] = [tokenFlags(site), adminOf(site)];
-    // The third founder lacks the flag.
+    // The third founder is started without the token.
     await Promise.all(
       ["a", "b", "c"].map((disk, i) => site.start(disk, ...site.listed(i), ...i < 2 ? token : [])),
     );

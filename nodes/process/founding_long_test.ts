@@ -1,4 +1,4 @@
-/** Nodes with `--peers`, as processes. */
+/** Tests how node processes with `--peers` found a cluster. */
 import { deepEqual, doesNotMatch, equal, match, ok } from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { isDeepStrictEqual } from "node:util";
@@ -60,7 +60,7 @@ class Nodes {
     return ids.map((id) => `${id}=${this.urls[id]}`).join(",");
   }
 
-  /** What all nodes share is in variables. */
+  /** Starts a node. The settings that all nodes share are passed as environment variables. */
   start(id: string, args: readonly string[] = [], env: Record<string, string> = {}): NodeProcess {
     const child = new Deno.Command(Deno.execPath(), {
       args: ["run", "-A", `--config=${CONFIG}`, PROGRAM, "--id", id, ...args],
@@ -111,7 +111,7 @@ class Nodes {
     return (await (await directFetch(CERT)(`${this.urls[id]}/status`, {})).json()).claimed;
   }
 
-  /** What `dynamo admin` prints. */
+  /** Runs `dynamo admin` against a node, and returns what it prints. */
   async admin(id: string, ...verb: string[]): Promise<string> {
     const { stdout } = await new Deno.Command(Deno.execPath(), {
       args: ["run", "-A", `--config=${CONFIG}`, ADMIN, ...verb, "--url", this.urls[id]!],
@@ -168,7 +168,7 @@ class Nodes {
     });
   }
 
-  /** Every founder has the same configuration, and serves with all three copies. */
+  /** Asserts that every founder has the same configuration, and serves with all three copies. */
   async requireOneCluster(): Promise<void> {
     const first = await this.cluster("n1");
     for (const id of FOUNDERS) {
@@ -270,7 +270,10 @@ test("a node that is not listed joins, but not again after it has left or was re
 });
 
 test("a kill at each step of the founding leaves one cluster", async (nodes) => {
-  /** The disk of a node that was killed after so many of the writes of its first start. */
+  /**
+   * Gives a node the disk that it would have if it was killed after this many writes of its first
+   * start.
+   */
   const cutAfter = async (id: string, writes: number) => {
     await nodes.kill(id);
     const store = await openStorage({ location: nodes.store(id) });
@@ -281,7 +284,7 @@ test("a kill at each step of the founding leaves one cluster", async (nodes) => 
   // Candidates are killed before all have answered.
   await Promise.all(["n1", "n2"].map((id) => nodes.start(id).says(/waiting for 'n3' at [^']*$/)));
   await nodes.kill("n1", "n2");
-  // The founder has written, and nobody else has. One of them has lost its disk since.
+  // Only the founder has written to its disk, and one of the other nodes has lost its disk since.
   await nodes.startAll();
   const founded = (await nodes.cluster("n1")).initialConfig;
   await Promise.all([cutAfter("n1", 1), cutAfter("n2", 0), nodes.wipe("n3")]);
@@ -301,7 +304,7 @@ test("founders on empty disks go back to the members that call them", async (nod
   const wipeFounders = () => Promise.all(FOUNDERS.map((id) => nodes.wipe(id)));
   const logs = () => FOUNDERS.map((id) => nodes.running.get(id)!.log).join("\n");
 
-  // They start at the same moment, and listen for ten seconds at most.
+  // The founders start at the same moment, and listen for members for ten seconds at most.
   await wipeFounders();
   await nodes.startAll(FOUNDERS, ["--gossip-interval-ms", "4000"]);
   doesNotMatch(logs(), /founded a cluster/);
@@ -322,7 +325,7 @@ test("founders on empty disks go back to the members that call them", async (nod
   await nodes.untilFoundersAreBack(initialConfig);
   doesNotMatch(logs(), /founded a cluster/);
 
-  // No member calls until they have founded a cluster, which no client has used.
+  // No member calls the founders until they have founded a new cluster, which no client has used.
   await Promise.all([nodes.kill("n4"), wipeFounders()]);
   await nodes.startAll();
   await nodes.requireOneCluster();
@@ -331,7 +334,7 @@ test("founders on empty disks go back to the members that call them", async (nod
   await nodes.untilFoundersAreBack(initialConfig);
   doesNotMatch(JSON.stringify(await nodes.cluster("n1")), new RegExp(`"${second}"`));
 
-  // A second cluster that holds a write keeps it.
+  // If the founders' new cluster holds a write, they keep that cluster.
   await Promise.all([nodes.kill("n4"), wipeFounders()]);
   await nodes.startAll();
   await nodes.requireOneCluster();
@@ -349,7 +352,7 @@ test("founders on empty disks go back to the members that call them", async (nod
   }
   match(await nodes.admin("n1", "status"), /^Not healthy: .* because n1, n2 and n3 are claimed/m);
 
-  // The finding's advice makes them one cluster again, with that write.
+  // Following the finding's advice merges the two clusters again, and keeps that write.
   const saved = `${nodes.directory}/saved.jsonl`;
   await nodes.admin("n1", "export", "--out", saved);
   await wipeFounders();

@@ -1,4 +1,7 @@
-/** Nodes that are started by hand, as real processes: they know who they are, whatever happens around them. */
+/**
+ * Tests that node processes that are started by hand keep their identity and their cluster,
+ * whatever happens around them.
+ */
 import { deepEqual, doesNotMatch, equal, match, notEqual, ok } from "node:assert/strict";
 import { refusal } from "./node_under_test.ts";
 import { QUICK, until, withSite } from "./site_under_test.ts";
@@ -106,7 +109,8 @@ Deno.test("a lone node with writes refuses clients when members claim it, and an
   withSite(async (site) => {
     await site.found(3, 3);
     await site.stop("a");
-    // It takes its write at another port, so that it has it before the members call.
+    // The lone node takes its write at another port, so that it has the write before the members
+    // call it.
     await site.start("lone", ...site.at("n1", 3));
     equal(await site.code(3, "/kv/early", "PUT"), 200);
     await site.stop("lone");

@@ -1,4 +1,4 @@
-/** The admission of a node: against a member that gives prepared answers, and between real nodes. */
+/** Tests how a node joins: through a fake member with prepared answers, and through real nodes. */
 import { deepEqual, equal, match, rejects } from "node:assert/strict";
 import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -13,7 +13,7 @@ import { inDirectory } from "./node_under_test.ts";
 
 const PROGRAM = fileURLToPath(import.meta.resolve("../../cli/node.ts"));
 const SECRET = "the-secret-of-this-test";
-/** Nodes that are not admitted by then are ended, which fails the test. */
+/** Nodes that are not admitted within this time are ended, which fails the test. */
 const STUCK_MS = 60_000;
 const OWN_URL = "http://127.0.0.1:1";
 const plan = () =>
@@ -21,13 +21,16 @@ const plan = () =>
 const notReady = () => problem("not-ready", "starting");
 const notMember = () =>
   problem("act-refused", "Cannot join through 'n1', which is not a member itself");
-/** An answer that breaks off, as when the member is killed. */
+/** Returns a response that breaks off, as when the member is killed. */
 const broken = () =>
   new Response(
     new ReadableStream({ pull: (body) => body.error("(the test breaks off this answer)") }),
   );
 
-/** Joins through a member with these answers; the last one admits the node. Returns the warnings. */
+/**
+ * Joins through a fake member that gives these answers, of which the last admits the node. Returns
+ * the logged warnings.
+ */
 async function joinWith(
   answers: (() => Response)[],
   { ca = CERT, memberStatus = "member" as MemberStatus | null } = {},
@@ -116,7 +119,7 @@ inDirectory.test("nodes with a self-signed certificate that join at the same mom
   flags.push("--secret-file", `${directory}/secret`);
   const nodes: Deno.ChildProcess[] = [];
   const reading: Promise<void>[] = [];
-  /** Starts a node. Resolves with its output as soon as that matches. */
+  /** Starts a node, and resolves with its output as soon as that matches `wanted`. */
   const run = async (id: string, more: string[], from: "stdout" | "stderr", wanted: RegExp) => {
     const kv = `${directory}/${id}/node.sqlite3`;
     Deno.mkdirSync(dirname(kv));
@@ -144,7 +147,7 @@ inDirectory.test("nodes with a self-signed certificate that join at the same mom
     await Promise.all(["n2", "n3", "n4"].map(join));
     const { membership } = await askNode(url, "initial-config", { secret: SECRET, ca: CERT });
     const ids = (membership as MembershipState).members.map(({ member }) => member.id);
-    // The founder is in the initial configuration.
+    // The founder is not listed, because it is in the initial configuration.
     deepEqual(ids.toSorted(), ["n2", "n3", "n4"]);
   } finally {
     clearTimeout(watchdog);

@@ -13,12 +13,12 @@ import { until } from "../../tests/support/until.ts";
 
 interface TestCluster {
   readonly cluster: RunningCluster;
-  /** Contains all files of the test, including the secret. */
+  /** The directory with all files of the test, including the secret. */
   readonly directory: string;
   readonly secretFile: string;
   /** The URL of n1. */
   readonly first: string;
-  /** The directory and the arguments to start a node that joins through n1. */
+  /** Returns the directory and the arguments to start a node that joins through n1. */
   joinArgs(id: string, ...more: readonly string[]): Promise<[directory: string, args: string[]]>;
   /** Sends a membership request to a node; default: n1. */
   order(path: string, body?: unknown, node?: string): Promise<Answer>;
@@ -139,7 +139,7 @@ Deno.test("a node joins, restarts while the node it joined through is down, and 
     deepEqual([own?.weight, own?.zone], [2, "attic"]);
     ok(before["keys"] as number > 0, "it stores a part of the data");
     await readAll(url, 60);
-    // With weight 2 it has two fifths of the tokens, in the view of every node.
+    // With weight 2, the new node has two fifths of the tokens, in the view of every node.
     const tokens = countedTokens(await ringOf(url));
     deepEqual(countedTokens(await ringOf(first)), tokens);
     ok(Math.abs((tokens["n4"] ?? 0) - PARTITIONS * 2 / 5) <= 1, JSON.stringify(tokens));
@@ -175,7 +175,7 @@ Deno.test("a node joins, restarts while the node it joined through is down, and 
 });
 
 Deno.test("a joining node that is killed during its transfers finishes them after a restart", async () => {
-  // One key at a time, so that the transfers take long enough.
+  // Transfers copy one key at a time, so that they take long enough for the test.
   const slow = { transfersMax: 1, transferKeysMax: 1 };
   await withCluster({ nodes: 3, config: { n: 3, r: 2, w: 2, ...BASE, ...slow } }, async (test) => {
     const { cluster, first, joinArgs, transfers } = test;
@@ -271,7 +271,7 @@ Deno.test("a dead node is removed, unless only it has its data, and cannot retur
     await settled(test, ["n1", "n2"].map((id) => cluster.node(id).url));
     await readAll(first, 40);
 
-    // It cannot return with its old data, but can join with an empty disk.
+    // The removed node cannot return with its old data, but can join with an empty disk.
     const initialConfig = ["--initial-config", `${directory}/cluster/cluster.json`];
     const data = ["--kv", `${directory}/cluster/n3/node.sqlite3`, "--secret-file", secretFile];
     const [home, args] = await joinArgs("n3", "--port", "0");
@@ -330,8 +330,8 @@ Deno.test("a node removed while all others had just restarted cannot return with
     const late = await refusal(directory, [...args.slice(0, 4), ...data, "--port", "0"]);
     equal(late.code, 2);
     match(late.stderr, /Cannot start 'n3' with this data: it was removed from the cluster/);
-    // Started from the initial configuration, it does not know of its removal at first. A join is
-    // refused too.
+    // n3 starts from the initial configuration, so at first it does not know of its removal. A join
+    // is refused too.
     const initialConfig = ["--initial-config", `${directory}/cluster/cluster.json`];
     const removed = await start(directory, ["--id", "n3", ...initialConfig, ...data]);
     const join = await order("join", { plan: true, url: removed.ready.url });

@@ -1,4 +1,4 @@
-/** One node as a real process: start, messages of a failed start, and end. */
+/** Tests one node as a real process: its start, the messages of a failed start, and its end. */
 import { deepEqual, equal, match } from "node:assert/strict";
 import { MEMBERSHIP } from "../host/host.ts";
 import { openStorage } from "../storage/open_storage.ts";
@@ -123,6 +123,7 @@ inDirectory.test("data with a damaged membership is not served", async (director
 inDirectory.test("--port 0 takes a port that no outgoing connection can get", async (directory) => {
   const node = await start(directory, ["--port", "0"]);
   await node.end("SIGTERM");
-  // The node opens it again after a restart. Linux gives connections the ports from 32,768 on.
+  // The node reopens its port after a restart, so the port must lie below 32,768, where Linux
+  // begins its ephemeral ports.
   equal(Number(new URL(node.ready.url).port) < 32_000, true, node.ready.url);
 });

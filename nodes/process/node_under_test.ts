@@ -4,15 +4,15 @@ import { withDirectory } from "../../tests/support/live_cluster.ts";
 import { until } from "../../tests/support/until.ts";
 import { nodeProgram } from "../../cluster/launcher/node_program.ts";
 
-/** The bundle starts faster than the source. */
+/** The node's program as a bundle, which starts faster than the source. */
 const PROGRAM = await nodeProgram();
 const CONFIG = fileURLToPath(new URL("../../deno.json", import.meta.url));
-/** A start that takes longer counts as failed. */
+/** A node that is not ready within this time has failed to start. */
 const READY_MS = 60_000;
 
 export interface Started {
   readonly child: Deno.ChildProcess;
-  /** The line that it writes on stdout when it is ready. */
+  /** The JSON line that the node writes to stdout when it is ready. */
   readonly ready: {
     readonly ready: boolean;
     id: string;
@@ -20,9 +20,9 @@ export interface Started {
     pid: number;
     advertisedUrl: string;
   };
-  /** Everything that it wrote on stderr; resolves when it has ended. */
+  /** Resolves when the node has ended, with everything that it wrote to stderr. */
   readonly stderr: Promise<string>;
-  /** What it has written on stderr so far. */
+  /** Returns what the node has written to stderr so far. */
   logged(): string;
   /** Sends a signal, waits for the end, and returns the exit code. */
   end(signal: Deno.Signal | null): Promise<number>;
@@ -42,8 +42,8 @@ function command(
       args.includes("--cert") ? "--allow-net" : "--allow-net=127.0.0.1,0.0.0.0",
       `--allow-read=${directory}`,
       `--allow-write=${directory}`,
-      // It must keep to the ports of its test's lane, and to the suite's seed. A list outweighs the
-      // bare flag.
+      // The node may read the variables with its lane's ports and the suite's seed. A list would
+      // override a bare `--allow-env`, so none is added then.
       ...denoFlags.includes("--allow-env")
         ? []
         : ["--allow-env=DYNAMO_FREE_PORTS_SHARE,DYNAMO_TEST_SEED"],
@@ -121,7 +121,7 @@ export function filesIn(directory: string, texts: Record<string, string>): strin
   });
 }
 
-/** Resolves with the line that the node logs about its files. */
+/** Makes the node reload its credentials, and resolves with the line that it logs about that. */
 export async function reload(node: Started): Promise<string> {
   const lines = () => node.logged().match(/the credentials .*/g) ?? [];
   const { length } = lines();
@@ -130,7 +130,7 @@ export async function reload(node: Started): Promise<string> {
   return lines().at(-1) as string;
 }
 
-/** Tests that have a new directory. */
+/** Registers tests that each get a new temporary directory. */
 export const inDirectory = {
   test: (name: string, use: (directory: string) => Promise<void>) =>
     Deno.test(name, () => withDirectory(use)),

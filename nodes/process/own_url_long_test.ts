@@ -1,4 +1,4 @@
-/** What a node's process makes of the variables and the URL that it is given. */
+/** Tests how a node's process handles the environment variables and the URL that it is given. */
 import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { nodeProgram } from "../../cluster/launcher/node_program.ts";
 import { readFlags } from "../config/flags.ts";

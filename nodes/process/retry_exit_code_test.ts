@@ -1,4 +1,7 @@
-/** A supervisor tells a start that may work later from a wrong configuration by the exit code. */
+/**
+ * Tests the exit code by which a supervisor can tell a temporary failure to start from a wrong
+ * configuration.
+ */
 import { equal, match, ok } from "node:assert/strict";
 import { deployFile, linesAfter, unitLaunch } from "../../tests/deploy/deploy_files.ts";
 import { inDirectory, refusal, start } from "./node_under_test.ts";

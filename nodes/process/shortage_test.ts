@@ -1,4 +1,7 @@
-/** A node as a process goes on when it is out of file descriptors, and when its output fails. */
+/**
+ * Tests that a node's process keeps running when it is out of file descriptors, and when its output
+ * fails.
+ */
 import { equal } from "node:assert/strict";
 import http from "node:http";
 import https from "node:https";
@@ -40,7 +43,10 @@ async function withNode(scheme: string, use: (url: URL) => Promise<void>): Promi
   });
 }
 
-/** A client with one connection. `fetch` would refuse a certificate that is its own CA. */
+/**
+ * Returns an HTTP client with one connection. `fetch` would refuse a certificate that is its own
+ * CA.
+ */
 function clientOf(url: URL) {
   const { Agent, request } = url.protocol === "https:" ? https : http;
   const agent = new Agent({ keepAlive: true, ca: CERT });
@@ -64,9 +70,11 @@ async function outlastShortage(url: URL): Promise<void> {
       .then((connection) => idle.push(connection), () => {});
   for (let i = 0; i < DESCRIPTORS; i++) await connect();
   await until("the node is out of descriptors", async () => {
-    // Without a descriptor the node cannot read its own size in /proc.
+    // A memory size of 0 shows that the descriptors have run out, because the node then cannot read
+    // /proc.
     if (JSON.parse((await early.ask("GET", "/status")).body).memory.rssBytes === 0) return true;
-    // Not before the look: a connection too many closes the listener, which frees one for a moment.
+    // Connect only after that check: one connection too many closes the listener, which frees a
+    // descriptor for a moment.
     await connect();
     return false;
   });

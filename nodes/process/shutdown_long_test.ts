@@ -1,4 +1,4 @@
-/** How a node as a process stops: what its open connections and its new ones get. */
+/** Tests how a node's process stops: what happens to its open connections and to new ones. */
 import { doesNotMatch, equal, match, rejects } from "node:assert/strict";
 import { once } from "node:events";
 import net from "node:net";
@@ -14,7 +14,7 @@ const REFUSED = /^HTTP\/1.1 503 .*connection: close.*the node is stopping.*"defi
 const putOf = (key, length = 1) =>
   `PUT /kv/${key} HTTP/1.1\r\nhost: localhost\r\ncontent-length: ${length}\r\n\r\na`;
 
-/** A connection that stays open until the test closes it. */
+/** Opens a connection that stays open until the test closes it. */
 async function connectTo(url) {
   const { protocol, port } = new URL(url);
   const isSecure = protocol === "https:";
@@ -43,7 +43,7 @@ async function untilNotListening(url) {
 const WITHOUT_INTERNAL = "data:text/javascript;base64," +
   btoa("delete Deno[Deno.internal].serveHttpOnConnection");
 
-/** The ways in which a node serves its port. */
+/** Starts a node in each of the ways in which it can serve its port. */
 const STARTS = {
   http: (directory) => start(directory, ["--port", "0"]),
   https: (directory) =>

@@ -1,4 +1,4 @@
-/** For tests: a site of nodes that are started by hand, as real processes. */
+/** For tests: a group of nodes that are started by hand, as real processes. */
 import { deepEqual, equal } from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { withDirectory } from "../../tests/support/live_cluster.ts";
@@ -34,7 +34,7 @@ class Site {
     this.running.get(disk)?.child.kill("SIGHUP");
   }
 
-  /** Returns the node's log. */
+  /** Stops the node that runs on this disk, and returns its log. */
   async stop(disk: string): Promise<string> {
     const node = this.running.get(disk) as Started;
     this.running.delete(disk);
@@ -42,13 +42,18 @@ class Site {
     return await node.stderr;
   }
 
-  /** The flags of member `n1`, `n2`, … of a list of so many nodes, each at its place. */
+  /**
+   * Returns the flags for the node at index `place` of a `--peers` list with `nodes` entries: n1,
+   * n2, ….
+   */
   listed(place: number, nodes = 3): string[] {
     const peers = Array.from({ length: nodes }, (_, i) => `n${i + 1}=${this.url(i)}`);
     return ["--id", `n${place + 1}`, "--peers", peers.join(), ...QUICK];
   }
 
-  /** Members n1, n2, … on the disks a, b, …, which hold all {@link KEYS}. */
+  /**
+   * Founds a cluster of the members n1, n2, … on the disks a, b, …, and writes all {@link KEYS}.
+   */
   async found(members: number, n: number): Promise<void> {
     await this.start("a", ...this.at("n1", 0), "--n", `${n}`, ...QUICK);
     const joining = ["b", "c"].slice(0, members - 1);
@@ -77,7 +82,7 @@ class Site {
     return response.status;
   }
 
-  /** The statuses with which the keys are answered. */
+  /** Sends a request for each key to the node at `place`, and returns the distinct statuses. */
   async each(place: number, method: string, suffix = ""): Promise<number[]> {
     const codes = await Promise.all(
       KEYS.map((key) => this.code(place, `/kv/${key}${suffix}`, method)),
@@ -85,7 +90,7 @@ class Site {
     return [...new Set(codes)].toSorted();
   }
 
-  /** Answers 503 at the place until the first request has come. */
+  /** Listens on the port of `place`, and answers 503, until the first request has come. */
   async untilAsked(place: number): Promise<void> {
     const asked = Promise.withResolvers<void>();
     const address = { hostname: "127.0.0.1", port: this.ports[place] as number, onListen() {} };
@@ -104,7 +109,7 @@ class Site {
     return stderr;
   }
 
-  /** Likewise, whatever the exit code is. */
+  /** Runs a command of `dynamo admin`, and returns its exit code and output even if it fails. */
   async run(command: string): Promise<{ code: number; stdout: string; stderr: string }> {
     const program = fileURLToPath(new URL("../../cli/admin.ts", import.meta.url));
     const args = [...command.split(" "), "--secret-file", "secret"];
@@ -137,7 +142,10 @@ export function withSite(use: (site: Site) => Promise<void>): Promise<void> {
   });
 }
 
-/** A node that starts again within its process does not answer for a moment. */
+/**
+ * Waits until the condition holds. Errors are ignored, because a node that restarts within its
+ * process does not answer for a moment.
+ */
 export function until(what: string, holds: () => Promise<boolean>): Promise<void> {
   return untilHolds(what, () => holds().catch(() => false));
 }

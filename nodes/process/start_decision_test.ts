@@ -1,4 +1,4 @@
-/** The decision of a start, over all combinations of flags, disks and answers. */
+/** Tests how a node decides to start, for all combinations of flags, disks and answers of peers. */
 import { deepEqual, equal, match, notEqual, ok } from "node:assert/strict";
 import type { MemberEntry } from "../../lib/dynamo/membership/membership_state.ts";
 import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
@@ -42,7 +42,7 @@ function refused(args: string, disk: DiskMemory, more: Partial<StartFacts> = {})
   return decision.reason;
 }
 
-/** The disk after such a start, with writes. */
+/** Returns the disk as it is after a start with these arguments, and after some writes. */
 function after(args: string, disk: DiskMemory, more: Partial<StartFacts> = {}): DiskMemory {
   return {
     ...disk,
@@ -65,7 +65,7 @@ const ours = { kind: "cluster", url: at(9), initialConfig: lone.initialConfig!, 
 const joined = after(`--id n2 --port 2 --join ${at(9)}`, empty("second"), { answer: ours });
 const elsewhere = after("--id n7 --port 7 --n 2", empty("foreign")).initialConfig!;
 const JOIN = `--join ${at(9)}`;
-/** The cluster's answer, with another entry for n2. */
+/** Returns the cluster's answer with a changed entry for n2. */
 const telling = (changes: Partial<MemberEntry>) => ({
   ...ours,
   state: { ...state, members: [{ ...N2, ...changes }] },

@@ -12,7 +12,7 @@ const WATCH_ZOD = `Object.defineProperty(globalThis, "__zod_globalRegistry", {
   },
 });`;
 
-/** Whether a node loads zod to start and to answer these requests. */
+/** True if a node loads Zod to start and to answer these requests. */
 async function loadsZod(directory: string, requests: readonly string[]): Promise<boolean> {
   await Deno.writeTextFile(`${directory}/watch.js`, WATCH_ZOD);
   await Deno.writeTextFile(`${directory}/secret`, "a-secret-of-tests", { mode: 0o600 });

@@ -1,4 +1,7 @@
-/** A start merges what peers tell before the replica runs. What the disk lacks must stay known. */
+/**
+ * A starting node merges its peers' membership before the replica runs. Tests that it still knows
+ * afterwards which ranges its disk lacks.
+ */
 import { deepEqual, ok } from "node:assert/strict";
 import { Membership } from "../../lib/dynamo/membership/membership.ts";
 import { changeBy, moveRanges } from "../../tests/core/replica_harness.ts";

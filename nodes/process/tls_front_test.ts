@@ -46,7 +46,7 @@ Deno.test("peers use HTTP/2 through the proxy, and accept only a certificate tha
   });
   const url = `https://localhost:${front.port.number}`;
   try {
-    // More than a socket's buffers hold.
+    // The message is larger than a socket's buffers.
     const answer = JSON.parse(await exchange(url, CERT, "x".repeat(3_000_000)));
     equal(answer.length, 3_000_000);
     match(answer.url, new RegExp(`//localhost:${front.port.number}/rpc$`));

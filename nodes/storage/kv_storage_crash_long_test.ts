@@ -67,7 +67,7 @@ async function killedAfter(lines: number, location: string, round: number): Prom
   return acks;
 }
 
-/** Every key holds its last acknowledged value, or a later one that is complete. */
+/** Asserts that every key holds its last acknowledged value, or an intact later value. */
 async function verify(
   location: string,
   acknowledged: ReadonlyMap<string, readonly [round: number, number: number]>,

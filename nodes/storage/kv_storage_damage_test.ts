@@ -163,7 +163,7 @@ onFile.test("storage: it knows the keys of lost records after a restart, until t
   const mark = (key: string): StoredRecord => ({ key, siblings: [], isLost: true });
   await withStore({ open }, async (store) => {
     for (const key of ["a", "b", "c"]) await store.store(mark(key), positionOf(key));
-    // A start does not read the pages that are in a list of keys, and these records fill one.
+    // These records fill a key list, so the next opening does not read their pages.
     const keys = Array.from({ length: 2_000 }, (_, i) => `k${i}`);
     await Promise.all(keys.map((key) => store.store(recordFor(key, "v"), positionOf(key))));
     await store.store(recordFor("b", "v"), positionOf("b"));

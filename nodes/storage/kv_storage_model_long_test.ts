@@ -19,14 +19,18 @@ const [FIRST_SEED = 1, LAST_SEED = FIRST_SEED] = (Deno.env.get("STORAGE_SEEDS") 
 const ROUNDS = 60;
 const MIB = 1_048_576;
 const ODD_KEYS = ["\0", "\ufeffa", "é".repeat(512), "__proto__"];
-/** The smallest value with chunks of its own, and more rarely values of two chunks and of two commits. */
+/**
+ * The sizes of large values: mostly the smallest that gets its own chunk, and more rarely two
+ * chunks or two commits.
+ */
 const LARGE_SIZES = [12_288, 12_288, 12_288, 65_537, 65_537, 524_289];
 const CHUNK_BYTES = 65_536;
 const SIBLINGS_MAX = 4;
 
 Deno.test("storage: it agrees with a model, whatever becomes of its commits", async (t) => {
   const faults = new Set<string>();
-  // A broken invariant ends the whole test, and the name of the step still shows the seed.
+  // Each seed is a step, so that its name shows the seed even if a broken invariant ends the whole
+  // test.
   for (let seed = FIRST_SEED; seed <= LAST_SEED; seed++) {
     await t.step(`STORAGE_SEEDS=${seed}`, () =>
       withFile(async (location) => {
@@ -83,7 +87,7 @@ class ModelRun {
       onDamage: (reason) => assert.fail(reason),
     });
     assert.ok(store instanceof KvStorage);
-    // The seed decides when the upkeep runs, and not the clock.
+    // Stop the upkeep's timer, so that only the seed decides when the upkeep runs.
     store.upkeep.stop();
     this.#store = store;
   }
@@ -105,7 +109,9 @@ class ModelRun {
     assert.equal(chunks.length, chunksOf(records), "no chunk is left over");
   }
 
-  /** Reads some keys and changes them, as a replica does. A key whose write failed is taken again. */
+  /**
+   * Reads some keys and changes them, as a replica does. A key whose write failed is used again.
+   */
   async #round(): Promise<void> {
     const drawn = Array.from({ length: this.#pick([1, 3, 8]) }, () => this.#pick(this.#keys));
     const failed = this.#keys.filter((key) => this.#model.get(key)?.length !== 1);

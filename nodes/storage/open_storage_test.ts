@@ -1,4 +1,4 @@
-/** When an opening sets a file aside, and how its caller can prevent that. */
+/** Tests when opening a store sets its file aside, and how the caller can prevent that. */
 import assert from "node:assert/strict";
 import { dirname, join } from "node:path";
 import { IDENTITY_FILE, writeAssignedIdentity } from "./disk/assigned_identity.ts";
@@ -17,7 +17,7 @@ const DAMAGES: Record<string, (location: string) => Promise<void>> = {
     inDatabase(location, (kv) => kv.set(MARK_KEY, new Uint8Array(40))),
 };
 
-/** Returns the data id. */
+/** Creates a store with one record, and returns its data id. */
 async function storeOneRecord(location: string): Promise<string> {
   const store = await openStorage({ location });
   await put(store, recordFor("k", "v"));

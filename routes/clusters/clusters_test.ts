@@ -89,7 +89,7 @@ Deno.test("the server renders the cluster page with ring, nodes and forms", asyn
   assert.match(page, /aria-label="n2, down"/);
   assert.match(page, /action="\/clusters\/a\/nodes\/n2\/restart"/);
   assert.match(page, /action="\/clusters\/a\/load"/);
-  // What the other nodes believe about n2, and the hints that each keeps for it.
+  // The page shows what the other nodes believe about n2, and the hints that each keeps for it.
   assert.match(page, /class="suspected"[^>]*><span[^>]*>✕<\/span> 9\.5/);
   assert.match(
     page,

@@ -4,7 +4,9 @@ import type { RingState } from "../../lib/dynamo/ring/ring_state.ts";
 import { FakeCluster, fakeNodes } from "../../tests/dashboard/fake_cluster.ts";
 import { MovesWatch } from "./moves_watch.ts";
 
-/** A node's answer to `GET /ring` after n9 has become the owner of each range in `moved`. */
+/**
+ * Returns a node's answer to `GET /ring` after n9 has become the owner of each range in `moved`.
+ */
 function answerOf(state: RingState, version: string, moved: readonly number[]) {
   const ring = new Ring(state, 3);
   return {

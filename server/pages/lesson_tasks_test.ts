@@ -9,7 +9,7 @@ import { timeMachine } from "../../islands/stage/testing/time_machine.ts";
 import { UNCHANGED } from "../../islands/time_machine/time_machine.ts";
 import { EXERCISES, LESSONS } from "./lessons.ts";
 
-/** The lesson's run as the page has it, after the steps were taken as the tab Change takes them. */
+/** Returns the lesson's run after a student has taken these steps in the page's Change tab. */
 async function runOf(
   { scenario, mutant }: Lesson,
   steps: readonly Step[] = [],
@@ -43,7 +43,10 @@ const EDITS = ALL.flatMap((lesson) =>
   lesson.task?.kind === "edit" ? [{ lesson, id: lesson.id, task: lesson.task }] : []
 );
 
-/** A step from its act, node and time, and perhaps an item or a duration: "put n1 40 tea". */
+/**
+ * Parses a step from its action, node and time, and an optional item or duration, such as "put n1
+ * 40 tea".
+ */
 function stepOf(text: string): Step {
   const [act, node, at, more] = text.split(" ");
   const rest = TIMED_ACTS.includes(act)
@@ -91,7 +94,7 @@ Deno.test("now you: pressing every button with its defaults does not reach the g
 
 Deno.test("now you: a change that the task does not offer spoils even the solution", async () => {
   for (const { lesson, id, task } of EDITS) {
-    // The first is the default of the time machine's form.
+    // The first extra step is the default in the time machine's form.
     for (const extra of ["put n1 75", "pause n1 75"]) {
       const { met, text } = judge(task, await runOf(lesson, [...task.solution, stepOf(extra)]));
       assert.equal(met, false, id);

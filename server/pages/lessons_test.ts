@@ -60,7 +60,8 @@ Deno.test("lessons: the right answers are true", () => {
     assert.ok(lesson !== undefined);
     return played(lesson, lesson.mutant);
   };
-  // Both writes; one silently lost; three versions with plain vector clocks.
+  // Siblings keep both writes, last-writer-wins silently loses one, and plain vector clocks give
+  // three versions.
   assert.deepEqual(outcomes(run("siblings")).at(-1), [1, 2]);
   assert.deepEqual(outcomes(run("last-writer")).at(-1), [2]);
   assert.deepEqual(outcomes(run("clocks")).at(-1), [1, 2, 3]);
@@ -69,7 +70,7 @@ Deno.test("lessons: the right answers are true", () => {
     operations.flatMap(({ merge, returned }) => merge ? [things.merged(returned, merge)] : []),
     ["eggs", "milk, bread, eggs", "bread, eggs"],
   );
-  // One read sees the write in progress, a later one does not, and then it is acknowledged.
+  // One read sees the write in progress, a later read does not, and then the write is acknowledged.
   assert.deepEqual(outcomes(run("overlap")).slice(3), [[3], [1], [3]]);
   // Figure 3: D2 follows D1, D3 and D4 both follow D2, and D5 follows those two.
   const writes = run("vector-clocks").finished.driver.history.operations
@@ -83,13 +84,14 @@ Deno.test("lessons: the right answers are true", () => {
   );
   // At 3/2/2 a read misses the acknowledged write, and sees it once the hints are delivered.
   assert.deepEqual(outcomes(run("sloppy-quorum")).slice(3), [[1], [3]]);
-  // Each node begins to suspect at a moment of its own.
+  // Each node begins to suspect the failed node at a different moment.
   const suspicions = run("gossip").marks.filter(({ kind }) => kind === "suspicion");
   assert.ok(new Set(suspicions.map(({ at }) => at)).size >= 4);
 });
 
 Deno.test("now you: the right answers to questions about the run are true", async () => {
-  // tests/course/lesson_pictures_test.ts has the questions that a picture's knobs answer.
+  // The questions that a picture's controls answer are tested in
+  // tests/course/lesson_pictures_test.ts.
   const asked = TAUGHT.filter(({ task, picture }) =>
     task?.kind === "question" && !isStillPicture(picture)
   );

@@ -8,7 +8,7 @@ interface Note {
   readonly text: string;
 }
 
-/** Hard to compress, so that it takes many chunks. */
+/** A document that is hard to compress, so that it takes many chunks. */
 const LARGE = Array.from({ length: 120_000 }, (_, i) => Math.sin(i));
 
 Deno.test("runs and documents of any size are found again, and a replaced document leaves nothing", async () => {

@@ -9,7 +9,10 @@ import { get, put, recordFor, withCode } from "../testing/storage_under_test.ts"
 
 const location = "http://127.0.0.1:1";
 
-/** A file in place of the service. Like Deno's client, a call waits for as long as the service is down. */
+/**
+ * A fake KV Connect service, backed by a file. As with Deno's client, a call waits for as long as
+ * the service is down.
+ */
 class Service {
   #up = Promise.withResolvers<void>();
   #isDown = false;

@@ -104,7 +104,8 @@ onFile.test("assigned identity: a store with a data id removes the file and keep
 onFile.test("assigned identity: after a store is set aside, its successor gets another data id", async (location) => {
   await opened(location, "n1");
   const assigned = { cluster: "c", node: "n1", dataId: "fromfile" };
-  // The state after a crash between the store's first commit and the removal of the file.
+  // Recreate the state after a crash between the store's first commit and the removal of
+  // `identity.json`.
   await writeAssignedIdentity(dirname(location), assigned);
   await Deno.writeFile(location, new Uint8Array(8_192).fill(7));
   notEqual((await opened(location, "n1")).dataId, "fromfile");

@@ -1,4 +1,7 @@
-/** The record of when a node last ran: it lasts, changes nothing else, and holds nothing up. */
+/**
+ * Tests the record of when a node last ran: it survives a restart, changes nothing else, and never
+ * delays the store.
+ */
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { positionOf } from "../../../lib/dynamo/ring/position.ts";
 import { kvKey, metaAddress } from "../format/record_address.ts";
@@ -35,7 +38,8 @@ onFile.test("last run: it outlasts openings, and is no write of the disk", async
 onFile.test("last run: it is unknown after a release that does not record it", async (location) => {
   await opened(location, async (store) => {
     await store.saveLastRun?.(RUN);
-    // Release 0.5.0 draws a new boot number, and keeps the fields that it does not know.
+    // Imitate an opening by release 0.5.0, which draws a new boot number and keeps the fields that
+    // it does not know.
     const identity = await store.readMeta("identity") as { bootNumber: number };
     await store.writeMeta("identity", { ...identity, bootNumber: identity.bootNumber + 1 });
   });

@@ -8,7 +8,7 @@ import { addressAt, frameFor } from "../testing/frames_under_test.ts";
 import { flipped, onFile, withFile } from "../testing/kv_files_under_test.ts";
 import { withCode } from "../testing/storage_under_test.ts";
 
-/** So little that each commit compacts the log. */
+/** The log may keep no garbage, so that each commit compacts it. */
 const NO_GARBAGE = 0;
 const MIB = 1_048_576;
 
@@ -167,7 +167,8 @@ onFile.test("table: a missing page costs its records and no other ones", async (
   const again = await KvTable.open(kv, 0);
   assert.deepEqual([...again.notable.keys()], [addressAt(2)]);
   assert.deepEqual(await again.table.get(addressAt(1)), frameFor(1, 1));
-  // With its heads in the next page damaged too, nobody knows which keys were in it.
+  // If the copy of a damaged page's heads in the next page is damaged too, the page's keys are
+  // unknown.
   await kv.set(pageKey(3), new Uint8Array(20));
   await assert.rejects(KvTable.open(kv, 0), /page 2 of its log is damaged/);
   kv.close();

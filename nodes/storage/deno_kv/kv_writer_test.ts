@@ -10,7 +10,7 @@ import { get, put, recordFor } from "../testing/storage_under_test.ts";
 function withStore(use: (store: RecordStore) => Promise<void>): Promise<void> {
   return withFile(async (location) => {
     const store = await openStorage({ location }) as KvStorage;
-    // The upkeep's commits come by the clock, and would be counted.
+    // Stop the upkeep, whose timed commits would disturb the count.
     store.upkeep.stop();
     await use(store).finally(() => store.close());
     await inDatabase(location, async (kv) => {

@@ -23,7 +23,7 @@ function tombstone(key: string): StoredRecord {
   return { key, siblings: recordFor(key, "").siblings.map((each) => ({ ...each, value: null })) };
 }
 
-/** A gauge for a disk of this size that holds nothing but the store's directory. */
+/** Returns a gauge for a disk of this size that holds nothing but the store's directory. */
 function diskOf(total: number): NonNullable<OpenStorageOptions["diskGauge"]> {
   return (directory) => {
     const sizes = [...Deno.readDirSync(directory)].map(({ name }) =>
@@ -33,7 +33,9 @@ function diskOf(total: number): NonNullable<OpenStorageOptions["diskGauge"]> {
   };
 }
 
-/** The first round finds the store busy. */
+/**
+ * Runs the upkeep until it treats the store as quiet. Its first round still finds the store busy.
+ */
 async function rest(store: KvStorage): Promise<void> {
   await store.upkeep.round();
   await store.upkeep.round();
@@ -58,7 +60,7 @@ for (const bytes of [2_000, 100_000]) {
       assert.ok(keys.length * bytes > 5 * MIB, `only ${keys.length} values fit`);
       await store.close();
 
-      // Another program takes what a clean end has freed.
+      // Another program takes the space that the store's clean close has freed.
       const filler = `${location}.other`;
       await Deno.writeFile(filler, new Uint8Array(diskGauge(dirname(location))?.free ?? 0));
       reports.length = 0;
@@ -82,9 +84,9 @@ Deno.test("space: on a disk that another program has filled, only deletes and st
   await withFile(async (location) => {
     const disk = new FailingDisk();
     const reserve = () => fileSize(`${location}.reserve`);
-    // Without a gauge, as under narrow permissions.
+    // The store cannot measure its disk, as when it lacks the permission for `statfs`.
     const options = { location, openKv: disk.openKv, diskGauge: () => null };
-    /** The next commit finds room only in what the reserve gives. */
+    /** Makes commits fail as on a full disk, until the store shrinks its reserve. */
     const fill = (before = reserve()) => {
       disk.onCommit = (commit) =>
         reserve() < before ? commit() : Promise.reject(new Error("database or disk is full"));

@@ -11,7 +11,7 @@ const PAGE_BYTES = 4_096;
 
 type Write = (store: ConformingStore, key: string) => Promise<void>;
 
-/** Makes so many writes at once. */
+/** Makes `count` writes at once. */
 function fill(location: string, count: number, write: Write): Promise<void> {
   return withStore({ open: () => openStorage({ location }) }, async (store) => {
     await Promise.all(Array.from({ length: count }, (_, i) => write(store, `k${i}`)));
@@ -27,7 +27,8 @@ function bytesRead(): number {
 }
 
 Deno.test("check: a start reads the file once", { ignore: !exists("/proc/self/io") }, async () => {
-  // Each file is larger than SQLite's cache. Small rows, as a lone client's commits make, cost most.
+  // Each file is larger than SQLite's cache. Small rows, such as a single client's commits create,
+  // are the most costly to check.
   const smallRows: Write = (store, key) => store.writeMeta(key, "v".repeat(3_000));
   const shapes = [[1_000, smallRows], [6_000, recordsOf(600)], [4, recordsOf(1_000_000)]] as const;
   for (const [count, write] of shapes) {
@@ -35,7 +36,8 @@ Deno.test("check: a start reads the file once", { ignore: !exists("/proc/self/io
       await fill(location, count, write);
       const before = bytesRead();
       await withStore({ open: () => openStorage({ location }) }, () => {
-        // The lists of keys are read again, to fill the index.
+        // A little more than the file's size is read, because the key lists are read again to fill
+        // the index.
         const times = (bytesRead() - before) / bytesOnDisk(location);
         assert.ok(times < 1.2, `the file of ${count} writes was read ${times} times`);
         return Promise.resolve();

@@ -46,7 +46,8 @@ Deno.test("layout: a file whose index of keys disagrees with its rows is set asi
 
 Deno.test("layout: a damaged number for the encoding loses nothing, whichever rows have it", async () => {
   const records = [RECORD, ...Array.from({ length: 2_000 }, (_, i) => recordFor(`k${i}`, "v"))];
-  // For Deno KV these are a serialised object, a number of eight bytes, and nothing that it knows.
+  // To Deno KV, these encodings mean a serialised object, a 64-bit number, and nothing that it
+  // knows.
   for (const encoding of [1, 2, 7]) {
     await withFile(async (location) => {
       const disk = { open: () => openStorage({ location }) };

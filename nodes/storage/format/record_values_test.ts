@@ -18,7 +18,7 @@ function recordOf(...siblings: readonly Version[]): StoredRecord {
   return { key: "k", siblings };
 }
 
-/** The chunk sets in the database. The store must be closed. */
+/** Returns the ids of the chunk sets in the database. The store must be closed. */
 async function chunkSets(location: string): Promise<Set<string>> {
   const sets = new Set<string>();
   const kv = await Deno.openKv(location);
@@ -37,7 +37,7 @@ onFile.test("large values: a write of one sibling leaves the others where they a
   const first = await chunkSets(location);
   assert.equal(first.size, 2);
 
-  // Once with the record in the cache, once after it was read from the disk.
+  // Write once while the record is in the cache, and once after it was read from the disk.
   for (const counter of [4, 5]) {
     store = await openStorage({ location });
     const before = await get(store, "k");

@@ -29,7 +29,10 @@ async function fill(kv: Deno.Kv, first = 0, count = RECORDS): Promise<void> {
   }
 }
 
-/** The share of the log that an opening reads. It must find all records of {@link fill}. */
+/**
+ * Opens the log, and returns the share of it that was read. Asserts that all records of {@link
+ * fill} are found.
+ */
 async function shareRead(kv: Deno.Kv): Promise<number> {
   const { table } = await KvTable.open(kv, CACHE_BYTES);
   const share = table.records.cacheBytes / await logBytes(kv);

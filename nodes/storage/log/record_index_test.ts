@@ -6,7 +6,10 @@ import { RecordIndex } from "./record_index.ts";
 
 const POSITION = "0123456789abcdef";
 
-/** Addresses in a few positions, so that many share one, and with all values of a byte. */
+/**
+ * Returns an address in one of only a few ring positions, so that many addresses share a position.
+ * The addresses use every value of a byte.
+ */
 function crowdedAddress(number: number): Address {
   const position = POSITION.slice(0, 15) + String.fromCharCode(number % 5 * 60);
   return `o${position}${String.fromCharCode(number * 7 & 255, number >> 8, number & 255)}12345`;

@@ -72,7 +72,10 @@ onKv.test("log: a commit that only compacts fits into Deno KV's 800 KiB, also wi
   const { table } = await KvTable.open(kv, 0, 0);
   const sized = (n: number, bytes: number) =>
     new Map([[addressAt(n), frameFor(n, 0, bytes - frameFor(n, 0, 0).length)]]);
-  /** A page of deletions only: the next page, or the mark, has 16 KB of copied heads. */
+  /**
+   * Enough deletions to fill a page with heads alone, so that the next page or the mark gets a copy
+   * of 16 KB.
+   */
   const deletions = (from: number) =>
     new Map(Array.from({ length: 584 }, (_, n) => [addressAt(from + n), null] as const));
   for (let n = 0; n < 18; n++) await table.commit(sized(n, 39_760));

@@ -175,7 +175,8 @@ onKv.test("log: it stays small while large records are written too", async (kv) 
   }
   const chunk = new Uint8Array(65_536);
   for (let i = 0; i < 150; i++) {
-    // What KvWriter takes when both wait: eight chunks, and small writes until 700 KiB are full.
+    // The batch that KvWriter builds when large and small writes are waiting: eight chunks, and
+    // small writes up to 700 KiB.
     const batch = new Map<Address, Uint8Array>();
     for (let c = 0; c < 8; c++) batch.set(`c12345678${latin1Of([0, 0, 0, c])}`, chunk);
     let room = 700 * 1_024 - 8 * (65_536 + 80) - 80;
@@ -193,7 +194,8 @@ onKv.test("log: it stays small while large records are written too", async (kv) 
 
 onKv.test("log: a commit that compacts stays below Deno KV's 1,000 mutations", async (kv) => {
   const { table } = await KvTable.open(kv, 64 * MIB, 3 * MIB);
-  // Each page has one record that stays; then come as many that are replaced.
+  // First write pages with one record each that stays current, and then as many whose records are
+  // replaced.
   for (let n = 0; n < 100; n++) {
     await table.commit(new Map([[addressAt(n), frameFor(n, 0, 8_200)]]));
   }

@@ -1,7 +1,10 @@
 import { equal } from "node:assert/strict";
 import { ScanPace } from "./scan_pace.ts";
 
-/** How many of 40 pages, which take 1 ms each on a made-up clock, have waited for a timer. */
+/**
+ * Scans 40 pages that take 1 ms each on a fake clock, and returns how many of them waited for a
+ * timer.
+ */
 async function timersAmong(loadsAt) {
   const [{ now }, { setTimeout: real }] = [performance, globalThis];
   let [nowMs, timers] = [0, 0];

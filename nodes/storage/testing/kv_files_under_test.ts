@@ -8,7 +8,7 @@ import { FailingDisk } from "./failing_disk.ts";
 
 const SUFFIXES = ["", "-wal", "-shm"];
 
-/** The content of the database's files, without the lock file. */
+/** Returns the content of the database's files, without the lock file. */
 export async function copyOf(location: string): Promise<ReadonlyMap<string, Uint8Array>> {
   const files = new Map<string, Uint8Array>();
   for (const suffix of SUFFIXES) {
@@ -57,7 +57,7 @@ export async function withFile(use: (location: string) => Promise<void>): Promis
   }
 }
 
-/** The frame with one bit changed. */
+/** Returns a copy of the frame with one bit flipped. */
 export function flipped(value: Uint8Array): Uint8Array {
   const last = value.length - 1;
   return value.with(last, (value[last] as number) ^ 1);
@@ -70,7 +70,7 @@ export async function damageRecord(kv: Deno.Kv, address: Address): Promise<void>
   ) {
     const frame = changesIn(page).findLast(([changed]) => changed === address)?.[1];
     if (!(frame instanceof Uint8Array)) continue;
-    // A view of the page, so this changes the page.
+    // `frame` is a view into the page, so this changes the page.
     frame.set(flipped(frame));
     await kv.set(key, page);
     return;
@@ -91,13 +91,15 @@ export async function inDatabase(
   }
 }
 
-/** Tests that have the path of a new file. */
+/** Registers tests that each get the path for a new store's file. */
 export const onFile = {
   test: (name: string, use: (path: string) => Promise<void>) =>
     Deno.test(name, () => withFile(use)),
 };
 
-/** Tests that have a new database, on a disk that works until it is told otherwise. */
+/**
+ * Registers tests that each get a new database, on a disk that works until the test makes it fail.
+ */
 export const onKv = {
   test: (name: string, use: (kv: Deno.Kv, disk: FailingDisk) => Promise<void>) =>
     onFile.test(name, async (path) => {

@@ -15,17 +15,20 @@ export interface StorageUnderTest {
   open(): Promise<ConformingStore>;
   /** Ends an open store abruptly: writes that are not durable are lost. */
   crash(store: ConformingStore): Promise<void>;
-  /** Empties the disk; nothing is open. */
+  /** Empties the disk. No store may be open. */
   wipe(): Promise<void>;
-  /** Damages the record on the disk; nothing is open. */
+  /** Damages the record on the disk. No store may be open. */
   corrupt(key: string, position: Position): Promise<void>;
-  /** Copies the disk. The returned function restores the copy. Nothing is open at either time. */
+  /**
+   * Copies the disk, and returns a function that rolls the disk back to that copy. No store may be
+   * open at either time.
+   */
   copy(): Promise<() => Promise<void>>;
-  /** Removes everything; nothing is open. */
+  /** Removes the disk at the end of a test. No store may be open. */
   end(): Promise<void>;
 }
 
-/** A record with one sibling for each text. */
+/** Returns a record with one sibling for each text. */
 export function recordFor(key: string, ...texts: readonly string[]): StoredRecord {
   return {
     key,
@@ -40,7 +43,7 @@ export function recordFor(key: string, ...texts: readonly string[]): StoredRecor
   };
 }
 
-/** The text of a record with one sibling; null without a record. */
+/** Returns the text in a record with one sibling; null if there is no record. */
 export function textIn(record: StoredRecord | null): string | null {
   const [version] = record?.siblings ?? [];
   return version === undefined ? null : Buffer.from(version.value ?? "", "base64").toString();
@@ -61,7 +64,7 @@ export async function withStore(
   }
 }
 
-/** For `assert.rejects`. */
+/** Returns a check for `assert.rejects` that expects a `StorageError` with this code. */
 export function withCode(code: StorageError["code"]): (error: unknown) => boolean {
   return (error) => {
     assert.ok(error instanceof StorageError, `a StorageError, not ${Deno.inspect(error)}`);

@@ -8,7 +8,7 @@ import { StorageError } from "../../../nodes/storage/storage.ts";
 import type { RunView } from "../../../contract/run_api.ts";
 import type { RunRecord } from "../../../server/runs/run_record.ts";
 
-/** Four points, each of a millisecond. */
+/** A small experiment with four points, each of which takes about a millisecond. */
 const SMALL = {
   experiment: "load-balance",
   set: { strategies: "equal-partitions", tokens: [2, 4, 8, 16], rings: 1, nodes: 5 },
@@ -114,7 +114,7 @@ Deno.test("invalid runs are refused with the field, and nothing starts", async (
       assert.match(problem.errors[0].message, message);
     }
   }
-  // All that is wrong is named at once.
+  // The error names all invalid fields at once.
   const both = { experiment: "load-balance", set: { nodes: "x", rings: "0" } };
   const problem = await json(fixture.post("/api/runs", both), 400);
   assert.deepEqual(problem.errors.map(({ field }: { field: string }) => field), [
@@ -199,7 +199,7 @@ Deno.test("runs are found again after a restart; one that was running is stopped
     await before.points.paused();
     await until("the point is stored", async () => (await first.readAll(2, "point/")).length === 1);
     await assert.rejects(open(), /has .* open/);
-    // As after a kill: nobody stops the run.
+    // Close the store without stopping the run, as if the dashboard had been killed.
     first.close();
 
     const second = await open();

@@ -19,7 +19,7 @@ function reader(response: Response) {
     return events.shift() ?? null;
   };
   return {
-    /** The data of the next event with this name; null at the end of the stream. */
+    /** Returns the data of the next event with this name; null at the end of the stream. */
     async until(name: string) {
       for (let event = await next(); event !== null; event = await next()) {
         if (event.event === name) return event.data;
@@ -30,7 +30,10 @@ function reader(response: Response) {
   };
 }
 
-/** A node's `/events` whose events the test sends. It ends when its reader disconnects. */
+/**
+ * Fakes a node's `/events`, whose events the test sends. The stream ends when its reader
+ * disconnects.
+ */
 function nodeEvents(signal: AbortSignal) {
   let control: ReadableStreamDefaultController<Uint8Array>;
   const body = new ReadableStream<Uint8Array>({

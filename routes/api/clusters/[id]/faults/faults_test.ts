@@ -41,7 +41,7 @@ Deno.test("every node is told of the faults of links, and a node of those of its
       : {};
     const told = cluster.faults.get(id);
     assert.deepEqual(told, { links, ...disk, strangers: ["n1", "n4", "n2", "n3"] });
-    // A node accepts it as it is.
+    // A real node would accept the faults exactly as they were sent.
     assert.equal(readFaults(told, ids.filter((peer) => peer !== id), ids).links.length, 3);
   }
   assert.deepEqual((await active()).map(({ kind }) => kind), [

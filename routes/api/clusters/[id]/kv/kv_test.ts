@@ -77,7 +77,7 @@ Deno.test("a key that is a dot segment is refused, and reaches neither a node no
   const server = Deno.serve({ port: 0, onListen: () => {} }, handler);
   const before = nodes.asked.length;
   try {
-    // Not with fetch, which resolves such segments itself.
+    // These requests do not use `fetch`, which would resolve such path segments itself.
     for (const key of ["%2e", "%2E%2E", ".%2e"]) {
       for (const resource of ["kv", "ring"]) {
         const path = `/api/clusters/a/${resource}/${key}`;

@@ -29,7 +29,7 @@ Deno.test("a node is added, with or without planning it first", async () => {
     `commit ${plan.planId}`,
   ]);
 
-  // Without planning it first.
+  // A node can also be added without planning the change first.
   const added = await post("/api/clusters/a/nodes");
   assert.equal(added.status, 201);
   assert.equal((await added.json()).comes, "n7");
