@@ -3,7 +3,6 @@
  * on the network (`node.ts`) and the REST interface (`rest.ts`) use it.
  */
 import type { Membership } from "../../lib/dynamo/membership/membership.ts";
-import type { MembershipDocument } from "../../lib/dynamo/membership/membership_state.ts";
 import { Replica } from "../../lib/dynamo/replica.ts";
 import type { Boot } from "../../lib/dynamo/types/boot.ts";
 import type { ClientReply, ClientRequest } from "../../lib/dynamo/types/client_messages.ts";
@@ -11,7 +10,6 @@ import type { ClusterConfig } from "../../lib/dynamo/types/config.ts";
 import type { Member, MemberStatus, NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
 import type { Warning } from "../../lib/health/warnings.ts";
-import type { Legs } from "../../lib/random/latency.ts";
 import { SeededRandom } from "../../lib/random/seeded.ts";
 import { Faults } from "../faults/faults.ts";
 import { FaultyCaller, FaultyListener } from "../faults/faulty_calls.ts";
@@ -28,16 +26,16 @@ import { EventStream } from "./event_stream.ts";
 import { copyWarnings, lostRecordWarnings, siblingWarnings } from "./fitness.ts";
 import { Host } from "./host.ts";
 import { KeyLimit } from "./key_limit.ts";
-import { type GateOptions, KvGate } from "./kv_gate.ts";
+import { KvGate } from "./kv_gate.ts";
 import { lossWarnings, ownLosses } from "./loss.ts";
 import { clusterIdsOf, openMethodsOf } from "./node_identity.ts";
-import { type ContactListener, PeerContacts } from "./peer_contacts.ts";
+import { PeerContacts } from "./peer_contacts.ts";
 import { callBack, Reachability } from "./reachability.ts";
 import { Readiness } from "./readiness.ts";
 import { RequestMeter } from "./request_meter.ts";
 import { RestoreWatch } from "./restore_watch.ts";
+import type { JoinAttributes, ServiceOptions } from "./service_options.ts";
 import { TransferWatch } from "./transfer_watch.ts";
-import type { ZoneLatency } from "../../lib/random/zone_latency.ts";
 
 /**
  * A client can ask for a longer timeout than the default. A peer is assumed to wait for its call at
@@ -46,53 +44,6 @@ import type { ZoneLatency } from "../../lib/random/zone_latency.ts";
 const TIMEOUT_FACTOR_MAX = 2;
 /** How often the node polls its readiness, transfers, restore and token gate, in milliseconds. */
 const LOOK_MS = 250;
-
-export interface JoinAttributes {
-  readonly weight?: number | undefined;
-  readonly zone?: string | undefined;
-}
-
-interface ServiceOptions {
-  readonly initialConfig: InitialClusterConfig;
-  /** The stored membership: the changes since the initial configuration. */
-  readonly membership?: MembershipDocument | undefined;
-  /** This node: its id if it is a member, or its full description if it has not joined yet. */
-  readonly self: NodeId | Member;
-  /** The weight and zone from the command line, with which the node would join a cluster. */
-  readonly joinAttributes?: JoinAttributes | undefined;
-  readonly store: RecordStore;
-  /** The location of the store: a path, a URL or `:memory:`. */
-  readonly kv?: string;
-  /** Puts of new keys are refused once the node has this many keys. Default: no limit. */
-  readonly keysMax?: number;
-  readonly secret: string | null;
-  readonly kvToken?: string | null;
-  /**
-   * The options of the token gate (`kv_gate.ts`). Without them, the node serves keys without asking
-   * the other members.
-   */
-  readonly gate?: GateOptions;
-  readonly tokens: ContextTokens;
-  readonly ca?: string | undefined;
-  readonly legs?: Legs | undefined;
-  readonly zones?: ZoneLatency | undefined;
-  /** The share of messages between nodes that are lost, 0 to 1. */
-  readonly loss?: number | undefined;
-  /** True if faults may be injected through `/faults`. */
-  readonly allowFaults?: boolean | undefined;
-  readonly seed?: string | undefined;
-  /**
-   * The value of `--restored`: the name of the restore in which all members start from snapshots.
-   */
-  readonly restored?: string | undefined;
-  /** Returns further warnings for the operator, for example that a file was set aside. */
-  readonly warnings?: (namesKeys: boolean) => readonly Warning[];
-  readonly contacts?: ContactListener;
-  /** True if the node's peers may know it under another URL. */
-  readonly hasMoved?: boolean;
-  /** Called when the replica throws; the process should end. */
-  readonly onDefect: (error: unknown) => void;
-}
 
 export class NodeService {
   readonly initialConfig: InitialClusterConfig;

@@ -15,9 +15,10 @@ import type { Warning, WarningCode } from "../../lib/health/warnings.ts";
 import type { NodeLog } from "../system/log.ts";
 import type { Envelope, Handshake, Introduction } from "../rpc/messages.ts";
 import type { PeerCaller } from "../rpc/peer_caller.ts";
-import { ADDRESS_CHANGED, STILL_CONNECTING, TLS_FAILED } from "../rpc/peer_caller.ts";
+import { ADDRESS_CHANGED, STILL_CONNECTING } from "../rpc/peer_caller.ts";
 import { fits, isObject, shown } from "../codec/guards.ts";
 import { NODE_URL } from "../rpc/membership_guards.ts";
+import { causeOf, type Refusal, refusalIn } from "./call_failures.ts";
 import type { KvGate } from "./kv_gate.ts";
 import { isOtherFounding, whyLacksZoneRule } from "./node_identity.ts";
 
@@ -98,23 +99,6 @@ const STARTING_MS = 5_000;
  * if gossip says that it is up.
  */
 const FAILING_MS = 3_000;
-
-/**
- * A call that was actively refused for a lasting reason, as opposed to a call that got no answer.
- */
-export interface Refusal {
-  readonly kind: "secret" | "certificate" | "identity";
-  readonly reason: string;
-}
-
-/**
- * Returns the kind of refusal that a call's error message shows; null if the call was not refused.
- */
-export function refusalIn(failure: string): Refusal["kind"] | null {
-  if (/^HTTP 401\b/.test(failure)) return "secret";
-  if (/^HTTP 409\b/.test(failure)) return "identity";
-  return failure.startsWith(TLS_FAILED) ? "certificate" : null;
-}
 
 export class PeerContacts implements Handshake {
   private readonly contacts = new Map<NodeId, Contact>();
@@ -449,22 +433,4 @@ function kvAccessIn({ kvAccess, settings }: Introduction): string | undefined {
 
 function originOf({ url }: Introduction): string | null {
   return fits(NODE_URL, url) ? new URL(url).origin : null;
-}
-
-/**
- * Maps a call's error message to its cause. One cause produces several messages, which would
- * otherwise each be logged.
- */
-function causeOf(failure: string): string {
-  if (
-    /in time$|no heartbeat$|not answered$|does not answer$|no longer used$|was replaced$/.test(
-      failure,
-    )
-  ) {
-    return "silent";
-  }
-  const isGone = /^connection refused|was lost$|has closed the connection$|is stopping/.test(
-    failure,
-  );
-  return isGone ? "gone" : failure;
 }

@@ -8,7 +8,8 @@ import type { Replica } from "../../lib/dynamo/replica.ts";
 import type { ClusterConfig } from "../../lib/dynamo/types/config.ts";
 import type { Member, MemberStatus, NodeId } from "../../lib/dynamo/types/ids.ts";
 import { whyNoQuorum } from "./fitness.ts";
-import { type PeerContacts, type Refusal, refusalIn } from "./peer_contacts.ts";
+import { type Refusal, refusalIn } from "./call_failures.ts";
+import type { PeerContacts } from "./peer_contacts.ts";
 import type { Reachability } from "./reachability.ts";
 
 /**

@@ -14,7 +14,7 @@ import { isPassingStatus } from "../../lib/client/results.ts";
 import { isPlanOutdated } from "../../lib/dynamo/membership/act_refusals.ts";
 import type { MemberStatus } from "../../lib/dynamo/types/ids.ts";
 import type { NodeApi, Shape } from "../../lib/node_api/routes.ts";
-import type { JoinAttributes } from "../host/node_service.ts";
+import type { JoinAttributes } from "../host/service_options.ts";
 import { post } from "../rpc/http2/post.ts";
 import { isWrongServer } from "../rpc/http2/request.ts";
 import { askNode, lastCallMs } from "../rpc/one_shot_call.ts";

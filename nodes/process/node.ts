@@ -5,7 +5,8 @@
 import type { Warning } from "../../lib/health/warnings.ts";
 import type { Legs } from "../../lib/random/latency.ts";
 import { ChangeLog } from "../host/change_log.ts";
-import { type JoinAttributes, NodeService } from "../host/node_service.ts";
+import { NodeService } from "../host/node_service.ts";
+import type { JoinAttributes } from "../host/service_options.ts";
 import { createRest } from "../rest/rest.ts";
 import type { RecordStore } from "../storage/storage.ts";
 import type { CertificateInUse } from "./certificates.ts";
