@@ -24,12 +24,9 @@ import { ProblemError } from "../../nodes/http/problems.ts";
 import { StorageError } from "../../nodes/storage/storage.ts";
 import { VERSION } from "../../nodes/system/version.ts";
 import { ActiveRun, POINT, type StartPoints } from "./active_run.ts";
+import { requireRoomForRun, requireRoomInQueue } from "./run_limits.ts";
 import { isOpen, type RunRecord, viewOf } from "./run_record.ts";
 
-const RUNS_MAX = 200;
-const QUEUED_MAX = 20;
-/** The most compressed bytes that all kept runs may take together. */
-const BYTES_MAX = 1_073_741_824;
 const RESULT = "result";
 /** The estimated time to start the process of a run. */
 const START_MS = 500;
@@ -171,7 +168,7 @@ export class Runs {
   async add(plan: RunPlan): Promise<RunView> {
     const prepared = preparePlan(plan);
     this.#requireMemory(prepared);
-    this.#requireRoom();
+    requireRoomForRun([...this.#records.values()]);
     const record: RunRecord = {
       id: ++this.#lastId,
       plan,
@@ -211,7 +208,7 @@ export class Runs {
       throw new ProblemError("conflict", `Run ${id} is done: there is nothing to resume`);
     }
     if (!isOpen(record)) {
-      this.#requireQueue();
+      requireRoomInQueue([...this.#records.values()]);
       await this.#save({ ...record, state: "queued", failure: null });
       this.#work();
     }
@@ -397,33 +394,6 @@ export class Runs {
     await this.options.store.save(record).catch((error) => {
       if (!(error instanceof StorageError)) throw error;
     });
-  }
-
-  #requireRoom(): void {
-    const { size } = this.#records;
-    if (size >= RUNS_MAX) {
-      throw new ProblemError(
-        "conflict",
-        `At most ${RUNS_MAX} runs are kept: there are ${size}. Delete some first`,
-      );
-    }
-    const bytes = [...this.#records.values()].reduce((sum, run) => sum + run.bytes, 0);
-    if (bytes >= BYTES_MAX) {
-      throw new ProblemError(
-        "conflict",
-        `The runs kept may take ${BYTES_MAX} bytes: they take ${bytes}. Delete some first`,
-      );
-    }
-    this.#requireQueue();
-  }
-
-  #requireQueue(): void {
-    const queued = [...this.#records.values()].filter(({ state }) => state === "queued").length;
-    if (queued < QUEUED_MAX) return;
-    throw new ProblemError(
-      "conflict",
-      `At most ${QUEUED_MAX} runs can wait: ${queued} are waiting. Stop one, or try again later`,
-    );
   }
 }
 
