@@ -57,7 +57,8 @@ function update(vnode: Rendered): void {
   const element = vnode.__e;
   if (!(element instanceof Element) || "dangerouslySetInnerHTML" in (vnode.props as object)) return;
   if (element instanceof HTMLOptionElement) pinValue(element);
-  const [before, children] = [lastChildren.get(element), childrenOf(vnode)];
+  const before = lastChildren.get(element);
+  const children = childrenOf(vnode);
   lastChildren.set(element, children);
   if (before === undefined) {
     if (element.matches(UNTRANSLATED)) element.setAttribute("translate", "no");

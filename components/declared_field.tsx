@@ -23,7 +23,8 @@ interface DeclaredFieldProps {
  */
 const ROW_CHARACTERS_MAX = 20;
 
-function helpOf({ field, field: { why, input, options }, value }: DeclaredFieldProps): string {
+function helpOf({ field, value }: DeclaredFieldProps): string {
+  const { why, input, options } = field;
   const sentences = [options?.[value] === undefined ? why : `${why}: ${options[value]}`];
   if (input.kind === "number") sentences.push(rangeOf(input.least, input.most));
   if (value !== field.default && field.default !== "") sentences.push(`Default: ${field.default}`);

@@ -26,6 +26,10 @@ export function sectionOf(path: string): Section | undefined {
 
 export function SiteHeader({ path }: { readonly path: string }) {
   const current = sectionOf(path);
+  const ariaCurrentOf = (section: Section): "page" | "true" | undefined => {
+    if (path === section.href) return "page";
+    return section === current ? "true" : undefined;
+  };
   return (
     <header class="site">
       <nav aria-label="Site">
@@ -35,16 +39,7 @@ export function SiteHeader({ path }: { readonly path: string }) {
         <ul>
           {SECTIONS.map((section) => (
             <li key={section.href}>
-              <a
-                href={section.href}
-                aria-current={path === section.href
-                  ? "page"
-                  : section === current
-                  ? "true"
-                  : undefined}
-              >
-                {section.title}
-              </a>
+              <a href={section.href} aria-current={ariaCurrentOf(section)}>{section.title}</a>
             </li>
           ))}
         </ul>

@@ -21,7 +21,8 @@ export function stepsBetween(from: number, to: number, instants: readonly number
  */
 export function placeOf(steps: Steps, at: number): number {
   const index = Math.max(0, lastIndexWhere(steps.length, (i) => (steps[i] as number) <= at));
-  const [last = at, next = Infinity] = [steps[index], steps[index + 1]];
+  const last = steps[index] ?? at;
+  const next = steps[index + 1] ?? Infinity;
   return index + Math.max(0, at - last) / (next - last);
 }
 

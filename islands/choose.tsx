@@ -40,7 +40,9 @@ export default function ChoosePage(first: ChoosePageProps) {
   const change = (name: string, value: string) => values.value = { ...values.value, [name]: value };
   // The form is filled from the URL's query, because a static site renders the page without that
   // query.
-  useEffect(() => void (values.value = valuesOf(FIELDS, new URLSearchParams(location.search))), []);
+  useEffect(() => {
+    values.value = valuesOf(FIELDS, new URLSearchParams(location.search));
+  }, []);
   useEffect(() => {
     simulation.forget();
     const timer = setTimeout(() => {
@@ -87,7 +89,9 @@ export default function ChoosePage(first: ChoosePageProps) {
       <ProblemNote problem={simulation.problem.value} />
       <div class="bench-result">
         <p class="bench-answer" role="status">
-          {isOutdated ? "Working it out…" : "errors" in view ? "Correct the marked fields." : (
+          {isOutdated && "Working it out…"}
+          {!isOutdated && "errors" in view && "Correct the marked fields."}
+          {!isOutdated && "answer" in view && (
             <>
               <strong>By the model.</strong> {view.answer}
               {runs?.report.value?.checks.some(({ passed }) => !passed) &&
@@ -102,8 +106,10 @@ export default function ChoosePage(first: ChoosePageProps) {
 }
 
 function RunBar({ simulation }: { readonly simulation: ChoiceSimulation }): JSX.Element {
-  const [runs, outlook] = [simulation.started.value, simulation.outlook.value];
-  const [run, report] = [runs?.run.value, runs?.report.value];
+  const runs = simulation.started.value;
+  const outlook = simulation.outlook.value;
+  const run = runs?.run.value;
+  const report = runs?.report.value;
   const isRunning = run?.state === "running";
   return (
     <div class="row bench-bar">

@@ -34,6 +34,7 @@ export default function ExperimentsPage(
     }, REFRESH_MS);
     return () => clearInterval(timer);
   }, [open.length === 0]);
+  const noRuns = keepsRuns ? "Nothing has been run yet." : "They run in your browser.";
   const sections = chapters.map(({ title, experiments }, i) => (
     <section key={title} class="chapter" aria-labelledby={`chapter-${i}`}>
       <h2 id={`chapter-${i}`}>{title}</h2>
@@ -58,9 +59,7 @@ export default function ExperimentsPage(
       <p>
         Or run a ready experiment, which checks itself. {runs.value.length > 0
           ? <a href="/runs">{plural(runs.value.length, "run")} so far</a>
-          : keepsRuns
-          ? "Nothing has been run yet."
-          : "They run in your browser."} · <a href="/choose">Choose N, R and W</a> ·{" "}
+          : noRuns} · <a href="/choose">Choose N, R and W</a> ·{" "}
         <a href="/pbs">Staleness and latency</a>
       </p>
       {open.length > 0 && <OpenRuns runs={open} />}

@@ -50,7 +50,8 @@ export default function SimulatePage({ script, isDrawerOpen, cluster }: Simulate
       </div>
     );
   }
-  const { stage, stage: { machine } } = address;
+  const { stage } = address;
+  const { machine } = stage;
   // The example is identified by the run's name, because a file or a link may have replaced the one
   // that was chosen.
   const example = EXAMPLES.find(({ scenario }) => scenario.name === run.scenario.name);

@@ -212,7 +212,8 @@ const MARKS: readonly TimeMark[] = [
 
 /** Shows the time bar. There is no run, so Play only toggles the button. */
 function TimeBarPart() {
-  const [at, isPlaying] = [useSignal(310), useSignal(false)];
+  const at = useSignal(310);
+  const isPlaying = useSignal(false);
   return (
     <Part title="Time">
       <TimeBar

@@ -53,7 +53,8 @@ export default function WorkbenchPage(props: WorkbenchProps): JSX.Element {
   const [address, setAddress] = useState<Address | null>(null);
   useEffect(() => setAddress(start(props)), []);
   if (address === null) return <JsonForm {...props} />;
-  const { editor, editor: { bench }, note } = address;
+  const { editor, note } = address;
+  const { bench } = editor;
   const { question, reading } = editor.question.value;
   return (
     <Frame title={`${question || "Workbench"}`} settings={<Settings editor={editor} />}>

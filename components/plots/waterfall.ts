@@ -99,17 +99,18 @@ function barOf(trace: ReplicaTrace, coordinator: string, servedMs: number): Wate
   };
 }
 
+function roleOf({ node, primary }: ReplicaTrace, coordinator: string): string {
+  if (node === coordinator) return "the coordinator";
+  return primary ? "owner" : "stand-in";
+}
+
 function noteOf(
   trace: ReplicaTrace,
   coordinator: string,
   toMs: number | null,
   servedMs: number,
 ): string {
-  const role = trace.node === coordinator
-    ? "the coordinator"
-    : trace.primary
-    ? "owner"
-    : "stand-in";
+  const role = roleOf(trace, coordinator);
   if (trace.outcome === "failed") return `${role}, failed: ${trace.reason ?? "no reason given"}`;
   if (toMs === null) return `${role}, no answer yet`;
   // Times count from the start of the request, so the note says when the answer came, not how long

@@ -23,7 +23,8 @@ export function NearRanges({ zoom, ...tracks }: TracksProps & { readonly zoom: R
       <Tracks {...tracks} />
       {rangesInView(ring, zoom).map(({ range, fromTurn, toTurn }) => {
         const middle = (fromTurn + toTurn) / 2;
-        const [from, to] = [at(fromTurn, BAND[1] + letters), at(fromTurn, BAND[0])];
+        const from = at(fromTurn, BAND[1] + letters);
+        const to = at(fromTurn, BAND[0]);
         return (
           <g key={range} font-size={letters}>
             <path class="range-edge" d={`M${from.x} ${from.y}L${to.x} ${to.y}`} />

@@ -127,8 +127,8 @@ export function CopyChips({ node, layout }: CopyProps) {
   const places = copy === null ? 0 : Math.max(1, chips.length);
   const lengths = [
     ...Array.from({ length: places }, () => chipRoom),
-    ...tags.map(([{ length }]) =>
-      Math.hypot(level * (length + 1) * TAG.letter, TAG.height) + 30 * slant
+    ...tags.map(([word]) =>
+      Math.hypot(level * (word.length + 1) * TAG.letter, TAG.height) + 30 * slant
     ),
   ];
   const radius = RING_RADIUS + layout.radiusOf(id) + 33;

@@ -35,7 +35,8 @@ export class Layout {
    * turns.
    */
   roomOf(id: string): number {
-    const [i, turn] = [this.ids.indexOf(id), this.turnOf(id)];
+    const i = this.ids.indexOf(id);
+    const turn = this.turnOf(id);
     const [last, next] = [i - 1, i + 1].map((each) => this.seats.get(this.ids[each] ?? ""));
     return Math.min(turn - (last ?? 0), (next ?? 1) - turn);
   }
@@ -66,7 +67,8 @@ export class Layout {
    * Returns the quadratic Bézier curve from the edge of one node or client to the edge of another.
    */
   way(from: string | number, to: string | number): Way {
-    const [a, b] = [this.pointOf(from), this.pointOf(to)];
+    const a = this.pointOf(from);
+    const b = this.pointOf(to);
     const middle = {
       x: (a.x + b.x) / 2 - (b.y - a.y) * BEND,
       y: (a.y + b.y) / 2 + (b.x - a.x) * BEND,
@@ -85,8 +87,10 @@ export function at(turn: number, radius: number): Point {
 
 /** Returns the SVG path of the arc that runs clockwise from `fromTurn` to `toTurn`. */
 export function arcPath(fromTurn: number, toTurn: number, radius: number): string {
-  const [a, b] = [at(fromTurn, radius), at(toTurn, radius)];
-  return `M${a.x} ${a.y}A${radius} ${radius} 0 ${Number(toTurn - fromTurn > 0.5)} 1 ${b.x} ${b.y}`;
+  const a = at(fromTurn, radius);
+  const b = at(toTurn, radius);
+  const largeArc = toTurn - fromTurn > 0.5 ? 1 : 0;
+  return `M${a.x} ${a.y}A${radius} ${radius} 0 ${largeArc} 1 ${b.x} ${b.y}`;
 }
 
 export function wayPath([a, b, c]: Way): string {

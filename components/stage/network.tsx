@@ -32,12 +32,11 @@ export function Walls({ scene: { sides, quorums }, layout }: NetworkProps) {
    * Returns the turn halfway between node `i` and the next. It stops at the top, so as not to cross
    * the key's label.
    */
-  const after = (i: number) =>
-    i === -1
-      ? 0
-      : i === turns.length - 1
-      ? 1
-      : ((turns[i] as number) + (turns[i + 1] as number)) / 2;
+  const after = (i: number): number => {
+    if (i === -1) return 0;
+    if (i === turns.length - 1) return 1;
+    return ((turns[i] as number) + (turns[i + 1] as number)) / 2;
+  };
   const point = (turn: number, radius: number) => Object.values(at(turn, radius)).join(" ");
   const shades = sideOf.map((side, i) =>
     side % 2 === 1 ? arcPath(after(i - 1), after(i), (WALL_FROM + CENTRE) / 2) : ""

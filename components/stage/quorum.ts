@@ -27,8 +27,11 @@ interface Account extends Pick<Quorum, "kind" | "coordinator" | "client"> {
 export function quorumAt(account: Account, at: number): Quorum {
   const { kind, coordinator, client, needed, isServed, endedAt } = account;
   const arrivals = account.arrivals.toSorted((a, b) => a.at - b.at);
-  const weightOf = ({ node, isOwner, chips }: Arrival) =>
-    Number(kind === "W" ? node === coordinator : isOwner || chips.length > 0);
+  // The answers that a coordinator insists on get their slots first.
+  const weightOf = ({ node, isOwner, chips }: Arrival): number => {
+    const isPreferred = kind === "W" ? node === coordinator : isOwner || chips.length > 0;
+    return isPreferred ? 1 : 0;
+  };
   const best = arrivals.filter(({ isLate }) => !isLate)
     .toSorted((a, b) => weightOf(b) - weightOf(a)).slice(0, isServed ? needed : needed - 1);
   const counted = arrivals.filter((each) => best.includes(each));
@@ -39,6 +42,7 @@ export function quorumAt(account: Account, at: number): Quorum {
       : null;
   });
   const others = arrivals.filter((each) => each.at <= at && !best.includes(each));
-  const state = at < endedAt ? "waiting" : isServed ? "served" : "failed";
+  const finalState = isServed ? "served" : "failed";
+  const state = at < endedAt ? "waiting" : finalState;
   return { kind, coordinator, client, slots, others, state };
 }

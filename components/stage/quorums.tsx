@@ -65,7 +65,8 @@ function Tray({ quorum, layout, radius }: { quorum: Quorum; layout: Layout; radi
   const inTray = turns.slice(0, slots.length + 1);
   const tray = arcPath(Math.min(...inTray), Math.max(...inTray), radius);
   const point = (i: number) => at(turns[i] as number, radius);
-  const [from, to] = [layout.pointOf(client ?? coordinator), layout.pointOf(coordinator)];
+  const from = layout.pointOf(client ?? coordinator);
+  const to = layout.pointOf(coordinator);
   return (
     <g class={`tray is-${state}`} role="img" aria-label={describeQuorum(quorum)}>
       <path class="tray-line" d={`M${from.x} ${from.y}L${to.x} ${to.y}`} />
@@ -87,7 +88,8 @@ function Tray({ quorum, layout, radius }: { quorum: Quorum; layout: Layout; radi
 
 function Slot({ answer, word, x, y }: Point & { answer: Answer | null; word?: string }) {
   if (answer === null) return <circle class="slot-empty" cx={x} cy={y} r={SLOT_RADIUS - 1} />;
-  const [first, last] = [answer.chips[0], answer.chips.at(-1)];
+  const first = answer.chips[0];
+  const last = answer.chips.at(-1);
   const tone = first === undefined ? "is-tombstone" : chipClass(first);
   return (
     <g class={`slot ${tone} ${word ? "is-beside" : ""}`} transform={`translate(${x} ${y})`}>

@@ -22,7 +22,8 @@ export const UNKNOWN_CHIP: Chip = { mark: -1, text: "unknown", parents: [], writ
 
 /** Returns the name of a version for use in a sentence, such as "version 3" or "the delete". */
 export function chipName({ mark }: Pick<Chip, "mark">): string {
-  return mark > 0 ? `version ${mark}` : mark === 0 ? "the delete" : "an unknown version";
+  if (mark > 0) return `version ${mark}`;
+  return mark === 0 ? "the delete" : "an unknown version";
 }
 
 export interface Copy {

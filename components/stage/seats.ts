@@ -64,7 +64,8 @@ function beforeWidestGap(seats: Seats): string | undefined {
  * move aside.
  */
 function withSeat(seats: Seats, id: string, predecessor: string | undefined): Seats {
-  const [ids, turns] = [[...seats.keys()], [...seats.values()]];
+  const ids = [...seats.keys()];
+  const turns = [...seats.values()];
   const place = ids.indexOf(predecessor ?? "") + 1;
   ids.splice(place, 0, id);
   turns.splice(place, 0, ((turns[place - 1] ?? 0) + (turns[place] ?? 1)) / 2);

@@ -41,7 +41,8 @@ function Arc({ scene: { nodes }, layout, from }: WalkProps & { readonly from: nu
   const wayTo = ({ id }: SceneNode) => (layout.turnOf(id) - from + 1) % 1;
   const upTo = (role: SceneNode["role"]) =>
     Math.max(0, ...nodes.filter((node) => node.role === role).map(wayTo));
-  const [owners, standIns] = [upTo("owner"), upTo("stand-in")];
+  const owners = upTo("owner");
+  const standIns = upTo("stand-in");
   if (nodes.some((node) => node.role !== "owner" && node.state === "up" && wayTo(node) < owners)) {
     return null;
   }

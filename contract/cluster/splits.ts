@@ -19,6 +19,6 @@ export function ownSide({ node, side = [] }: FaultOrder): string[] {
  */
 export function sidesOf(faults: readonly FaultOrder[], ids: readonly string[]): string[][] {
   const cuts = faults.filter(isSplit).map(ownSide);
-  const sides = Map.groupBy(ids, (id) => cuts.map((side) => Number(side.includes(id))).join());
+  const sides = Map.groupBy(ids, (id) => cuts.map((side) => side.includes(id) ? 1 : 0).join());
   return sides.size < 2 ? [] : [...sides].toSorted().map(([, side]) => side);
 }

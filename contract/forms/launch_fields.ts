@@ -113,9 +113,8 @@ export function launchBodyOf(values: FieldValues): Readonly<Record<string, unkno
     else if (name === "weights") body[name] = itemsOf(text).map(numberOr);
     else if (input.kind === "number") {
       body[name] = numberOr(unit === "ms" ? withoutUnit(text) : text);
-    } else {body[name] = input.kind === "flag" && /^(true|false)$/.test(text)
-        ? text === "true"
-        : text;}
+    } else if (input.kind === "flag" && /^(true|false)$/.test(text)) body[name] = text === "true";
+    else body[name] = text;
   }
   return body;
 }
@@ -157,7 +156,8 @@ export function changedSettings(config: ClusterConfig): (readonly [string, strin
   return CONFIG_SETTINGS.flatMap(({ name, label, unit, input }) => {
     const field = name as keyof ClusterConfig;
     if (SHOWN_APART.includes(name) || config[field] === usual[field]) return [];
-    const text = input.kind === "flag" ? (config[field] ? "on" : "off") : String(config[field]);
+    const onOrOff = config[field] ? "on" : "off";
+    const text = input.kind === "flag" ? onOrOff : String(config[field]);
     return [[label, unit === undefined ? text : `${text} ${unit}`] as const];
   });
 }

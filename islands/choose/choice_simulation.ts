@@ -24,11 +24,16 @@ export class ChoiceSimulation {
   forget(): void {
     this.#request = null;
     this.runs?.stop();
-    batch(() => this.outlook.value = this.problem.value = this.started.value = null);
+    batch(() => {
+      this.started.value = null;
+      this.problem.value = null;
+      this.outlook.value = null;
+    });
   }
 
   async ask(set: FieldValues): Promise<void> {
-    const request = this.#request = { experiment: "choose", set };
+    const request: RunRequest = { experiment: "choose", set };
+    this.#request = request;
     const answer = await this.runs?.outlook(request);
     if (answer === undefined || request !== this.#request) return;
     if (answer.ok && answer.value.estimateMs <= UNASKED_MS_MAX.simulated) await this.start();
@@ -38,7 +43,8 @@ export class ChoiceSimulation {
   }
 
   async start(): Promise<void> {
-    const [request, runs] = [this.#request, this.runs];
+    const request = this.#request;
+    const runs = this.runs;
     if (request === null || runs === null) return;
     const answer = await runs.start(request);
     if (request !== this.#request) return;

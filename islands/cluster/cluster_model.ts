@@ -126,7 +126,8 @@ export class ClusterModel {
     const ids = this.ringNodes.value.map(({ id }) => id)
       .toSorted((a, b) => a.localeCompare(b, "en", { numeric: true }));
     const kept = seatsOnlyOf(ids, this.#seats);
-    return this.#seats = kept.size === 0 ? evenSeats(ids) : seatsAnywhere(kept, ids);
+    this.#seats = kept.size === 0 ? evenSeats(ids) : seatsAnywhere(kept, ids);
+    return this.#seats;
   });
   readonly selectedNode: ReadonlySignal<NodeView | null>;
   readonly feed = new FeedModel();
@@ -177,13 +178,16 @@ export class ClusterModel {
     this.selected = computed(() => this.selectedNode.value?.id ?? null);
     // The view follows the user: partitions for the membership tab, and quorums for a key or a
     // request.
-    const leaveHashing = () => this.view.peek() === "hashing" && (this.view.value = "quorums");
-    this.selection.subscribe((selection) =>
-      (selection?.kind === "key" || selection?.kind === "request") && leaveHashing()
-    );
-    this.tab.subscribe((tab) =>
-      tab === "membership" ? this.view.value = "hashing" : leaveHashing()
-    );
+    const leaveHashing = (): void => {
+      if (this.view.peek() === "hashing") this.view.value = "quorums";
+    };
+    this.selection.subscribe((selection) => {
+      if (selection?.kind === "key" || selection?.kind === "request") leaveHashing();
+    });
+    this.tab.subscribe((tab) => {
+      if (tab === "membership") this.view.value = "hashing";
+      else leaveHashing();
+    });
   }
 
   /**

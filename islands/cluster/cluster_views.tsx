@@ -17,7 +17,8 @@ import { PartitionsView } from "./partitions_view.tsx";
 import { ReplayBar } from "./requests/replay_bar.tsx";
 
 export function ClusterViews({ model }: ModelProps) {
-  const [ring, view] = [model.ring.value, model.view.value];
+  const ring = model.ring.value;
+  const view = model.view.value;
   if (ring === null) return null;
   const waterfall = waterfallOf(model);
   const key = waterfall?.key ?? model.keys.key.value;

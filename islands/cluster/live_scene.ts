@@ -51,17 +51,15 @@ export function liveScene({ nodes, seats, place, hints, faults, request }: LiveS
     nodes: nodes.map((node) => {
       const { id, state } = node;
       const bar = bars.find((each) => each.node === id);
+      const isOwner = list.some((each) => each.id === id && each.primary);
+      const otherRole = bar === undefined ? null : "stand-in";
       const label = hintLabel(hints, id);
       const injected = faults.filter((each) => each.node === id && !isSplit(each)).map(shortFault);
       return {
         id,
         state: state === "elsewhere" ? state : stateWord(state),
         isRunning: !isDown(node),
-        role: list.some((each) => each.id === id && each.primary)
-          ? "owner"
-          : bar === undefined
-          ? null
-          : "stand-in",
+        role: isOwner ? "owner" : otherRole,
         copy: request !== null && bar !== undefined ? copyOf(bar, request) : null,
         hintsFor: hints.filter(({ holder }) => holder === id).map(({ target }) => target),
         faults: injected,

@@ -28,7 +28,9 @@ interface LiveStageProps extends ModelProps {
 export function LiveStage(props: LiveStageProps) {
   const { model, place, request, band } = props;
   const { faults } = model.cluster.value;
-  const [nodes, seats, hints] = [model.ringNodes.value, model.seats.value, model.hints.value];
+  const nodes = model.ringNodes.value;
+  const seats = model.seats.value;
+  const hints = model.hints.value;
   const scene = useMemo(() => liveScene({ nodes, seats, place, hints, faults, request }), [
     props,
     nodes,
@@ -37,11 +39,9 @@ export function LiveStage(props: LiveStageProps) {
   ]);
   const replay = model.replay.value;
   const now = useMotion(model.requests.isMoving.value && replay === null);
-  const moving = replay !== null
-    ? movingAt(replay.motion, replay.atMs)
-    : now === null
-    ? []
-    : model.requests.at(now);
+  // During a replay `now` may still be set for one render, but the live requests are not drawn.
+  const live = replay !== null || now === null ? [] : model.requests.at(now);
+  const moving = replay === null ? live : movingAt(replay.motion, replay.atMs);
   const written = replay === null ? undefined : request?.written;
   const flights = moving.map(({ from, to, ...message }, id) => {
     const chips = written === undefined || message.isReply ? [] : [written.chip];

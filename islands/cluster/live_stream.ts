@@ -38,7 +38,8 @@ export function followCluster(
     if (model.canAct.peek()) model.disconnected("connecting");
   };
   const connect = () => {
-    const opened = stream = open(api.eventsUrl);
+    const opened = open(api.eventsUrl);
+    stream = opened;
     opened.onopen = () => void model.connected();
     opened.onerror = () => {
       // An `EventSource` gives up for good once a server refuses it, so this code retries by

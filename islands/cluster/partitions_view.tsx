@@ -37,7 +37,9 @@ export function PartitionsView({ model, ring, place }: PartitionsViewProps) {
     return plan === null ? [] : movesLeft(plan, ring);
   }, [ring, model.change.planned.value, model.change.committed.value]);
   // A node's menu needs the whole ring, so opening a menu resets the zoom.
-  useEffect(() => void (model.menu.value !== null && setZoom(WHOLE_RING)), [model.menu.value]);
+  useEffect(() => {
+    if (model.menu.value !== null) setZoom(WHOLE_RING);
+  }, [model.menu.value]);
   const selection = model.selection.value;
   const shares = sharesOf(ring);
   const nodes = model.ringNodes.value;
@@ -57,6 +59,7 @@ export function PartitionsView({ model, ring, place }: PartitionsViewProps) {
   const ghosts = `Dashed arcs outside: partitions that ${
     model.change.planned.value === null ? "are still to be copied" : "would be copied"
   }, in the colour of their new owner.`;
+  const wholeRing = moves.length > 0 ? ghosts : describeTracks(ring.n);
   const band = (layout: Layout) => (
     <Partitions {...tracks} layout={layout} name={place?.key ?? null}>
       {moves.map(({ start, share, to }) => {
@@ -72,7 +75,7 @@ export function PartitionsView({ model, ring, place }: PartitionsViewProps) {
       title="The ring"
       level={2}
       fileName={`${model.cluster.value.id}-ring`}
-      caption={isNear ? near : moves.length > 0 ? ghosts : describeTracks(ring.n)}
+      caption={isNear ? near : wholeRing}
       columns={["node", "partitions", "share of the ring, %"]}
       rows={nodes.map(({ id }) => {
         const entry = shares.get(id);

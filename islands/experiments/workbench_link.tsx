@@ -19,7 +19,9 @@ export function WorkbenchLink(
     let isCurrent = true;
     linkQuestion({ ...stated.question, title: STATED_TITLE })
       .then((fragment) => isCurrent && setPacked({ text, fragment }));
-    return () => void (isCurrent = false);
+    return () => {
+      isCurrent = false;
+    };
   }, [text]);
   if (!stated) return null;
   const fragment = packed?.text === text ? packed.fragment : undefined;

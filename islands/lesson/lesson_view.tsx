@@ -66,6 +66,48 @@ export function LessonView({ lesson, isOwn, list, next, script, children }: Less
   const nextLink = next === null
     ? <Onward isInBugs={isInBugs} />
     : <a href={next.href}>Next: {next.title}</a>;
+  const renderStep = (): ComponentChildren => {
+    if (player !== null && stage === "watch") {
+      return (
+        <>
+          {!isBug && chosen.value !== null && (
+            <p class="small">Your prediction: {question.answers[chosen.value]}</p>
+          )}
+          <Narration player={player} />
+        </>
+      );
+    }
+    if (player === null || isOpen) {
+      return (
+        <>
+          {isBug && (
+            <p class="js-only">
+              <button
+                type="button"
+                class={stage === "ask" ? "" : "quiet"}
+                onClick={() => player?.watch()}
+              >
+                {stage === "ask" ? "Watch the run" : "Watch again"}
+              </button>
+            </p>
+          )}
+          <Question {...question} chosen={chosen.value} onChoose={answer} />
+          {isLate && <p class="small">You have seen the run, so this answer is not saved.</p>}
+          <Verdict verdict={isBug && chosen.value !== null && !isRight ? TRY_AGAIN : null} />
+          {isBug && <Hints hints={lesson.hints} seen={hints} />}
+          <details class="no-js-only">
+            <summary>The answer</summary>
+            <p>{question.answers[question.right]}. {lesson.explanation}</p>
+          </details>
+          {children}
+        </>
+      );
+    }
+    if (stage === "task" && lesson.task !== null) {
+      return <NowYou task={lesson.task} origin={origin} player={player} nextLink={nextLink} />;
+    }
+    return <Review lesson={lesson} player={player} chosen={chosen.value}>{nextLink}</Review>;
+  };
   return (
     <div class={`lesson is-${stage}`}>
       <div class="lesson-text">
@@ -75,47 +117,7 @@ export function LessonView({ lesson, isOwn, list, next, script, children }: Less
         </header>
         {(isOpen || stage === "watch") && <p class="lesson-intro">{lesson.intro}</p>}
         <div class="lesson-step" ref={step} tabIndex={-1}>
-          {player !== null && stage === "watch"
-            ? (
-              <>
-                {!isBug && chosen.value !== null && (
-                  <p class="small">Your prediction: {question.answers[chosen.value]}</p>
-                )}
-                <Narration player={player} />
-              </>
-            )
-            : player === null || isOpen
-            ? (
-              <>
-                {isBug && (
-                  <p class="js-only">
-                    <button
-                      type="button"
-                      class={stage === "ask" ? "" : "quiet"}
-                      onClick={() => player?.watch()}
-                    >
-                      {stage === "ask" ? "Watch the run" : "Watch again"}
-                    </button>
-                  </p>
-                )}
-                <Question {...question} chosen={chosen.value} onChoose={answer} />
-                {isLate && <p class="small">You have seen the run, so this answer is not saved.</p>}
-                <Verdict verdict={isBug && chosen.value !== null && !isRight ? TRY_AGAIN : null} />
-                {isBug && <Hints hints={lesson.hints} seen={hints} />}
-                <details class="no-js-only">
-                  <summary>The answer</summary>
-                  <p>{question.answers[question.right]}. {lesson.explanation}</p>
-                </details>
-                {children}
-              </>
-            )
-            : stage === "task" && lesson.task !== null
-            ? <NowYou task={lesson.task} origin={origin} player={player} nextLink={nextLink} />
-            : (
-              <Review lesson={lesson} player={player} chosen={chosen.value}>
-                {nextLink}
-              </Review>
-            )}
+          {renderStep()}
         </div>
       </div>
       <div class="lesson-run js-only">

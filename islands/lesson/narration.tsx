@@ -4,9 +4,16 @@ import type { LessonPlayer } from "./player.ts";
 
 export function Narration({ player }: { readonly player: LessonPlayer }) {
   const { machine } = player;
-  const [stops, index, isAtStop] = [player.stops.value, player.index.value, player.isAtStop.value];
+  const stops = player.stops.value;
+  const index = player.index.value;
+  const isAtStop = player.isAtStop.value;
   const isPlaying = machine.playing.value;
   const isRefused = machine.refusal.value !== null;
+  const playOrPause = isPlaying ? "Pause" : "Play";
+  const toggle = (): void => {
+    if (isAtStop) player.playTo(index);
+    else machine.playing.value = !isPlaying;
+  };
   return (
     <section class={`lesson-stop ${isAtStop ? "is-reached" : ""}`} aria-label="What happens">
       <p class="small">{stops.length > 0 && `Step ${index + 1} of ${stops.length}`}</p>
@@ -24,9 +31,9 @@ export function Narration({ player }: { readonly player: LessonPlayer }) {
         </button>
         <QuietButton
           class="lesson-motion"
-          onClick={() => isAtStop ? player.playTo(index) : machine.playing.value = !isPlaying}
+          onClick={toggle}
         >
-          {isAtStop ? "Replay" : isPlaying ? "Pause" : "Play"}
+          {isAtStop ? "Replay" : playOrPause}
         </QuietButton>
         <QuietButton onClick={() => player.back()}>Back</QuietButton>
       </div>

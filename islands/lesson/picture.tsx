@@ -79,29 +79,34 @@ export function Picture({ lesson, machine, run, acts }: PictureProps) {
     : "";
   const [firstHit] = run.scenario.faults.flatMap((fault) => "node" in fault ? [fault.node] : []);
   const layer = () => instant && name === "ranges" && <Ranges {...instant} />;
+  const renderPicture = () => {
+    if (Drawn !== null) {
+      return instant && <Drawn key={nodes} {...instant} hasPaperNames={hasPaperNames} />;
+    }
+    if (name === "gossip") {
+      return instant && (
+        <Gossip
+          {...instant}
+          subject={machine.node.value ?? firstHit ?? run.processes[1] ?? ""}
+          onSubject={(id) => machine.node.value = id}
+          acts={acts}
+        />
+      );
+    }
+    return (
+      <RunStage
+        machine={machine}
+        run={run}
+        acts={acts}
+        requests={instant && name === "quorums" ? quorumsOf(instant).requests : undefined}
+        layer={name === null ? "partitions" : layer}
+        hasBand={name === null || name === "ranges"}
+      />
+    );
+  };
   return (
     <div class={`lesson-picture ${Drawn === null ? "" : "is-drawing"}`} data-picture={name}>
-      {Drawn !== null
-        ? instant && <Drawn key={nodes} {...instant} hasPaperNames={hasPaperNames} />
-        : name === "gossip"
-        ? instant && (
-          <Gossip
-            {...instant}
-            subject={machine.node.value ?? firstHit ?? run.processes[1] ?? ""}
-            onSubject={(id) => machine.node.value = id}
-            acts={acts}
-          />
-        )
-        : (
-          <RunStage
-            machine={machine}
-            run={run}
-            acts={acts}
-            requests={instant && name === "quorums" ? quorumsOf(instant).requests : undefined}
-            layer={name === null ? "partitions" : layer}
-            hasBand={name === null || name === "ranges"}
-          />
-        )}
+      {renderPicture()}
       {Drawn === null && name !== "gossip" && <KeyChoice machine={machine} />}
       {instant && name === "quorums" && <Quorums {...instant} />}
       {instant && name === "ranges" && <p>{describeMoves(instant)}</p>}

@@ -92,7 +92,8 @@ export class LessonPlayer {
    * lesson's end.
    */
   forward(): boolean {
-    const [stage, index] = [this.stage.value, this.index.value];
+    const stage = this.stage.value;
+    const index = this.index.value;
     if (stage === "task" || (stage === "review" && this.lesson.task === null)) return false;
     if (stage === "ask") this.watch();
     else if (stage === "review") this.enter("task");

@@ -176,7 +176,8 @@ export function questionOf(
     const text = values[name] ?? "";
     const isOptional = name === "read" || name === "write";
     if (text === "" && isOptional) continue;
-    const value = text === "" ? NaN : unit === "ms" ? durationMs(text) : Number(text);
+    const parse = unit === "ms" ? durationMs : Number;
+    const value = text === "" ? NaN : parse(text);
     const isWithin = value >= input.least && value <= input.most;
     if (isWithin && (!input.isWhole || Number.isInteger(value))) numbers[name] = value;
     else {
@@ -346,7 +347,9 @@ export function verdictOf({ quorums, suggested }: PbsAnswer, target: Target): st
 /** Formats a share such as "99.95%", with enough digits to tell 99.9% from 99.99%. */
 export function percent(share: number): string {
   if (share >= 1) return "100%";
-  const digits = share > 0.999 ? 3 : share > 0.99 ? 2 : 1;
+  let digits = 1;
+  if (share > 0.99) digits = 2;
+  if (share > 0.999) digits = 3;
   // A share below 1 is never rounded up to 100%, which would hide the chance of a stale read.
   const rounded = Math.min(100 * share, 100 - 10 ** -digits);
   return `${Number(rounded.toFixed(digits))}%`;

@@ -67,7 +67,8 @@ function stalenessPlot(
   return plotViews({ plots: [spec] }, drawn(curves), overlay, WIDTH);
 }
 
-function latencyPlot({ detail, detail: { r, w, reads, writes } }: PbsAnswer): PlotView[] {
+function latencyPlot({ detail }: PbsAnswer): PlotView[] {
+  const { r, w, reads, writes } = detail;
   const spec: PlotSpec = {
     name: `pbs-latency-r${r}-w${w}`,
     title: `Latency with ${nameOf(detail)}`,

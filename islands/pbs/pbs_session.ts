@@ -78,7 +78,8 @@ export class PbsSession {
     const asked = questionOf(values);
     this.refining.value = "question" in asked;
     if ("errors" in asked) return;
-    const run = this.run = new AbortController();
+    const run = new AbortController();
+    this.run = run;
     this.failure.value = null;
     const { question } = asked;
     const { chosen } = this;
@@ -121,7 +122,8 @@ export class PbsSession {
     if (this.tally === null || "errors" in asked) return;
     const { target } = asked.question;
     const answer = answerOf(this.tally, target, this.chosen.value);
-    const { calls, close } = this.drawing ??= connect(this.workers.services());
+    this.drawing ??= connect(this.workers.services());
+    const { calls, close } = this.drawing;
     const plots = await calls.draw(answer, target, this.simulated).catch((error) => {
       close();
       this.drawing = null;
@@ -138,7 +140,8 @@ export class PbsSession {
     if ("errors" in asked || detail === undefined) return;
     const { n, latency } = asked.question;
     this.endCheck();
-    const { signal } = this.checking = new AbortController();
+    this.checking = new AbortController();
+    const { signal } = this.checking;
     const { calls, close } = connect<typeof PBS_SERVICES>(this.workers.services(), signal);
     this.progress.value = 0;
     try {
@@ -154,7 +157,8 @@ export class PbsSession {
 
   endCheck(): void {
     this.checking.abort();
-    this.progress.value = this.simulated = null;
+    this.simulated = null;
+    this.progress.value = null;
   }
 }
 

@@ -48,14 +48,16 @@ function winnerFirst(mode: VersionMode, [a, b]: Pair): Pair | null {
 export function verdictOf({ clocks, pair }: PairProps): string {
   const ordered = winnerFirst(clocks.mode, pair);
   const [a, b] = ordered ?? pair;
-  const [one, other] = [chipName(a.chip), chipName(b.chip)];
+  const one = chipName(a.chip);
+  const other = chipName(b.chip);
   if (ordered !== null) {
     const reason = clocks.mode === "lww"
       ? "its time is later"
       : `it includes that write, ${clocks.write(b.version.dot)}`;
     return `${one.charAt(0).toUpperCase()}${one.slice(1)} replaces ${other}: ${reason}.`;
   }
-  const [lackedByA, lackedByB] = [lackedBy(a, b), lackedBy(b, a)];
+  const lackedByA = lackedBy(a, b);
+  const lackedByB = lackedBy(b, a);
   return lackedByA === undefined || lackedByB === undefined
     ? "Neither replaces the other: their clocks do not tell them apart, so both are kept."
     : `Neither replaces the other: ${one} lacks the write ${clocks.write(lackedByA)}, and ` +

@@ -49,13 +49,7 @@ export function beliefsOf({ nodes }: Frame, subject: string): Belief[] {
     { id, beliefs: { up, phi, heartbeat } },
   ) => ({
     id,
-    verdict: id === subject
-      ? null
-      : up[of] === NO_BELIEF
-      ? "unknown"
-      : up[of] === 1
-      ? "up"
-      : "down",
+    verdict: id === subject ? null : verdictOf(up[of]),
     heartbeat: heartbeat[of] ?? 0,
     isLatest: heartbeat[of] === latest,
     phi: phi[of] ?? NaN,
@@ -162,12 +156,7 @@ function Opinion(props: Belief & { readonly layout: Layout; readonly limit: numb
     const { x, y } = at(layout.turnOf(id), RING_RADIUS + outwards * scale);
     return `translate(${x} ${y}) scale(${scale})`;
   };
-  // A node also marks a peer as down when its calls to it fail, however low phi is.
-  const [cause, more] = phi >= limit
-    ? ["silent", `phi > ${limit}`]
-    : verdict === "down"
-    ? ["call", "failed"]
-    : ["phi", phi.toFixed(1)];
+  const [cause, more] = causeLinesOf(props, limit);
   return (
     <g class={`belief is-${verdict ?? "none"}`} data-node={id}>
       {isLatest && <circle class="belief-latest" transform={place(0)} r={NODE_RADIUS_MAX} />}
@@ -194,4 +183,17 @@ function Opinion(props: Belief & { readonly layout: Layout; readonly limit: numb
       )}
     </g>
   );
+}
+
+function verdictOf(up: number | undefined): keyof typeof ANSWERS {
+  if (up === NO_BELIEF) return "unknown";
+  return up === 1 ? "up" : "down";
+}
+
+/** Returns the two lines of text that give the reason for a node's belief. */
+function causeLinesOf({ verdict, phi }: Belief, limit: number): [string, string] {
+  if (phi >= limit) return ["silent", `phi > ${limit}`];
+  // A node also marks a peer as down when its calls to it fail, however low phi is.
+  if (verdict === "down") return ["call", "failed"];
+  return ["phi", phi.toFixed(1)];
 }

@@ -50,7 +50,8 @@ export function placements({ run, frame }: Instant, added: number) {
   const old = ids.length > 1 && (added > 0 || ids.length > nodes.length) ? ids.slice(0, -1) : ids;
   const ringOf = (members: readonly string[]) =>
     ringOfTokens(state.tokens.filter(({ owner }) => members.includes(owner)));
-  const [before, ring] = [ringOf(old), ringOf(ids)];
+  const before = ringOf(old);
+  const ring = ringOf(ids);
   const keys = sampleKeys().map((key) => ({
     hash: hashOf(key),
     turn: turnOf(positionOf(key)),
@@ -96,7 +97,7 @@ export function Hashing(instant: Instant) {
           </p>
           <Drawing
             words={words("mod")}
-            height={90 + ROW_HEIGHT * Math.max(...columns.map(({ length }) => length))}
+            height={90 + ROW_HEIGHT * Math.max(...columns.map((column) => column.length))}
           >
             {ids.map((id, i) => {
               const x = (i + 0.5) * WIDTH / ids.length;

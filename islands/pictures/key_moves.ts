@@ -55,10 +55,13 @@ export function keyMovesOf(run: RunView, at: number, keys: readonly string[], n:
       done.findLast(({ member }) => member === id)?.isJoin ??
         replication.firstRing.members.some((member) => member.id === id)
     );
-  const [old, members] = [membersAfter(changes.slice(0, -1)), membersAfter(changes)];
+  const old = membersAfter(changes.slice(0, -1));
+  const members = membersAfter(changes);
   const ringOf = (ids: readonly string[]) =>
     ringOfTokens(everyToken.filter(({ owner }) => ids.includes(owner)), n);
-  const [oldRing, ring, change] = [ringOf(old), ringOf(members), changes.at(-1)];
+  const oldRing = ringOf(old);
+  const ring = ringOf(members);
+  const change = changes.at(-1);
   const written = keys.filter((key) =>
     storedIndexOf(key, run.scenario.stored) >= 0 ||
     replication.versions.some((each) => each.key === key && each.at < (change?.at ?? 0))

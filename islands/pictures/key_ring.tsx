@@ -114,7 +114,8 @@ export function KeyRing(props: KeyRingProps) {
         );
         const hasMoved = move !== undefined && hasArrived(move, props);
         const node = hasMoved ? move.to : move?.from ?? ring.primariesOfKey(key)[0] ?? "";
-        const fill = hasMoved ? "filled" : copy && hasArrived(copy, props) ? "tinted" : "plain";
+        const otherFill = copy && hasArrived(copy, props) ? "tinted" : "plain";
+        const fill = hasMoved ? "filled" : otherFill;
         const place = pointAt(turnOfKey(key), RADIUS.keys, CENTRE);
         return <Key key={key} {...place} name={key} mark={ids.indexOf(node)} fill={fill} />;
       })}

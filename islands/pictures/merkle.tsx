@@ -71,7 +71,7 @@ export function ComparedTree(props: TreeProps) {
         {rows.map((row, level) =>
           // The edges of a row overlap where they start, so the expanded branch is drawn last, on
           // top.
-          row.toSorted((a, b) => Number(a.isOpen) - Number(b.isOpen)).map((branch) => (
+          withOpenLast(row).map((branch) => (
             <TreeNode
               key={`${level} ${branch.id}`}
               branch={branch}
@@ -107,6 +107,10 @@ function Legend({ isCompared }: { readonly isCompared: boolean }) {
       )}
     </>
   );
+}
+
+function withOpenLast(row: readonly Placed[]): Placed[] {
+  return [...row.filter(({ isOpen }) => !isOpen), ...row.filter(({ isOpen }) => isOpen)];
 }
 
 function signOf(side: number): number {
@@ -146,10 +150,12 @@ interface NodeProps {
 function TreeNode({ branch, parent, level }: NodeProps) {
   const { id, x, y, width, hashes, isEqual, isOpen, verdict, keyCount } = branch;
   const isKey = typeof id === "string";
-  const sign = verdict === "ahead" ? "?" : isEqual ? "=" : "≠";
+  const relation = isEqual ? "=" : "≠";
+  const sign = verdict === "ahead" ? "?" : relation;
   const short = hashes.map((hash) => hash.slice(0, 4));
   const hasHashes = width >= BOX.width && verdict !== "ahead";
-  const label = isKey ? shorten(id, 7) : hasHashes ? short.join(` ${sign} `) : sign;
+  const branchLabel = hasHashes ? short.join(` ${sign} `) : sign;
+  const label = isKey ? shorten(id, 7) : branchLabel;
   const differs = verdict === "idle" && !isEqual;
   return (
     <g class={`tree-node is-${verdict} ${differs ? "is-different" : ""}`}>
@@ -175,7 +181,8 @@ function TreeNode({ branch, parent, level }: NodeProps) {
  * to the child.
  */
 function edgeOf(parent: Placed, child: Placed, level: number): string {
-  const [top, bottom] = [parent.y + BOX.height / 2, child.y - BOX.height / 2];
+  const top = parent.y + BOX.height / 2;
+  const bottom = child.y - BOX.height / 2;
   const fork = level === 1 ? top : top + TRIANGLE_HEIGHT;
   return `M${parent.x} ${top}V${fork}L${child.x} ${bottom}`;
 }
@@ -264,7 +271,8 @@ function Crossing(props: TreeProps & { readonly y: number }) {
   }
   const sign = signOf(pair.indexOf(last.to));
   const reach = OWNER_X - 104;
-  const [from, to] = [{ x: CENTRE - sign * reach, y }, { x: CENTRE + sign * reach, y }];
+  const from = { x: CENTRE - sign * reach, y };
+  const to = { x: CENTRE + sign * reach, y };
   const share = (frame.at - last.sentAt) / (last.endedAt - last.sentAt);
   const x = share < 1 ? CENTRE + sign * (reach - 20) * (2 * share - 1) : CENTRE;
   const isLost = last.lost !== null && frame.at >= last.endedAt;

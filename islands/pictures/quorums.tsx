@@ -37,20 +37,18 @@ export function quorumsOf(instant: Instant) {
   const first = isAcknowledged
     ? `${name} was acknowledged by ${listed(written)}.`
     : `${name} is not acknowledged, and is on ${listed(written) || "no node"}.`;
-  const second = get?.outcome !== "ok"
-    ? get === undefined ? "" : " The read failed."
-    : ` The read was answered by ${listed(read)}, and returned ${
-      listed(get.values.map((value) => `“${value}”`)) || "nothing"
-    }. ${
-      !isAcknowledged
-        ? ""
-        : shared === ""
-        ? "The sets do not overlap."
-        : `The sets overlap in ${shared}.`
-    }`;
+  const describeRead = (): string => {
+    if (get === undefined) return "";
+    if (get.outcome !== "ok") return " The read failed.";
+    const values = listed(get.values.map((value) => `“${value}”`)) || "nothing";
+    const answered = ` The read was answered by ${listed(read)}, and returned ${values}.`;
+    if (!isAcknowledged) return answered;
+    if (shared === "") return `${answered} The sets do not overlap.`;
+    return `${answered} The sets overlap in ${shared}.`;
+  };
   const latest = gets.at(-1);
   const requests = [write.id, ...latest === undefined ? [] : [latest.id]];
-  return { written, read, requests, words: (first + second).trim() };
+  return { written, read, requests, words: (first + describeRead()).trim() };
 }
 
 /**
@@ -63,7 +61,7 @@ export function Quorums(instant: Instant) {
     <>
       <p>{quorumsOf(instant).words}</p>
       {
-        /* Sloppy quorums get no sliders, because R + W > N guarantees no overlap if stand-ins
+        /* Sloppy quorums get no sliders, because R + W > N does not ensure an overlap if stand-ins
          count. */
       }
       {!sloppy && <Sizes n={Math.min(n, N_MAX)} r={r} w={w} />}
@@ -74,7 +72,8 @@ export function Quorums(instant: Instant) {
 function Sizes(first: { readonly n: number; readonly r: number; readonly w: number }) {
   const sizes = useSignal(first);
   const { n } = sizes.value;
-  const [r, w] = [Math.min(n, sizes.value.r), Math.min(n, sizes.value.w)];
+  const r = Math.min(n, sizes.value.r);
+  const w = Math.min(n, sizes.value.w);
   const knob = (name: "n" | "r" | "w", value: number, max: number) => (
     <Knob
       label={name.toUpperCase()}

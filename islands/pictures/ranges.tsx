@@ -17,10 +17,8 @@ export function movesOf({ run, frame, item }: Instant) {
   const ring = new Ring(frame.ring.state, frame.ring.n);
   const first = new Ring(run.replication.firstRing, ring.n);
   return Array.from(ring.ranges, (range) => {
-    const [was, planned] = [
-      first.primaries(first.rangeAt(ring.range(range).start)),
-      ring.planned(range),
-    ];
+    const was = first.primaries(first.rangeAt(ring.range(range).start));
+    const planned = ring.planned(range);
     const to = planned.find((id) => !was.includes(id));
     return {
       ...spanOf(ring, range),

@@ -24,7 +24,8 @@ export function RunBar({ machine, run, view, item, hasSpeed }: RunBarProps) {
     const instants = runs.flatMap((each) => instantsIn(view, each, item));
     return stepsBetween(0, run.shownUntil, instants.concat(marks.map(({ at }) => at)));
   }, [marks, other]);
-  const [at, isPlaying] = [machine.at.value, machine.playing.value];
+  const at = machine.at.value;
+  const isPlaying = machine.playing.value;
   const toggle = () => {
     // After the last step there is nothing left to see, so Play restarts from the beginning.
     const isOver = at >= (steps.at(-2) ?? 0) && machine.haltAt === Infinity;

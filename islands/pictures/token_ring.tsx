@@ -75,10 +75,8 @@ export function TokenRing({ ring, ids, radius, down = [], top = 0, discs }: Toke
         {ids.map((id, i) => <path key={id} fill={ownerFill(i)} d={arcs(id).join("")} />)}
       </g>
       {drawn.map(({ position, owner }) => {
-        const [token, disc] = [
-          pointAt(turnOf(position) - top, radius, CENTRE),
-          places.get(position),
-        ];
+        const token = pointAt(turnOf(position) - top, radius, CENTRE);
+        const disc = places.get(position);
         return (
           <g key={position} class={`picture-token ${ownerClass(ids.indexOf(owner))}`}>
             <line x1={token.x} y1={token.y} x2={disc?.x} y2={disc?.y} />

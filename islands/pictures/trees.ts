@@ -295,11 +295,8 @@ function describeEqual(run: RunView, { at }: Frame, { key, since }: Trees): stri
   const byHint = run.marks.some((mark) => mark.kind === "handoff" && isRecent(mark));
   const byRead = run.replication.readRepairs.some(isRecent);
   if (!byHint && !byRead) return "Equal roots mean equal data.";
-  const repairs = byHint && byRead
-    ? "A hint and a read repair"
-    : byHint
-    ? "A hint"
-    : "A read repair";
+  const single = byHint ? "A hint" : "A read repair";
+  const repairs = byHint && byRead ? "A hint and a read repair" : single;
   return `${repairs} came first, so the trees have nothing to find.`;
 }
 

@@ -57,12 +57,14 @@ function boxesOf(versions: readonly DrawnVersion[]) {
   const rows = span(0, versions.length).map((row) => versions.filter((_, i) => numbers[i] === row));
   return versions.map((version, i) => {
     const row = rows[numbers[i] ?? 0] ?? [];
-    const [place, isStacked] = [row.indexOf(version), row.length > 2];
+    const place = row.indexOf(version);
+    const isStacked = row.length > 2;
     const above = rows.slice(0, numbers[i]).reduce(
-      (sum, { length }) => sum + Math.ceil(length / 2),
+      (sum, each) => sum + Math.ceil(each.length / 2),
       0,
     );
-    const side = row.length === 1 ? 0 : place % 2 === 0 ? -1 : 1;
+    const leftOrRight = place % 2 === 0 ? -1 : 1;
+    const side = row.length === 1 ? 0 : leftOrRight;
     const gap = isStacked ? 16 : 4;
     const width = side === 0 ? 270 : CENTRE - gap - 4;
     const x = CENTRE + side * (gap + width / 2);
@@ -114,7 +116,8 @@ export function VersionGraph({ item, versions, picked, onPick }: GraphProps) {
 
 function Box(box: ReturnType<typeof boxesOf>[number]) {
   const { chip, coordinator, clock, fate, heir, x, y, width } = box;
-  const [left, middle] = [x - width / 2, x + CHIP_ROOM / 2];
+  const left = x - width / 2;
+  const middle = x + CHIP_ROOM / 2;
   const fitted = (text: string, letter: number) =>
     shorten(text, Math.floor((width - CHIP_ROOM) / letter));
   const end = fate === "replaced" && heir !== undefined ? `replaced by ${heir.mark || "✕"}` : fate;

@@ -55,6 +55,11 @@ export function versionsOf(instant: Instant, most: number = VERSIONS_MAX): Drawn
     );
     const isOpen = (operation?.endedAt ?? 0) > frame.at;
     const heir = all.find((other) => replaces(run.scenario.config.mode, other.version, made));
+    const fateOf = (): string => {
+      if (holders.length > 0) return `on ${holders.map(({ node }) => node).toSorted().join(", ")}`;
+      if (isLost) return "lost";
+      return isOpen || heir === undefined ? "on no node" : "replaced";
+    };
     return {
       write,
       chip: scenes.chipOf(write),
@@ -62,13 +67,7 @@ export function versionsOf(instant: Instant, most: number = VERSIONS_MAX): Drawn
       version,
       coordinator,
       clock: scenes.clocks.of(version),
-      fate: holders.length > 0
-        ? `on ${holders.map(({ node }) => node).toSorted().join(", ")}`
-        : isLost
-        ? "lost"
-        : isOpen || heir === undefined
-        ? "on no node"
-        : "replaced",
+      fate: fateOf(),
       parents: seen.filter((j) => !seen.some((other) => pasts[other]?.has(j))),
     };
   });
@@ -87,12 +86,14 @@ export function describeGraph(instant: Instant, versions: readonly DrawnVersion[
   );
   const heldCount = new Set(undrawn.map(({ dot }) => `${dot}`)).size;
   const notation = describeNotation(scenario.config.mode, versions.map(({ clock }) => clock));
-  const hidden = heldCount > 0
-    ? ` Not drawn: ${plural(heldCount, "version")} that nodes hold. The tab Keys has all.`
-    : made.length > versions.length
-    ? ` Not drawn: ${plural(made.length - versions.length, "older version")}.`
-    : "";
-  return `Arrow: the next writer had read it. ${notation}${hidden}`;
+  const legend = `Arrow: the next writer had read it. ${notation}`;
+  if (heldCount > 0) {
+    return `${legend} Not drawn: ${
+      plural(heldCount, "version")
+    } that nodes hold. The tab Keys has all.`;
+  }
+  const olderCount = made.length - versions.length;
+  return olderCount > 0 ? `${legend} Not drawn: ${plural(olderCount, "older version")}.` : legend;
 }
 
 interface VersionsProps extends Instant {

@@ -63,7 +63,8 @@ export function WalkArrow({ name, start, end, radii }: WalkArrowProps) {
   ];
   const [, , radius] = radii;
   const to = pointAt(end, radius, CENTRE);
-  const arc = `A${radius} ${radius} 0 ${Number(end - start > 0.5)} 1 ${to.x} ${to.y}`;
+  const largeArc = end - start > 0.5 ? 1 : 0;
+  const arc = `A${radius} ${radius} 0 ${largeArc} 1 ${to.x} ${to.y}`;
   return (
     <g key={name} class="picture-walk">
       <Arrow
@@ -91,7 +92,8 @@ export function Walk({ run, frame, item }: Instant) {
   const n = useSignal(Math.min(frame.ring.n, ids.length));
   const down = useSignal(frame.nodes.filter(({ state }) => state !== "up").map(({ id }) => id));
   const steps = walkOf(state, key.value, n.value, down.value);
-  const [start, end] = [turnOf(positionOf(key.value)), steps.at(-1)?.turn ?? 0];
+  const start = turnOf(positionOf(key.value));
+  const end = steps.at(-1)?.turn ?? 0;
   const copies = frame.keys.find((each) => each.key === key.value)?.copies ?? [];
   const toggle = (id: string) =>
     down.value = ids.filter((each) => down.value.includes(each) !== (each === id));

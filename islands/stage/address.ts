@@ -57,7 +57,8 @@ export class Address {
    * out.
    */
   private get query(): string {
-    const [view, isOpen] = [this.stage.view.peek(), this.isDrawerOpen.peek()];
+    const view = this.stage.view.peek();
+    const isOpen = this.isDrawerOpen.peek();
     const parts = [
       queryOf(this.stage.plot.peek()).slice(1),
       view === FIRST_VIEW ? "" : `view=${view}`,
@@ -112,7 +113,8 @@ export class Address {
     }
     if (present() === this.shown) return;
     this.shown = present();
-    const { stage, stage: { machine } } = this;
+    const { stage } = this;
+    const { machine } = stage;
     const given = new URLSearchParams(location.search);
     this.isDrawerOpen.value = (given.get("drawer") ?? `${this.hasDrawerOpen}`) === "true";
     const id = given.get("example");

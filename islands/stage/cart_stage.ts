@@ -110,7 +110,8 @@ export class CartStage {
    */
   playExample(): void {
     const plot = readPlot(VIEWS[this.view.value].plot);
-    this.previous.value = this.machine.node.value = null;
+    this.machine.node.value = null;
+    this.previous.value = null;
     this.open(plot, EXAMPLE_US);
     // The old frame is cleared, so that it is not drawn with the new run's captions.
     this.machine.frames.main.value = null;
@@ -177,11 +178,9 @@ export class CartStage {
     const { members, running } = this.staging.value.at((acts.at(-1)?.atMs ?? 0) + REST_MS);
     // Starting again also solves Sloppy: a fresh script has no faults, so its split turns Sloppy
     // off.
-    const first = running.length < members.length
-      ? "Start again. "
-      : sloppy && !this.mayTurnSloppyOff
-      ? "Turn Sloppy off. "
-      : "";
+    let first = "";
+    if (running.length < members.length) first = "Start again. ";
+    else if (sloppy && !this.mayTurnSloppyOff) first = "Turn Sloppy off. ";
     return n === 1 ? `${first}Raise N. ` : first;
   }
 
@@ -282,7 +281,8 @@ export class CartStage {
     batch(() => {
       this.plot.value = plot;
       this.picked.value = [];
-      this.notice.value = this.left = null;
+      this.left = null;
+      this.notice.value = null;
       machine.playing.value = false;
       machine.open(this.staging.value.scenario, { ...UNCHANGED, at });
       machine.key.value = CART;
@@ -296,12 +296,9 @@ export class CartStage {
       this.setPace(run);
       this.playTo(this.isStill ? this.rest : Math.max(this.rest, ...ends));
     } else {
-      const firsts = Map.groupBy(run.marks, ({ kind }) => kind).values().map(([first]) =>
-        first?.at
-      );
-      const stops = [...firsts].filter((at) => at !== undefined).filter((at) =>
-        at < run.shownUntil
-      );
+      const marksByKind = [...Map.groupBy(run.marks, ({ kind }) => kind).values()];
+      const firsts = marksByKind.flatMap(([first]) => first?.at ?? []);
+      const stops = firsts.filter((at) => at < run.shownUntil);
       machine.pace.value = paceOf(run, [...stops, run.shownUntil], OTHER_RUN_MS);
     }
     for (const act of this.waiting.splice(0)) act();
@@ -314,7 +311,8 @@ export class CartStage {
   /** Replays only the requests that the open explanation mentions. */
   private replay(): void {
     const { machine } = this;
-    const [asked, run] = [machine.why.value, machine.main.value];
+    const asked = machine.why.value;
+    const run = machine.main.value;
     const ids = asked?.explanation?.operations ?? [];
     const first = run?.operations[(ids[0] ?? 0) - 1];
     if (!asked || !run || first === undefined || this.isStill) return;

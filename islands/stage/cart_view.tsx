@@ -55,7 +55,9 @@ export function CartView({ stage, run, isOpen, onToggle, head, onward, examples 
       </figure>
       <div
         class="cart-people"
-        onClickCapture={({ target }) => !isExplaining && (asker.current = target as Element)}
+        onClickCapture={({ target }) => {
+          if (!isExplaining) asker.current = target as Element;
+        }}
       >
         {problem !== null && (
           <p key={problem} ref={reveal} class="problem" role="alert">{problem}</p>

@@ -14,7 +14,10 @@ import { Caption, type ViewProps } from "./view_parts.tsx";
 function subjectOf({ stage, run, frame }: ViewProps): string {
   const hit = run.scenario.faults.filter(({ atMs }) => atMs * 1_000 <= frame.at)
     .toSorted((a, b) => a.atMs - b.atMs)
-    .map((fault) => "node" in fault ? fault.node : "groups" in fault ? fault.groups[1]?.[0] : null);
+    .map((fault) => {
+      if ("node" in fault) return fault.node;
+      return "groups" in fault ? fault.groups[1]?.[0] : null;
+    });
   const present = frame.nodes.filter(({ state }) => state !== "spare" && state !== "gone")
     .map(({ id }) => id);
   return [...present.slice(0, 3), ...hit, stage.machine.node.value].findLast((id) =>

@@ -60,7 +60,7 @@ function useMoves({ run, frame, item }: Instant): Moves | null {
   return useMemo(() => {
     if (!hasKeyRing(run)) return null;
     const keys = followedKeys(run);
-    const short = keys.filter(({ length }) => length <= NAME_MAX);
+    const short = keys.filter((key) => key.length <= NAME_MAX);
     const named = [item, ...spacedKeys(item, short.length > 0 ? short : keys)];
     const of = (n: number) => keyMovesOf(run, frame.at, keys, n);
     return { keys, named, first: of(1), all: of(run.scenario.config.n) };
@@ -120,23 +120,23 @@ function describeChange({ first: { change, moves }, all }: Moves, instant: Insta
   const { member, isJoin } = change;
   const others = listed([...new Set(moves.map(({ from, to }) => isJoin ? from : to))].toSorted());
   const keys = `the ${plural(moves.length, "key")} just before it`;
-  // With N > 1, the text does not say "takes from": the neighbour holds copies before and after the
-  // change.
-  const what = moves.length === 0
-    ? "none of these keys lies just before it"
-    : all.ring.n > 1
-    ? `${keys} ${moves.length > 1 ? "get" : "gets"} ${isJoin ? member : others} as first owner`
-    : isJoin
-    ? `takes ${keys} from ${others}`
-    : `gives ${keys} to ${others}`;
+  const describeEffect = (): string => {
+    if (moves.length === 0) return "none of these keys lies just before it";
+    // With N > 1, the text does not say "takes from": the neighbour holds copies before and after the
+    // change.
+    if (all.ring.n > 1) {
+      return `${keys} ${moves.length > 1 ? "get" : "gets"} ${
+        isJoin ? member : others
+      } as first owner`;
+    }
+    return isJoin ? `takes ${keys} from ${others}` : `gives ${keys} to ${others}`;
+  };
+  const summary = `${member} ${isJoin ? "joins" : "leaves"}, and ${describeEffect()}.`;
   const missing = all.moves.filter((move) => !hasArrived(move, instant));
   const lost = missing.filter(({ key }) => !isHeld(key, instant)).length;
-  const rest = lost > 0
-    ? ` But ${plural(lost, "key")} cannot move: all copies are lost.`
-    : missing.length > 0
-    ? ` Copies that have not arrived: ${missing.length} of ${all.moves.length}.`
-    : "";
-  return `${member} ${isJoin ? "joins" : "leaves"}, and ${what}.${rest}`;
+  if (lost > 0) return `${summary} But ${plural(lost, "key")} cannot move: all copies are lost.`;
+  if (missing.length === 0) return summary;
+  return `${summary} Copies that have not arrived: ${missing.length} of ${all.moves.length}.`;
 }
 
 /**
@@ -144,7 +144,8 @@ function describeChange({ first: { change, moves }, all }: Moves, instant: Insta
  * copies have moved.
  */
 function describeOwners(key: string, planned: Ring, present: Ring): string {
-  const [is, will] = [present.primariesOfKey(key), planned.primariesOfKey(key)];
+  const is = present.primariesOfKey(key);
+  const will = planned.primariesOfKey(key);
   const owners = will.every((id) => is.includes(id))
     ? `belongs to ${listed(will)}`
     : `is to go to ${listed(will)}, and so far belongs to ${listed(is)}`;

@@ -33,11 +33,9 @@ export function Knobs({ stage, hasDrawer }: KnobProps & { readonly hasDrawer: bo
   const isAlone = useComputed(() => stage.staging.value.at(now()).members.length < 2).value;
   const { tokens, sloppy, stock, stored } = stage.plot.value.knobs;
   const view = stage.view.value;
-  const [isQuorums, isHashing, isTrees] = [
-    view === "quorums",
-    view === "hashing",
-    view === "anti-entropy",
-  ];
+  const isQuorums = view === "quorums";
+  const isHashing = view === "hashing";
+  const isTrees = view === "anti-entropy";
   // The gossip view offers a join only during a split. Otherwise all nodes hear of it at once,
   // without gossip.
   const hasJoin = isHashing || hasDrawer || (view === "gossip" && isSplit);

@@ -150,16 +150,17 @@ export function readPlot(query: string): Plot {
 
 function readAct(text: string): Act {
   const [, atMs = "", kind = "", of = ""] = /^(\d+)\.(\w+)(?:\.(\w+))?$/.exec(text) ?? [];
-  const isIn = (list: readonly string[], word: string) => list.includes(word);
-  const isKnown = isIn(OF_SHOPPERS, kind)
-    ? isIn(SHOPPERS, of)
-    : of === ""
-    ? isIn(OTHERS, kind)
-    : isIn(OF_NODES, kind) && /^[ns]\d\d?$/.test(of);
-  if (!isKnown || Number(atMs) > AT_MS_MAX) {
+  if (!isKnownAct(kind, of) || Number(atMs) > AT_MS_MAX) {
     throw wrong("each act", `like 200.add.Ann or 900.crash.n2, by ${AT_MS_MAX} ms`, text);
   }
   return { atMs: Number(atMs), kind: kind as Act["kind"], of };
+}
+
+function isKnownAct(kind: string, of: string): boolean {
+  const isIn = (list: readonly string[], word: string): boolean => list.includes(word);
+  if (isIn(OF_SHOPPERS, kind)) return isIn(SHOPPERS, of);
+  if (of === "") return isIn(OTHERS, kind);
+  return isIn(OF_NODES, kind) && /^[ns]\d\d?$/.test(of);
 }
 
 export function wrong(name: string, allowed: string, text: string): PlotError {

@@ -58,17 +58,15 @@ function LastRequest({ stage, run, client }: ShopperProps & { readonly client: n
   }
   const { id, kind, outcome, returned } = request;
   const chips = (kind !== "get" ? [id] : returned).map((write) => scenes.chipOf(write));
-  const word = outcome !== "ok"
-    ? `${kind === "get" ? "read" : "write"} failed`
-    : trouble?.kind === "lost"
-    ? "write lost"
-    : trouble?.kind === "stale"
-    ? "stale read"
-    : chips.length > 1
-    ? `read ${chips.length} carts`
-    : kind !== "get"
-    ? "wrote"
-    : `read${chips.length === 0 ? " nothing" : ""}`;
+  const describeResult = (): string => {
+    if (outcome !== "ok") return kind === "get" ? "read failed" : "write failed";
+    if (trouble?.kind === "lost") return "write lost";
+    if (trouble?.kind === "stale") return "stale read";
+    if (chips.length > 1) return `read ${chips.length} carts`;
+    if (kind !== "get") return "wrote";
+    return chips.length === 0 ? "read nothing" : "read";
+  };
+  const word = describeResult();
   return (
     <div class="shopper-cart">
       <p class={`shopper-result ${trouble === null ? "" : "is-trouble"}`}>

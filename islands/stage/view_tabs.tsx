@@ -74,8 +74,10 @@ export function ViewPanel(props: RunViewProps) {
 function AtInstant(
   { Part, ...props }: RunViewProps & { readonly Part: Part; readonly side: Side },
 ) {
-  const { stage, stage: { machine }, run, side } = props;
-  const [frame, key] = [machine.frames[side].value, machine.shownKey.value];
+  const { stage, run, side } = props;
+  const { machine } = stage;
+  const frame = machine.frames[side].value;
+  const key = machine.shownKey.value;
   const story = useMemo(() => storyOf(run, key, stage.happenings), [run, key]);
   if (frame === null) return <div class="stage-frame" />;
   const news = story.findLast(({ at }) => at <= frame.at)?.text ?? "";

@@ -60,7 +60,8 @@ export class FrameLoader {
   }
 
   private async load(side: Side, at: number, key: string | null): Promise<void> {
-    const asked = this.asked[side] = { at, key, isOpen: true };
+    const asked: Question = { at, key, isOpen: true };
+    this.asked[side] = asked;
     const view = await this.worker.frame(side, at, key);
     const show = (): void => {
       if (view === null || this.asked[side] !== asked) return;

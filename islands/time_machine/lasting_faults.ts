@@ -53,7 +53,8 @@ export class LastingFaults {
       isOf(node, fault) && ["remove", "replace"].includes(fault.kind) && fault.atMs <= this.atMs
     );
     if (isRemoved || !this.ids.includes(node)) return [];
-    const [isDown, isPaused] = [has(isOutage), has(({ kind }) => kind === "pause")];
+    const isDown = has(isOutage);
+    const isPaused = has(({ kind }) => kind === "pause");
     const { members } = this;
     const mayGo = members.filter((id) => id !== node).length >= n &&
       (members.includes(node) || isDown);

@@ -83,8 +83,8 @@ export function columnsOf(
     columns.from[i] = indexes.get(message.from) ?? 0;
     columns.to[i] = indexes.get(message.to) ?? 0;
     columns.kind[i] = MESSAGE_KINDS.indexOf(kindOf(message));
-    columns.isReply[i] = Number(isReply(message));
-    columns.isLost[i] = Number(message.lost !== null);
+    columns.isReply[i] = isReply(message) ? 1 : 0;
+    columns.isLost[i] = message.lost === null ? 0 : 1;
     columns.latestEnd[i] = latest;
   }
   return columns;

@@ -138,7 +138,10 @@ function shortened(spans: readonly Span[], budgetMs: number): readonly Span[] {
     return spans.map((span) => ({ ...span, ms: span.ms * Math.min(1, budgetMs / totalMs) }));
   }
   let leftMs = budgetMs / 2;
-  const last = spans.findLastIndex(({ ms }) => (leftMs -= ms) < 0);
+  const last = spans.findLastIndex(({ ms }) => {
+    leftMs -= ms;
+    return leftMs < 0;
+  });
   const forwarded = {
     from: spans[0]?.from ?? 0,
     to: spans[last]?.to ?? 0,

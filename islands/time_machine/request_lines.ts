@@ -27,7 +27,8 @@ export function requestLines(
   const begun = operations.filter(({ startedAt, client }) => startedAt <= at && client >= 0);
   const lines = begun.slice(-most).map((operation): RequestLine => {
     const { id, key, startedAt, endedAt, outcome } = operation;
-    const state = endedAt > at ? "waiting" : outcome === "ok" ? "ok" : "failed";
+    const finalState = outcome === "ok" ? "ok" : "failed";
+    const state = endedAt > at ? "waiting" : finalState;
     const result = state === "waiting" ? "waiting …" : resultOf(operation);
     return {
       id,
@@ -46,11 +47,8 @@ function requestOf(
   client: string,
 ): string {
   if (listing !== undefined) return `#${id} ${client} lists ${listing.asked} via ${node}:`;
-  const what = kind === "put"
-    ? `writes ${quotedValues(values)} to`
-    : kind === "get"
-    ? "reads"
-    : "deletes";
+  const verb = kind === "get" ? "reads" : "deletes";
+  const what = kind === "put" ? `writes ${quotedValues(values)} to` : verb;
   const way = record === null || record.coordinator === node
     ? node
     : `${node}, then ${record.coordinator}`;

@@ -169,13 +169,14 @@ export class Scenes {
       const held = copies?.find((copy) => copy.node === id);
       const isOwner = owners.includes(id) && state !== "gone";
       const standsIn = standIns.includes(id) || (held?.hintFor.length ?? 0) > 0;
+      const otherRole = standsIn ? "stand-in" : null;
       const otherHints = hints.reduce((sum, { count }) => sum + count, 0) -
         (held?.hintFor.length ?? 0);
       return {
         id,
         state: this.stateOf(node, frame.at, list),
         isRunning: state === "up",
-        role: isOwner ? "owner" : standsIn ? "stand-in" : null,
+        role: isOwner ? "owner" : otherRole,
         copy: held !== undefined || (isOwner && isKnown)
           ? this.copyOf(held, copies, isOwner)
           : null,
@@ -213,7 +214,8 @@ export class Scenes {
     if (this.key === null || version === this.walk.version) return this.walk;
     const ring = new Ring(state, n);
     const range = ring.rangeOfKey(this.key);
-    return this.walk = { version, owners: ring.primaries(range), list: ring.preferenceList(range) };
+    this.walk = { version, owners: ring.primaries(range), list: ring.preferenceList(range) };
+    return this.walk;
   }
 
   /**
@@ -266,7 +268,8 @@ export class Scenes {
         const { key = null, operation = 0, writes = [] } = cargo[index] ?? {};
         const client = this.clientOf(operations[operation - 1] ?? { client: 0 });
         const endOf = (process: number) => process === 0 ? client : processes[process] as string;
-        const [sender, receiver] = [endOf(from), endOf(to)];
+        const sender = endOf(from);
+        const receiver = endOf(to);
         const isShown = areAlone
           ? requests?.includes(operation)
           : key !== null || operation > 0 || !isQuiet;

@@ -77,7 +77,8 @@ function ownersFrom(turn: number, tokens: readonly Token[]): string[] {
  */
 function gapBefore(id: string, seats: Seats): number | null {
   const ids = [...seats.keys()];
-  const [last, own = 0] = [seats.get(ids[ids.indexOf(id) - 1] ?? ""), seats.get(id)];
+  const last = seats.get(ids[ids.indexOf(id) - 1] ?? "");
+  const own = seats.get(id) ?? 0;
   if (last === undefined) return 0;
   return own - last < KEY_ROOM ? null : (last + own) / 2;
 }

@@ -75,20 +75,17 @@ export function troubleOf(
   { marks }: RunView,
   at: number = Infinity,
 ) {
-  const kind = outcome !== "ok" ? "refused" : returned.length > 1 ? "siblings" : null;
+  const kindIfServed = returned.length > 1 ? "siblings" : null;
+  const kind = outcome === "ok" ? kindIfServed : "refused";
   const markOf = (wanted: string | null) =>
     marks.find((mark) => mark.kind === wanted && mark.operations[0] === id && mark.at <= at);
   return markOf("lost") ?? markOf("stale") ?? markOf(kind) ?? null;
 }
 
 function toldOf(operation: OperationView, run: RunView): Happening[] {
-  const { act, kind, key, node, values, client, startedAt, endedAt, record } = operation;
+  const { act, kind, key, client, startedAt, endedAt, record } = operation;
   const name = clientName(run.scenario, client);
-  const start = kind === "put"
-    ? `${name} sends ${quotedValues(values)} to ${node}.`
-    : kind === "delete"
-    ? `${name} asks ${node} to delete “${key}”.`
-    : `${name} asks ${node} for “${key}”${act === "update" ? ", to change it" : ""}.`;
+  const start = describeStart(operation, name);
   const end = endOf(operation, name, run);
   const late = (record?.isHeard ? record.replicas : []).filter(({ outcome }) => outcome === "late")
     .toSorted((a, b) => a.endedAt - b.endedAt);
@@ -115,20 +112,28 @@ function toldOf(operation: OperationView, run: RunView): Happening[] {
   return [{ at: startedAt, text: start }, ...ends];
 }
 
+function describeStart({ act, kind, key, node, values }: OperationView, name: string): string {
+  if (kind === "put") return `${name} sends ${quotedValues(values)} to ${node}.`;
+  if (kind === "delete") return `${name} asks ${node} to delete “${key}”.`;
+  return `${name} asks ${node} for “${key}”${act === "update" ? ", to change it" : ""}.`;
+}
+
+/** Says why the answers of these nodes did not make a quorum of `needed`. */
+function describeShortfall(answered: readonly string[], needed: number): string {
+  const who = listed(answered);
+  if (answered.length === 0) return "no node answered";
+  if (answered.length < needed) return `only ${who} answered`;
+  if (answered.length === 1) return `the answer of ${who} did not count`;
+  return `not all answers of ${who} counted`;
+}
+
 function endOf(operation: OperationView, name: string, run: RunView): string {
   const { kind, node, outcome, values, acks, needed, record } = operation;
   const [what, quorum] = kind === "get" ? ["read", `R = ${needed}`] : ["write", `W = ${needed}`];
   if (outcome !== "ok") {
     if (!record?.isHeard) return `${name}’s ${what} ${silenceOf(operation) ?? `failed at ${node}`}`;
     const answered = record.replicas.filter((each) => each.outcome === "answered");
-    const who = listed(answered.map((each) => each.node));
-    const how = answered.length === 0
-      ? "no node answered"
-      : answered.length < needed
-      ? `only ${who} answered`
-      : answered.length === 1
-      ? `the answer of ${who} did not count`
-      : `not all answers of ${who} counted`;
+    const how = describeShortfall(answered.map((each) => each.node), needed);
     return `${name}’s ${what} failed: ${quorum}, and ${how}`;
   }
   if (kind !== "get") {

@@ -236,7 +236,9 @@ export class TimeMachine {
    * being opened.
    */
   edit(change: (scenario: Scenario) => Scenario, title?: string): void {
-    const [origin, run, fork] = [this.origin.value, this.main.value, this.forking.value];
+    const origin = this.origin.value;
+    const run = this.main.value;
+    const fork = this.forking.value;
     if (run === null || this.goal !== null) return;
     // Outside a comparison, an edited run keeps the title "As it happened".
     const isPlain = !fork && this.other.value === null && origin.title === AS_IT_WAS;
@@ -284,7 +286,8 @@ export class TimeMachine {
   }
 
   private onReady(view: RunView, fork: boolean): void {
-    const origin = this.origin.value = this.wanted.value;
+    const origin = this.wanted.value;
+    this.origin.value = origin;
     const { source, link, title, past } = origin;
     const titles = this.titles.value;
     if (this.goal !== null) this.join();
@@ -330,7 +333,9 @@ export class TimeMachine {
       // Time does not advance during a simulation, so that the user misses none of an edit's
       // effects.
       if (!this.playing.value || this.progress.value !== null) return;
-      const [at, speed, passed] = [this.at.value, this.speed.value, Math.min(ms, TICK_MS_MAX)];
+      const at = this.at.value;
+      const speed = this.speed.value;
+      const passed = Math.min(ms, TICK_MS_MAX);
       const next = speed === AUTOMATIC
         ? advanced(this.pace.value ?? [], at, passed)
         : at + passed * US_PER_MS * speed;
@@ -354,11 +359,8 @@ export class TimeMachine {
 
   /** Goes to the end of a successful request, and asks the worker how it was served. */
   askWhyServed({ id, key, kind, endedAt }: OperationView): void {
-    const onAnswer = this.ask(
-      `Why did this ${kind === "get" ? "read" : kind === "list" ? "listing" : "write"} succeed?`,
-      endedAt,
-      key,
-    );
+    const noun = { get: "read", list: "listing", put: "write", delete: "write" }[kind];
+    const onAnswer = this.ask(`Why did this ${noun} succeed?`, endedAt, key);
     void this.worker.explainServed(id).then(onAnswer);
   }
 
@@ -370,7 +372,8 @@ export class TimeMachine {
     this.playing.value = false;
     if (key !== undefined) this.key.value = key;
     this.goTo(at);
-    const asked = this.why.value = { request: ++this.requests, title, at, explanation: null };
+    const asked: Asked = { request: ++this.requests, title, at, explanation: null };
+    this.why.value = asked;
     return (explanation) => {
       if (this.why.value !== asked) return;
       this.why.value = { ...asked, explanation };
@@ -383,7 +386,8 @@ export class TimeMachine {
       this.message.value = null;
       return;
     }
-    const selected = this.message.value = { message, story: null };
+    const selected: Selected = { message, story: null };
+    this.message.value = selected;
     void this.worker.describe(message).then((story) => {
       if (this.message.value === selected) this.message.value = { message, story };
     });

@@ -31,11 +31,14 @@ export class Address {
    * From then on, keeps the editor and the browser's history in step.
    */
   async follow(text: string, run: RunView | null): Promise<void> {
-    const { editor, editor: { bench } } = this;
+    const { editor } = this;
+    const { bench } = editor;
     editor.onEdit = (continues) => this.write(continues);
     // A link within the page, such as "Skip to content", replaces the URL's fragment. In that case
     // the question is written back into the URL.
-    addEventListener("popstate", async () => await this.show() || this.write(true));
+    addEventListener("popstate", async () => {
+      if (!await this.show()) this.write(true);
+    });
     effect(() => {
       const kept = bench.live.value?.kept.value;
       if (kept && !bench.isUnchecked.value) this.write(true, kept);
@@ -70,12 +73,14 @@ export class Address {
       // If the user has pressed Back meanwhile, the current entry belongs to another question, and
       // must not be overwritten.
       if (continues && question !== this.editor.question.peek()) return;
-      const note = this.note.value = fragment === null ? tooLarge : null;
-      history[continues ? "replaceState" : "pushState"](
-        { question, run, note } satisfies Step,
-        "",
-        location.pathname + (fragment ?? ""),
-      );
-    }).catch(() => void (this.note.value = tooLarge));
+      const note = fragment === null ? tooLarge : null;
+      this.note.value = note;
+      const step: Step = { question, run, note };
+      const url = location.pathname + (fragment ?? "");
+      if (continues) history.replaceState(step, "", url);
+      else history.pushState(step, "", url);
+    }).catch(() => {
+      this.note.value = tooLarge;
+    });
   }
 }

@@ -90,10 +90,8 @@ export class Bench {
     });
     if (!this.running.value?.answers(checked)) this.abandon();
     const mayGoLive = api !== null && !this.live.value && this.running.value?.engine !== "live";
-    if (
-      mayGoLive && live !== null &&
-      (live !== "chosen" || checked.estimateMs.live < UNASKED_MS_MAX.live)
-    ) {
+    const isQuickLive = checked.estimateMs.live < UNASKED_MS_MAX.live;
+    if (mayGoLive && live !== null && (live !== "chosen" || isQuickLive)) {
       await this.measure(new LiveRun(checked, api, live === "chosen" ? null : live));
     } else await this.simulateIfQuick();
   }
@@ -130,7 +128,8 @@ export class Bench {
   }
 
   keep(): void {
-    const [checked, measured] = [this.checked.value, this.main.value?.data.value];
+    const checked = this.checked.value;
+    const measured = this.main.value?.data.value;
     if (checked && measured) this.kept.value = { plan: checked.plan, measured };
   }
 
@@ -190,9 +189,9 @@ export class Bench {
    */
   private redraw(): void {
     const of = this.checked.value;
-    const measured = [...new Set([this.main.value, this.simulated.value, this.live.value])]
-      .map((each) => each?.data.value ?? null).filter((data) => data !== null)
-      .slice(0, this.showsBoth.value ? 2 : 1);
+    const runs = [...new Set([this.main.value, this.simulated.value, this.live.value])];
+    const results = runs.map((each) => each?.data.value ?? null).filter((data) => data !== null);
+    const measured = results.slice(0, this.showsBoth.value ? 2 : 1);
     const showsPublished = this.showsPublished.value;
     const kept = this.kept.value;
     const beside = kept !== null && !measured.includes(kept.measured) ? kept : null;

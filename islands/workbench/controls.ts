@@ -199,13 +199,18 @@ export function controlsOf(question: Question, usual?: Scenario): Controls {
     Load: [...LOAD, ...deciding, ...RUNS],
   };
   const shown = sideControlsOf({ plain, faults }).map(({ path }) => path);
-  const others = variedOf(question).filter(([path]) => !shown.includes(path)).map((
-    [path, values],
-  ): Control =>
-    FIXED_CONTROLS.find((each) => each.path === path) ??
-      { path, label: path, ...typeof [values].flat()[0] === "string" && { kind: "text" } }
-  );
+  const others = variedOf(question)
+    .filter(([path]) => !shown.includes(path))
+    .map(([path, values]) => controlOfVaried(path, values));
   return { plain: { ...plain, "Also varied": others }, faults, drawer: DRAWER };
+}
+
+/** Returns the drawer's control for a varied field, or else a generic one that is named by its path. */
+function controlOfVaried(path: string, values: unknown): Control {
+  const known = FIXED_CONTROLS.find((each) => each.path === path);
+  if (known !== undefined) return known;
+  const [first] = [values].flat();
+  return typeof first === "string" ? { path, label: path, kind: "text" } : { path, label: path };
 }
 
 export function sideControlsOf({ plain, faults }: Omit<Controls, "drawer">): Control[] {

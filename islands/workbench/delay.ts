@@ -63,7 +63,8 @@ interface Delay {
  */
 export function specOf(shape: Value, ms: Value): string {
   const isPositive = typeof ms === "number" && ms > 0;
-  return isPositive && SHAPES[`${shape}`]?.spec(rounded(ms, 6)) || `all=${ms}`;
+  const spec = isPositive ? SHAPES[`${shape}`]?.spec(rounded(ms, 6)) : undefined;
+  return spec ?? `all=${ms}`;
 }
 
 /**

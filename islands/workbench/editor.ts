@@ -80,13 +80,12 @@ export class Editor {
   readonly hidesFiles = computed(() =>
     JSON.stringify(this.question.value.files ?? {}).length > FILES_SHOWN_MAX
   );
-  readonly json = computed(() =>
-    this.draft.value?.control === null ? this.draft.value.text : JSON.stringify(
-      without(this.question.value, ...this.hidesFiles.value ? ["files"] : []),
-      null,
-      2,
-    )
-  );
+  readonly json = computed(() => {
+    const draft = this.draft.value;
+    if (draft?.control === null) return draft.text;
+    const hidden = this.hidesFiles.value ? ["files"] : [];
+    return JSON.stringify(without(this.question.value, ...hidden), null, 2);
+  });
   /**
    * The control at which the current mistake is shown, or null if there is no mistake or no such
    * control.
@@ -227,10 +226,16 @@ export class Editor {
     const zonesMax = typeof nodes === "number" && files.length === 1 ? nodes : Infinity;
     for (const file of files) {
       const read = await this.bench.machinery.services.readDropped(file, { zonesMax, ...options });
-      if ("error" in read) return void (this.unread.value = { ...read, retry });
+      if ("error" in read) {
+        this.unread.value = { ...read, retry };
+        return;
+      }
       if ("json" in read) opened = readQuestion(read.json, file.name);
       else named.push(read);
-      if (typeof opened === "string") return void (this.unread.value = { error: opened, retry });
+      if (typeof opened === "string") {
+        this.unread.value = { error: opened, retry };
+        return;
+      }
     }
     const names = listed(files.map(({ name }) => `'${name}'`));
     const next = this.withDropped(opened as Question | null, named);
@@ -279,8 +284,9 @@ export class Editor {
     const { machinery: { services }, mistake } = this.bench;
     if (missingFiles(flattened(question)).length > 0) return null;
     const checked = await services.check({ ...question, engine: "simulated" });
-    if (!("message" in checked) || isPresent && checked.path === mistake.value?.path) return null;
-    return checked.message;
+    if (!("message" in checked)) return null;
+    const isOldMistake = isPresent && checked.path === mistake.value?.path;
+    return isOldMistake ? null : checked.message;
   }
 
   private accept({ question, note }: Edited): Promise<void> {

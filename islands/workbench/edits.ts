@@ -115,7 +115,7 @@ function withListKept(question: Question, control: Control, values: readonly Val
   const resized = values.length === 1 ? resizedList(question, values[0]) : null;
   const next = withValues(without(question, "nodes"), control, values);
   const isMistake = values.length === 1 && resized === null;
-  const vary = isMistake && { vary: { ...objectOf(next.vary), nodes: values } };
+  const vary = isMistake ? { vary: { ...objectOf(next.vary), nodes: values } } : {};
   return { ...next, ...vary, nodes: resized ?? question.nodes };
 }
 
@@ -129,8 +129,8 @@ function placeFor(question: Question, path: string): number {
   if (paths.includes(path)) return paths.indexOf(path);
   const isChosen = axisOf(question) === QUORUMS.path &&
     valuesAt(question, QUORUMS.path).join() !== original.vary.quorums.join();
-  const yields = paths.at(-1) === QUORUMS.path && !isChosen;
-  return paths.length - (yields ? 1 : 0);
+  const goesBeforeQuorums = paths.at(-1) === QUORUMS.path && !isChosen;
+  return goesBeforeQuorums ? paths.length - 1 : paths.length;
 }
 
 /**

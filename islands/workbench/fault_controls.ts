@@ -57,7 +57,8 @@ export function faultGroups(question: Question, usual?: Scenario): FaultGroup[] 
   };
   const counts = new Map<string, number>();
   const unique = (label: string): string => {
-    const count = counts.set(label, (counts.get(label) ?? 0) + 1).get(label);
+    const count = (counts.get(label) ?? 0) + 1;
+    counts.set(label, count);
     return count === 1 ? label : `${label} (${count})`;
   };
   return listOf(question.faults).map(({ kind, ...fields }, i) => {

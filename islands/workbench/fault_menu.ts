@@ -139,14 +139,11 @@ function startAfterPreload(question: Question, checked: Checked | null): number 
 export function withoutFault(question: Question, index: number): Question {
   const spare = listOf(question.faults)[index]?.by;
   const isLast = listOf(question.faults).length === 1;
-  const ofMenu = Object.entries(isLast ? FOR_REPLACING : {})
-    .filter(([path, value]) => valuesAt(question, path).join() === `${value}`).map(([path]) =>
-      path
-    );
-  const rest = withFittingPlots(
-    [`faults[${index}]`, ...ofMenu].reduce(withoutField, question),
-    question,
-  );
+  const menuPaths = Object.entries(isLast ? FOR_REPLACING : {})
+    .filter(([path, value]) => valuesAt(question, path).join() === `${value}`)
+    .map(([path]) => path);
+  const removed = [`faults[${index}]`, ...menuPaths].reduce(withoutField, question);
+  const rest = withFittingPlots(removed, question);
   if (spare === undefined) return rest;
   return { ...rest, spares: listOf(rest.spares).filter(({ id }) => id !== spare) };
 }

@@ -28,10 +28,9 @@ export function alsoInForce(editor: Editor): Item[] {
   const replacing = listOf(question.faults).map(({ by }) => by);
   const hasIdleSpare = listOf(question.spares)
     .some(({ id, ...more }) => !replacing.includes(id) || Object.keys(more).length > 0);
+  const filledControls = sideControls.filter((each) => shownValues(question, each).length > 0);
   const told = [
-    ...sideControls.filter((each) => shownValues(question, each).length > 0).map(({ path }) =>
-      path
-    ),
+    ...filledControls.map(({ path }) => path),
     ...bench.checked.value?.defaults ?? [],
     ...hasIdleSpare ? [] : ["spares"],
     ...isOriginal ? ORIGINAL_PATHS : [],

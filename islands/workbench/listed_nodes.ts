@@ -23,7 +23,8 @@ export function resizedList(question: Question, count: unknown): Question[] | nu
   const taken = new Set([...given, ...listOf(question.spares)].map(({ id }) => id));
   const nodes = given.slice(0, count);
   for (let number = nodes.length + 1; nodes.length < count; number++) {
-    const [id, zone] = [`n${number}`, zones[nodes.length % zones.length]];
+    const id = `n${number}`;
+    const zone = zones[nodes.length % zones.length];
     if (!taken.has(id)) nodes.push(zone === undefined ? { id } : { id, zone });
   }
   return nodes;
@@ -57,10 +58,9 @@ export function listWarning(question: Question): string | null {
   const named = listOf(question.faults).map(({ node }) => node);
   const parts = zonesOf(question).filter(Boolean).flatMap((zone) => {
     const nodes = listOf(question.nodes).filter((each) => each.zone === zone);
-    const { length } = nodes.filter(({ id }) => named.includes(id));
-    return length > 0 && length < nodes.length
-      ? `${length} of the ${nodes.length} nodes in ${zone}`
-      : [];
+    const hitCount = nodes.filter(({ id }) => named.includes(id)).length;
+    const isPartlyHit = hitCount > 0 && hitCount < nodes.length;
+    return isPartlyHit ? `${hitCount} of the ${nodes.length} nodes in ${zone}` : [];
   });
   return parts.length === 0 ? null : `Faults hit only a part of a zone: ${listed(parts)}.`;
 }

@@ -58,7 +58,8 @@ export class Simulation extends Measurement<readonly PointResult[]> {
   }
 
   async run(): Promise<void> {
-    const { of, of: { plan, workers }, engine, newWorker, data } = this;
+    const { of, engine, newWorker, data } = this;
+    const { plan, workers } = of;
     try {
       await runOnWorkers(of, { ...plan, engine }, {
         seed: plan.seed,
@@ -88,12 +89,13 @@ export class LiveRun extends Measurement<Result> {
   }
 
   async run(): Promise<void> {
-    const { api, engine, of: { plan: { definition, seed } }, stopping: { signal } } = this;
+    const { api, engine } = this;
+    const { definition, seed } = this.of.plan;
+    const { signal } = this.stopping;
     const known = this.kept.value;
-    const begun =
-      await (known
-        ? api.find(known.id)
-        : api.start({ experiment: JSON.parse(definition), engine, seed }));
+    const begun = known
+      ? await api.find(known.id)
+      : await api.start({ experiment: JSON.parse(definition), engine, seed });
     if (!begun.ok) return this.fail(begun.problem);
     const { id, createdAt } = begun.value;
     if (known !== null && known.createdAt !== createdAt) {

@@ -102,7 +102,8 @@ export function missingFiles(question: Question): string[] {
 
 /** Returns the names of the files that both questions embed, but with different content. */
 export function changedFiles(earlier: Question, later: Question): string[] {
-  const [olds, news] = [objectOf(earlier.files), objectOf(later.files)];
+  const olds = objectOf(earlier.files);
+  const news = objectOf(later.files);
   return Object.keys(olds).filter((name) => Object.hasOwn(news, name))
     .filter((name) => JSON.stringify(olds[name]) !== JSON.stringify(news[name]));
 }

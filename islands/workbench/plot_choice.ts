@@ -30,8 +30,8 @@ export function figuresOf(question: Question): string[] {
  * part.
  */
 function pathNamed(question: Question, name: unknown): string | undefined {
-  return variedOf(question).find(([path]) => path === plainPath(`${name}`) || endOf(path) === name)
-    ?.[0];
+  const paths = variedOf(question).map(([path]) => path);
+  return paths.find((path) => path === plainPath(`${name}`) || endOf(path) === name);
 }
 
 /**
@@ -170,11 +170,8 @@ export function withFittingPlots(question: Question, earlier: Question): Questio
 }
 
 export function titleOf(figure: string): string {
-  return isFigure(figure)
-    ? FIGURES[figure].title
-    : figure === DISTRIBUTION
-    ? "Distribution of latency"
-    : figure;
+  if (isFigure(figure)) return FIGURES[figure].title;
+  return figure === DISTRIBUTION ? "Distribution of latency" : figure;
 }
 
 export function axisLabel(path: string): string {

@@ -102,8 +102,9 @@ export function inPlainWords(text: string, question: Question): string {
   const named = [...ofFaults, ...FIXED_CONTROLS];
   return text.replaceAll(PATH, (whole, quoted?: string, bare?: string) => {
     const path = `${quoted ?? bare}`;
-    const label = isFigure(path) ? FIGURES[path].title : LABELS.get(path) ??
-      named.find((each) => `.${each.path}`.endsWith(`.${path}`))?.label ?? quoted;
+    const control = named.find((each) => `.${each.path}`.endsWith(`.${path}`));
+    const fieldLabel = LABELS.get(path) ?? control?.label ?? quoted;
+    const label = isFigure(path) ? FIGURES[path].title : fieldLabel;
     return label === undefined ? whole : `“${label.replace(", ms", "")}”`;
   });
 }
@@ -151,10 +152,12 @@ interface Change {
 }
 
 export function changesOf(earlier: Question, later: Question): Change[] {
-  const [olds, news] = [earlier, later]
-    .map((question) => new Map(settingsOf(question).map((each) => [each.path, each])));
-  return [...new Set([...olds?.keys() ?? [], ...news?.keys() ?? []])]
-    .map((path) => ({ path, from: olds?.get(path), to: news?.get(path) }))
+  const byPath = (question: Question): Map<string, Setting> =>
+    new Map(settingsOf(question).map((each) => [each.path, each]));
+  const before = byPath(earlier);
+  const after = byPath(later);
+  return [...new Set([...before.keys(), ...after.keys()])]
+    .map((path) => ({ path, from: before.get(path), to: after.get(path) }))
     .filter(({ from, to }) => from?.value !== to?.value || from?.label !== to?.label);
 }
 

@@ -24,10 +24,9 @@ export function ClocksView({ model, name }: ModelProps & { readonly name: string
   }
   if (all.length === 0) return <p class="empty">Put or get a key to see its versions.</p>;
   // Replaced versions are dropped from the drawing first, so that an old sibling still shows.
-  const latest = all.toSorted((a, b) =>
-    Number(b.fate === "replaced") - Number(a.fate === "replaced")
-  )
-    .slice(-VERSIONS_MAX);
+  const replaced = all.filter(({ fate }) => fate === "replaced");
+  const current = all.filter(({ fate }) => fate !== "replaced");
+  const latest = [...replaced, ...current].slice(-VERSIONS_MAX);
   const shown = all.filter((version) => latest.includes(version));
   const versions = shown.map((version) => {
     const parents = version.parents.map((i) => shown.findIndex((each) => each === all[i]));

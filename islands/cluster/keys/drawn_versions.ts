@@ -40,7 +40,8 @@ export function drawnVersions(mode: VersionMode, known: readonly KnownVersion[])
     writer: version.isOwn ? "you" : "a client",
   });
 
-  const [ordered, visited]: [KnownVersion[], Set<KnownVersion>] = [[], new Set()];
+  const ordered: KnownVersion[] = [];
+  const visited = new Set<KnownVersion>();
   const place = (version: KnownVersion) => {
     if (visited.has(version)) return;
     visited.add(version);

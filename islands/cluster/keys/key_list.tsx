@@ -4,7 +4,8 @@ import { ProblemNote } from "../../../components/problem_note.tsx";
 import type { ModelProps } from "../cluster_model.ts";
 
 export function KeyList({ model }: ModelProps) {
-  const { keys, keys: { list } } = model;
+  const { keys } = model;
+  const { list } = keys;
   const { keys: rows = [], inDoubt = [], problem = null, isBusy, isOutdated } = list.shown.value ??
     {};
   const read = (key: string): void => {

@@ -111,16 +111,20 @@ function KeyOptions({ model }: ModelProps) {
 /** Explains what "Put" and "Put as sibling" would do to the key's existing versions. */
 function ContextNote({ model }: ModelProps) {
   const held = model.keys.heldForPut();
-  const meaning = model.cluster.value.config.mode === "lww"
-    ? "In this cluster the last writer wins, so no put makes a sibling."
-    : held === null
-    ? "For two siblings, put one value, then put another as a sibling. To replace a value that " +
-      "is already stored, get it first."
-    : "“Put” replaces what you last read or wrote. “Put as sibling” ignores it, so the store keeps both.";
+  const meaning = describePuts(model.cluster.value.config.mode === "lww", held !== null);
   return (
     <>
       <p class="small context-note">{meaning}</p>
       <HiddenFields fields={{ useContext: "on", context: held?.context ?? "" }} />
     </>
   );
+}
+
+function describePuts(isLastWriterWins: boolean, hasContext: boolean): string {
+  if (isLastWriterWins) return "In this cluster the last writer wins, so no put makes a sibling.";
+  if (!hasContext) {
+    return "For two siblings, put one value, then put another as a sibling. To replace a value that " +
+      "is already stored, get it first.";
+  }
+  return "“Put” replaces what you last read or wrote. “Put as sibling” ignores it, so the store keeps both.";
 }

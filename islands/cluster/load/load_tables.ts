@@ -54,7 +54,8 @@ export function settingsTable(runs: readonly LoadRunView[]): LoadTable {
 
 export function ratioTable(run: MeasuredLoad, compared: MeasuredLoad): LoadTable {
   const row = (name: string, of: (findings: LoadFindings) => number | null): Cell[] => {
-    const [mine, other] = [of(run.findings), of(compared.findings)];
+    const mine = of(run.findings);
+    const other = of(compared.findings);
     return [name, rounded(mine), rounded(other), ratio(mine, other)];
   };
   const both = [...run.findings.operations, ...compared.findings.operations];

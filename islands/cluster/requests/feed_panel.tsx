@@ -63,7 +63,8 @@ export function FeedPanel({ model }: ModelProps) {
 
 /** Says how many events the feed has left out, and why. */
 function Folded({ feed }: { readonly feed: FeedModel }) {
-  const [idle, dropped] = [feed.idle.value, feed.dropped.value];
+  const idle = feed.idle.value;
+  const dropped = feed.dropped.value;
   const missed = `all events of ${formatAbout(feed.missedMs.value)}`;
   const parts = [
     ...feed.missedMs.value > 0 ? [`${missed} while this page was hidden or not connected`] : [],

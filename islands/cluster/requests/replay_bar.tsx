@@ -36,7 +36,12 @@ export function ReplayBar({ model: { replay }, waterfall, version = 0 }: ReplayB
     return [{ ...request, at: fromMs, text: waterfall.method }, ...failures]
       .toSorted((a, b) => a.at - b.at);
   }, [waterfall, version]);
-  useEffect(() => () => void (replay.value = null), [waterfall]);
+  // The replay ends when another request is shown, or the bar is removed.
+  useEffect(() => {
+    return () => {
+      replay.value = null;
+    };
+  }, [waterfall]);
   useEffect(() => {
     if (!isPlaying) return;
     return everyFrame((ms) => {

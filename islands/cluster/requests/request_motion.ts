@@ -73,7 +73,8 @@ export function motionOf(waterfall: Waterfall): RequestMotion {
     ...messages.flatMap((message) => [message.sentMs, message.endMs]),
     ...bars.flatMap((bar) => bar.toMs ?? []),
   ];
-  const [fromMs, toMs] = [-leadMs, Math.max(...instants)];
+  const fromMs = -leadMs;
+  const toMs = Math.max(...instants);
   const steps = stepsBetween(fromMs, toMs, instants);
   return { kind: method === "get" ? "get" : "put", messages, fromMs, toMs, steps };
 }

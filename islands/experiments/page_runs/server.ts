@@ -127,7 +127,8 @@ export class RunServer {
     }
     this.report(started, onReport);
     const isComplete = started.points.length === prepared.pointCount;
-    tell({ state: failure !== null ? "failed" : isComplete ? "done" : "stopped", failure });
+    if (failure !== null) tell({ state: "failed", failure });
+    else tell({ state: isComplete ? "done" : "stopped", failure });
   }
 
   private report(started: Started, onReport: (report: ReportView) => void): void {

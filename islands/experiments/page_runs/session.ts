@@ -28,8 +28,12 @@ export class PageRuns implements RunStarter {
       if (answer.ok) this.report.value = null;
       resolve(answer.ok ? { ...answer, value: null } : answer);
     };
-    const onRun = (run: PageRun): void => void (this.run.value = run);
-    const onReport = (report: ReportView): void => void (this.report.value = report);
+    const onRun = (run: PageRun): void => {
+      this.run.value = run;
+    };
+    const onReport = (report: ReportView): void => {
+      this.report.value = report;
+    };
     this.#ask((calls) => calls.run(request, this.setting, onOutlook, onRun, onReport))
       .catch((error) => resolve(failureAnswer(error)));
     return promise;
@@ -50,7 +54,8 @@ export class PageRuns implements RunStarter {
    * Calls the worker. A failure ends the worker and its run, and the next call starts a new worker.
    */
   async #ask<T>(call: (calls: Calls<RunServer>) => Promise<T>): Promise<T> {
-    const worker = this.#worker ??= connect<RunServer>(this.newWorker());
+    this.#worker ??= connect<RunServer>(this.newWorker());
+    const worker = this.#worker;
     try {
       return await call(worker.calls);
     } catch (error) {

@@ -155,8 +155,13 @@ export function MessagePanel({ machine, run }: RunProps) {
   const selected = machine.message.value;
   if (selected === null) return null;
   const message = messageAt(run.messages, selected.message);
-  const [from, to] = [run.processes[message.from] ?? "", run.processes[message.to] ?? ""];
+  const from = run.processes[message.from] ?? "";
+  const to = run.processes[message.to] ?? "";
   const { story } = selected;
+  const duration = Number.isFinite(message.endedAt)
+    ? `It took ${formatMs((message.endedAt - message.sentAt) / 1_000)}.`
+    : "It never arrived.";
+  const outcome = typeof story?.lost === "string" ? `Lost: ${story.lost}.` : duration;
   const leg = legOf(message);
   const place = { from, to, leg, sentAt: message.sentAt };
   return (
@@ -166,11 +171,7 @@ export function MessagePanel({ machine, run }: RunProps) {
       </h2>
       <p>{story?.text ?? <span aria-busy="true">Reading</span>}</p>
       <p class="small">
-        Sent at {formatMs(message.sentAt / 1_000)}. {typeof story?.lost === "string"
-          ? `Lost: ${story.lost}.`
-          : Number.isFinite(message.endedAt)
-          ? `It took ${formatMs((message.endedAt - message.sentAt) / 1_000)}.`
-          : "It never arrived."}
+        Sent at {formatMs(message.sentAt / 1_000)}. {outcome}
       </p>
       {story !== null && story.causes.length > 0 && (
         <>

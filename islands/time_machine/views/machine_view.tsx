@@ -123,7 +123,8 @@ export function MachineView({ machine, run, lesson, picture, aside, onCloseWhy }
 
 function Panels({ lesson, ...shown }: RunProps & { readonly lesson: InLesson | undefined }) {
   const tab = useSignal(lesson?.firstTab ?? "marks");
-  const [hasKeys, hasBeliefs] = [tab.value === "keys", tab.value === "beliefs"];
+  const hasKeys = tab.value === "keys";
+  const hasBeliefs = tab.value === "beliefs";
   const tabs = [
     { id: "marks", title: "Events", content: <MarksPanel {...shown} /> },
     { id: "keys", title: "Keys", content: hasKeys && <KeysPanel {...shown} /> },

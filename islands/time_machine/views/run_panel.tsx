@@ -44,7 +44,9 @@ function LinkButton(
 ) {
   const said = useSignal<ComponentChildren>(null);
   const run = machine.main.value;
-  useEffect(() => void (said.value = null), [run]);
+  useEffect(() => {
+    said.value = null;
+  }, [run]);
   const share = async () => {
     const { linked } = machine;
     if (linked === null) return;
@@ -70,11 +72,6 @@ function LinkButton(
 
 export function RunPanel({ machine, run, lesson }: RunPanelProps) {
   const unreadable = useSignal<string | null>(null);
-  const writesLost = run.marks.filter(({ kind }) => kind === "lost").length;
-  const losses = [
-    ...writesLost > 0 ? [`Acknowledged writes were lost (${writesLost})`] : [],
-    ...run.storedLost > 0 ? [`Keys stored at the start were lost (${run.storedLost})`] : [],
-  ].map((loss) => `${loss}, as these settings and faults allow.`);
   const openFile = async (file: File | undefined) => {
     if (file === undefined) return;
     const chosen = await readChosenFile(file, "JSON file");
@@ -87,28 +84,7 @@ export function RunPanel({ machine, run, lesson }: RunPanelProps) {
         {formatCount(run.events)} events, trace hash{" "}
         <code data-trace-hash={run.traceHash}>{run.traceHash}</code>
       </p>
-      {run.violations.length === 0
-        ? (
-          <p class="small">
-            {run.holes.length > 0
-              ? `No check failed, but the run has met a known hole of the design. ${
-                run.holes.join("; ")
-              }.`
-              : losses.length === 0
-              ? "All checks passed: no acknowledged write was lost."
-              : `${losses.join(" ")} No check failed.`}
-          </p>
-        )
-        : lesson?.hidesFindings
-        ? <p class="small">A check failed. What it found is shown once you have named the bug.</p>
-        : (
-          <>
-            <p>What the checks found:</p>
-            <ul class="violations">
-              {run.violations.map((text) => <li key={text}>{text}</li>)}
-            </ul>
-          </>
-        )}
+      <CheckResults run={run} hidesFindings={lesson?.hidesFindings ?? false} />
       <div class="buttons">
         <LinkButton machine={machine} isInLesson={lesson !== undefined} />
         <SecondaryButton
@@ -150,4 +126,38 @@ export function RunPanel({ machine, run, lesson }: RunPanelProps) {
       )}
     </div>
   );
+}
+
+interface CheckResultsProps {
+  readonly run: RunProps["run"];
+  readonly hidesFindings: boolean;
+}
+
+function CheckResults({ run, hidesFindings }: CheckResultsProps) {
+  if (run.violations.length === 0) return <p class="small">{describePassedChecks(run)}</p>;
+  if (hidesFindings) {
+    return <p class="small">A check failed. What it found is shown once you have named the bug.</p>;
+  }
+  return (
+    <>
+      <p>What the checks found:</p>
+      <ul class="violations">
+        {run.violations.map((text) => <li key={text}>{text}</li>)}
+      </ul>
+    </>
+  );
+}
+
+/** Summarises a run in which no check failed. It may still have hit a known hole, or lost data. */
+function describePassedChecks({ holes, marks, storedLost }: RunProps["run"]): string {
+  if (holes.length > 0) {
+    return `No check failed, but the run has met a known hole of the design. ${holes.join("; ")}.`;
+  }
+  const writesLost = marks.filter(({ kind }) => kind === "lost").length;
+  const losses = [
+    ...writesLost > 0 ? [`Acknowledged writes were lost (${writesLost})`] : [],
+    ...storedLost > 0 ? [`Keys stored at the start were lost (${storedLost})`] : [],
+  ].map((loss) => `${loss}, as these settings and faults allow.`);
+  if (losses.length === 0) return "All checks passed: no acknowledged write was lost.";
+  return `${losses.join(" ")} No check failed.`;
 }

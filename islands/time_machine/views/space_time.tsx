@@ -237,7 +237,8 @@ function nearest(
   let least = HIT_DISTANCE;
   for (const message of messages) {
     const { x1, y1, x2, y2 } = lineOf(message, scale);
-    const [dx, dy] = [x2 - x1, y2 - y1];
+    const dx = x2 - x1;
+    const dy = y2 - y1;
     const length = dx * dx + dy * dy;
     const share = length === 0
       ? 0

@@ -42,11 +42,9 @@ export function ControlField({ editor, control }: ControlProps): JSX.Element {
   const { path, label, about, options, none, isFixed, kind } = control;
   const id = useId();
   const paired = pairedValues(editor.flat.value, path);
-  const values = paired.length === 0
-    ? shownValues(editor.flat.value, control)
-    : paired.length > 1
-    ? []
-    : paired;
+  // While N/R/W is varied as a whole, N, R or W shows its value if all settings agree on it.
+  const commonValue = paired.length === 1 ? paired : [];
+  const values = paired.length === 0 ? shownValues(editor.flat.value, control) : commonValue;
   const usual = paired.length > 1
     ? `${paired.join(", ")}, as paired below`
     : defaultOf(editor, control);
@@ -74,7 +72,9 @@ export function ControlField({ editor, control }: ControlProps): JSX.Element {
     autoComplete: "off",
     spellcheck: false,
     // Dropping the draft on blur makes the input show the values as they were parsed.
-    onBlur: () => mistake === null && (editor.draft.value = null),
+    onBlur: () => {
+      if (mistake === null) editor.draft.value = null;
+    },
     value: draft?.control?.label === label ? draft.text : values.join(", "),
     placeholder: `${isFixed ? none ?? "" : usual ?? none ?? ""}`,
     onInput: ({ currentTarget }: { currentTarget: { value: string } }) =>

@@ -6,7 +6,8 @@ import type { Editor } from "../editor.ts";
 import { inPlainWords } from "../settings.ts";
 import type { Hint } from "../worker/hints.ts";
 
-export function Hints({ editor, editor: { bench } }: { readonly editor: Editor }): JSX.Element {
+export function Hints({ editor }: { readonly editor: Editor }): JSX.Element {
+  const { bench } = editor;
   const unread = editor.unread.value;
   const failure = bench.main.value?.status.value.failure;
   const hints = bench.mistake.value === null ? bench.checked.value?.hints ?? [] : [];

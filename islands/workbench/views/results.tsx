@@ -39,12 +39,14 @@ export function Switches({ bench }: Props): JSX.Element {
 }
 
 export function Results(
-  { editor, editor: { bench } }: { readonly editor: Editor },
+  { editor }: { readonly editor: Editor },
 ): JSX.Element | null {
+  const { bench } = editor;
   const drawing = bench.drawing.value;
   if (drawing === null) return null;
   const { engine, answer, ofKept, hints, legend, isTableFirst } = drawing;
-  const [checks, verdict] = [checkRows(drawing), verdictOf(drawing)];
+  const checks = checkRows(drawing);
+  const verdict = verdictOf(drawing);
   const openPoint = ({ target }: MouseEvent): void => {
     const point = (target as Element).getAttribute("data-point");
     if (point !== null) void bench.open(Number(point));
@@ -113,7 +115,8 @@ function ResultTable({ table: { title, heads, rows }, bench }: TableProps): JSX.
   );
 }
 
-export function Downloads({ editor, editor: { bench } }: { readonly editor: Editor }): JSX.Element {
+export function Downloads({ editor }: { readonly editor: Editor }): JSX.Element {
+  const { bench } = editor;
   const drawing = bench.isOutdated.value ? null : bench.drawing.value;
   const name = bench.checked.value?.plan.experiment ?? "own";
   const saveQuestion = (): void =>

@@ -42,7 +42,8 @@ const LOG_AXES = {
   xy: "both logarithmic",
 };
 
-export function RunBar({ editor, editor: { bench } }: Props): JSX.Element {
+export function RunBar({ editor }: Props): JSX.Element {
+  const { bench } = editor;
   const engine = editor.question.value.engine ?? "simulated";
   const running = bench.running.value;
   return (
@@ -79,13 +80,12 @@ export function RunBar({ editor, editor: { bench } }: Props): JSX.Element {
   );
 }
 
-function Status({ editor, editor: { bench } }: Props): JSX.Element | null {
-  const [checked, mistake, running, main] = [
-    bench.checked.value,
-    bench.mistake.value,
-    bench.running.value,
-    bench.main.value,
-  ];
+function Status({ editor }: Props): JSX.Element | null {
+  const { bench } = editor;
+  const checked = bench.checked.value;
+  const mistake = bench.mistake.value;
+  const running = bench.running.value;
+  const main = bench.main.value;
   if (mistake !== null) {
     return <span class="field-error">Not run: {mistakeText(mistake, editor.blamed.value)}</span>;
   }

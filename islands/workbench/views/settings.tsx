@@ -40,9 +40,10 @@ export function Settings({ editor }: Props): JSX.Element {
 }
 
 function ControlGroups({ editor, groups }: Props & { readonly groups: Groups }): JSX.Element {
+  const filled = Object.entries(groups).filter(([, controls]) => controls.length > 0);
   return (
     <>
-      {Object.entries(groups).filter(([, { length }]) => length > 0).map(([title, controls]) => (
+      {filled.map(([title, controls]) => (
         <fieldset key={title} disabled={editor.isUnreadable.value}>
           <legend>{title}</legend>
           {controls.map((control) => (
@@ -113,7 +114,8 @@ function Files({ editor }: Props): JSX.Element {
  */
 function Drawer({ editor }: Props): JSX.Element {
   const { drawer } = editor.controls.value;
-  const [mistake, blamed] = [editor.bench.mistake.value, editor.blamed.value];
+  const mistake = editor.bench.mistake.value;
+  const blamed = editor.blamed.value;
   const details = useRef<HTMLDetailsElement>(null);
   const hasMistake = mistake !== null &&
     !editor.sideControls.some(({ label }) => label === blamed?.label);

@@ -128,7 +128,8 @@ export function draw(
   const all = measured.map((each) => shownOf(plan, each));
   const [main, other] = all as [Shown, Shown?];
   const kept = beside && shownOf(withFiguresOf(main.question, beside.plan), beside.measured);
-  const { asked, definition, definition: { plots }, result } = main;
+  const { asked, definition, result } = main;
+  const { plots } = definition;
   const hasPublished = isOriginal(asked.definition);
   const published = hasPublished && withPublished ? publishedRows(definition) : [];
   const rows = [
@@ -189,7 +190,8 @@ function csvOf(main: Shown, kept: Shown | null): string {
 
 function shownOf({ definition: text, seed }: Checked["plan"], measured: Measured): Shown {
   const file = JSON.parse(text);
-  const [asked, experiment] = [new Asked(readDefinition(file)), customExperiment(file)];
+  const asked = new Asked(readDefinition(file));
+  const experiment = customExperiment(file);
   const raw = withoutExpectedWarnings(resultFrom(measured, experiment, seed), asked);
   const { definition, rowsOf } = worded(asked.definition, file);
   const series = Object.entries(raw.series).map(([name, rows]) => [name, rowsOf(rows)]);
@@ -239,7 +241,8 @@ function plotsOf(main: Shown, other: Shown | undefined, kept: Shown | null): Plo
 function keptSentence(kept: Shown, main: Shown, keptPlan: Checked["plan"]): string {
   const checked = concernsOf(readDefinition(JSON.parse(keptPlan.definition)));
   const changes = changesOf(kept.question, main.question);
-  const [from, to] = [wordsOfSide(changes, "from"), wordsOfSide(changes, "to")];
+  const from = wordsOfSide(changes, "from");
+  const to = wordsOfSide(changes, "to");
   return [
     answerSentence({ ...kept.definition, plots: main.definition.plots }, kept.result),
     kept.result.engine !== main.result.engine &&

@@ -58,8 +58,9 @@ export function flatHints(
     const unequal = pairs.filter(([lower, higher]) => lower.measured !== higher.measured);
     if (runs === 1 && unequal.length > 0) return [ONE_RUN];
     // The p-value is NaN if only one row of a pair has a value. That counts as a real difference.
-    const chance = Math.min(PAIRS_MAX, pairs.length) *
-      unequal.reduce((least, pair) => Math.min(least, chanceOfDifference(...pair, runs)), 1);
+    const lowestChance = unequal
+      .reduce((least, pair) => Math.min(least, chanceOfDifference(...pair, runs)), 1);
+    const chance = Math.min(PAIRS_MAX, pairs.length) * lowestChance;
     if (pairs.length === 0 || !(chance >= CHANCE.sure)) return [];
     const path = plainPath(field.path);
     const effect = chance >= CHANCE.none

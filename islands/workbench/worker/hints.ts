@@ -54,8 +54,10 @@ export const VALUES_PER_SECOND = 100;
 const BYTES_PER_SECOND_MIN = 100_000;
 
 export function hintsOf(asked: Asked): Hint[] {
-  const movesData = asked.varies("workload.valueBytes") && asked.plots(...OF_LOAD, ...OF_REPAIR) ||
-    asked.plots("recoverMs") && asked.first.faults.some(({ kind }) => kind === "replace");
+  const variesSize = asked.varies("workload.valueBytes") && asked.plots(...OF_LOAD, ...OF_REPAIR);
+  const timesReplacement = asked.plots("recoverMs") &&
+    asked.first.faults.some(({ kind }) => kind === "replace");
+  const movesData = variesSize || timesReplacement;
   return [
     quorumHint(asked),
     regionHint(asked),

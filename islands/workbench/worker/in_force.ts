@@ -121,7 +121,8 @@ function requestsOf({ nodes, config: { n }, workload }: Scenario, stepsPerSecond
     ? workload.acts
     : { get: 0, update: 1 };
   const written = Object.values(writes).reduce((sum, weight) => sum + weight, update);
-  const readBacks = written * (isMix && workload.readBack || 0);
+  const readBackShare = isMix ? workload.readBack ?? 0 : 0;
+  const readBacks = written * readBackShare;
   return requestsPerSecondOf(stepsPerSecond, { nodes: nodes.length, n }, {
     puts: written / (written + get + update + readBacks),
     routing: isMix && workload.routing === "primaries" ? "owners" : "any",
