@@ -16,7 +16,7 @@ import { fetchPackages } from "./cluster/launcher/package_cache.ts";
 import { LastingServer } from "./nodes/http/lasting_server.ts";
 import { onDemand } from "./nodes/http/on_demand.ts";
 import { operatingSystem } from "./nodes/system/operating_system.ts";
-import { exitAfterOutput, printError as say, printLine as print } from "./nodes/system/output.ts";
+import { exitAfterOutput, printError as log, printLine as print } from "./nodes/system/output.ts";
 import { holderOf } from "./nodes/system/port_holder.ts";
 import { PORT_MAX } from "./nodes/system/ports.ts";
 import { startPoints } from "./server/runs/points_child.ts";
@@ -73,7 +73,7 @@ function startDemo(registry: ClusterRegistry): Registered {
 /** Prints how to use the demo cluster, once it has started. */
 async function printDemoHelp({ live }: Registered): Promise<void> {
   await live.settled;
-  if (live.failure !== null) return say(`The demo cluster did not start.\n${live.failure}`);
+  if (live.failure !== null) return log(`The demo cluster did not start.\n${live.failure}`);
   const [first, second] = live.summary().nodes;
   if (live.state !== "running" || first === undefined || second === undefined) return;
   const { curl } = operatingSystem();
@@ -91,14 +91,14 @@ async function printDemoHelp({ live }: Registered): Promise<void> {
 
 async function main(): Promise<void> {
   const options = readOptions();
-  const attached = await attachedBy(options, say);
+  const attached = await attachedBy(options, log);
   const registry = new ClusterRegistry({
     launch: launchCluster,
     loadSender: clientSender,
     keepsHistory: true,
   });
   const assets = buildAssets(fetchPackages);
-  const store = await openRunStore(options.data, say).catch((error) => {
+  const store = await openRunStore(options.data, log).catch((error) => {
     if (error instanceof StorageError) fail(`--data: ${error.message}`, EXIT_REFUSED);
     throw error;
   });
@@ -111,7 +111,7 @@ async function main(): Promise<void> {
     registry,
     laboratory,
     assets,
-    onError: (error) => say(error instanceof Error ? error.stack ?? error.message : String(error)),
+    onError: (error) => log(error instanceof Error ? error.stack ?? error.message : String(error)),
   });
   let server: LastingServer<Deno.NetAddr>;
   try {
@@ -119,14 +119,14 @@ async function main(): Promise<void> {
     server = new LastingServer<Deno.NetAddr>({
       serve: (signal, handler, addr) =>
         Deno.serve({ ...common, signal, port: addr?.port ?? options.port }, handler),
-      warn: say,
+      warn: log,
     }, dashboard);
   } catch (error) {
     if (error instanceof Deno.errors.AddrInUse) await refusePort(options.port);
     throw error;
   }
   const ending = endOnSignals();
-  if (attached === null) warnOfIgnoredToken(say);
+  if (attached === null) warnOfIgnoredToken(log);
   const live = attached && registry.attach(attached).live;
   print(`Dynamo Simulator: http://${HOST}:${server.addr.port}/`);
   if (live !== null) {
@@ -138,9 +138,9 @@ async function main(): Promise<void> {
     print("Open it in a browser. Five nodes are starting. Ctrl-C stops everything.");
   } else print("Open it in a browser and start a cluster. Ctrl-C stops everything.");
   void assets.then(({ warning }) => {
-    if (warning !== null) say(warning);
+    if (warning !== null) log(warning);
   });
-  for (const warning of attached?.warnings ?? []) say(`warning: ${warning}`);
+  for (const warning of attached?.warnings ?? []) log(`warning: ${warning}`);
   if (options.cluster && attached === null) void printDemoHelp(startDemo(registry));
   await ending;
   await Promise.all([registry.close(), loaded?.then(({ runs }) => runs.close())]);

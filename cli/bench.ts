@@ -79,11 +79,11 @@ const warn = (text: string) => writeAll(Deno.stderr, `${text}\n`);
 
 function readFlags(): Flags {
   const command = userCommand("bench", "Measures the store, and etcd if it is installed.");
-  const count = (flags: string, description: string, most: number, least = 1) =>
-    new Option(flags, description).argParser(integer(least, most));
-  const counts = (flags: string, description: string, most: number, initial: number[]) =>
+  const count = (flags: string, description: string, max: number, min = 1) =>
+    new Option(flags, description).argParser(integer(min, max));
+  const counts = (flags: string, description: string, max: number, initial: number[]) =>
     new Option(flags, description)
-      .argParser((text) => items(text).map(integer(1, most))).default(initial, initial.join());
+      .argParser((text) => items(text).map(integer(1, max))).default(initial, initial.join());
   command
     .addOption(counts("--clients <list>", "numbers of clients", 1_024, [1, 10, 64, 256]))
     .addOption(
@@ -201,7 +201,7 @@ function readEarlierRun(file: string): readonly BenchRow[] {
   }
 }
 
-function tell(error: unknown): never {
+function exitOnExpectedError(error: unknown): never {
   if (error instanceof LaunchError || error instanceof FillError) fail(error.message, 1);
   throw error;
 }
@@ -223,13 +223,13 @@ async function benchScale(flags: Flags): Promise<ScaleRows> {
     rounds: flags.rounds,
     warmUp: flags.warmUp,
     onRows: reportFailures,
-  }, showProgress).catch(tell);
+  }, showProgress).catch(exitOnExpectedError);
   showProgress("");
   return rows;
 }
 
 async function benchSweep(flags: Flags): Promise<Sweep> {
-  const sweep = await measureSweep(flags, showProgress).catch(tell);
+  const sweep = await measureSweep(flags, showProgress).catch(exitOnExpectedError);
   showProgress("");
   reportFailures(Object.values(sweep).flat());
   return sweep;
@@ -250,7 +250,7 @@ if (flags.scale === true) {
 const wants = (part: Flags["only"]) => flags.only === undefined || flags.only === part;
 const earlier = flags.compare === undefined ? [] : readEarlierRun(flags.compare);
 const etcd = flags.etcd && wants("store") ? await etcdVersion() : null;
-const store = wants("store") ? await benchStore(flags, etcd).catch(tell) : [];
+const store = wants("store") ? await benchStore(flags, etcd).catch(exitOnExpectedError) : [];
 const simulator = wants("simulator") ? await runSimulationBench(flags.simulatedOps) : [];
 const models = wants("models") ? benchWars(flags.trials) : [];
 const ratios = compareSystems(store, "dynamo", "etcd");

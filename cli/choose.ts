@@ -136,11 +136,11 @@ async function tryOn(engine: Engine, signal: AbortSignal): Promise<Result> {
     startedAt,
     environment: environmentOf(plan, null),
   });
-  for (const part of summaryOfResult(CHOOSE, result)) say(partText(part));
+  for (const part of summaryOfResult(CHOOSE, result)) printUnlessJson(partText(part));
   const { kind, text } = verdictOf(result);
-  say(`\n${[...checkLines(result), text].join("\n")}`);
+  printUnlessJson(`\n${[...checkLines(result), text].join("\n")}`);
   if (kind === "bad") {
-    say(
+    printUnlessJson(
       engine === "live"
         ? "This run does not confirm the advice. Other work on this machine slows the processes: " +
           "if only times are off, repeat it while the machine is idle."
@@ -160,7 +160,7 @@ function save(path: string, { rows }: Result): void {
   } catch (error) {
     cannotWrite("save", path, error);
   }
-  say(`\nThe scenario is in ${path}.`);
+  printUnlessJson(`\nThe scenario is in ${path}.`);
 }
 
 function questionOf(given: Readonly<Record<string, string>>): Question {
@@ -174,7 +174,7 @@ function questionOf(given: Readonly<Record<string, string>>): Question {
 }
 
 const flags = readFlags();
-const say = (text: string) => flags.json === true ? undefined : print(text);
+const printUnlessJson = (text: string) => flags.json === true ? undefined : print(text);
 const given = givenBy(flags);
 if (flags.save !== undefined && !existsSync(dirname(flags.save))) {
   cannotWrite("save", flags.save, "its directory does not exist");
@@ -184,10 +184,10 @@ const { best, alternatives, candidates, question } = advice;
 const answer = answerFor(advice);
 const command = commandFor(advice);
 const assumptions = assumptionsFor(advice);
-say(answer);
-if (command !== null) say(`\n  ${command}`);
-for (const part of partsFor(advice)) say(partText(part));
-say(`\nAssumed:\n${assumptions.map((each) => `  - ${each}`).join("\n")}`);
+printUnlessJson(answer);
+if (command !== null) printUnlessJson(`\n  ${command}`);
+for (const part of partsFor(advice)) printUnlessJson(partText(part));
+printUnlessJson(`\nAssumed:\n${assumptions.map((each) => `  - ${each}`).join("\n")}`);
 
 const stop = new AbortController();
 onInterrupt(() => stop.abort());
@@ -195,7 +195,7 @@ const simulated = await tryOn("simulated", stop.signal);
 if (flags.save !== undefined) save(flags.save, simulated);
 const verified = flags.verify === true && best !== null ? await tryOn("live", stop.signal) : null;
 if (flags.verify === true) {
-  say(`\n${best === null ? "No cluster fits, so none is verified." : VERIFY_LIMITS}`);
+  printUnlessJson(`\n${best === null ? "No cluster fits, so none is verified." : VERIFY_LIMITS}`);
 }
 if (flags.json === true) {
   const chosen = best &&

@@ -27,7 +27,7 @@ import { tableLines } from "../lib/text/table.ts";
 import { FLAGS } from "../nodes/config/flag_table.ts";
 import { origin } from "../nodes/config/flag_values.ts";
 import { operatingSystem } from "../nodes/system/operating_system.ts";
-import { exitAfterOutput, printError as say, printLine as print } from "../nodes/system/output.ts";
+import { exitAfterOutput, printError as log, printLine as print } from "../nodes/system/output.ts";
 import { PORT_MAX } from "../nodes/system/ports.ts";
 import {
   addAutoscaleFlags,
@@ -146,28 +146,28 @@ function onAskedToRestart(listener: () => void): void {
  */
 function report(cluster: RunningCluster, known: Set<string>, { node, before }: NodeChange): void {
   if (!cluster.nodes.some(({ id }) => id === node.id)) {
-    say(`node ${node.id} is no longer a member: it has ended and will not be restarted`);
+    log(`node ${node.id} is no longer a member: it has ended and will not be restarted`);
   } else if (node.state === "crashed" && node.exit !== null) {
-    say(
+    log(
       `node ${node.id} (pid ${node.exit.pid}) ended unexpectedly: ${describeExit(node.exit)}. ` +
         `Restart it with: ${howToRestart()}`,
     );
   } else if (before === "starting" && node.state === "running") {
     const what = known.has(node.id) ? "is running again" : "has joined";
     known.add(node.id);
-    say(`node ${node.id} ${what} at ${node.url}, pid ${node.pid}`);
+    log(`node ${node.id} ${what} at ${node.url}, pid ${node.pid}`);
   }
 }
 
 /** Starts all nodes that are down. */
 async function restartAll(cluster: RunningCluster): Promise<void> {
   const down = cluster.nodes.filter((node) => node.pid === null);
-  if (down.length === 0) say("all nodes are running: there is nothing to start");
+  if (down.length === 0) log("all nodes are running: there is nothing to start");
   await Promise.all(down.map(async ({ id }) => {
     try {
       await cluster.restart(id);
     } catch (error) {
-      say((error as Error).message);
+      log((error as Error).message);
     }
   }));
 }
@@ -211,7 +211,7 @@ function asJson(cluster: RunningCluster): string {
 
 /** Exits with an error, after the lines that still wait to be written. */
 function fail(message: string, code: number): Promise<never> {
-  say(`error: ${message}`);
+  log(`error: ${message}`);
   return exitAfterOutput(code);
 }
 
@@ -232,8 +232,8 @@ async function startAutoscaler(
   settings: AutoscaleSettings,
 ): Promise<Autoscaler> {
   try {
-    const autoscaler = new Autoscaler(cluster, settings, (each) => say(describeDecision(each)));
-    say(describeAutoscale(settings));
+    const autoscaler = new Autoscaler(cluster, settings, (each) => log(describeDecision(each)));
+    log(describeAutoscale(settings));
     return autoscaler;
   } catch (error) {
     await cluster.close();
@@ -249,17 +249,17 @@ async function main(): Promise<void> {
   const cluster = await launched({
     ...launch,
     signal,
-    onOutput: (id, line) => say(`${id} | ${line}`),
+    onOutput: (id, line) => log(`${id} | ${line}`),
   });
   const known = new Set(cluster.nodes.map(({ id }) => id));
   cluster.onChange((change) => report(cluster, known, change));
   for (const { id, from, to } of cluster.moved) {
-    say(`node ${id} listens at ${to}; last time it was ${from}`);
+    log(`node ${id} listens at ${to}; last time it was ${from}`);
   }
-  warnOfIgnoredToken(say);
-  for (const warning of cluster.warnings) say(`warning: ${warning}`);
+  warnOfIgnoredToken(log);
+  for (const warning of cluster.warnings) log(`warning: ${warning}`);
   for (const id of cluster.withoutData) {
-    say(
+    log(
       `node ${id} has no data in ${
         cluster.node(id).data
       }, and begins with an empty disk: it gets its ` +
@@ -267,12 +267,12 @@ async function main(): Promise<void> {
     );
   }
   for (const { id, url } of await cluster.otherMembers()) {
-    say(
+    log(
       `node ${id} at ${url} is a member too: it was not started here, so start and stop it yourself`,
     );
   }
   for (const failure of cluster.failures) {
-    say(
+    log(
       `${failure}\nThe other nodes serve without it. Start it later with: ${howToRestart()}`,
     );
   }

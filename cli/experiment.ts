@@ -34,18 +34,18 @@ import { userCommand } from "./dynamo/user_command.ts";
 import {
   DirectoryError,
   mergeRuns,
-  requireOwn,
+  requireSafeToOverwrite,
   resultIn,
   RunFile,
   writeReports,
 } from "./experiment/directory.ts";
 import {
-  type Ended,
   engineFor,
-  type Listed,
+  type IndexEntry,
   runAllInto,
   type RunFlags,
   runInto,
+  type RunOutcome,
 } from "./experiment/run.ts";
 import { EXIT_INTERRUPTED } from "./interrupts.ts";
 import { EXIT_REFUSED, fail, integer, log, print, readArguments } from "./options.ts";
@@ -68,7 +68,7 @@ interface Flags extends Omit<RunFlags, "seed">, CurveOptions {
 type ListFlags = Pick<Flags, "all" | "json">;
 
 /** The action of `list`, `run` or `merge`, which runs after all arguments are parsed. */
-let act: () => void | Promise<void> = () => {};
+let runChosenCommand: () => void | Promise<void> = () => {};
 
 function readCommandLine(): void {
   const command = userCommand(
@@ -80,18 +80,18 @@ function readCommandLine(): void {
     .option("--all", "show the question and the engines of every experiment")
     .option("--json", "print one JSON array")
     .action((name: string | undefined, flags: ListFlags) => {
-      act = () => list(name, flags);
+      runChosenCommand = () => list(name, flags);
     });
   const runCommand = command.command("run").description("run an experiment and write its report");
   addCurveFlags(addShardFlags(addRunFlags(runCommand)))
     .action((name: string | undefined, flags: Omit<Flags, "shard"> & ShardFlags) => {
-      act = () => run(name, { ...flags, shard: shardOf(flags, Deno.env.toObject()) });
+      runChosenCommand = () => run(name, { ...flags, shard: shardOf(flags, Deno.env.toObject()) });
     });
   command.command("merge").description("combine the shards of a grid")
     .argument("<dirs...>", "directories of `run --shard`")
     .addOption(outOption("directory for the result").makeOptionMandatory())
     .action((dirs: string[], { out }: { out: string }) => {
-      act = () => merge(dirs, out);
+      runChosenCommand = () => merge(dirs, out);
     });
   for (const each of command.commands) {
     each.configureHelp({ helpWidth: 100 }).exitOverride().allowExcessArguments(false);
@@ -180,7 +180,7 @@ async function run(name: string | undefined, flags: Flags): Promise<void> {
   const onInterrupt = () => stop.abort();
   Deno.addSignalListener("SIGINT", onInterrupt);
   Deno.addSignalListener("SIGTERM", onInterrupt);
-  let ended: readonly Ended[];
+  let ended: readonly RunOutcome[];
   try {
     ended = name === undefined
       ? await runAll(flags, stop.signal)
@@ -206,7 +206,7 @@ function directoryFor(name: string, { out, resume, shard }: Flags): string {
   return `out/${name}-${time}${shard === undefined ? "" : `-shard-${shard.i}`}`;
 }
 
-async function runOne(name: string, flags: Flags, signal: AbortSignal): Promise<Ended> {
+async function runOne(name: string, flags: Flags, signal: AbortSignal): Promise<RunOutcome> {
   const source = await sourceOf(name, flags);
   const { parameters } = experimentOf(source);
   const given = { ...flags.set };
@@ -216,12 +216,12 @@ async function runOne(name: string, flags: Flags, signal: AbortSignal): Promise<
   const prepared = preparePlan({ ...source, engine: flags.engine, given });
   const out = directoryFor(prepared.experiment.name, flags);
   const ended = await runInto(out, prepared, { seed: source.seed, ...flags, set: given }, signal);
-  tell(out, prepared, ended.result, ended.files, flags.json === true);
-  tellWhatIsLeft(ended, out);
+  printResult(out, prepared, ended.result, ended.files, flags.json === true);
+  logUnfinishedWork(ended, out);
   return ended;
 }
 
-async function runAll(flags: Flags, signal: AbortSignal): Promise<readonly Ended[]> {
+async function runAll(flags: Flags, signal: AbortSignal): Promise<readonly RunOutcome[]> {
   if (Object.keys(flags.set).length > 0) {
     fail(
       "--set needs one experiment: with --all, all parameters have their defaults",
@@ -238,7 +238,7 @@ async function runAll(flags: Flags, signal: AbortSignal): Promise<readonly Ended
     all,
     { seed: SEED_DEFAULT, ...flags },
     signal,
-    (one) => tellListed(one, flags, out),
+    (one) => printListEntry(one, flags, out),
   );
   const ended = listed.map((one) => one.ended);
   if (flags.json === true) print(JSON.stringify(ended.map(({ result }) => result)));
@@ -248,21 +248,21 @@ async function runAll(flags: Flags, signal: AbortSignal): Promise<readonly Ended
 
 async function merge(dirs: readonly string[], out: string): Promise<void> {
   const { prepared, header, points, missing } = await mergeRuns(dirs);
-  await requireOwn(out, header, points);
+  await requireSafeToOverwrite(out, header, points);
   const file = await RunFile.open(out, header, points);
   file.close();
   const result = await resultIn(out, prepared, { header, points });
   if (header.version !== VERSION) {
     log(`warning: ${header.version} made these shards, and ${VERSION} may compute other points`);
   }
-  tell(out, prepared, result, await writeReports(out, prepared, result), false);
+  printResult(out, prepared, result, await writeReports(out, prepared, result), false);
   if (missing !== null) fail(missing, EXIT_CHECKS);
   if (result.checks.some((check) => !check.passed)) Deno.exit(EXIT_CHECKS);
 }
 
 // Output ------------------------------------------------------------------------------------------
 
-function tell(
+function printResult(
   out: string,
   { experiment, definition }: Prepared,
   result: Result,
@@ -285,7 +285,7 @@ function tell(
   print(`Open ${out}/report.html`);
 }
 
-function tellListed({ prepared, ended }: Listed, { json }: Flags, out: string): void {
+function printListEntry({ prepared, ended }: IndexEntry, { json }: Flags, out: string): void {
   const { result } = ended;
   if (json !== true) {
     const { text } = verdictOf(result);
@@ -295,10 +295,10 @@ function tellListed({ prepared, ended }: Listed, { json }: Flags, out: string): 
     for (const line of checkLines(result)) if (!line.startsWith("✓")) print(`    ${line}`);
     for (const note of forwardsNote(prepared.experiment, result)) print(`    ${note}`);
   }
-  tellWhatIsLeft(ended, out);
+  logUnfinishedWork(ended, out);
 }
 
-function tellWhatIsLeft({ done, wanted, failure }: Ended, out: string): void {
+function logUnfinishedWork({ done, wanted, failure }: RunOutcome, out: string): void {
   if (failure !== null) log(`error: ${failure}`);
   if (done < wanted) {
     log(
@@ -309,7 +309,7 @@ function tellWhatIsLeft({ done, wanted, failure }: Ended, out: string): void {
 
 readCommandLine();
 try {
-  await act();
+  await runChosenCommand();
 } catch (error) {
   const isInput = error instanceof ParameterError || error instanceof DirectoryError ||
     error instanceof ConfigError || error instanceof SpecError || error instanceof RangeError ||

@@ -40,8 +40,8 @@ function readFlags(): { readonly flags: Flags; readonly scopes: readonly Scope[]
     "explore",
     "Explores the orders of events in small clusters, those with the fewest deviations first.",
   );
-  const number = (flags: string, about: string, least: number, most: number, otherwise: number) =>
-    new Option(flags, about).argParser(integer(least, most)).default(otherwise);
+  const number = (flags: string, about: string, min: number, max: number, otherwise: number) =>
+    new Option(flags, about).argParser(integer(min, max)).default(otherwise);
   command
     .argument("[scopes...]", `some of ${SCOPES.map(({ name }) => name).join(", ")} (default: all)`)
     .addOption(number("--deviations <count>", "most deviations from the default order", 0, 10, 3))

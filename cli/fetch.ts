@@ -13,7 +13,7 @@ const PROBE = "tinyqueue";
 const ASSETS = new URL("../server/assets.ts", import.meta.url).href;
 type Assets = typeof import("../server/assets.ts");
 
-const say = (text: string) => console.error(text);
+const log = (text: string) => console.error(text);
 
 /**
  * Imports a module through a variable, so that Deno cannot resolve and download it before this
@@ -42,9 +42,9 @@ function explanationOf(error: unknown): string {
 async function main(): Promise<void> {
   try {
     await fetchEverything();
-    say("Everything is downloaded: the tasks now work without network.");
+    log("Everything is downloaded: the tasks now work without network.");
   } catch (error) {
-    say(`error: ${explanationOf(error)}`);
+    log(`error: ${explanationOf(error)}`);
     Deno.exit(1);
   }
 }

@@ -49,8 +49,8 @@ const MERGE_FLAGS = ["out", "shrinkTries", "json"];
 
 function readFlags(): Flags {
   const command = userCommand("fuzz", "Runs many random scenarios, and shrinks those that fail.");
-  const number = (flags: string, about: string, least: number, most: number, otherwise: number) =>
-    new Option(flags, about).argParser(integer(least, most)).default(otherwise);
+  const number = (flags: string, about: string, min: number, max: number, otherwise: number) =>
+    new Option(flags, about).argParser(integer(min, max)).default(otherwise);
   command
     .addOption(number("--seeds <count>", "number of seeds", 1, SEEDS_MAX, 1_000))
     .addOption(number("--from <seed>", "the first seed", 0, 2 ** 52, 1))

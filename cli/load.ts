@@ -76,16 +76,16 @@ if no operation succeeds, or if the keys cannot be written or read back.`;
 
 async function readCommandLine(): Promise<{ urls: readonly string[]; flags: Flags }> {
   const command = userCommand("load", "Puts load on a store and measures it.");
-  const count = (flags: string, about: string, least: number, most: number) =>
-    new Option(flags, about).argParser(integer(least, most));
-  const number = (flags: string, about: string, least: number, most: number) =>
-    new Option(flags, about).argParser(decimal(least, most));
+  const count = (flags: string, about: string, min: number, max: number) =>
+    new Option(flags, about).argParser(integer(min, max));
+  const number = (flags: string, about: string, min: number, max: number) =>
+    new Option(flags, about).argParser(decimal(min, max));
   const workloads = WORKLOADS.map(({ name, about }) => `${name} ${about}`).join("; ");
   command
     .argument("<urls...>", "where the store is")
     .addOption(
       new Option("--workload <name>", `a YCSB mix, or one kind of operation: ${workloads}`)
-        .argParser((text) => allowed(() => workloadNamed(text).name)).default("B"),
+        .argParser((text) => asFlagValue(() => workloadNamed(text).name)).default("B"),
     )
     .addOption(
       count(
@@ -162,19 +162,19 @@ async function readCommandLine(): Promise<{ urls: readonly string[]; flags: Flag
 }
 
 function checkedCurve(text: string): string {
-  if (!namesCurveFile(text)) allowed(() => parseCurve(text));
+  if (!namesCurveFile(text)) asFlagValue(() => parseCurve(text));
   return text;
 }
 
 function addThreshold(text: string, before: readonly Threshold[]): readonly Threshold[] {
-  return [...before, allowed(() => parseThreshold(text))];
+  return [...before, asFlagValue(() => parseThreshold(text))];
 }
 
 /**
  * Returns the result of parsing a flag's value, and turns a `RangeError` into commander's error for
  * an invalid argument.
  */
-function allowed<T>(read: () => T): T {
+function asFlagValue<T>(read: () => T): T {
   try {
     return read();
   } catch (error) {

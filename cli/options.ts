@@ -33,14 +33,14 @@ export const EXIT_REFUSED = 2;
 
 // Values ------------------------------------------------------------------------------------------
 
-/** Parses a list such as `1,2,0.5`: numbers above 0 and at most `most`. */
-export function positives(most: number): (text: string) => number[] {
+/** Parses a list such as `1,2,0.5`: numbers above 0 and at most `max`. */
+export function positives(max: number): (text: string) => number[] {
   return (text) =>
     items(text).map((item) => {
       const value = item === "" ? NaN : Number(item);
-      if (value > 0 && value <= most) return value;
+      if (value > 0 && value <= max) return value;
       throw new InvalidArgumentError(
-        `It must be numbers above 0, at most ${most}, separated by commas: '${item}' is not.`,
+        `It must be numbers above 0, at most ${max}, separated by commas: '${item}' is not.`,
       );
     });
 }

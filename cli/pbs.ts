@@ -109,8 +109,8 @@ function readFlags(): Flags {
   return command.opts<Flags>();
 }
 
-function count(flags: string, description: string, most: number): Option {
-  return new Option(flags, description).argParser(integer(1, most));
+function count(flags: string, description: string, max: number): Option {
+  return new Option(flags, description).argParser(integer(1, max));
 }
 
 /**

@@ -103,12 +103,12 @@ function slurmShard(env: Variables, shards: number | undefined): Shard {
   return { i: before + 1, n };
 }
 
-function variable(env: Variables, name: string, least: number, most = 2 ** 32): number {
+function variable(env: Variables, name: string, min: number, max = 2 ** 32): number {
   const text = env[name];
-  const value = wholeNumberIn(text ?? "", least, most);
+  const value = wholeNumberIn(text ?? "", min, max);
   if (value !== undefined) return value;
   throw new ShardError(
-    `--shard auto needs ${name} to be a whole number from ${least} to ${most}: it is ${
+    `--shard auto needs ${name} to be a whole number from ${min} to ${max}: it is ${
       text === undefined ? "not set" : `'${text}'`
     }`,
   );
@@ -118,7 +118,9 @@ function variable(env: Variables, name: string, least: number, most = 2 ** 32): 
  * Returns an error message that names the paths whose total number of shards differs from the
  * majority's. Returns null if all agree.
  */
-export function describeStrays(parts: readonly { path: string; n: number }[]): string | null {
+export function describeMismatchedShards(
+  parts: readonly { path: string; n: number }[],
+): string | null {
   const [main, ...others] = [...Map.groupBy(parts, ({ n }) => n)]
     .toSorted(([a, ofA], [b, ofB]) => ofB.length - ofA.length || b - a);
   const strays = others.flatMap(([, group]) => group);

@@ -72,8 +72,8 @@ const STEPS_AT_ONCE = 200_000;
 async function readFlags(): Promise<{ readonly flags: Flags; readonly scenario: Scenario }> {
   const command = userCommand("simulate", "One deterministic run in virtual time, and its checks.");
   clusterFlags(command, "seed for everything random in the run, a whole number (default: 1)");
-  const number = (flags: string, about: string, most: number, otherwise: number) =>
-    new Option(flags, about).argParser(integer(1, most)).default(otherwise);
+  const number = (flags: string, about: string, max: number, otherwise: number) =>
+    new Option(flags, about).argParser(integer(1, max)).default(otherwise);
   command
     .addOption(number("--ops <count>", "operations of all clients together", OPERATIONS_MAX, 1_000))
     .addOption(

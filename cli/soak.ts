@@ -117,7 +117,7 @@ async function readOptions(): Promise<Options> {
     skipUnsupported: flags.skipUnsupported === true,
     history: flags.history,
     soak: {
-      launch: { ...initialConfigOptions({ ...flags, seed }), port: 0, onOutput: sayFor },
+      launch: { ...initialConfigOptions({ ...flags, seed }), port: 0, onOutput: logNodeOutput },
       clients,
       keys,
       seconds,
@@ -168,7 +168,7 @@ function nodeProgramIn(path: string | undefined, acts: readonly Act[]): string |
   return resolve(path);
 }
 
-function sayFor(id: string, line: string): void {
+function logNodeOutput(id: string, line: string): void {
   log(`${id} | ${line}`);
 }
 
@@ -215,7 +215,7 @@ async function carryOut(
   const result = await runScenarioFile(scenario, {
     skipUnsupported,
     onHealing,
-    onOutput: sayFor,
+    onOutput: logNodeOutput,
     onFault: (fault, begins, atMs) =>
       log(`${formatSeconds(atMs)} ${describeFaultMoment(fault, begins)}`),
     ...(soak.signal === undefined ? {} : { signal: soak.signal }),

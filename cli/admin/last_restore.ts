@@ -6,14 +6,14 @@ import { accountOf, isChecked, isRecent, type RestoreReport } from "../../lib/he
 import type { NodeStatus } from "../../lib/node_api/routes.ts";
 import { wrapped } from "./output.ts";
 
-type Told = Pick<NodeStatus, "restore" | "recovery">;
+type RestoreStatus = Pick<NodeStatus, "restore" | "recovery">;
 
 /**
  * Returns the report of the cluster's latest restore. Each member keeps the snapshot times of all
  * disks, so a member that is down leaves no gap. But a member may have learned of the restore from
  * an older release that passes no times on, so the report with the most times wins.
  */
-export function lastRestoreOf(members: readonly Told[]): RestoreReport | undefined {
+export function lastRestoreOf(members: readonly RestoreStatus[]): RestoreReport | undefined {
   const dated = ({ disks = [] }: RestoreReport): number =>
     disks.filter(({ lastRanAt }) => lastRanAt !== null).length;
   // A node that is still waiting for a restore to finish is ignored, as it would report the

@@ -43,10 +43,10 @@ export function report(isJson: boolean, result: object, lines: readonly string[]
 const COLUMNS = 100;
 
 function columns(): number {
-  const told = Deno.stdout.isTerminal()
+  const reported = Deno.stdout.isTerminal()
     ? Deno.consoleSize().columns
     : Number(Deno.env.get("COLUMNS"));
-  return told > 0 ? Math.min(told, COLUMNS) : COLUMNS;
+  return reported > 0 ? Math.min(reported, COLUMNS) : COLUMNS;
 }
 
 /**

@@ -131,18 +131,18 @@ async function repairAt(access: Access, url: string): Promise<Comparison> {
 
 async function compare(access: Access, url: string): Promise<Comparison> {
   let status = await access.ask(url, "GET /status");
-  const look = async (signal?: AbortSignal) => {
+  const pollStatus = async (signal?: AbortSignal) => {
     await sleep(POLL_MS, null, { signal });
     return await access.ask(url, "GET /status", { signal });
   };
   // The comparison must wait for the Merkle trees, which a node rebuilds after each start and each
   // move of a range. With anti-entropy switched off, it never builds them.
   const hasTrees = status.config.antiEntropyIntervalMs !== 0;
-  while (hasTrees && status.ready && !status.antiEntropy.ready) status = await look();
+  while (hasTrees && status.ready && !status.antiEntropy.ready) status = await pollStatus();
   const over = new AbortController();
   const { signal } = over;
   const fallsSilent = async () => {
-    for (;;) await look(signal);
+    for (;;) await pollStatus(signal);
   };
   const order = { body: {}, timeoutMs: COMPARISON_TIMEOUT_MS, signal };
   try {

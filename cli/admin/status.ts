@@ -176,11 +176,11 @@ async function transfersOf(
 ): Promise<Map<string, TransfersState | ClusterError>> {
   if (access.secret === undefined) return new Map();
   const answers = await access.askEach(reached, "GET /membership/transfers");
-  if ([...answers.values()].every(refusesSecret)) throw answers.get(reached[0].id);
+  if ([...answers.values()].every(isSecretRefused)) throw answers.get(reached[0].id);
   return answers;
 }
 
-function refusesSecret(answer: unknown): boolean {
+function isSecretRefused(answer: unknown): boolean {
   return answer instanceof ClusterError && answer.request?.status === 401;
 }
 
@@ -207,7 +207,7 @@ async function stateOf(
   } else found.push(...lag);
   const cutOff = cutOffFrom(member, cluster).join(", ");
   if (cutOff !== "") found.push({ code: "cut-off", text: `it does not reach ${cutOff}` });
-  if (refusesSecret(transfers)) {
+  if (isSecretRefused(transfers)) {
     found.push({ code: "secret-refused", text: "it refuses the secret that other members accept" });
   }
   let state: State = member.isLeaving ? "leaving" : "up";

@@ -67,7 +67,7 @@ export async function transfers(
   );
   report(access.isJson, { ...state, ...lossFields(found.losses) }, [
     ...rows.length === 0 ? [] : [...table(header, rows, ["RANGE", "KEYS"]), ""],
-    sentence(state, null),
+    progressLine(state, null),
     ...adviceLines(access, found),
   ]);
   return !state.done && state.unreachable.length > 0 ? EXIT_UNWELL : 0;
@@ -88,7 +88,7 @@ async function follow(access: Access, cluster: Members): Promise<number> {
     const made = start.left - left;
     const projectedMs = made > 0 ? Math.round(left * (atMs - start.atMs) / made) : null;
     const msLeft = done ? 0 : projectedMs;
-    const facts = sentence(state, null);
+    const facts = progressLine(state, null);
     const isStuck = facts === last.facts;
     if (!isStuck || atMs - last.atMs >= SILENCE_MS) {
       // When nothing moves, an estimate from earlier progress would mislead. The findings are shown
@@ -99,7 +99,7 @@ async function follow(access: Access, cluster: Members): Promise<number> {
       const advice = found === null ? [] : adviceLines(access, found);
       const losses = done && found !== null && lossFields(found.losses);
       report(access.isJson, { ...state, msLeft: estimate, ...losses }, [
-        sentence(state, estimate),
+        progressLine(state, estimate),
         ...`${advice}` === advised ? [] : advice,
       ]);
       if (found !== null) advised = `${advice}`;
@@ -136,7 +136,10 @@ export async function readWithCopies(access: Access, cluster: Members): Promise<
   return unreached.length > 0 ? state : { ...state, left, done: left === 0 };
 }
 
-function sentence({ done, left, leaving, unreachable }: Transfers, msLeft: number | null): string {
+function progressLine(
+  { done, left, leaving, unreachable }: Transfers,
+  msLeft: number | null,
+): string {
   const silent = `No answer from ${unreachable.join(", ")}`;
   if (done) return `No transfers are left.${unreachable.length > 0 ? ` ${silent}.` : ""}`;
   return [

@@ -21,14 +21,14 @@ import {
 } from "../../nodes/rpc/http2/frames.ts";
 import { decodeHeaders, encodeHeaders } from "../../nodes/rpc/http2/hpack.ts";
 
-interface Answer {
+interface GrpcResponse {
   /** The gRPC error as text, or null if the status is OK. */
   readonly failure: string | null;
   /** The first {@link KEPT_BYTES} bytes of the response message. */
   readonly beginning: Uint8Array;
 }
 
-interface Call extends Omit<PromiseWithResolvers<Answer>, "promise"> {
+interface Call extends Omit<PromiseWithResolvers<GrpcResponse>, "promise"> {
   readonly stream: number;
   unsent: Uint8Array;
   /**
@@ -97,11 +97,11 @@ export class GrpcConnection {
    * Makes a call whose request message is `pieces` joined together. Rejects if the connection ends
    * first.
    */
-  call(pieces: readonly Uint8Array[]): Promise<Answer> {
+  call(pieces: readonly Uint8Array[]): Promise<GrpcResponse> {
     if (this.error !== null) return Promise.reject(this.error);
     const unsent = Buffer.concat([new Uint8Array(PREFIX_BYTES), ...pieces]);
     writeUint32(unsent, 1, unsent.length - PREFIX_BYTES);
-    const { promise, resolve, reject } = Promise.withResolvers<Answer>();
+    const { promise, resolve, reject } = Promise.withResolvers<GrpcResponse>();
     const stream = this.nextStream;
     const call = {
       resolve,

@@ -19,7 +19,7 @@ const CHUNK_HEAD = /^(?:\r\n)?(0+\r\n|0*[1-9a-f][0-9a-f]*)\r\n/i;
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
-interface Answer {
+interface HttpResponse {
   readonly status: number;
   /** The length of the response body, in bytes. */
   readonly length: number;
@@ -44,7 +44,7 @@ export class HttpConnection {
    * Sends a request and reads the answer. Throws when the connection ends or the answer is not
    * HTTP.
    */
-  async exchange(request: Uint8Array): Promise<Answer> {
+  async exchange(request: Uint8Array): Promise<HttpResponse> {
     const status = await this.begin(request);
     const head = this.bodyFrom;
     const length = contentLength(this.head);

@@ -5,7 +5,7 @@
 import { below, pick } from "../../lib/dynamo/types/random.ts";
 import { SeededRandom } from "../../lib/random/seeded.ts";
 import type { Operation } from "../../lib/simulation/workload/history.ts";
-import { Calls, type Step, troubledCluster } from "./step.ts";
+import { Calls, faultyCluster, type Step } from "./step.ts";
 
 const STARTER = `// Step 4 of 4: merge two shopping carts, as an observed-remove set.
 //
@@ -127,7 +127,7 @@ export const cart: Step = {
       node: `n${1 + below(random, 5)}`,
       [pick(random, ["item", "item", "removes"])]: pick(random, ITEMS),
     }));
-    return troubledCluster(seed, {}, { kind: "script", clients: CLIENTS, operations });
+    return faultyCluster(seed, {}, { kind: "script", clients: CLIENTS, operations });
   },
   attempt(solution) {
     // The calls are always strict, so the first wrong cart ends the run. No check of the store

@@ -8,7 +8,7 @@ import {
 import { sameDot, type Siblings, versioning } from "../../lib/dynamo/versions/versions.ts";
 import { describeActor } from "../../lib/simulation/report/describe.ts";
 import { stateless } from "../../lib/simulation/world/fault_hook.ts";
-import { Calls, oneOf, type Step, troubledCluster } from "./step.ts";
+import { Calls, faultyCluster, oneOf, type Step } from "./step.ts";
 
 const STARTER = `// Step 1 of 4: compare two vector clocks (the Dynamo paper, section 4.4).
 //
@@ -65,7 +65,7 @@ export const clocks: Step = {
   starter: STARTER,
   praise: "your comparison tells replaced versions from concurrent ones",
   showsMessages: true,
-  scenario: (seed) => troubledCluster(seed, { sloppy: false }),
+  scenario: (seed) => faultyCluster(seed, { sloppy: false }),
   attempt(solution, isStrict) {
     const calls = new Calls(solution, isStrict);
     const merge = (a: Siblings, b: Siblings) => {

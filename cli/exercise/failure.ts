@@ -61,13 +61,13 @@ export function commandFor(...words: string[]): string {
 /**
  * Shrinks a failing run, writes its files to `out`, and returns the explanation for the student.
  */
-function explained(whole: Scenario, failure: Failure, exercise: Exercise, out: string): string {
+function explained(original: Scenario, failure: Failure, exercise: Exercise, out: string): string {
   const { file, step, solution } = exercise;
-  const name = `${step.name === "merge" ? "" : `${step.name} `}seed ${whole.seed}`;
+  const name = `${step.name === "merge" ? "" : `${step.name} `}seed ${original.seed}`;
   const checker = failure.checker ?? THROWN;
   const run = () => step.attempt(solution, failure.checker === undefined).options;
   try {
-    const { scenario, files } = explain(whole, {
+    const { scenario, files } = explain(original, {
       checker,
       out,
       name,
@@ -88,7 +88,7 @@ function explained(whole: Scenario, failure: Failure, exercise: Exercise, out: s
     // saved as it is.
     const path = join(out, `${name.replaceAll(" ", "-")}.json`);
     Deno.mkdirSync(out, { recursive: true });
-    Deno.writeTextFileSync(path, formatScenario(whole));
+    Deno.writeTextFileSync(path, formatScenario(original));
     return `The next run fails.\n\n${failure.text}\nreplay: ${
       commandFor(file, "--replay", path)
     }\n`;
@@ -101,10 +101,12 @@ function explained(whole: Scenario, failure: Failure, exercise: Exercise, out: s
  */
 export function firstFailure(exercise: Exercise, seeds: number, out: string): string | null {
   for (let seed = 1; seed <= seeds; seed++) {
-    const whole = exercise.step.scenario(seed);
-    const failure = failureOf(whole, exercise);
+    const original = exercise.step.scenario(seed);
+    const failure = failureOf(original, exercise);
     if (failure === null) continue;
-    return `${seed - 1} of ${seeds} clusters passed. ${explained(whole, failure, exercise, out)}`;
+    return `${seed - 1} of ${seeds} clusters passed. ${
+      explained(original, failure, exercise, out)
+    }`;
   }
   return null;
 }

@@ -2,7 +2,7 @@
 import { GetCoordinator } from "../../lib/dynamo/requests/get_coordinator.ts";
 import { PutCoordinator } from "../../lib/dynamo/requests/put_coordinator.ts";
 import { alterReplica } from "../../lib/simulation/mutants/patches.ts";
-import { Calls, oneOf, type Step, troubledCluster } from "./step.ts";
+import { Calls, faultyCluster, oneOf, type Step } from "./step.ts";
 
 const STARTER = `// Step 3 of 4: decide a quorum (the Dynamo paper, section 4.5).
 //
@@ -87,7 +87,7 @@ export const quorum: Step = {
   showsMessages: true,
   scenario(seed) {
     const [n, r, w] = QUORUMS[(seed - 1) % QUORUMS.length] ?? QUORUMS[0];
-    return troubledCluster(seed, { n, r, w, sloppy: false, readFanout: "all" });
+    return faultyCluster(seed, { n, r, w, sloppy: false, readFanout: "all" });
   },
   attempt(solution, isStrict) {
     const calls = new Calls(solution, isStrict);

@@ -83,7 +83,7 @@ export class Calls {
   constructor(private readonly solution: Solution, private readonly isStrict: boolean) {}
 
   make<Result>({ name, inputs, expected, shape, hasShape, mistake }: Call<Result>): Result {
-    const told = (how: string, more = {}) =>
+    const describe = (how: string, more = {}) =>
       describeCall(
         `${name} ${how}`,
         Object.fromEntries(Object.entries({ ...inputs, ...more }).map(([k, v]) => [k, shown(v)])),
@@ -93,12 +93,12 @@ export class Calls {
       // The function gets copies, so that changing its input has no effect on the run.
       result = this.solution(...structuredClone(Object.values(inputs)));
     } catch (error) {
-      this.stop(told(`threw ${error}`));
+      this.stop(describe(`threw ${error}`));
     }
-    if (!hasShape(result)) this.stop(told(`must return ${shape}`, { returned: result }));
+    if (!hasShape(result)) this.stop(describe(`must return ${shape}`, { returned: result }));
     const how = mistake(result);
     if (how === null) return result;
-    this.witness ??= told(how, { returned: result, expected });
+    this.witness ??= describe(how, { returned: result, expected });
     return this.isStrict ? this.stop(this.witness) : result;
   }
 
@@ -127,7 +127,7 @@ export function oneOf<Word extends string>(
  * Returns a scenario of five nodes whose clients compete for two keys, while nodes crash and the
  * network splits.
  */
-export function troubledCluster(seed: number, config: object, workload?: object): Scenario {
+export function faultyCluster(seed: number, config: object, workload?: object): Scenario {
   const calm = parseScenario({
     name: `exercise ${seed}`,
     seed,

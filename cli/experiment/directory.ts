@@ -22,7 +22,7 @@ import {
 import { pointsOf } from "../../lib/experiments/runner.ts";
 import { environmentOf } from "../../cluster/experiments/environment.ts";
 import { VERSION } from "../../nodes/system/version.ts";
-import { describeStrays, namedShards, parseShard } from "../shards.ts";
+import { describeMismatchedShards, namedShards, parseShard } from "../shards.ts";
 import { writeOwnFile } from "./own_file.ts";
 
 /**
@@ -206,28 +206,31 @@ export async function mergeRuns(
   }));
   const [first] = runs;
   if (first === undefined) throw new DirectoryError("at least one directory is needed");
-  const whole = { ...first.header, shard: null };
+  const unsharded = { ...first.header, shard: null };
   for (const { dir, header } of runs) {
-    const differs = difference({ ...header, shard: null }, whole);
+    const differs = difference({ ...header, shard: null }, unsharded);
     if (differs !== null) {
       throw new DirectoryError(`${dir} contains another run than ${first.dir}: ${differs}`);
     }
   }
   requireDisjoint(runs);
   const points = new Map(runs.flatMap((run) => run.points.map((point) => [point.index, point])));
-  const startedAt = runs.map(({ header }) => header.startedAt).toSorted()[0] ?? whole.startedAt;
-  const prepared = preparePlan(whole);
-  if (prepared.pointCount !== whole.points && whole.version === VERSION) {
+  const startedAt = runs.map(({ header }) => header.startedAt).toSorted()[0] ?? unsharded.startedAt;
+  const prepared = preparePlan(unsharded);
+  if (prepared.pointCount !== unsharded.points && unsharded.version === VERSION) {
     throw new DirectoryError(
-      `${first.dir} contains a run of ${whole.points} points: '${whole.experiment}' now has ` +
+      `${first.dir} contains a run of ${unsharded.points} points: '${unsharded.experiment}' now has ` +
         `${prepared.pointCount}`,
     );
   }
   return {
-    prepared: { ...prepared, pointCount: whole.points },
-    header: { ...whole, startedAt },
+    prepared: { ...prepared, pointCount: unsharded.points },
+    header: { ...unsharded, startedAt },
     points: [...points.values()].toSorted((a, b) => a.index - b.index),
-    missing: describeMissing(runs, pointsOf(whole.points).filter((index) => !points.has(index))),
+    missing: describeMissing(
+      runs,
+      pointsOf(unsharded.points).filter((index) => !points.has(index)),
+    ),
   };
 }
 
@@ -242,7 +245,7 @@ function requireDisjoint(runs: readonly (StoredRun & { readonly dir: string })[]
     for (const part of shard === null ? parts : [`shard ${shard}`, ...parts]) {
       const other = places.get(part);
       if (other !== undefined) {
-        const strays = describeStrays(
+        const strays = describeMismatchedShards(
           runs.map(({ dir, header }) => ({ path: dir, n: parseShard(header.shard ?? "")?.n ?? 1 })),
         );
         const why = strays === null ? "" : `. ${strays}`;
@@ -255,20 +258,20 @@ function requireDisjoint(runs: readonly (StoredRun & { readonly dir: string })[]
 
 function describeMissing(runs: readonly StoredRun[], missing: readonly number[]): string | null {
   if (missing.length === 0) return null;
-  const said = `${missing.length} of ${
+  const summary = `${missing.length} of ${
     runs[0]?.header.points
   } points are missing, so nothing was checked`;
   const [n] = runs.flatMap(({ header }) => parseShard(header.shard ?? "")?.n ?? []);
-  if (n === undefined) return said;
+  if (n === undefined) return summary;
   const numbers = [...new Set(missing.map((index) => index % n + 1))].toSorted((a, b) => a - b);
-  return `${said}. Missing or incomplete: ${namedShards(numbers, n)}`;
+  return `${summary}. Missing or incomplete: ${namedShards(numbers, n)}`;
 }
 
 /**
  * Throws if writing the merged run to `out` would overwrite a different run, or points that are not
  * among the merged ones.
  */
-export async function requireOwn(
+export async function requireSafeToOverwrite(
   out: string,
   header: RunHeader,
   points: readonly PointResult[],

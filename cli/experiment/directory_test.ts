@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { prepare } from "../../lib/experiments/catalogue/catalogue.ts";
 import { withDirectory } from "../../tests/support/live_cluster.ts";
-import { DirectoryError, mergeRuns, readRun, requireOwn } from "./directory.ts";
+import { DirectoryError, mergeRuns, readRun, requireSafeToOverwrite } from "./directory.ts";
 import { runInto } from "./run.ts";
 
 const FLAGS = { seed: "3", set: { writes: "4" }, workers: 1 };
@@ -59,15 +59,15 @@ Deno.test("merge: another run is not overwritten", async () => {
     await runIn(at("two"), "3", { i: 2, n: 2 });
     await runIn(at("other"), "4");
     const { header, points } = await mergeRuns([at("one"), at("two")]);
-    await requireOwn(at("new"), header, points);
-    await requireOwn(at("one"), header, points);
+    await requireSafeToOverwrite(at("new"), header, points);
+    await requireSafeToOverwrite(at("one"), header, points);
     await assert.rejects(
-      requireOwn(at("other"), header, points),
+      requireSafeToOverwrite(at("other"), header, points),
       /contains another run: seed is 4 there and 3 here/,
     );
     const half = await mergeRuns([at("one")]);
     await assert.rejects(
-      requireOwn(at("two"), half.header, half.points),
+      requireSafeToOverwrite(at("two"), half.header, half.points),
       /1 of its points are in none of the merged runs/,
     );
   });

@@ -42,7 +42,7 @@ export interface RunFlags {
 }
 
 /** The outcome of one experiment's run, which may have been stopped early. */
-export interface Ended {
+export interface RunOutcome {
   readonly result: Result;
   /** The names of the files that were written to the run's directory. */
   readonly files: readonly string[];
@@ -67,8 +67,8 @@ export async function runInto(
   prepared: Prepared,
   flags: RunFlags,
   signal: AbortSignal,
-): Promise<Ended> {
-  const { header, points } = await beginOrGoOn(out, prepared, flags);
+): Promise<RunOutcome> {
+  const { header, points } = await startOrResume(out, prepared, flags);
   // The stored count of points wins, as a finished run of another release may have had a different
   // grid.
   prepared = { ...prepared, pointCount: header.points };
@@ -101,7 +101,7 @@ export async function runInto(
   return { result, files, done: points.length, wanted: wanted.length, failure };
 }
 
-async function beginOrGoOn(
+async function startOrResume(
   out: string,
   prepared: Prepared,
   flags: RunFlags,
@@ -152,9 +152,9 @@ async function beginOrGoOn(
 // Running all experiments -------------------------------------------------------------------------
 
 /** One experiment with its outcome, as the index page lists it. */
-export interface Listed {
+export interface IndexEntry {
   readonly prepared: Prepared;
-  readonly ended: Ended;
+  readonly ended: RunOutcome;
 }
 
 /** Runs experiments one by one, each in its own directory, and keeps the index page up to date. */
@@ -163,9 +163,9 @@ export async function runAllInto(
   all: readonly Prepared[],
   flags: RunFlags,
   signal: AbortSignal,
-  onEnded: (listed: Listed) => void,
-): Promise<readonly Listed[]> {
-  const listed: Listed[] = [];
+  onEnded: (listed: IndexEntry) => void,
+): Promise<readonly IndexEntry[]> {
+  const listed: IndexEntry[] = [];
   for (const prepared of all) {
     if (signal.aborted) break;
     const ended = await runInto(join(out, prepared.experiment.name), prepared, flags, signal);
@@ -201,15 +201,15 @@ export function engineFor(engines: readonly Engine[], asked: Engine | undefined)
 
 // Progress ----------------------------------------------------------------------------------------
 
-const SAY_EVERY_MS = 200;
+const PROGRESS_INTERVAL_MS = 200;
 
 /** Returns a listener that updates the progress line a few times a second. */
 function progressLine(name: string): (progress: RunProgress) => void {
-  let saidMs = -Infinity;
+  let shownAtMs = -Infinity;
   return ({ done, total, leftMs }) => {
     const nowMs = performance.now();
-    if (nowMs - saidMs < SAY_EVERY_MS && done < total) return;
-    saidMs = nowMs;
+    if (nowMs - shownAtMs < PROGRESS_INTERVAL_MS && done < total) return;
+    shownAtMs = nowMs;
     const left = leftMs === null ? "" : `, ${formatAbout(leftMs)} left`;
     showProgress(done >= total ? "" : `${name}: ${done.toFixed(1)} of ${total} points${left}`);
   };

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { prepare } from "../../lib/experiments/catalogue/catalogue.ts";
 import { withDirectory } from "../../tests/support/live_cluster.ts";
 import { readRun } from "./directory.ts";
-import { type Ended, engineFor, runAllInto, runInto } from "./run.ts";
+import { engineFor, runAllInto, runInto, type RunOutcome } from "./run.ts";
 
 const FLAGS = { seed: "3", set: {}, workers: 1 };
 const { signal } = new AbortController();
@@ -29,7 +29,7 @@ Deno.test("run --all: each experiment has its own directory, and an index page l
     assert.match(page, /✓ 2 checks passed.*○ nothing was checked/s);
     // A second run has nothing left to do.
     const again = await runAllInto(dir, all, FLAGS, signal, () => {});
-    const worked = (ended: Ended | undefined) => ended?.result.durationMs;
+    const worked = (ended: RunOutcome | undefined) => ended?.result.durationMs;
     assert.deepEqual(
       again.map(({ ended }) => worked(ended)),
       listed.map(({ ended }) => worked(ended)),

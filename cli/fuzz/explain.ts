@@ -50,15 +50,15 @@ const TAIL_US = 50_000;
  * Shrinks and draws a failing scenario, and writes the files. Throws if the scenario does not fail
  * the check.
  */
-export function explain(whole: Scenario, options: ExplainOptions): Explanation {
-  const { checker, triesMax, run = () => ({}), name = `seed ${whole.seed}` } = options;
-  const { scenario, result, tries } = shrink(whole, { checker, triesMax, run });
+export function explain(original: Scenario, options: ExplainOptions): Explanation {
+  const { checker, triesMax, run = () => ({}), name = `seed ${original.seed}` } = options;
+  const { scenario, result, tries } = shrink(original, { checker, triesMax, run });
   const violation = result.violations.find((each) => each.checker === checker);
   const tracer = new TraceMemory(TRACE_ENTRIES_MAX);
   runScenario(scenario, { ...run(), tracer });
   const title = `${name}, shrunk: ${checker}: ${violation?.message}`;
   const nodes = nodesOf(scenario);
-  const diagram = diagramOf(title, nodes, tracer.entries, endOfActs(scenario) + TAIL_US);
+  const diagram = diagramOf(title, nodes, tracer.entries, lastActivityUs(scenario) + TAIL_US);
   const folder = join(options.out, name.replaceAll(" ", "-"));
   Deno.mkdirSync(folder, { recursive: true });
   const write = (name: string, text: string) => {
@@ -67,7 +67,7 @@ export function explain(whole: Scenario, options: ExplainOptions): Explanation {
     return path;
   };
   const files = {
-    scenario: write("scenario.json", formatScenario(whole)),
+    scenario: write("scenario.json", formatScenario(original)),
     shrunk: write("shrunk.json", formatScenario(scenario)),
     text: write("diagram.txt", renderText(diagram)),
     svg: write("diagram.svg", renderSvg(diagram)),
@@ -106,7 +106,7 @@ function nodesOf({ nodes, spares, faults, order = [] }: Scenario): string[] {
  * Returns the virtual time, in microseconds, by which all operations have begun and all faults have
  * ended. Infinity for a generated workload, whose times are not known in advance.
  */
-function endOfActs({ workload, faults, durationMs }: Scenario): number {
+function lastActivityUs({ workload, faults, durationMs }: Scenario): number {
   if (workload.kind !== "script") return Infinity;
   return Math.max(
     0,

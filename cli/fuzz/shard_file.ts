@@ -15,7 +15,7 @@ import {
   type FuzzSummary,
 } from "../../lib/simulation/scenario/fuzz.ts";
 import { VERSION } from "../../nodes/system/version.ts";
-import { describeStrays, ShardError } from "../shards.ts";
+import { describeMismatchedShards, ShardError } from "../shards.ts";
 
 const count = z.int().min(0);
 
@@ -109,7 +109,7 @@ export function mergeShards(paths: readonly string[]): MergedRun {
   const all = paths.flatMap(filesIn).map(readShard);
   const [first] = all;
   if (first === undefined) throw new ShardError("at least one directory is needed");
-  const strays = describeStrays(all.map(({ path, shard }) => ({ path, n: shard.n })));
+  const strays = describeMismatchedShards(all.map(({ path, shard }) => ({ path, n: shard.n })));
   if (strays !== null) throw new ShardError(strays);
   const byNumber = new Map<number, StoredShard>();
   for (const each of all) {

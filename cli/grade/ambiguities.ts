@@ -69,7 +69,7 @@ export function ambiguitiesAbout(
     return `'${student}' may be several students: '${graded?.entry.path}' and ` +
       `'${other.entry.path}' are for the same task.`;
   });
-  const loose = own.filter(isNameless)
+  const nameless = own.filter(isNameless)
     .map(({ entry }) => `'${entry.path}' is in no student's folder, and is named after its task.`);
-  return [...mixed.slice(0, 1), ...loose];
+  return [...mixed.slice(0, 1), ...nameless];
 }

@@ -9,11 +9,13 @@ import { failureOf } from "../exercise/failure.ts";
 import { LADDER } from "../exercise/ladder.ts";
 import { Sandbox } from "../exercise/sandbox.ts";
 import type { Step } from "../exercise/step.ts";
-import type { Order } from "./checks.ts";
+import type { CheckRequest } from "./checks.ts";
 import { failed, type Grade, lessonChecks, lessonsWith } from "./lessons.ts";
 import { readSavedWork } from "./saved_work.ts";
 
-const { gradesPath, seeds, file, folder, lessons, tasks }: Order = JSON.parse(Deno.args[0] ?? "");
+const { gradesPath, seeds, file, folder, lessons, tasks }: CheckRequest = JSON.parse(
+  Deno.args[0] ?? "",
+);
 
 function report(grade: Grade): void {
   Deno.writeTextFileSync(gradesPath, `${JSON.stringify(grade)}\n`, { append: true, create: false });

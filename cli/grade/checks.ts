@@ -20,7 +20,7 @@ export interface Source {
 }
 
 /** The request to grade one file, which `checker.ts` gets as its argument in JSON. */
-export interface Order extends CheckFlags, Source {
+export interface CheckRequest extends CheckFlags, Source {
   readonly gradesPath: string;
   /**
    * The tasks to grade, by their names in the CSV file. The special task `exports` only asks which
@@ -56,7 +56,7 @@ export class Checks {
     if (tasks.length === 0) return [];
     const gradesPath = join(this.scratch, `grades-${this.started++}`);
     Deno.writeTextFileSync(gradesPath, "");
-    const order: Order = { ...this.flags, ...source, gradesPath, tasks };
+    const order: CheckRequest = { ...this.flags, ...source, gradesPath, tasks };
     const program = ["run", "-A", HEAP_MAX, ...CACHED_ONLY, programPath("cli/grade/checker.ts")];
     const args = [...program, JSON.stringify(order)];
     const signal = AbortSignal.any([
@@ -68,9 +68,9 @@ export class Checks {
       .status;
     const grades = (await Deno.readTextFile(gradesPath)).split("\n").slice(0, -1).map((line) => {
       const { result, detail }: Grade = JSON.parse(line);
-      const told = detail.replaceAll(`'${source.file}'`, () => `'${path}'`)
+      const cleaned = detail.replaceAll(`'${source.file}'`, () => `'${path}'`)
         .replaceAll(this.scratch + sep, "").replace(/\s+/g, " ").trim();
-      return { result, detail: shorten(told, DETAIL_MAX) };
+      return { result, detail: shorten(cleaned, DETAIL_MAX) };
     });
     if (grades.length === 0) {
       grades.push(failed(

@@ -27,7 +27,7 @@ interface Member {
  * Matches the names to ignore: hidden files, and files that operating systems and tools add to a
  * folder.
  */
-const NOBODYS_WORK =
+const IGNORED_NAME =
   /^(\.(?!\.)|(__MACOSX|node_modules|Thumbs\.db|desktop\.ini|deno\.(jsonc?|lock))$)/i;
 /** Matches the first part of a path that is absolute, or that climbs out with `..`. */
 const OUTSIDE = /^(|\.\.|[a-z]:)$/i;
@@ -76,7 +76,7 @@ export async function onDisk(path: string, skipped: readonly string[], depth = 0
     if (!isDirectory) throw new Error("It is no file and no folder");
     const list = async () => {
       const paths = (await Array.fromAsync(Deno.readDir(path)))
-        .filter((each) => !NOBODYS_WORK.test(each.name)).map((each) => join(path, each.name))
+        .filter((each) => !IGNORED_NAME.test(each.name)).map((each) => join(path, each.name))
         .filter((each) => !skipped.includes(resolve(each))).sort();
       return await Promise.all(paths.map((each) => onDisk(each, skipped, depth + 1)));
     };
@@ -97,7 +97,7 @@ export async function entriesIn(entry: Entry): Promise<Entry[]> {
   const members: Member[] = [];
   for await (const packed of reader.getEntriesGenerator()) {
     const names = packed.filename.normalize().split(/[\\/]+/).filter((name) => name !== ".");
-    if (names.some((name) => NOBODYS_WORK.test(name))) continue;
+    if (names.some((name) => IGNORED_NAME.test(name))) continue;
     members.push({ names, packed });
     if (members.length > ZIP_MEMBERS_MAX) {
       throw new Error(`A zip file must hold at most ${ZIP_MEMBERS_MAX} files`);
@@ -110,11 +110,12 @@ function packedIn(folder: string, members: readonly Member[]): Entry[] {
   const entries: Entry[] = [];
   const folders = new Map<string, Member[]>();
   for (const { names: [name = "", ...names], packed } of members) {
-    const whole = [name, ...names].join("/");
-    const path = folder + sep + whole;
-    if (whole === "") continue;
-    if (OUTSIDE.test(name)) entries.push(unreadable(whole, path, "Its name leaves its folder"));
-    else if (names.length > 0) folders.getOrInsert(name, []).push({ names, packed });
+    const memberPath = [name, ...names].join("/");
+    const path = folder + sep + memberPath;
+    if (memberPath === "") continue;
+    if (OUTSIDE.test(name)) {
+      entries.push(unreadable(memberPath, path, "Its name leaves its folder"));
+    } else if (names.length > 0) folders.getOrInsert(name, []).push({ names, packed });
     else if (packed.symlink) entries.push(unreadable(name, path, "It is a link in a zip file"));
     else if (!packed.directory) {
       const read = async () => new Uint8Array(await packed.arrayBuffer());

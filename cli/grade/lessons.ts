@@ -59,7 +59,7 @@ export function lessonChecks(lessons: readonly Lesson[]): Map<string, Check> {
     const isBuiltIn = [...LESSONS, ...EXERCISES].includes(lesson);
     // A built-in lesson and a teacher's copy can share an id. Entries whose `own` flag matches this
     // lesson are preferred, and the others count only if there are none.
-    const meant = (entries: readonly Entry[]) => {
+    const entriesForLesson = (entries: readonly Entry[]) => {
       const all = entries.filter((entry) => entry.lesson === id);
       const marked = all.filter(({ own }) => (own === true) !== isBuiltIn);
       return marked.length > 0 ? marked : all;
@@ -68,7 +68,8 @@ export function lessonChecks(lessons: readonly Lesson[]): Map<string, Check> {
     // The student's first answer counts, as later ones were given after seeing the run. An answer
     // that the question does not offer is skipped: it was given to another lesson with this id.
     const fits = (entry: Entry) => indexOfAnswer(question, entry.answer) >= 0;
-    const first = ({ answers }: SavedWork) => meant(answers).find(fits) ?? meant(answers)[0];
+    const first = ({ answers }: SavedWork) =>
+      entriesForLesson(answers).find(fits) ?? entriesForLesson(answers)[0];
     const checks: [string, Check][] = [
       [
         `question:${id}`,
@@ -76,7 +77,7 @@ export function lessonChecks(lessons: readonly Lesson[]): Map<string, Check> {
       ],
       [`task:${id}`, (work) => {
         const answer = first(work);
-        const attempt = meant(work.tasks).at(-1);
+        const attempt = entriesForLesson(work.tasks).at(-1);
         if (isForCopy(attempt)) return COPY;
         const isForeign = attempt !== undefined && answer !== undefined && !fits(answer);
         return isForeign && !isForCopy(answer)

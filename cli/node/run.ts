@@ -100,7 +100,7 @@ function start(): NodeControls | null {
     // A launcher's node does not preload the API's schemas: a launcher starts many nodes, and most
     // never get a request that needs one.
     await Promise.all([node.settled, flags.child || preloadSchemas()]);
-    await findPart(node, flags, log);
+    await joinIfAsked(node, flags, log);
     const { url, service: { boot: { self: id }, self: { url: advertisedUrl } } } = node;
     const line = { ready: true, id, url, pid: Deno.pid, advertisedUrl };
     if (!isAnnounced) printLine(JSON.stringify(line));
@@ -133,10 +133,10 @@ function start(): NodeControls | null {
  * Joins the cluster if the flags ask for that and the node is not a member yet. Otherwise logs how
  * the node can be added. Also logs when the node later leaves or is removed.
  */
-async function findPart(node: RunningNode, flags: NodeFlags, log: NodeLog): Promise<void> {
+async function joinIfAsked(node: RunningNode, flags: NodeFlags, log: NodeLog): Promise<void> {
   const { service } = node;
   const id = service.boot.self;
-  const tellOfEnd = () => {
+  const logEndOfMembership = () => {
     if (service.memberStatus === "left") {
       log.info(`'${id}' has left the cluster and can be stopped`);
     }
@@ -144,7 +144,7 @@ async function findPart(node: RunningNode, flags: NodeFlags, log: NodeLog): Prom
       log.error(`'${id}' was removed from the cluster and serves no requests: stop it`);
     }
   };
-  service.onMemberStatus(tellOfEnd);
+  service.onMemberStatus(logEndOfMembership);
   if (service.memberStatus === "member" || service.memberStatus === "leaving") return;
   const { join, peers, weight, zone } = flags;
   const options = { log, joinAttributes: { weight, zone } };
@@ -159,7 +159,7 @@ async function findPart(node: RunningNode, flags: NodeFlags, log: NodeLog): Prom
     throw error;
   }
   const { memberStatus, self: { url } } = service;
-  if (memberStatus === "removed" && peers === undefined) return tellOfEnd();
+  if (memberStatus === "removed" && peers === undefined) return logEndOfMembership();
   const what = memberStatus === null
     ? "is not a member yet"
     : `${memberStatus === "left" ? "has left" : "was removed from"} the cluster`;

@@ -56,7 +56,7 @@ async function urlsOnceServing(cluster: RunningCluster): Promise<string[]> {
   return cluster.nodes.map(({ url }) => url);
 }
 
-async function obey(cluster: RunningCluster, { action, id }: Order): Promise<void> {
+async function carryOut(cluster: RunningCluster, { action, id }: Order): Promise<void> {
   await cluster[action](id);
   if (action === "restart") await untilServing(cluster);
 }
@@ -76,7 +76,7 @@ const launched = launch(JSON.parse(Deno.args[0] ?? "{}"), ending.signal);
 reply(START, launched.then(urlsOnceServing));
 readLines(Deno.stdin.readable, (line) => {
   const order: Order = JSON.parse(line);
-  reply(order.number, launched.then((cluster) => obey(cluster, order)));
+  reply(order.number, launched.then((cluster) => carryOut(cluster, order)));
 }).catch(() => {}).then(() => ending.abort());
 await ended;
 // A failed launch needs no cleanup, as it leaves nothing behind.

@@ -14,12 +14,12 @@ import { LoadSampler } from "./load_sampler.ts";
 function nodesWith(
   rates: readonly (readonly [offered: number, asReplica: number])[],
 ): typeof fetch {
-  const looks = rates.map(() => 0);
+  const polls = rates.map(() => 0);
   return (url) => {
     const index = Number(new URL(url instanceof Request ? url.url : url).port) - 20_001;
     const rate = rates[index];
     if (rate === undefined) return Promise.reject(new TypeError("refused"));
-    const seconds = looks[index] = (looks[index] as number) + 1;
+    const seconds = polls[index] = (polls[index] as number) + 1;
     return Promise.resolve(Response.json({
       pid: index,
       uptimeMs: seconds * 1_000,

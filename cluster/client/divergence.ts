@@ -16,7 +16,7 @@ type NodeTrees = Shape<"Trees">;
 const TIMEOUT_MS = 900;
 
 /** Large trees are read less often: for every this many hashes read, one later poll is skipped. */
-const HASHES_PER_LOOK = 20_000;
+const HASHES_PER_POLL = 20_000;
 /**
  * The maximum number of differing ranges whose leaves are read. If more ranges differ, this many
  * are sampled.
@@ -29,7 +29,7 @@ export class DivergenceWatch {
   /** The hashes of the leaves that differed at the previous poll, keyed by "range/leaf". */
   private before: ReadonlyMap<string, Hashes> = new Map();
   private last: number | null = null;
-  private looksToSkip = 0;
+  private pollsToSkip = 0;
 
   constructor(private readonly client: Pick<ClusterClient, "ask">) {}
 
@@ -38,13 +38,13 @@ export class DivergenceWatch {
    * nodes have trees to compare.
    */
   async look(nodes: readonly string[]): Promise<number | null> {
-    if (this.looksToSkip > 0) {
-      this.looksToSkip--;
+    if (this.pollsToSkip > 0) {
+      this.pollsToSkip--;
       return this.last;
     }
     const trees = await this.treesOf(nodes, []);
     const roots = byPlace(trees, ({ ranges }) => ranges.map(([range, root]) => [range, root]));
-    this.looksToSkip = Math.floor(hashesIn(trees) / HASHES_PER_LOOK);
+    this.pollsToSkip = Math.floor(hashesIn(trees) / HASHES_PER_POLL);
     const differing = [...differingIn(roots).keys()];
     const sample = sampleOf(differing, RANGES_READ_MAX);
     const leaves = differing.length === 0
@@ -66,7 +66,7 @@ export class DivergenceWatch {
     ranges: readonly number[],
   ): Promise<Map<string, Hashes>> {
     const trees = await this.treesOf(nodes, ranges);
-    this.looksToSkip += Math.floor(hashesIn(trees) / HASHES_PER_LOOK);
+    this.pollsToSkip += Math.floor(hashesIn(trees) / HASHES_PER_POLL);
     const leaves = byPlace(
       trees,
       (each) => each.leaves.map(([range, leaf, hash]) => [`${range}/${leaf}`, hash]),

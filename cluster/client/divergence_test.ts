@@ -25,30 +25,30 @@ function watched(nodes: Record<string, Record<string, string> | null>, ranges = 
     return Promise.resolve(trees);
   };
   const watch = new DivergenceWatch({ ask: ask as ClusterClient["ask"] });
-  return { look: () => watch.look(Object.keys(nodes)), asked };
+  return { poll: () => watch.look(Object.keys(nodes)), asked };
 }
 
-Deno.test("divergence: a key counts when a replica has been stale since the last look", async () => {
+Deno.test("divergence: a key counts when a replica has been stale since the last poll", async () => {
   const nodes: Record<string, Record<string, string>> = {
     n1: { "0/3": "new", "1/1": "x" },
     n2: { "0/3": "old", "1/1": "x" },
     n3: { "1/1": "x" },
   };
-  const { look, asked } = watched(nodes);
-  assert.equal(await look(), 0, "it may be a write in progress");
+  const { poll, asked } = watched(nodes);
+  assert.equal(await poll(), 0, "it may be a write in progress");
   assert.deepEqual(asked.at(-1), [0], "only ranges that differ are read");
-  assert.equal(await look(), 1);
+  assert.equal(await poll(), 1);
   nodes["n2"] = nodes["n3"] = nodes["n1"] as Record<string, string>;
-  assert.equal(await look(), 0);
+  assert.equal(await poll(), 0);
 });
 
 Deno.test("divergence: a key that is written all the time does not count", async () => {
   const nodes: Record<string, Record<string, string>> = { n1: {}, n2: {} };
-  const { look } = watched(nodes);
+  const { poll } = watched(nodes);
   for (let write = 1; write < 5; write++) {
     nodes["n1"] = { "0/3": `${write}` };
     nodes["n2"] = { "0/3": `${write - 1}-` };
-    assert.equal(await look(), 0);
+    assert.equal(await poll(), 0);
   }
 });
 
@@ -56,10 +56,10 @@ Deno.test("divergence: many differing ranges are counted from a sample, and one 
   const ranges = Array.from({ length: 128 }, (_, i) => i);
   const leaves = Object.fromEntries(ranges.flatMap((i) => [[`${i}/1`, "a"], [`${i}/2`, "b"]]));
   const many = watched({ n1: leaves, n2: {}, n3: null }, ranges);
-  await many.look();
-  assert.equal(await many.look(), 256);
+  await many.poll();
+  assert.equal(await many.poll(), 256);
   assert.equal(many.asked.at(-1)?.length, 32);
-  assert.equal(await watched({ n1: {}, n2: null }).look(), null);
+  assert.equal(await watched({ n1: {}, n2: null }).poll(), null);
 });
 
 Deno.test("divergence: large trees are read less often, and the last count stands meanwhile", async () => {
@@ -68,7 +68,7 @@ Deno.test("divergence: large trees are read less often, and the last count stand
     n1: leaves,
     n2: { ...leaves, "0/7": "b" },
   };
-  const { look, asked } = watched(nodes, [0]);
-  assert.deepEqual([await look(), await look(), await look()], [0, 0, 1]);
-  assert.equal(asked.length, 8, "two looks at roots and leaves of two nodes");
+  const { poll, asked } = watched(nodes, [0]);
+  assert.deepEqual([await poll(), await poll(), await poll()], [0, 0, 1]);
+  assert.equal(asked.length, 8, "two polls of roots and leaves of two nodes");
 });

@@ -32,7 +32,7 @@ export interface Members {
   readonly unreached: readonly UnreachedMember[];
 }
 
-type Answers = Map<string, NodeStatus | ClusterError>;
+type StatusesByUrl = Map<string, NodeStatus | ClusterError>;
 
 /**
  * Finds the cluster's members from the nodes at `urls`. The nodes at `down` are known not to run,
@@ -44,7 +44,7 @@ export async function findMembers(
   urls: readonly string[],
   down: readonly string[] = [],
 ): Promise<Members> {
-  const answers: Answers = new Map(down.map((url) => [url, failed(`${url} is not running`)]));
+  const answers: StatusesByUrl = new Map(down.map((url) => [url, failed(`${url} is not running`)]));
   const askAll = (all: readonly string[]) =>
     Promise.all(all.map(async (url) => [url, await statusAt(client, url)] as const));
   for (const [url, answer] of await askAll(urls)) answers.set(url, answer);
@@ -106,7 +106,7 @@ export async function statusAt(
   return isNodeStatus(answer) ? answer : new ClusterError("refused", notNode);
 }
 
-function clusterOf(answers: Answers): Members {
+function clusterOf(answers: StatusesByUrl): Members {
   const statuses = statusesIn(answers);
   const lists = new Map(statuses.map(([, { id, members }]) => [id, members]));
   const members = [...Map.groupBy([...lists.values()].flat(), ({ id }) => id)]
@@ -130,7 +130,7 @@ function clusterOf(answers: Answers): Members {
   return { members, reached: [first, ...others], unreached };
 }
 
-function statusesIn(answers: Answers): [string, NodeStatus][] {
+function statusesIn(answers: StatusesByUrl): [string, NodeStatus][] {
   return [...answers].filter((entry): entry is [string, NodeStatus] =>
     !(entry[1] instanceof ClusterError)
   );

@@ -62,9 +62,9 @@ Deno.test("settled membership: views of non-members do not count, and a silent n
 
 Deno.test("settled membership: it is waited for, but not longer than the bound", async () => {
   const source = sourceOf(view("n1", TWO), view("n2", TWO));
-  let looks = 0;
-  const patient = await untilSettled(source, () => ++looks > 2, 60_000, NEVER);
-  deepEqual([patient.settled, patient.views.length, looks], [true, 2, 3]);
+  let polls = 0;
+  const patient = await untilSettled(source, () => ++polls > 2, 60_000, NEVER);
+  deepEqual([patient.settled, patient.views.length, polls], [true, 2, 3]);
   const late = await untilSettled(source, () => false, 0, NEVER);
   deepEqual([late.settled, late.views.length], [false, 2]);
 });

@@ -13,7 +13,7 @@ import type { Scenario } from "../../lib/simulation/scenario/scenario.ts";
 import { LatencyRecorder } from "../../lib/stats/histogram.ts";
 import type { RunningCluster } from "../launcher/launcher.ts";
 
-const APART_MS = 25;
+const PROBE_INTERVAL_MS = 25;
 const TIMEOUT_MS = 5_000;
 /**
  * Even in an idle process a timer fires this much too late, which does not count as lag. See
@@ -68,17 +68,17 @@ export class LagProbe {
       const nowMs = performance.now();
       // After a stall, a sample is recorded for every probe that was due meanwhile, so that long
       // stalls are not underweighted.
-      const lates: number[] = [];
+      const timerDelaysMs: number[] = [];
       do {
-        lates.push(Math.max(0, nowMs - dueMs - TIMER_MS));
-        dueMs += APART_MS;
+        timerDelaysMs.push(Math.max(0, nowMs - dueMs - TIMER_MS));
+        dueMs += PROBE_INTERVAL_MS;
       } while (dueMs <= nowMs);
-      if (this.isMeasuring()) this.probes.push(this.probe(nowMs, lates));
+      if (this.isMeasuring()) this.probes.push(this.probe(nowMs, timerDelaysMs));
       this.probeAt(dueMs);
     }, Math.max(0, dueMs - performance.now()));
   }
 
-  private async probe(sentMs: number, lates: readonly number[]): Promise<void> {
+  private async probe(sentMs: number, timerDelaysMs: readonly number[]): Promise<void> {
     const running = this.cluster.nodes.filter(({ state }) => state === "running");
     const node = running[this.probes.length % running.length];
     if (node === undefined) return;
@@ -90,7 +90,7 @@ export class LagProbe {
     const tookMs = performance.now() - sentMs;
     if ("response" in answer) await answer.response.body?.cancel();
     if ((this.changedMs.get(node.id) ?? 0) >= sentMs) return;
-    for (const lateMs of lates) {
+    for (const lateMs of timerDelaysMs) {
       this.clients.record(lateMs);
       this.nodes.record(tookMs);
       this.both.record(lateMs + tookMs);

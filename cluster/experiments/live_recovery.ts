@@ -22,7 +22,7 @@ const KEYS_AT_ONCE = 4;
  * finds nothing missing, but may have ended during that poll. So no time is reported if the poll
  * took longer than both this limit and the recovery.
  */
-const LOOK_MS_MAX = 500;
+const POLL_DURATION_MS_MAX = 500;
 
 export class LiveRecovery {
   /** The time at which the load and its faults ended, in microseconds. Infinity until then. */
@@ -46,7 +46,7 @@ export class LiveRecovery {
    */
   async watch(): Promise<Timing> {
     const { timer, run: { nowUs, signal } } = this;
-    let lookMs = 0;
+    let pollTookMs = 0;
     while (!signal.aborted) {
       // The pause comes before the poll, so that faults scheduled for time 0 have been applied.
       await delay(POLL_MS);
@@ -56,11 +56,13 @@ export class LiveRecovery {
         // A failed poll counts as a change in progress, as a node that does not answer is being
         // started or stopped.
         const obstacle = await this.obstacle().catch((): Obstacle => "change");
-        lookMs = (nowUs() - atUs) / 1_000;
+        pollTookMs = (nowUs() - atUs) / 1_000;
         timer.saw(atUs, obstacle, () => obstacle === "gap" && this.isRefilling);
       }
       if (healedAtUs < Infinity && timer.result !== null) {
-        return lookMs > Math.max(LOOK_MS_MAX, timer.result.ms) ? NOT_TIMED.tooSoon : timer.result;
+        return pollTookMs > Math.max(POLL_DURATION_MS_MAX, timer.result.ms)
+          ? NOT_TIMED.tooSoon
+          : timer.result;
       }
     }
     return NOT_TIMED.unasked;

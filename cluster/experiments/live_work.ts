@@ -7,12 +7,12 @@ import { isRepair, type WorkReading } from "../../lib/experiments/figures/work.t
 import type { NodeStatus } from "../../lib/node_api/routes.ts";
 import type { ClusterView } from "../client/cluster_view.ts";
 
-const APART_MS = 250;
+const READ_INTERVAL_MS = 250;
 
 export class LiveWork {
   readonly readings: WorkReading[] = [];
   private readonly byProcess = new Map<number, NodeStatus>();
-  private readonly timer = setInterval(() => this.read(), APART_MS);
+  private readonly timer = setInterval(() => this.read(), READ_INTERVAL_MS);
 
   constructor(
     private readonly view: ClusterView,

@@ -81,7 +81,7 @@ export class ScenarioOrders {
       result = await this.attempt(act);
     }
     const isGone = result !== "committed" && act.kind !== "join" && act.kind !== "leave" &&
-      await this.isSomewhere(act.node, (memberStatus) => memberStatus === "removed");
+      await this.anyNodeReports(act.node, (memberStatus) => memberStatus === "removed");
     this.closing.signal.throwIfAborted();
     this.open.delete(act);
     if (result === "committed") {
@@ -100,7 +100,7 @@ export class ScenarioOrders {
     } catch (error) {
       const failure = asFailure(error);
       const refusal = failure.isRefusal ? failure : null;
-      const isMember = await this.isSomewhere(target, (status) => isMemberFor(act, status));
+      const isMember = await this.anyNodeReports(target, (status) => isMemberFor(act, status));
       // No refusal here is about a joining node's old disk: in these runs a removed node loses its
       // disk, so it cannot come back with it.
       return afterRefusal(act, refusal, isMember) === "ask-again" ? "again" : "given-up";
@@ -121,7 +121,7 @@ export class ScenarioOrders {
   }
 
   /** True if any running node reports a member status for `id` that `matches` accepts. */
-  private async isSomewhere(
+  private async anyNodeReports(
     id: NodeId,
     matches: (memberStatus: MemberStatus | null) => boolean,
   ): Promise<boolean> {

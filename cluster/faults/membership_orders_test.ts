@@ -9,14 +9,16 @@ import { problem } from "../../nodes/http/problems.ts";
 import { ClusterClient } from "../client/cluster_client.ts";
 import { ScenarioOrders } from "./membership_orders.ts";
 
-type Answer = "ok" | readonly [code: "act-refused" | "ring-moved" | "not-ready", detail: string];
+type PreparedAnswer =
+  | "ok"
+  | readonly [code: "act-refused" | "ring-moved" | "not-ready", detail: string];
 
 /** A member `n1` that gives the prepared answers, one after another. */
 class Member {
   readonly asked: string[] = [];
   readonly memberStatuses: Record<string, MemberStatus> = { n1: "member" };
 
-  constructor(private readonly answers: Answer[]) {}
+  constructor(private readonly answers: PreparedAnswer[]) {}
 
   async handle(request: Request): Promise<Response> {
     const { pathname } = new URL(request.url);
@@ -41,7 +43,11 @@ interface Result {
   readonly end: string;
 }
 
-async function carriedOut(act: MembershipAct, answers: Answer[], known = {}): Promise<Result> {
+async function carriedOut(
+  act: MembershipAct,
+  answers: PreparedAnswer[],
+  known = {},
+): Promise<Result> {
   const member = new Member(answers);
   Object.assign(member.memberStatuses, known);
   const server = Deno.serve(
@@ -87,7 +93,7 @@ Deno.test("orders: a plan with the new node's properties, and then its commit", 
 });
 
 Deno.test("orders: after a temporary refusal the change is requested again", async () => {
-  const again: readonly (readonly [MembershipAct, Answer])[] = [
+  const again: readonly (readonly [MembershipAct, PreparedAnswer])[] = [
     [REMOVE, ["act-refused", "Cannot remove 'n2' as it is alive: let it leave"]],
     [REPLACE, ["act-refused", "Cannot replace with the node at http://127.0.0.1:1: refused"]],
     [JOIN, ["act-refused", "Cannot join with the node at http://127.0.0.1:1: refused"]],

@@ -51,7 +51,7 @@ const MEMBER_LIST = "members.json";
 const MEMBER_LIST_DRAFT = "members.json.draft";
 const SECRET = "secret";
 const SECRET_BYTES = 32;
-const LOOK_AGAIN_MS = 1_000;
+const SECRET_CHECK_INTERVAL_MS = 1_000;
 
 export class ClusterDirectory {
   /**
@@ -63,7 +63,7 @@ export class ClusterDirectory {
    * The last content read from the secret's file, kept so that a deleted file can be written again.
    */
   private secret: Uint8Array | null = null;
-  private readonly timer = setInterval(() => this.keepSecret(), LOOK_AGAIN_MS);
+  private readonly timer = setInterval(() => this.keepSecret(), SECRET_CHECK_INTERVAL_MS);
 
   private constructor(
     readonly path: string,

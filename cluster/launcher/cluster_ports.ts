@@ -38,10 +38,10 @@ export function portsFor(
     );
   }
   if (port === 0) return freePorts(HOST, count);
-  const most = PORT_MAX + 1 - count;
-  if (!Number.isInteger(port) || port < 1 || port > most) {
+  const max = PORT_MAX + 1 - count;
+  if (!Number.isInteger(port) || port < 1 || port > max) {
     throw new ConfigError(
-      `port must be 0 (any free ports) or, for ${count} nodes, from 1 to ${most}: current value is ${port}`,
+      `port must be 0 (any free ports) or, for ${count} nodes, from 1 to ${max}: current value is ${port}`,
     );
   }
   return Array.from({ length: count }, (_, i) => port + i);

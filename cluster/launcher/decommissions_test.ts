@@ -20,13 +20,13 @@ function nodeIn(id: string, state: NodeState): NodeProcess {
  * Watches n2 until it has left, and returns the number of polls. `others` returns the other nodes
  * for each poll.
  */
-async function looksUntilLeft(others: (look: number) => readonly NodeProcess[]): Promise<number> {
+async function pollsUntilLeft(others: (poll: number) => readonly NodeProcess[]): Promise<number> {
   const closing = new AbortController();
-  let looks = 0;
+  let polls = 0;
   let endedAt = 0;
-  const nodes = () => [nodeIn("n2", "running"), ...others(Math.ceil(++looks / 2))];
+  const nodes = () => [nodeIn("n2", "running"), ...others(Math.ceil(++polls / 2))];
   const decommissions = new Decommissions(nodes, client, closing.signal, () => {
-    endedAt = Math.ceil(looks / 2);
+    endedAt = Math.ceil(polls / 2);
     return Promise.resolve();
   });
   decommissions.watch("n2");
@@ -35,10 +35,10 @@ async function looksUntilLeft(others: (look: number) => readonly NodeProcess[]):
 }
 
 Deno.test("decommissions: a node that has left stays while all others are down", async () => {
-  const others = (look: number) => [nodeIn("n1", look < 3 ? "crashed" : "running")];
-  assert.equal(await looksUntilLeft(others), 3);
+  const others = (poll: number) => [nodeIn("n1", poll < 3 ? "crashed" : "running")];
+  assert.equal(await pollsUntilLeft(others), 3);
 });
 
 Deno.test("decommissions: a launcher's only node ends when it has left", async () => {
-  assert.equal(await looksUntilLeft(() => []), 1);
+  assert.equal(await pollsUntilLeft(() => []), 1);
 });

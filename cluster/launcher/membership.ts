@@ -108,7 +108,7 @@ export class MembershipChanges {
     this.client = cluster.client;
     this.joiningNode = new JoiningNode(cluster, this.closing.signal, () => {
       // This fails only if the cluster is closing, which ends the waiting node anyway.
-      this.inTurn(() => this.expirePlans()).catch(() => {});
+      this.enqueue(() => this.expirePlans()).catch(() => {});
     });
     this.decommissions = new Decommissions(
       () => cluster.nodes(),
@@ -120,7 +120,7 @@ export class MembershipChanges {
 
   /** Plans a change; nothing moves. Throws {@link ClusterError}. */
   plan(request: ChangeRequest): Promise<ChangePlan> {
-    return this.inTurn(() => this.makePlan(request));
+    return this.enqueue(() => this.makePlan(request));
   }
 
   /**
@@ -129,7 +129,7 @@ export class MembershipChanges {
    * has changed since the plan was made.
    */
   commit(planId: string): Promise<ChangePlan> {
-    return this.inTurn(async () => {
+    return this.enqueue(async () => {
       const pending = this.pending.get(planId);
       if (pending === undefined) {
         throw new LaunchError(
@@ -146,7 +146,7 @@ export class MembershipChanges {
 
   /** Discards a plan, and ends the joining node if no other plan needs it. */
   discard(planId: string): Promise<void> {
-    return this.inTurn(async () => {
+    return this.enqueue(async () => {
       this.pending.delete(planId);
       const isNeeded = [...this.pending.values()].some(({ joiningNode }) => joiningNode !== null);
       if (!isNeeded) await this.joiningNode.discard();
@@ -341,7 +341,7 @@ export class MembershipChanges {
         const view = await this.client.transfers(node, signal);
         // The update waits in the queue, because a commit in progress already handles the nodes
         // that it changes.
-        await this.inTurn(() => this.learn(view));
+        await this.enqueue(() => this.learn(view));
       } catch {
         // A node did not answer, or the launcher's disk failed: the next poll tries again.
       }
@@ -405,7 +405,7 @@ export class MembershipChanges {
     }
   }
 
-  private inTurn<T>(work: () => Promise<T>): Promise<T> {
+  private enqueue<T>(work: () => Promise<T>): Promise<T> {
     const turn = this.last.then(() => {
       this.closing.signal.throwIfAborted();
       return work();

@@ -32,9 +32,9 @@ export interface NodeChange {
  * The causes of a node's failure that abort the start of a stored cluster. They concern all nodes,
  * and another attempt may succeed.
  */
-const ENDS_A_START: readonly LaunchError["reason"][] = ["package-missing", "port-taken"];
+const FATAL_CAUSES: readonly LaunchError["reason"][] = ["package-missing", "port-taken"];
 
-const ACQUAINTANCE_MS_MAX = 3_000;
+const PEERS_UP_MS_MAX = 3_000;
 
 export class RunningCluster {
   /** Sends requests to the nodes, with the cluster's secret. */
@@ -289,7 +289,7 @@ export class RunningCluster {
       for (const start of begun) start.catch(() => {});
       const all = this.reopened ? this.anyOf(begun) : Promise.all(begun);
       await Promise.race([all, aborted.promise]);
-      await this.untilAcquainted();
+      await this.untilPeersSeemUp();
       this.changes.resume();
     } finally {
       signal?.removeEventListener("abort", abort);
@@ -301,9 +301,9 @@ export class RunningCluster {
    * the peer was listening believes it to be down, and would hand the first puts to stand-ins. A
    * large cluster on few cores may need longer than this wait, and serves meanwhile.
    */
-  private async untilAcquainted(): Promise<void> {
+  private async untilPeersSeemUp(): Promise<void> {
     const running = this.nodes.filter(({ state }) => state === "running");
-    const deadlineMs = performance.now() + ACQUAINTANCE_MS_MAX;
+    const deadlineMs = performance.now() + PEERS_UP_MS_MAX;
     const suspicion = () => this.client.suspicionAmong(running).catch(() => null);
     while (await suspicion() !== null && performance.now() < deadlineMs) {
       await pollDelay(this.options.signal);
@@ -314,7 +314,7 @@ export class RunningCluster {
     const failures = (await Promise.allSettled(begun))
       .flatMap((start) => start.status === "rejected" ? [start.reason as unknown] : []);
     const mustSucceed = failures.find((error) =>
-      !(error instanceof LaunchError) || ENDS_A_START.includes(error.reason)
+      !(error instanceof LaunchError) || FATAL_CAUSES.includes(error.reason)
     );
     if (mustSucceed !== undefined || failures.length === begun.length) {
       throw mustSucceed ?? failures[0];

@@ -60,11 +60,11 @@ Deno.test("scenario: a write whose connection broke may have arrived, even if th
 Deno.test("scenario: a process that started and ended meanwhile may have received the write", async () => {
   const exitOf = (pid: number) => ({ pid, code: 137, signal: "SIGKILL", stderrTail: "" });
   const node = new DyingNode();
-  let looks = 0;
+  let polls = 0;
   const sender = senderOf(() => ({
     url: node.url,
     pid: null,
-    exit: exitOf(looks++ === 0 ? 7 : 8),
+    exit: exitOf(polls++ === 0 ? 7 : 8),
   }));
   await (await fetch(node.url)).text();
   deepEqual((await sender.send(PUT, PATIENCE_MS)).kind, "reset");

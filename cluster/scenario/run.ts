@@ -139,15 +139,15 @@ const SETTLE_TIMEOUTS = 3;
  * of `launchCluster`, and `LaunchError` if a node does not restart.
  */
 export async function runScenarioLive(
-  whole: Scenario,
+  original: Scenario,
   options: LiveRunOptions = {},
 ): Promise<LiveRunResult> {
-  requireRunnable(whole);
-  const skipped = unsupportedFaults(whole);
+  requireRunnable(original);
+  const skipped = unsupportedFaults(original);
   if (skipped.length > 0 && options.skipUnsupported !== true) {
     throw new UnsupportedFaultsError(skipped);
   }
-  const scenario = withoutFaults(whole, skipped);
+  const scenario = withoutFaults(original, skipped);
   const { members, ring } = initialConfigOf(scenario);
   const { onOutput, signal } = options;
   const cluster = await launchCluster({
@@ -223,7 +223,7 @@ async function carryOut(
     // verdict always waits.
     const isCalm = meter !== undefined && scenario.faults.length === 0 &&
       clients.history.operations.every(({ outcome }) => outcome === "ok");
-    const drained = isCalm ? undefined : settled(scenario, clients.history);
+    const drained = isCalm ? undefined : untilRequestsExpire(scenario, clients.history);
     await Promise.all([drained, meter?.afterFaults()]);
     const isAtRest = () => faults.isAtRest;
     const moved = () => untilSettled(view, isAtRest, scenario.convergeWithinMs, ended.signal);
@@ -297,9 +297,9 @@ async function work(
 }
 
 /** Waits until requests that were in flight when the faults ended can have no more effects. */
-async function settled({ config }: Scenario, { operations }: History): Promise<void> {
+async function untilRequestsExpire({ config }: Scenario, { operations }: History): Promise<void> {
   const longestMs = operations.reduce(
-    (most, { options }) => Math.max(most, options.timeoutMs),
+    (max, { options }) => Math.max(max, options.timeoutMs),
     config.timeoutMs,
   );
   await new Promise((resolve) => setTimeout(resolve, SETTLE_TIMEOUTS * longestMs));

@@ -51,7 +51,7 @@ export type Result =
   | { readonly outcome: string; readonly error: { readonly code: string } };
 
 /** What the attempts of one request have met so far: a node that was up, and a partition. */
-interface Course {
+interface TrackedRequest {
   reachedUp: boolean;
   wasCut: boolean;
 }
@@ -66,7 +66,7 @@ export class AvailabilityMeter {
   private readonly disturbedAt = new Map<string, number>();
   private readonly states = new Map<string, NodeProcess["state"]>();
   /** The end of the last period in which too few nodes were running for a quorum. */
-  private shortUntil = -Infinity;
+  private noQuorumUntilMs = -Infinity;
   private readonly unsubscribe: () => void;
 
   constructor(
@@ -94,19 +94,19 @@ export class AvailabilityMeter {
   }
 
   private become(url: string, state: NodeProcess["state"]): void {
-    const wasShort = this.isShort;
+    const lackedQuorum = this.lacksQuorum;
     this.states.set(url, state);
     this.disturbedAt.set(url, performance.now());
-    if (wasShort) this.shortUntil = performance.now();
+    if (lackedQuorum) this.noQuorumUntilMs = performance.now();
   }
 
-  private get isShort(): boolean {
+  private get lacksQuorum(): boolean {
     return [...this.states.values()].filter((state) => state === "running").length < this.quorum;
   }
 
   /** True if too few nodes were running for a quorum at any time since `startedMs`. */
-  wasShortSince(startedMs: number): boolean {
-    return this.isShort || this.shortUntil >= startedMs;
+  lackedQuorumSince(startedMs: number): boolean {
+    return this.lacksQuorum || this.noQuorumUntilMs >= startedMs;
   }
 
   /**
@@ -118,7 +118,11 @@ export class AvailabilityMeter {
   }
 
   /** Sends an HTTP request like `fetch`, and counts it as an attempt. */
-  async attempt(courses: readonly Course[], url: string, init: RequestInit): Promise<Response> {
+  async attempt(
+    inFlight: readonly TrackedRequest[],
+    url: string,
+    init: RequestInit,
+  ): Promise<Response> {
     const node = new URL(url).origin;
     const startedMs = performance.now();
     const wasUp = this.states.get(node) === "running";
@@ -132,9 +136,9 @@ export class AvailabilityMeter {
       const wasDisturbed = (this.disturbedAt.get(node) ?? -Infinity) >= startedMs;
       const cut = wasCut || this.isCut;
       const reachedUp = wasUp && !wasDisturbed;
-      for (const course of courses) {
-        course.wasCut ||= cut;
-        course.reachedUp ||= reachedUp;
+      for (const tracked of inFlight) {
+        tracked.wasCut ||= cut;
+        tracked.reachedUp ||= reachedUp;
       }
       if (reachedUp && init.method !== "POST") {
         count(this.report.attempts, init.method === "GET" ? "gets" : "puts", cut, served);
@@ -144,7 +148,7 @@ export class AvailabilityMeter {
 }
 
 export class ClientMeter {
-  private readonly running = new Set<Course>();
+  private readonly running = new Set<TrackedRequest>();
 
   constructor(private readonly meter: AvailabilityMeter) {}
 
@@ -152,14 +156,14 @@ export class ClientMeter {
 
   /** Runs one get or put, and counts it as a single request, however many nodes it tries. */
   async request<T extends Result>(kind: keyof Availability, work: () => Promise<T>): Promise<T> {
-    const course: Course = { reachedUp: false, wasCut: false };
-    this.running.add(course);
+    const tracked: TrackedRequest = { reachedUp: false, wasCut: false };
+    this.running.add(tracked);
     const startedMs = performance.now();
-    const result = await work().finally(() => this.running.delete(course));
+    const result = await work().finally(() => this.running.delete(tracked));
     const served = result.outcome === "ok";
-    const { reachedUp, wasCut } = course;
+    const { reachedUp, wasCut } = tracked;
     const { report } = this.meter;
-    if (served || (reachedUp && !this.meter.wasShortSince(startedMs))) {
+    if (served || (reachedUp && !this.meter.lackedQuorumSince(startedMs))) {
       count(report.requests, kind, wasCut, served);
       if (!served) tally(report.unserved, `${kind}: ${codeOf(result)}`);
     } else report.excluded++;

@@ -78,12 +78,12 @@ export class Operator {
    */
   async run(signal: AbortSignal): Promise<void> {
     const { acts, actMs, random, interrupted } = this.options;
-    const goesOn = () =>
+    const shouldContinue = () =>
       !signal.aborted || (this.actsDone < acts.length && interrupted?.aborted !== true);
-    while (goesOn()) {
+    while (shouldContinue()) {
       await waitAbout(actMs / 2, random, signal);
       if (this.deck.length === 0) this.deck = shuffled(acts, random);
-      if (!goesOn() || !await this.attempt(this.deck.pop() as OperatorAct)) return;
+      if (!shouldContinue() || !await this.attempt(this.deck.pop() as OperatorAct)) return;
       this.actsDone++;
     }
   }
@@ -145,7 +145,7 @@ export class Operator {
       case "stranger":
         return this.putStrangerAt(node);
       case "old-backup":
-        return this.restoreOldBackup(node);
+        return this.rollBackToOldBackup(node);
       case "full-disk":
         return this.fillDisk(node);
       case "refound":
@@ -343,12 +343,12 @@ export class Operator {
     }
     await this.probes.until(async () => {
       const losses = await this.options.view.losses();
-      const isWhole = losses !== null && startsOf(losses).length === 0;
-      return isWhole ? null : "a range is lost or in doubt with all volumes back";
+      const isComplete = losses !== null && startsOf(losses).length === 0;
+      return isComplete ? null : "a range is lost or in doubt with all volumes back";
     });
   }
 
-  private async restoreOldBackup(node: HandStartedNode): Promise<void> {
+  private async rollBackToOldBackup(node: HandStartedNode): Promise<void> {
     const { cluster } = this.options;
     const keys = await this.probes.newKeys(node.id, KEYS);
     const through = clientOf(this.otherThan(node));

@@ -56,7 +56,7 @@ export class SuspicionWatch {
 
   private async watch(): Promise<void> {
     while (!this.isStopped) {
-      await this.look();
+      await this.poll();
       await new Promise((resolve) => setTimeout(resolve, POLL_MS));
     }
   }
@@ -65,7 +65,7 @@ export class SuspicionWatch {
    * Asks every node without a recent fault which peers it believes to be down, and counts new false
    * suspicions.
    */
-  async look(): Promise<void> {
+  async poll(): Promise<void> {
     const calm = this.cluster.nodes.filter(({ id, state }) =>
       state === "running" && this.isCalm(id)
     )

@@ -22,19 +22,19 @@ Deno.test("soak: a suspicion without a cause counts once, and one soon after an 
     { nodes, config },
     (node) => Promise.resolve(["a", "b"].filter((peer) => down.has(`${node} ${peer}`))),
   );
-  await watch.look();
+  await watch.poll();
   assert.equal(watch.count, 0);
   down.add("a b");
   watch.disturb(["b"]);
-  await watch.look();
+  await watch.poll();
   assert.equal(watch.count, 0, "an act has just befallen b");
   clock.nowMs += 2 * AFTERMATH_MS;
-  await watch.look();
-  await watch.look();
+  await watch.poll();
+  await watch.poll();
   assert.equal(watch.count, 1);
   down.clear();
-  await watch.look();
+  await watch.poll();
   down.add("a b");
-  await watch.look();
+  await watch.poll();
   assert.equal(watch.count, 2, "it was believed up in between");
 });

@@ -110,7 +110,7 @@ async function reasonToKeep(
     // A restore never changes the version mode, so the earlier file comes from another cluster.
     if (earlier.head?.mode !== later.head?.mode) return null;
     const found = await differencesOf(earlier, later);
-    return judge(found, earlier.head as Head, earlier.end as End, origin);
+    return reasonFromDifferences(found, earlier.head as Head, earlier.end as End, origin);
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;
     // A file without a head line may be a compressed or damaged export of unknown age. It is kept
@@ -120,15 +120,20 @@ async function reasonToKeep(
   }
 }
 
-function judge(found: Differences, head: Head, end: End, origin: Origin): Reason | null {
+function reasonFromDifferences(
+  found: Differences,
+  head: Head,
+  end: End,
+  origin: Origin,
+): Reason | null {
   const isRestored = wasRestoredSince(head.reapingEra, origin.members);
-  if (!isRestored && !hasGoneBack(found, head, end, origin)) return null;
+  if (!isRestored && !wasRolledBack(found, head, end, origin)) return null;
   const lacking = found.older + found.absent + found.unrelated;
-  const isWhole = end.store === undefined && end.unreachable.length === 0 &&
+  const isComplete = end.store === undefined && end.unreachable.length === 0 &&
     !end.missingRanges?.length;
   // A key's absence from the earlier file proves a delete only if that file has all keys, and does
   // not come from an abandoned restore.
-  const revived = isWhole && !abandonedRestoreOf(head, origin.members) ? found.revived : 0;
+  const revived = isComplete && !abandonedRestoreOf(head, origin.members) ? found.revived : 0;
   if (lacking + revived === 0) return null;
   const changes = `has writes or deletes of ${
     plural(lacking + revived, "key")
@@ -146,7 +151,7 @@ function judge(found: Differences, head: Head, end: End, origin: Origin): Reason
  * True if writes, deletes and reaping cannot explain how the earlier export became the later one,
  * so the disks must have gone back to an older state.
  */
-function hasGoneBack(found: Differences, head: Head, end: End, origin: Origin): boolean {
+function wasRolledBack(found: Differences, head: Head, end: End, origin: Origin): boolean {
   const { members, graceMs } = origin;
   if (found.older > 0) return true;
   // An absent key proves nothing for a single store, which also drops keys when it delivers hints

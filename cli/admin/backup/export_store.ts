@@ -95,12 +95,12 @@ async function exportRecords(
       `there is no ${path}-wal: if the node was killed, its latest writes are in that file`,
     ];
     const lost = lostRecordWarnings(store.lostKeys, true).map(({ text }) => text);
-    const isWhole = !flags.partial && lost.length === 0 && memory !== null;
+    const isComplete = !flags.partial && lost.length === 0 && memory !== null;
     return {
       gaps: { ...gaps, store: { node: origin.id, lastWriteAt } },
       warnings: [...warnings, ...lost],
       origin: originOf(memory, flags),
-      keepsEarlier: await otherDiskAt(flags.out, isWhole ? source : undefined),
+      keepsEarlier: await otherDiskAt(flags.out, isComplete ? source : undefined),
     };
   };
   const restored = memory?.membership?.state.restored;
@@ -120,9 +120,11 @@ async function exportRecords(
  * file may be replaced only if it is an export of this same store, in the same or an earlier state.
  * `complete` identifies this store, and is undefined if the new export may lack keys.
  */
-async function otherDiskAt(out: string, whole: Head["source"]): Promise<Reason | undefined> {
+async function otherDiskAt(out: string, complete: Head["source"]): Promise<Reason | undefined> {
   const { source } = await headAt(out) ?? {};
-  if (whole && source?.dataId === whole.dataId && source.writes <= whole.writes) return undefined;
+  if (complete && source?.dataId === complete.dataId && source.writes <= complete.writes) {
+    return undefined;
+  }
   return { text: "may have keys that this export lacks" };
 }
 

@@ -52,7 +52,7 @@ export async function importCluster(access: Access, flags: ImportFlags): Promise
   const settings = SETTINGS.parse((await access.members()).reached[0].status.config);
   using input = await openInput(flags.in);
   const choice = new KeyChoice(flags.key, flags.prefix, flags.since);
-  const file = await check(input, settings, choice).catch(adding("Nothing was written"));
+  const file = await check(input, settings, choice).catch(appendingToError("Nothing was written"));
   const { unreachable } = file.end;
   // The members are asked again, as a large input takes long to arrive and to check.
   const found = await survey(access, await access.members());
@@ -76,7 +76,7 @@ export async function importCluster(access: Access, flags: ImportFlags): Promise
   const state = flags.dryRun ? "Nothing was written" : "The import is incomplete";
   await send(batchesOf(input, choice), ranges, importer, file.keys).catch((error) => {
     if (advice.length > 0) log(...advice.slice(1), "");
-    return adding(`${state}: remove the cause and run it again`)(error);
+    return appendingToError(`${state}: remove the cause and run it again`)(error);
   });
   warn(
     ...[...owners.unread].map(([id, reason]) =>
@@ -165,7 +165,7 @@ function notesOn({ counts, deletes, recreated, example }: Importer, overwrite: s
   ].filter((note) => note !== false);
 }
 
-function adding(sentence: string): (error: unknown) => never {
+function appendingToError(sentence: string): (error: unknown) => never {
   return (error) => {
     const { message, kind } = asFailure(error);
     throw new ClusterError(kind, `${message}. ${sentence}`);

@@ -15,7 +15,7 @@ import type { Access } from "../access.ts";
  * two requests.
  */
 const REQUESTS_MAX = 400;
-const LOOKS_MAX = 30;
+const CLOCK_READS_MAX = 30;
 
 /** Returns the ring position that begins with these hex digits. */
 export const at = (digits: string): Position => digits.padEnd(32, "0");
@@ -74,9 +74,9 @@ export class ScriptedMembers implements Disposable {
   readonly requests: PageRequest[] = [];
   readonly timeoutMs = 1_000;
   private nowMs = 500_000;
-  private looks = 0;
+  private clockReads = 0;
   private readonly clock = replacing(performance, "now", () => {
-    ok(++this.looks <= LOOKS_MAX, "the reader waits without asking");
+    ok(++this.clockReads <= CLOCK_READS_MAX, "the reader waits without asking");
     return this.nowMs;
   });
 
@@ -95,7 +95,7 @@ export class ScriptedMembers implements Disposable {
   private async page(url: string, query: Query): Promise<RecordPage> {
     const id = new URL(url).hostname;
     const { from = "", to = null, since = null } = query;
-    this.looks = 0;
+    this.clockReads = 0;
     const nth = this.requestsOf(id).length;
     const request = { url, id, nth, atMs: this.nowMs, from, to, since };
     ok(this.requests.push(request) <= REQUESTS_MAX, "the reader does not come to an end");

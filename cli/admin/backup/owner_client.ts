@@ -16,7 +16,7 @@ import type { Shape } from "../../../lib/node_api/routes.ts";
 import type { KeyVersions } from "../../../nodes/backup/messages.ts";
 import type { Members } from "../../../cluster/client/members.ts";
 import type { NodeAddress } from "../../../cluster/client/cluster_client.ts";
-import { type Asker, askMember, askVersions } from "./requests.ts";
+import { askMember, askVersions, type BackupClient } from "./requests.ts";
 
 const PAUSE_MS = 250;
 /** A batch may take this many times the usual timeout, because it waits for a commit to disk. */
@@ -61,7 +61,7 @@ export class OwnerClient {
   private ring: Promise<Ring>;
 
   constructor(
-    private readonly access: Asker,
+    private readonly access: BackupClient,
     private readonly cluster: Members,
     private readonly mode: VersionMode,
   ) {
@@ -80,7 +80,7 @@ export class OwnerClient {
    * replaces its copy or gives it up, so a later attempt can read it. That copy counts as empty,
    * since it may be the very record that was just sent.
    */
-  async read(records: readonly KeyVersions[], mends = false): Promise<Copies[]> {
+  async read(records: readonly KeyVersions[], repairsDamage = false): Promise<Copies[]> {
     const ask = (member: NodeAddress, some: readonly KeyVersions[]) =>
       askVersions(this.access, member, some.map(({ key }) => key), this.batchTimeoutMs);
     // Stand-ins are read before owners, so that a hint that is delivered meanwhile is found on its
@@ -94,7 +94,7 @@ export class OwnerClient {
       this.unread.set(member.id, versions.message);
       return [];
     }));
-    const mended = new Set<string>();
+    const repaired = new Set<string>();
     const done = await this.untilQuorum(records, "was read from", async (owner, own) => {
       const versions = await ask(owner, own.map(({ record }) => record));
       if (versions instanceof ClusterError) return versions;
@@ -102,14 +102,14 @@ export class OwnerClient {
         const held = versions[i];
         const place = `${owner.id} ${record.key}`;
         if (held) {
-          copies.push(mended.has(place) ? [] : held);
+          copies.push(repaired.has(place) ? [] : held);
           return;
         }
         refusals.set(owner.id, "it cannot read its record");
-        if (mends) mended.add(place);
+        if (repairsDamage) repaired.add(place);
       });
       const damaged = own.filter((_, i) => !versions[i]);
-      if (mends && damaged.length > 0) await this.offer(owner, damaged);
+      if (repairsDamage && damaged.length > 0) await this.offer(owner, damaged);
       return null;
     });
     for (const { refusals } of done) refusals.forEach((why, id) => this.unread.set(id, why));

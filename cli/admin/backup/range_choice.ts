@@ -20,10 +20,10 @@ import type { Head } from "./file_format.ts";
  */
 const ERAS_TO_REAP = 2;
 
-type Moment = Pick<Head, "clusterId" | "reapingEra">;
+type ClusterEra = Pick<Head, "clusterId" | "reapingEra">;
 
 /** True unless the members' eras prove that no delete made since the export has been reaped. */
-export function mayHaveReapedSince(file: Moment, members: readonly Moment[]): boolean {
+export function mayHaveReapedSince(file: ClusterEra, members: readonly ClusterEra[]): boolean {
   return members.some(({ clusterId, reapingEra }) =>
     reapingEra === undefined || file.reapingEra === undefined ||
     (file.clusterId ?? clusterId) !== clusterId ||
@@ -42,14 +42,14 @@ export class RangeChoice {
 
   /** `isOutdated` is true if the cluster may have reaped deletes that are newer than the file. */
   constructor(private readonly view: ClusterView, asker: Asker, isOutdated: boolean) {
-    const it = new Situation(view, asker);
-    this.doubtful = new Set(it.losses.doubtful.starts);
-    this.chosen = new Set([...it.losses.lost.starts, ...isOutdated ? [] : this.doubtful]);
+    const situation = new Situation(view, asker);
+    this.doubtful = new Set(situation.losses.doubtful.starts);
+    this.chosen = new Set([...situation.losses.lost.starts, ...isOutdated ? [] : this.doubtful]);
     // A range can come into doubt only if at least two owners' disks may be missing, and can be
     // lost only if all its owners' disks may be.
     const disksForDoubt = isOutdated ? Infinity : W_MIN;
     const mayBeChosen = (range: RangeView): boolean =>
-      it.unsureOf(range).length >= Math.min(disksForDoubt, range.primaries.length);
+      situation.unsureOf(range).length >= Math.min(disksForDoubt, range.primaries.length);
     this.counts.undecidedRanges =
       view.ranges.filter((range) => !this.chosen.has(range.start) && mayBeChosen(range)).length;
   }
@@ -70,15 +70,15 @@ export class RangeChoice {
   /** The notes for the report that say which keys were skipped, and how to import them anyway. */
   get notes(): string[] {
     const { skipped, skippedInDoubt, undecidedRanges } = this.counts;
-    const wayOn =
+    const advice =
       "If keys are missing, choose them with --key or --prefix in place of --only-lost.";
     return [
       `Skipped ${plural(skipped, "key")}.`,
       skippedInDoubt > 0 &&
       `That includes ${plural(skippedInDoubt, "key")} of ranges in doubt, whose owners may have ` +
-        `forgotten deletes that are newer than the file. ${wayOn}`,
+        `forgotten deletes that are newer than the file. ${advice}`,
       this.chosen.size + this.doubtful.size + undecidedRanges === 0 &&
-      `No range is lost or in doubt; an accepted loss does not count. ${wayOn}`,
+      `No range is lost or in doubt; an accepted loss does not count. ${advice}`,
       undecidedRanges > 0 &&
       `The import is incomplete: ${plural(undecidedRanges, "range")} cannot be judged while ` +
         "owners are down or copying. Run it again when that has ended, and before accept-loss.",

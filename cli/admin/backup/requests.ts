@@ -10,14 +10,14 @@ import { type HeldVersions, withDigests } from "../../../nodes/backup/messages.t
 const KEYS_AT_ONCE = 16;
 
 /** The part of a cluster client that export and import use. */
-export type Asker = Pick<ClusterClient, "ask" | "timeoutMs">;
+export type BackupClient = Pick<ClusterClient, "ask" | "timeoutMs">;
 
 /**
  * Sends a request to a member's `/backup` route, and returns the answer or the error. Throws only
  * if the secret is wrong.
  */
 export async function askMember<R extends Extract<keyof NodeApi, `${string} /backup/${string}`>>(
-  access: Asker,
+  access: BackupClient,
   { id, url }: NodeAddress,
   route: R,
   question: Question<R>,
@@ -36,7 +36,7 @@ export async function askMember<R extends Extract<keyof NodeApi, `${string} /bac
 
 /** Returns the versions that the member holds of each key, or the error if the request fails. */
 export async function askVersions(
-  access: Asker,
+  access: BackupClient,
   member: NodeAddress,
   keys: readonly string[],
   timeoutMs: number,
@@ -59,7 +59,7 @@ export async function askVersions(
 }
 
 async function askRecord(
-  access: Asker,
+  access: BackupClient,
   { url }: NodeAddress,
   key: string,
 ): Promise<Siblings | null> {

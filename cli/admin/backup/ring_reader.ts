@@ -22,7 +22,7 @@ import type { NodeId } from "../../../lib/dynamo/types/ids.ts";
 import { compareText } from "../../../lib/dynamo/util/compare.ts";
 import type { Versioning } from "../../../lib/dynamo/versions/versions.ts";
 import type { KeyVersions, KnownMember, RecordPage } from "../../../nodes/backup/messages.ts";
-import { type Asker, askMember } from "./requests.ts";
+import { askMember, type BackupClient } from "./requests.ts";
 
 const RING = 1n << 128n;
 /** The export fails if no window can be read for this many milliseconds. */
@@ -56,7 +56,7 @@ export class RingReader {
   private readonly failures = new Map<NodeId, Failure>();
 
   constructor(
-    private readonly access: Asker,
+    private readonly access: BackupClient,
     private readonly first: readonly FirstMember[],
     private readonly versioning: Versioning,
     private readonly isPartial = false,
