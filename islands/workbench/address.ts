@@ -9,7 +9,7 @@ import { objectOf, type Question } from "./question.ts";
  * The state of one history entry. It holds what the URL cannot: a question with a long trace, and
  * the question's run on real processes.
  */
-interface Step {
+interface HistoryEntry {
   readonly question: Question;
   readonly run: RunView | null;
   readonly note?: string | null;
@@ -22,7 +22,7 @@ export class Address {
    * The queue of writes to the history. Compression is asynchronous, so they could overtake each
    * other.
    */
-  private written: Promise<void> = Promise.resolve();
+  private writeQueue: Promise<void> = Promise.resolve();
 
   constructor(readonly editor: Editor) {}
 
@@ -40,23 +40,23 @@ export class Address {
       if (!await this.show()) this.write(true);
     });
     effect(() => {
-      const kept = bench.live.value?.kept.value;
-      if (kept && !bench.isUnchecked.value) this.write(true, kept);
+      const run = bench.live.value?.record.value;
+      if (run && !bench.isUnchecked.value) this.write(true, run);
     });
     if (await this.show()) return;
     const question = readQuestion(text, "the text");
     if (typeof question === "string") return editor.typeJson(text);
-    history.replaceState({ question, run } satisfies Step, "");
+    history.replaceState({ question, run } satisfies HistoryEntry, "");
     await editor.show(question, run);
   }
 
   /** Shows the question of the current history entry or URL. Returns false if neither has one. */
   private async show(): Promise<boolean> {
-    const step: Step | null = history.state;
+    const entry: HistoryEntry | null = history.state;
     try {
-      const question = step?.question ?? await readLinkedQuestion(location.hash);
-      if (question !== null) void this.editor.show(objectOf(question), step?.run);
-      this.note.value = step?.note ?? null;
+      const question = entry?.question ?? await readLinkedQuestion(location.hash);
+      if (question !== null) void this.editor.show(objectOf(question), entry?.run);
+      this.note.value = entry?.note ?? null;
       return question !== null;
     } catch (error) {
       if (!(error instanceof LinkError)) throw error;
@@ -68,17 +68,17 @@ export class Address {
   private write(continues: boolean, run: RunView | null = null): void {
     const question = this.editor.question.peek();
     const tooLarge = "This question is too large for an address. To pass it on, save it as a file.";
-    this.written = this.written.then(async () => {
+    this.writeQueue = this.writeQueue.then(async () => {
       const fragment = await linkQuestion(question);
       // If the user has pressed Back meanwhile, the current entry belongs to another question, and
       // must not be overwritten.
       if (continues && question !== this.editor.question.peek()) return;
       const note = fragment === null ? tooLarge : null;
       this.note.value = note;
-      const step: Step = { question, run, note };
+      const entry: HistoryEntry = { question, run, note };
       const url = location.pathname + (fragment ?? "");
-      if (continues) history.replaceState(step, "", url);
-      else history.pushState(step, "", url);
+      if (continues) history.replaceState(entry, "", url);
+      else history.pushState(entry, "", url);
     }).catch(() => {
       this.note.value = tooLarge;
     });

@@ -15,7 +15,7 @@ import type { SERVICES } from "./worker/services.ts";
 const RECENT_MAX = 20;
 
 /** The workers and the server API that do the bench's work. */
-interface Machinery {
+interface Backend {
   readonly services: Calls<typeof SERVICES>;
   readonly newWorker: () => Worker;
   /** The dashboard's API for runs on real processes. Null on a static site. */
@@ -29,7 +29,7 @@ export class Bench {
   readonly running = signal<Measurement | null>(null);
   readonly showsBoth = signal(true);
   readonly showsPublished = signal(false);
-  readonly drawing = signal<Drawing & { readonly of: Checked } | null>(null);
+  readonly drawing = signal<Drawing & { readonly checked: Checked } | null>(null);
   /**
    * The runs of the point that the user clicked, or a message why it has none. Null while the
    * dialog is closed.
@@ -48,13 +48,13 @@ export class Bench {
   readonly main = computed(() => this[this.checked.value?.plan.engine ?? "simulated"].value);
   /** True if the drawing on the page may belong to an earlier question. */
   readonly isOutdated = computed(() =>
-    this.isUnchecked.value || this.drawing.value?.of !== this.checked.value
+    this.isUnchecked.value || this.drawing.value?.checked !== this.checked.value
   );
-  private asked = 0;
-  private wanted = 0;
-  private drawn: Promise<void> = Promise.resolve();
+  private questionNumber = 0;
+  private drawingNumber = 0;
+  private drawQueue: Promise<void> = Promise.resolve();
 
-  constructor(readonly machinery: Machinery) {
+  constructor(readonly backend: Backend) {
     effect(() => this.redraw());
   }
 
@@ -65,15 +65,15 @@ export class Bench {
    * them, or an existing run to follow. So opening a link never starts processes.
    */
   async ask(question: Question, live: "chosen" | RunView | null = null): Promise<void> {
-    const asked = this.expect();
-    const { services, api } = this.machinery;
+    const questionNumber = this.invalidate();
+    const { services, api } = this.backend;
     const checked = await services.check(question).catch((error): Mistake => ({
       path: "",
       message: error instanceof WorkerFailure
         ? "a script has failed. Reload the page"
         : error.message,
     }));
-    if (asked !== this.asked) return;
+    if (questionNumber !== this.questionNumber) return;
     if ("message" in checked) return this.refuse(checked);
     if (checked.plan.engine === "live" && api === null) {
       return this.refuse({
@@ -88,7 +88,7 @@ export class Bench {
       this.mistake.value = null;
       this.checked.value = checked;
     });
-    if (!this.running.value?.answers(checked)) this.abandon();
+    if (!this.running.value?.answers(checked)) this.cancelSimulation();
     const mayGoLive = api !== null && !this.live.value && this.running.value?.engine !== "live";
     const isQuickLive = checked.estimateMs.live < UNASKED_MS_MAX.live;
     if (mayGoLive && live !== null && (live !== "chosen" || isQuickLive)) {
@@ -100,20 +100,20 @@ export class Bench {
    * Notes that the question has changed, so that pending checks are ignored. Returns the new
    * question's number.
    */
-  expect(): number {
+  invalidate(): number {
     this.isUnchecked.value = true;
-    return ++this.asked;
+    return ++this.questionNumber;
   }
 
   refuse(mistake: Mistake): void {
-    this.expect();
+    this.invalidate();
     this.mistake.value = mistake;
-    this.abandon();
+    this.cancelSimulation();
   }
 
   async run(): Promise<void> {
     const checked = this.checked.value;
-    const { api, newWorker } = this.machinery;
+    const { api, newWorker } = this.backend;
     if (checked === null) return;
     await this.measure(
       api && checked.plan.engine === "live"
@@ -136,7 +136,7 @@ export class Bench {
   async open(index: number): Promise<void> {
     const point = this.simulated.value?.data.value?.find((each) => each.index === index);
     this.opened.value = point && this.checked.value
-      ? await this.machinery.services.runsOf(this.checked.value.plan, point)
+      ? await this.backend.services.runsOf(this.checked.value.plan, point)
       : "A run on real processes cannot be replayed, and this point has not been simulated.";
   }
 
@@ -151,7 +151,7 @@ export class Bench {
    * Stops and forgets the running simulation, if any. A run on real processes continues, because it
    * is expensive to repeat.
    */
-  private abandon(): void {
+  private cancelSimulation(): void {
     const running = this.running.value;
     if (running?.engine !== "simulated") return;
     running.stop();
@@ -170,11 +170,11 @@ export class Bench {
     }
     const { estimateMs, memory, workers } = checked;
     if (estimateMs.simulated > UNASKED_MS_MAX.simulated || isLarge(memory, workers)) return;
-    await this.measure(new Simulation(checked, this.machinery.newWorker));
+    await this.measure(new Simulation(checked, this.backend.newWorker));
   }
 
   private async measure(measurement: Measurement): Promise<void> {
-    this.abandon();
+    this.cancelSimulation();
     this.recent.value = [...this.recent.value, measurement].slice(-RECENT_MAX);
     this.running.value = measurement;
     await measurement.run();
@@ -188,20 +188,20 @@ export class Bench {
    * requested meanwhile, only the last is made.
    */
   private redraw(): void {
-    const of = this.checked.value;
+    const checked = this.checked.value;
     const runs = [...new Set([this.main.value, this.simulated.value, this.live.value])];
     const results = runs.map((each) => each?.data.value ?? null).filter((data) => data !== null);
     const measured = results.slice(0, this.showsBoth.value ? 2 : 1);
     const showsPublished = this.showsPublished.value;
     const kept = this.kept.value;
     const beside = kept !== null && !measured.includes(kept.measured) ? kept : null;
-    const wanted = ++this.wanted;
-    if (of === null || measured.length === 0) return;
-    this.drawn = this.drawn.then(async () => {
-      if (wanted !== this.wanted) return;
+    const drawingNumber = ++this.drawingNumber;
+    if (checked === null || measured.length === 0) return;
+    this.drawQueue = this.drawQueue.then(async () => {
+      if (drawingNumber !== this.drawingNumber) return;
       this.drawing.value = {
-        ...await this.machinery.services.draw(of.plan, measured, showsPublished, beside),
-        of,
+        ...await this.backend.services.draw(checked.plan, measured, showsPublished, beside),
+        checked,
       };
     }).catch((error) =>
       this.refuse({ path: "plots", message: `the result cannot be drawn: ${error.message}` })

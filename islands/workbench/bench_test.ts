@@ -48,11 +48,11 @@ Deno.test("a mistake is named at its control, and the old result does not pass f
   for (const [label, value] of Object.entries(wrong)) {
     await editor.show({ ...SMALL, faults: [{ kind: "crash", everyMs: 900, downMs: 9 }] });
     await set(label, value);
-    assert.equal(editor.blamed.value?.label, label, bench.mistake.value?.message);
+    assert.equal(editor.faultyControl.value?.label, label, bench.mistake.value?.message);
     assert.ok(bench.isOutdated.value);
   }
   editor.typeJson("{ nodes");
-  assert.deepEqual([editor.json.value, editor.isUnreadable.value], ["{ nodes", true]);
+  assert.deepEqual([editor.json.value, editor.isJsonInvalid.value], ["{ nodes", true]);
 });
 
 Deno.test("a point's link replays the very run, at its slowest request", async () => {
@@ -75,24 +75,24 @@ Deno.test("a point's link replays the very run, at its slowest request", async (
 Deno.test("a dropped file wins over the controls, and an unclear one is asked about", async () => {
   const { bench, editor, drop } = await opened();
   await drop("w", "recordcount=7\noperationcount=30\n");
-  const { keys, operations } = bench.checked.value.usual.workload;
+  const { keys, operations } = bench.checked.value.scenario.workload;
   assert.deepEqual([keys, operations], [7, 30]);
   await drop("t.csv", "time_ms,key,operation\n0,secret,put\n40,secret,get\n");
-  assert.equal(bench.checked.value.usual.workload.operations, 2);
+  assert.equal(bench.checked.value.scenario.workload.operations, 2);
   await editor.edit((question) => withoutNamedFile(question, "t.csv"));
   assert.doesNotMatch(editor.json.value, /secret|files/);
 
   const matrix = ",eu,us\neu,0,80\nus,80,0\n";
   await drop("m.csv", matrix);
-  await drop("m.csv", matrix, editor.unread.value.choices[0]);
-  assert.equal(bench.checked.value.usual.network.zones.eu.us, "40");
+  await drop("m.csv", matrix, editor.dropError.value.choices[0]);
+  assert.equal(bench.checked.value.scenario.network.zones.eu.us, "40");
   const wide = ["from,to,rtt_ms", ...[..."bcdefghij"].map((to) => `a,${to},10`)].join("\n");
   await drop("wide.csv", wide);
-  assert.equal(editor.unread.value.zones.length, 10);
+  assert.equal(editor.dropError.value.zones.length, 10);
   await drop("wide.csv", wide, { only: ["a", "c"] });
-  assert.deepEqual(Object.keys(bench.checked.value.usual.network.zones), ["a", "c"]);
+  assert.deepEqual(Object.keys(bench.checked.value.scenario.network.zones), ["a", "c"]);
   await drop("notes.txt", "hello");
-  assert.match(editor.unread.value.error, /notes.txt.*no YCSB workload/);
+  assert.match(editor.dropError.value.error, /notes.txt.*no YCSB workload/);
 });
 
 Deno.test("real processes start by a choice, never by a link, and share the plot", async () => {

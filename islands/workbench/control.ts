@@ -16,14 +16,14 @@ export interface Control {
   /** The labels of options whose values do not explain themselves, by value. */
   readonly words?: Readonly<Record<string, string>>;
   /** The placeholder that says what an empty control means, such as "unlimited". */
-  readonly none?: string;
+  readonly emptyLabel?: string;
   /** The value that the field gets when the control is emptied. If absent, the field is removed. */
-  readonly empty?: Value | null;
+  readonly emptyValue?: Value | null;
   /**
    * The values that the "vary" button fills in. By default, the options or multiples of the current
    * value.
    */
-  readonly tries?: readonly Value[];
+  readonly suggestions?: readonly Value[];
   /**
    * True if the field cannot be varied, because it belongs to the experiment and not to its
    * scenario.
@@ -33,7 +33,7 @@ export interface Control {
    * The object to create as the field's parent if the question has none. If the control also has an
    * `emptyLabel`, emptying the control removes that whole object.
    */
-  readonly within?: Question;
+  readonly parentDefaults?: Question;
   /**
    * Present if the control edits only a part of its field, such as the mean of a delay. `read`
    * extracts that part from the field's values, and `write` puts it back.
@@ -46,9 +46,9 @@ export interface Control {
 
 export type Groups = Readonly<Record<string, readonly Control[]>>;
 
-export function shownValues(question: Question, { path, part, empty }: Control): Value[] {
+export function shownValues(question: Question, { path, part, emptyValue }: Control): Value[] {
   const values = valuesAt(question, path);
-  if (values.length === 1 && values[0] === empty) return [];
+  if (values.length === 1 && values[0] === emptyValue) return [];
   return part?.read(values) ?? values;
 }
 

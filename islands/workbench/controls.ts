@@ -22,32 +22,32 @@ export const QUORUMS: Control = {
   label: "or as N/R/W",
   about: "whole settings to compare, such as 3/1/1, 3/2/2",
   kind: "text",
-  tries: ["3/1/1", "3/2/2", "3/3/1"],
+  suggestions: ["3/1/1", "3/2/2", "3/3/1"],
 };
 
 const SPEED: Control = {
   path: "capacity.stepsPerSecond",
   label: "Steps a second",
   about: "the capacity of a simulated node. Each message and disk access is a step",
-  none: "unlimited",
-  tries: [500, 1_000, 2_000],
-  within: CAPACITY,
+  emptyLabel: "unlimited",
+  suggestions: [500, 1_000, 2_000],
+  parentDefaults: CAPACITY,
 };
 
-const QUEUE: Control = { path: "capacity.queueMax", label: "Longest queue", empty: null };
+const QUEUE: Control = { path: "capacity.queueMax", label: "Longest queue", emptyValue: null };
 
 const BANDWIDTH: Control = {
   path: "network.bytesPerSecond",
   label: "Bandwidth, bytes/s",
   about: "of each link between two nodes",
-  none: "unlimited",
-  tries: [100_000, 1_000_000, 10_000_000],
+  emptyLabel: "unlimited",
+  suggestions: [100_000, 1_000_000, 10_000_000],
 };
 
 const VALUE_BYTES: Control = {
   path: "workload.valueBytes",
   label: "Bytes of a value",
-  tries: [100, 3_000, 10_000],
+  suggestions: [100, 3_000, 10_000],
 };
 
 const ROUTING: Control = {
@@ -61,14 +61,14 @@ const ROUTING: Control = {
     balancer: "any running node",
     nearest: "the nearest nodes",
   },
-  tries: ["any", "primaries"],
+  suggestions: ["any", "primaries"],
 };
 
 const CLUSTER: readonly Control[] = [
-  { path: "nodes", label: "Nodes", tries: [4, 8, 16] },
-  { path: "config.n", label: "N, copies", tries: [3, 4, 5] },
-  { path: "config.r", label: "R, for a get", tries: [1, 2] },
-  { path: "config.w", label: "W, for a put", tries: [1, 2] },
+  { path: "nodes", label: "Nodes", suggestions: [4, 8, 16] },
+  { path: "config.n", label: "N, copies", suggestions: [3, 4, 5] },
+  { path: "config.r", label: "R, for a get", suggestions: [1, 2] },
+  { path: "config.w", label: "W, for a put", suggestions: [1, 2] },
   QUORUMS,
   {
     path: "config.sloppy",
@@ -84,11 +84,11 @@ const LOAD: readonly Control[] = [
   {
     path: "workload.rate",
     label: "Requests a second",
-    none: "one after another",
-    tries: [100, 300, 600, 900],
+    emptyLabel: "one after another",
+    suggestions: [100, 300, 600, 900],
   },
   { path: "workload.clients", label: "Clients" },
-  { path: "workload.keys", label: "Keys", tries: [10, 100, 1_000] },
+  { path: "workload.keys", label: "Keys", suggestions: [10, 100, 1_000] },
 ];
 
 const RUNS: readonly Control[] = [
@@ -96,12 +96,12 @@ const RUNS: readonly Control[] = [
     path: "runs",
     label: "Runs of each point",
     about: "several give error bars",
-    none: "1",
+    emptyLabel: "1",
     isFixed: true,
   },
 ];
 
-export const ACTS: Readonly<Record<string, string>> = {
+export const OPERATION_LABELS: Readonly<Record<string, string>> = {
   "get": "Gets",
   "put-with-context": "Puts",
   "put": "Blind puts",
@@ -113,18 +113,18 @@ export const ACTS: Readonly<Record<string, string>> = {
 const DRAWER: Groups = {
   "Experiment": [
     { path: "question", label: "Question", kind: "sentence", isFixed: true },
-    { path: "seed", label: "Seed", kind: "sentence", none: "1", isFixed: true },
+    { path: "seed", label: "Seed", kind: "sentence", emptyLabel: "1", isFixed: true },
     { path: "durationMs", label: "Load ends by, ms" },
     { path: "endWhenIdle", label: "Faults end with the load", options: FLAG },
     { path: "convergeWithinMs", label: "Longest repair, ms" },
   ],
-  "Mix of requests, in parts": Object.entries(ACTS).map(([act, label]) => ({
+  "Mix of requests, in parts": Object.entries(OPERATION_LABELS).map(([act, label]) => ({
     path: `workload.acts.${act}`,
     label,
   })),
   "Clients and keys": [
     { path: "workload.pattern", label: "Key pattern", options: KEY_PATTERNS },
-    { path: "workload.skew", label: "Skew, Zipf", tries: [0, 1, 1.5, 2] },
+    { path: "workload.skew", label: "Skew, Zipf", suggestions: [0, 1, 1.5, 2] },
     VALUE_BYTES,
     { path: "workload.preload", label: "Write all keys first", options: FLAG },
     { path: "workload.startMs", label: "Load begins at, ms" },
@@ -140,7 +140,7 @@ const DRAWER: Groups = {
       label: "Between nodes, ms",
       about: "such as all=uniform(0,20) or all=LNKD-DISK",
       kind: "spec",
-      tries: ["all=LNKD-SSD", "all=LNKD-DISK"],
+      suggestions: ["all=LNKD-SSD", "all=LNKD-DISK"],
     },
     { path: "network.clients", label: "Delay to clients, ms", kind: "spec" },
     { path: "disk.load", label: "Disk read, ms", kind: "spec" },
@@ -152,8 +152,8 @@ const DRAWER: Groups = {
       label: unit === undefined ? label : `${label}, ${unit}`,
       about,
       group,
-      ...["pr", "pw"].includes(name) && { tries: [0, 1] },
-      ...unit === "ms" && name.includes("Interval") && { tries: [500, 1_000, 5_000] },
+      ...["pr", "pw"].includes(name) && { suggestions: [0, 1] },
+      ...unit === "ms" && name.includes("Interval") && { suggestions: [500, 1_000, 5_000] },
       ...input.kind === "flag" && { options: FLAG },
       ...input.kind === "choice" && { options: input.options },
     })).filter(({ path }) => !CLUSTER.some((each) => each.path === path)),
@@ -178,15 +178,15 @@ export const FIXED_CONTROLS: readonly Control[] = [
  * Returns the controls to show for a question. `scenario` is its first scenario, with all defaults.
  * Every varied field gets a control in the sidebar, even if it has one in the drawer.
  */
-export function controlsOf(question: Question, usual?: Scenario): Controls {
-  const zones = Object.keys(usual?.network.zones ?? {});
+export function controlsOf(question: Question, scenario?: Scenario): Controls {
+  const zones = Object.keys(scenario?.network.zones ?? {});
   const zone: Control = {
     path: "workload.zone",
     label: "Clients are in",
     options: zones,
-    none: "every region",
+    emptyLabel: "every region",
   };
-  const faults = faultGroups(question, usual);
+  const faults = faultGroups(question, scenario);
   // With a bandwidth limit, even the default value size can decide the result. With regions or
   // faults, the default routing can. So the sidebar shows these controls then.
   const deciding = [

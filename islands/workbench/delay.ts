@@ -8,7 +8,7 @@ import type { Control } from "./control.ts";
 
 export const DELAY_PATH = "network.latency";
 /** The default latency spec. It matches none of `SHAPES`, because it delays only some messages. */
-const USUAL = "1";
+const DEFAULT_SPEC = "1";
 
 interface Shape {
   /** Returns the latency spec of this shape whose mean delay is `ms`. */
@@ -81,13 +81,13 @@ function delayOf(spec: Value): Delay | null {
  * Describes a latency spec in words, such as "uniform 5 ms". A spec of no known shape stays as it
  * is.
  */
-export function delayWords(spec: Value): string {
+export function describeDelay(spec: Value): string {
   const delay = delayOf(spec);
   return delay === null ? `${spec}` : `${delay.shape} ${delay.ms} ms`;
 }
 
 export function delayNote(spec: string): string | undefined {
-  if (spec === USUAL) return "1 ms between owners. Forwards and repair take no time.";
+  if (spec === DEFAULT_SPEC) return "1 ms between owners. Forwards and repair take no time.";
   const delay = delayOf(spec);
   return delay === null ? undefined : SHAPES[delay.shape]?.about(delay.ms);
 }
@@ -100,35 +100,36 @@ export function partsOf(specs: readonly Value[], name: keyof Delay): Value[] {
   const delays = specs.map(delayOf).filter((delay) => delay !== null);
   if (delays.length < specs.length) return [];
   // A delay of 0 fits every shape, so it adds no shape to those of the other delays.
-  const telling = delays.filter(({ ms }) => name === "ms" || ms > 0 || delays.length === 1);
-  return [...new Set(telling.map((delay) => delay[name]))];
+  const relevant = delays.filter(({ ms }) => name === "ms" || ms > 0 || delays.length === 1);
+  return [...new Set(relevant.map((delay) => delay[name]))];
 }
 
 function specsOf(shapes: readonly Value[], means: readonly Value[]): string[] {
   return [...new Set(shapes.flatMap((shape) => means.map((ms) => specOf(shape, ms))))];
 }
 
-const orElse = (values: Value[], usual: Value): Value[] => values.length > 0 ? values : [usual];
+const orDefault = (values: Value[], fallback: Value): Value[] =>
+  values.length > 0 ? values : [fallback];
 
 export const DELAY: readonly Control[] = [
   {
     path: DELAY_PATH,
     label: "Shape of delay",
     options: Object.keys(SHAPES),
-    tries: ["constant", "exponential", "long tail"],
+    suggestions: ["constant", "exponential", "long tail"],
     part: {
       read: (specs) => partsOf(specs, "shape"),
-      write: (shapes, specs) => specsOf(shapes, orElse(partsOf(specs, "ms"), 1)),
+      write: (shapes, specs) => specsOf(shapes, orDefault(partsOf(specs, "ms"), 1)),
     },
   },
   {
     path: DELAY_PATH,
     label: "Mean delay, ms",
     about: "of a message between nodes, one way",
-    tries: [5, 10, 20],
+    suggestions: [5, 10, 20],
     part: {
       read: (specs) => partsOf(specs, "ms"),
-      write: (means, specs) => specsOf(orElse(partsOf(specs, "shape"), "constant"), means),
+      write: (means, specs) => specsOf(orDefault(partsOf(specs, "shape"), "constant"), means),
     },
   },
 ];

@@ -16,9 +16,9 @@ import { changedFiles, missingFiles, type NamedFile, withNamedFiles } from "./na
 import { hasOriginalSetup, leavesOriginal, ORIGINAL_ENDED, withoutOriginal } from "./opening.ts";
 import { axisOf, headingOf, RUNS } from "./plot_choice.ts";
 import { flattened, type Question, without } from "./question.ts";
-import { changesOf, wordsOfSide } from "./settings.ts";
+import { changesOf, describeSide } from "./settings.ts";
 import type { Engine } from "./worker/check.ts";
-import type { ReadOptions, Unread } from "./worker/dropped.ts";
+import type { DropError, ReadOptions } from "./worker/dropped.ts";
 import type { Remedy } from "./worker/hints.ts";
 
 /** How long typing must pause before the question is checked and added to the history. */
@@ -61,11 +61,11 @@ export class Editor {
    * control to type a new value, the controls from before stay, so that it does not vanish.
    */
   readonly controls = computed(() => {
-    const usual = this.bench.checked.value?.usual;
+    const scenario = this.bench.checked.value?.scenario;
     const draft = this.draft.value;
-    const present = controlsOf(this.flat.value, usual);
+    const present = controlsOf(this.flat.value, scenario);
     const isThere = sideControlsOf(present).some(({ label }) => label === draft?.control?.label);
-    return draft?.control && !isThere ? controlsOf(draft.base, usual) : present;
+    return draft?.control && !isThere ? controlsOf(draft.base, scenario) : present;
   });
   readonly draft = signal<Draft | null>(null);
   readonly note = signal<Edited["note"]>(null);
@@ -73,8 +73,10 @@ export class Editor {
    * True while the JSON text does not parse. The controls are disabled then, because they would
    * overwrite it.
    */
-  readonly isUnreadable = signal(false);
-  readonly unread = signal<Unread & { readonly retry: (options: ReadOptions) => void } | null>(
+  readonly isJsonInvalid = signal(false);
+  readonly dropError = signal<
+    DropError & { readonly retry: (options: ReadOptions) => void } | null
+  >(
     null,
   );
   readonly hidesFiles = computed(() =>
@@ -90,7 +92,7 @@ export class Editor {
    * The control at which the current mistake is shown, or null if there is no mistake or no such
    * control.
    */
-  readonly blamed = computed(() => {
+  readonly faultyControl = computed(() => {
     const path = this.bench.mistake.value?.path;
     const named = this.allControls.filter((each) => `${each.path}.`.startsWith(`${path}.`));
     const typedIn = this.draft.value?.control ?? null;
@@ -103,7 +105,7 @@ export class Editor {
    */
   onEdit: (continues: boolean) => void = () => {};
   private timer: ReturnType<typeof setTimeout> | undefined;
-  private toldBase: Question | undefined;
+  private reportedBase: Question | undefined;
 
   constructor(readonly bench: Bench, readonly starts: readonly StartingPoint[]) {}
 
@@ -121,8 +123,8 @@ export class Editor {
    */
   show(question: Question, live: "chosen" | RunView | null = null): Promise<void> {
     clearTimeout(this.timer);
-    this.toldBase = undefined;
-    this.put(question, null);
+    this.reportedBase = undefined;
+    this.setQuestion(question, null);
     return this.bench.ask(question, live);
   }
 
@@ -133,13 +135,13 @@ export class Editor {
   }
 
   async edit(change: (question: Question) => Question): Promise<void> {
-    const next = this.changed(this.flat.value, change);
+    const next = this.applyEdit(this.flat.value, change);
     if (next !== null) await this.accept(next);
   }
 
   set(control: Control, values: readonly Value[]): Promise<void> {
     return this.edit((question) =>
-      withValues(question, control, values, this.bench.checked.value?.usual)
+      withValues(question, control, values, this.bench.checked.value?.scenario)
     );
   }
 
@@ -157,7 +159,7 @@ export class Editor {
     const others = changesOf(earlier, this.flat.value).filter(({ path }) =>
       !path.startsWith("faults")
     );
-    const removed = wordsOfSide(others, "from");
+    const removed = describeSide(others, "from");
     if (removed !== "") this.note.value = `Removed with the fault: ${removed}.`;
     return shown;
   }
@@ -182,13 +184,13 @@ export class Editor {
     const { control, base } = earlier?.control?.label === typedIn.label
       ? { control: earlier.control, base: earlier.base }
       : { control: typedIn, base: this.flat.value };
-    const usual = this.bench.checked.value?.usual;
-    const next = this.changed(
+    const scenario = this.bench.checked.value?.scenario;
+    const next = this.applyEdit(
       base,
-      (question) => withValues(question, control, valuesIn(text, control), usual),
+      (question) => withValues(question, control, valuesIn(text, control), scenario),
     );
     if (next === null) return;
-    this.putTyped(next.question, { control, text, base });
+    this.setTypedQuestion(next.question, { control, text, base });
     this.note.value = next.note;
   }
 
@@ -201,14 +203,14 @@ export class Editor {
     };
     const read = readQuestion(text, "the text");
     if (typeof read !== "string") {
-      return this.putTyped(
+      return this.setTypedQuestion(
         this.hidesFiles.value ? { ...read, files: read.files ?? present.files } : read,
         draft,
       );
     }
     clearTimeout(this.timer);
     this.draft.value = draft;
-    this.isUnreadable.value = true;
+    this.isJsonInvalid.value = true;
     this.bench.refuse({ path: "", message: read });
   }
 
@@ -225,15 +227,15 @@ export class Editor {
     const { nodes = 5 } = this.flat.value;
     const zonesMax = typeof nodes === "number" && files.length === 1 ? nodes : Infinity;
     for (const file of files) {
-      const read = await this.bench.machinery.services.readDropped(file, { zonesMax, ...options });
+      const read = await this.bench.backend.services.readDropped(file, { zonesMax, ...options });
       if ("error" in read) {
-        this.unread.value = { ...read, retry };
+        this.dropError.value = { ...read, retry };
         return;
       }
       if ("json" in read) opened = readQuestion(read.json, file.name);
       else named.push(read);
       if (typeof opened === "string") {
-        this.unread.value = { error: opened, retry };
+        this.dropError.value = { error: opened, retry };
         return;
       }
     }
@@ -246,14 +248,14 @@ export class Editor {
     // lost.
     if (this.question.value !== earlier) return this.drop(files, options);
     if (why === null) await this.accept(next);
-    else this.unread.value = { error: `Cannot use ${names}: ${why}`, retry };
+    else this.dropError.value = { error: `Cannot use ${names}: ${why}`, retry };
   }
 
   private withDropped(opened: Question | null, files: readonly NamedFile[]): Edited | null {
     const base = opened === null ? this.flat.value : flattened(opened);
     const next = opened !== null && files.length === 0
       ? { question: opened, note: null }
-      : this.changed(base, (question) => withNamedFiles(question, files));
+      : this.applyEdit(base, (question) => withNamedFiles(question, files));
     if (next === null) return null;
     const flat = flattened(next.question);
     // If the drop has removed the original's settings, `next.note` says so, so they are not listed
@@ -261,7 +263,7 @@ export class Editor {
     const changes = changesOf(next.note === null ? base : withoutOriginal(base), flat);
     const versions = changedFiles(base, flat).map((name) => `the earlier ${name}`);
     const hasMatrix = files.some(({ kind }) => kind === "zones");
-    const replaced = [wordsOfSide(changes, "from"), ...versions].filter(Boolean).join("; ") ||
+    const replaced = [describeSide(changes, "from"), ...versions].filter(Boolean).join("; ") ||
       (hasMatrix ? "the delay between regions" : "no setting");
     const missing = missingFiles(flat);
     const notes = [
@@ -281,7 +283,7 @@ export class Editor {
    * - The files go into the current question (`isPresent`), which already had the same mistake.
    */
   private async whyUnusable(question: Question, isPresent: boolean): Promise<string | null> {
-    const { machinery: { services }, mistake } = this.bench;
+    const { backend: { services }, mistake } = this.bench;
     if (missingFiles(flattened(question)).length > 0) return null;
     const checked = await services.check({ ...question, engine: "simulated" });
     if (!("message" in checked)) return null;
@@ -300,18 +302,18 @@ export class Editor {
    * settings that only the original's table needs, sets enough runs for a confidence interval, and
    * updates the heading. Returns null if the edit cannot be applied.
    */
-  private changed(base: Question, change: (question: Question) => Question): Edited | null {
+  private applyEdit(base: Question, change: (question: Question) => Question): Edited | null {
     try {
       let next = change(base);
       // While a result is kept for comparison, an edit must change only its own field, or the two
       // results would differ in more than that.
       const endsOriginal = this.bench.kept.value === null && leavesOriginal(base, next);
       if (endsOriginal) next = change(withoutOriginal(base));
-      const isAnother = changesOf(base, next).length > 0 ||
+      const isDifferent = changesOf(base, next).length > 0 ||
         hasOriginalSetup(base) && axisOf(next) !== null;
-      if (isAnother && base.runs === undefined) next = { ...next, runs: next.runs ?? RUNS };
+      if (isDifferent && base.runs === undefined) next = { ...next, runs: next.runs ?? RUNS };
       const note = endsOriginal ? ORIGINAL_ENDED : lostZonesNote(base, next);
-      return { question: this.reworded(next, base), note };
+      return { question: this.withFittingHeading(next, base), note };
     } catch (error) {
       if (!(error instanceof ScenarioError)) throw error;
       // A parent of the field is not an object. The page already shows that as the question's
@@ -321,7 +323,7 @@ export class Editor {
   }
 
   /** Returns `next` with a heading that describes it, unless the user has written the heading. */
-  private reworded(next: Question, base: Question): Question {
+  private withFittingHeading(next: Question, base: Question): Question {
     const isStated = base.title === STATED_TITLE;
     const isOutdated = isStated && changesOf(base, next).some(({ path }) => path !== "runs");
     if (next.question !== base.question) return isStated ? without(next, "title", "reading") : next;
@@ -330,23 +332,23 @@ export class Editor {
     return ours.includes(base.question) ? { ...next, question: headingOf(next) } : next;
   }
 
-  private put(question: Question, draft: Draft | null): void {
+  private setQuestion(question: Question, draft: Draft | null): void {
     batch(() => {
       this.question.value = question;
       this.draft.value = draft;
-      this.isUnreadable.value = false;
-      this.unread.value = null;
+      this.isJsonInvalid.value = false;
+      this.dropError.value = null;
       this.note.value = null;
     });
   }
 
-  private putTyped(question: Question, draft: Draft): void {
-    this.put(question, draft);
-    this.bench.expect();
+  private setTypedQuestion(question: Question, draft: Draft): void {
+    this.setQuestion(question, draft);
+    this.bench.invalidate();
     clearTimeout(this.timer);
     this.timer = setTimeout(() => {
-      this.onEdit(this.toldBase === draft.base);
-      this.toldBase = draft.base;
+      this.onEdit(this.reportedBase === draft.base);
+      this.reportedBase = draft.base;
       void this.bench.ask(question);
     }, TYPING_MS);
   }

@@ -61,10 +61,13 @@ function numbersIn(text: string, path: string): string[] {
 }
 
 /** Returns the values that the "vary" button fills in for a control whose value is `present`. */
-export function triesOf({ tries, options, kind }: Control, present: unknown): readonly Value[] {
+export function suggestionsOf(
+  { suggestions, options, kind }: Control,
+  present: unknown,
+): readonly Value[] {
   const number = Number(present);
   const around = number > 0 ? [number, 2 * number, 4 * number] : [1, 10, 100];
-  return tries ?? options ?? (kind === undefined ? around : around.map(String));
+  return suggestions ?? options ?? (kind === undefined ? around : around.map(String));
 }
 
 /**
@@ -75,9 +78,9 @@ export function withValues(
   question: Question,
   control: Control,
   given: readonly Value[],
-  usual?: unknown,
+  scenario?: unknown,
 ): Question {
-  const { path, within, none, empty, isFixed, part } = control;
+  const { path, parentDefaults, emptyLabel, emptyValue, isFixed, part } = control;
   const values = part?.write(given, valuesAt(question, path)) ?? given;
   const parent = parentOf(path);
   const quorums = valuesAt(question, QUORUMS.path);
@@ -92,18 +95,21 @@ export function withValues(
     : question;
   if (path === "config.sloppy") next = withHandoff(next, values.includes(true));
   if (path === "workload.zone") next = withFittingRouting(next, values.length > 0);
-  if (values.length === 0 && empty === undefined) {
-    return withFittingPlots(withoutField(next, within && none ? parent : path), question);
+  if (values.length === 0 && emptyValue === undefined) {
+    return withFittingPlots(
+      withoutField(next, parentDefaults && emptyLabel ? parent : path),
+      question,
+    );
   }
   if (isFixed) return withField(next, path, values.length > 1 ? values : values[0]);
   // The first weight of the request mix comes with the current other weights. Alone, it would set
   // them to 0.
-  const around = parent === "workload.acts" ? valueAt(usual, parent) : within;
+  const around = parent === "workload.acts" ? valueAt(scenario, parent) : parentDefaults;
   if (around && valueAt(next, parent) === undefined) next = withField(next, parent, around);
-  if (path !== QUORUMS.path) next = withField(next, path, values[0] ?? empty);
+  if (path !== QUORUMS.path) next = withField(next, path, values[0] ?? emptyValue);
   const isVaried = values.length > 1 || (path === QUORUMS.path && countsIn(values[0]) === null);
   const varied = variedOf(next).filter(([each]) => each !== path);
-  if (isVaried) varied.splice(placeFor(next, path), 0, [path, values]);
+  if (isVaried) varied.splice(varyIndexOf(next, path), 0, [path, values]);
   return withFittingPlots(withVaried(next, varied), question);
 }
 
@@ -124,7 +130,7 @@ function withListKept(question: Question, control: Control, values: readonly Val
  * axis, the colour and the facets. A new field goes last, but ahead of the N/R/W settings unless
  * the user has chosen those and put them on the x axis.
  */
-function placeFor(question: Question, path: string): number {
+function varyIndexOf(question: Question, path: string): number {
   const paths = variedOf(question).map(([each]) => each);
   if (paths.includes(path)) return paths.indexOf(path);
   const isChosen = axisOf(question) === QUORUMS.path &&

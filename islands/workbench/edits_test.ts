@@ -7,14 +7,14 @@ import { STARTING_POINTS } from "../../server/runs/starting_points.ts";
 import { shownValues } from "./control.ts";
 import { controlsOf, sideControlsOf } from "./controls.ts";
 import { DELAY } from "./delay.ts";
-import { triesOf, valuesIn, withValues } from "./edits.ts";
+import { suggestionsOf, valuesIn, withValues } from "./edits.ts";
 import { FAULT_MENU, withFault, withoutFault } from "./fault_menu.ts";
 import { withAxis, withFigures, withLogAxes, withOperation } from "./plot_choice.ts";
 import { flattened, valueAt } from "./question.ts";
 import { check } from "./worker/check.ts";
 
 function controlsIn(question) {
-  const controls = controlsOf(question, check(question).usual);
+  const controls = controlsOf(question, check(question).scenario);
   return [...new Set([...sideControlsOf(controls), ...Object.values(controls.drawer).flat()])];
 }
 
@@ -24,7 +24,7 @@ const withFaults = (question, ...names) =>
 function typed(question, texts) {
   return Object.entries(texts).reduce((edited, [label, text]) => {
     const control = controlsIn(edited).find((each) => each.label === label);
-    return withValues(edited, control, valuesIn(text, control), check(edited).usual);
+    return withValues(edited, control, valuesIn(text, control), check(edited).scenario);
   }, question);
 }
 
@@ -82,12 +82,12 @@ Deno.test("what any control suggests to vary can run, and it has a label of its 
     "Requests a second": "",
     "or as N/R/W": "3/2/2",
   });
-  const { usual } = check(base);
+  const { scenario } = check(base);
   const controls = controlsIn(base);
   assert.equal(new Set(controls.map(({ label }) => label)).size, controls.length);
   const mistakes = controls.filter(({ isFixed }) => !isFixed).flatMap((control) => {
-    const tries = triesOf(control, valueAt(usual, control.path));
-    const { message, pointCount } = check(withValues(base, control, tries, usual));
+    const suggestions = suggestionsOf(control, valueAt(scenario, control.path));
+    const { message, pointCount } = check(withValues(base, control, suggestions, scenario));
     return pointCount > 1 ? [] : `${control.label}: ${message}`;
   });
   assert.deepEqual(mistakes, []);
@@ -118,7 +118,7 @@ Deno.test("each shape of the delay has the mean that its control shows", () => {
 
 Deno.test("a partition and a spare fit any number of nodes, and regions", () => {
   const faulty = withFaults(original, "A partition", "A node is lost and replaced");
-  const groupsOf = (question) => check(question).usual.faults[0].groups.join(" | ");
+  const groupsOf = (question) => check(question).scenario.faults[0].groups.join(" | ");
   assert.equal(groupsOf(typed(faulty, { Nodes: "4", "Nodes cut off": "2" })), "n1,n2 | n3,n4,s1");
   const regions = { ...faulty, nodes: 4, network: { zones: { eu: { us: "40" } } } };
   assert.equal(groupsOf(typed(regions, { "Nodes cut off": "eu" })), "n1,n3,s1 | n2,n4");

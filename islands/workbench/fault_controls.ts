@@ -24,36 +24,40 @@ const TITLES = new Map<unknown, string>([
   ["loss", "Lost messages"],
 ]);
 
-const TO_THE_END = { none: "the rest of the load", empty: DURATION_MS_MAX };
+const TO_THE_END = { emptyLabel: "the rest of the load", emptyValue: DURATION_MS_MAX };
 
 /**
  * The controls of fault fields, by "FIELD", or by "KIND FIELD" where a kind of fault needs its own.
  */
 const FIELDS = new Map<string, Omit<Control, "path">>([
   ["atMs", { label: "Begins at, ms", about: "from the start of the run, warm-up included" }],
-  ["forMs", { label: "Lasts, ms", ...TO_THE_END, tries: [1_000, 2_000, 4_000] }],
+  ["forMs", { label: "Lasts, ms", ...TO_THE_END, suggestions: [1_000, 2_000, 4_000] }],
   ["everyMs", { label: "Recurs every, ms", about: "on average" }],
   ["crash everyMs", {
     label: "A crash every, ms",
     about: "on average",
-    tries: [250, 500, 1_000, 2_000],
+    suggestions: [250, 500, 1_000, 2_000],
   }],
-  ["downMs", { label: "Down for, ms", ...TO_THE_END, tries: [500, 1_000, 2_000] }],
-  ["stepMs", { label: "A step takes, ms", tries: [0, 2, 4] }],
-  ["latency", { label: "Late by, ms", kind: "spec", tries: ["0", "50", "100"] }],
-  ["cutOff", { label: "Nodes cut off", about: "a number, or a region's name", tries: [1, 2] }],
+  ["downMs", { label: "Down for, ms", ...TO_THE_END, suggestions: [500, 1_000, 2_000] }],
+  ["stepMs", { label: "A step takes, ms", suggestions: [0, 2, 4] }],
+  ["latency", { label: "Late by, ms", kind: "spec", suggestions: ["0", "50", "100"] }],
+  ["cutOff", {
+    label: "Nodes cut off",
+    about: "a number, or a region's name",
+    suggestions: [1, 2],
+  }],
   ["factor", { label: "Times as slow" }],
-  ["probability", { label: "Probability, 0–1", tries: [0, 0.02, 0.05, 0.1] }],
-  ["loss probability", { label: "Messages lost, 0–1", tries: [0, 0.02, 0.05, 0.1] }],
+  ["probability", { label: "Probability, 0–1", suggestions: [0, 0.02, 0.05, 0.1] }],
+  ["loss probability", { label: "Messages lost, 0–1", suggestions: [0, 0.02, 0.05, 0.1] }],
 ]);
 
-export function faultGroups(question: Question, usual?: Scenario): FaultGroup[] {
-  const members = [...usual?.nodes ?? [], ...usual?.spares ?? []];
+export function faultGroups(question: Question, scenario?: Scenario): FaultGroup[] {
+  const members = [...scenario?.nodes ?? [], ...scenario?.spares ?? []];
   const node: Omit<Control, "path"> = {
     label: "Node",
     options: members.map(({ id }) => id),
     words: Object.fromEntries(members.map(({ id, zone }) => [id, zone ? `${id} in ${zone}` : id])),
-    tries: members.slice(0, 3).map(({ id }) => id),
+    suggestions: members.slice(0, 3).map(({ id }) => id),
   };
   const counts = new Map<string, number>();
   const unique = (label: string): string => {
@@ -76,7 +80,7 @@ export function faultGroups(question: Question, usual?: Scenario): FaultGroup[] 
       const path = `faults[${i}].${name}${isNode && isList ? "[0]" : ""}`;
       const label = isNode && isList ? "Sent by" : known?.label ?? name;
       // Emptying a control sets its field to null. Removing the field would remove the control too.
-      controls.push({ empty: null, ...known, path, label: unique(label) });
+      controls.push({ emptyValue: null, ...known, path, label: unique(label) });
     }
     const title = unique(titleOf(kind, fields));
     return { title, rest: rest.join("; ").replaceAll(",", ", "), controls };

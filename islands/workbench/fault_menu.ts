@@ -20,12 +20,12 @@ export type LoadTimes = Readonly<Record<"fromMs" | "warmUpMs" | "forMs", number>
  * load.
  */
 interface Checked {
-  readonly usual: Scenario;
+  readonly scenario: Scenario;
   readonly load: LoadTimes;
 }
 
 /** The nodes and times that a new fault gets. */
-interface Place {
+interface FaultPlacement {
   readonly node: string;
   readonly spare: string;
   /**
@@ -37,8 +37,8 @@ interface Place {
   readonly forMs: number;
 }
 
-interface Entry {
-  readonly fault: (place: Place) => Question;
+interface MenuEntry {
+  readonly fault: (place: FaultPlacement) => Question;
   /**
    * The figure to plot with this fault, if the question has plotted only latency distributions so
    * far.
@@ -60,7 +60,7 @@ const GOSSIP = { "config.gossipIntervalMs": 200 };
 /**
  * The settings for replacing a node. The preload writes every key, so that there is data to copy.
  */
-const FOR_REPLACING = { ...RUNNING_NODES, ...GOSSIP, "workload.preload": true };
+const REPLACEMENT_SETTINGS = { ...RUNNING_NODES, ...GOSSIP, "workload.preload": true };
 
 export const FAULT_MENU = {
   "Random crashes": {
@@ -76,7 +76,7 @@ export const FAULT_MENU = {
   "A node is lost and replaced": {
     fault: ({ node, atMs, spare }) => ({ kind: "replace", node, atMs, by: spare }),
     figure: "recoverMs",
-    needs: FOR_REPLACING,
+    needs: REPLACEMENT_SETTINGS,
   },
   "A slow node": {
     fault: ({ node }) => ({ kind: "slow-node", node, stepMs: 2, ...WHOLE_LOAD }),
@@ -95,16 +95,16 @@ export const FAULT_MENU = {
     fault: () => ({ kind: "loss", probability: 0.05, ...WHOLE_LOAD }),
     figure: "served",
   },
-} satisfies Record<string, Entry>;
+} satisfies Record<string, MenuEntry>;
 
 export type FaultName = keyof typeof FAULT_MENU;
 
 export function withFault(question: Question, name: FaultName, checked: Checked | null): Question {
-  const { fault, figure, needs = {} }: Entry = FAULT_MENU[name];
-  const { usual, load = UNKNOWN_LOAD } = checked ?? {};
+  const { fault, figure, needs = {} }: MenuEntry = FAULT_MENU[name];
+  const { scenario, load = UNKNOWN_LOAD } = checked ?? {};
   const startMs = startAfterPreload(question, checked);
   const fromMs = startMs === null ? load.fromMs : startMs + load.warmUpMs;
-  const added = fault(placeIn(question, usual, { ...load, fromMs }));
+  const added = fault(placeFault(question, scenario, { ...load, fromMs }));
   let next: Question = { ...question, faults: [...listOf(question.faults), added] };
   if (startMs !== null && Number(added.atMs) > 0) {
     next = withField(next, "workload.startMs", startMs);
@@ -126,7 +126,7 @@ export function withFault(question: Question, name: FaultName, checked: Checked 
  * existing fault.
  */
 function startAfterPreload(question: Question, checked: Checked | null): number | null {
-  const { preload, startMs } = objectOf(checked?.usual.workload);
+  const { preload, startMs } = objectOf(checked?.scenario.workload);
   const hasTimedFault = listOf(question.faults).some(({ atMs }) => Number(atMs) > 0);
   if (checked === null || !preload || startMs || hasTimedFault) return null;
   return Math.ceil(rounded(4 * (checked.load.fromMs - checked.load.warmUpMs), 1));
@@ -139,7 +139,7 @@ function startAfterPreload(question: Question, checked: Checked | null): number 
 export function withoutFault(question: Question, index: number): Question {
   const spare = listOf(question.faults)[index]?.by;
   const isLast = listOf(question.faults).length === 1;
-  const menuPaths = Object.entries(isLast ? FOR_REPLACING : {})
+  const menuPaths = Object.entries(isLast ? REPLACEMENT_SETTINGS : {})
     .filter(([path, value]) => valuesAt(question, path).join() === `${value}`)
     .map(([path]) => path);
   const removed = [`faults[${index}]`, ...menuPaths].reduce(withoutField, question);
@@ -152,20 +152,20 @@ export function withoutFault(question: Question, index: number): Question {
  * Places a new fault: on the first node that has no fault yet, and in the middle 40% of the
  * shortest load.
  */
-function placeIn(
+function placeFault(
   question: Question,
-  usual: Scenario | undefined,
+  scenario: Scenario | undefined,
   load: LoadTimes,
-): Place {
+): FaultPlacement {
   const named = listOf(question.faults).flatMap(({ node, from }) => node ?? from);
-  const ids = usual?.nodes.map(({ id }) => id) ?? [];
+  const ids = scenario?.nodes.map(({ id }) => id) ?? [];
   const taken = [...ids, ...listOf(question.spares).map(({ id }) => id)];
   let spare = 1;
   while (taken.includes(`s${spare}`)) spare++;
   return {
     node: ids.find((id) => !named.includes(id)) ?? ids[0] ?? "n1",
     spare: `s${spare}`,
-    cutOff: usual?.nodes[0]?.zone ?? (ids.length > 4 ? 2 : 1),
+    cutOff: scenario?.nodes[0]?.zone ?? (ids.length > 4 ? 2 : 1),
     atMs: Math.round(load.fromMs + rounded(0.3 * load.forMs, 2)),
     forMs: rounded(0.4 * load.forMs, 2),
   };

@@ -8,7 +8,7 @@ import { fieldsOfFile, withoutNamedFile, withoutRegions } from "./named_files.ts
 import { hasOriginalSetup, ORIGINAL_PATHS, ORIGINAL_WORDS, withoutOriginal } from "./opening.ts";
 import { withFittingPlots } from "./plot_choice.ts";
 import { listOf, objectOf, type Question, valuesAt, withoutField } from "./question.ts";
-import { settingsOf, wordsOfSetting } from "./settings.ts";
+import { describeSetting, settingsOf } from "./settings.ts";
 
 interface Item {
   readonly name: string;
@@ -20,7 +20,7 @@ export function alsoInForce(editor: Editor): Item[] {
   const { flat: { value: question }, sideControls, bench } = editor;
   const files = Object.entries(objectOf(question.files)).map(([name, file]): Item => ({
     name,
-    about: `${objectOf(file).about}${overruling(question, name)}`,
+    about: `${objectOf(file).about}${describeOverrides(question, name)}`,
     remove: () => editor.edit((each) => withoutNamedFile(each, name)),
   }));
   const isOriginal = hasOriginalSetup(question);
@@ -29,7 +29,7 @@ export function alsoInForce(editor: Editor): Item[] {
   const hasIdleSpare = listOf(question.spares)
     .some(({ id, ...more }) => !replacing.includes(id) || Object.keys(more).length > 0);
   const filledControls = sideControls.filter((each) => shownValues(question, each).length > 0);
-  const told = [
+  const shownPaths = [
     ...filledControls.map(({ path }) => path),
     ...bench.checked.value?.defaults ?? [],
     ...hasIdleSpare ? [] : ["spares"],
@@ -37,10 +37,10 @@ export function alsoInForce(editor: Editor): Item[] {
   ];
   const settings = settingsOf(question);
   const others = settings
-    .filter(({ path }) => !told.includes(path) && !path.startsWith("faults["))
+    .filter(({ path }) => !shownPaths.includes(path) && !path.startsWith("faults["))
     .filter(({ path }) => !files.some(({ name }) => valuesAt(question, path).includes(name)))
     .map((setting): Item => ({
-      name: wordsOfSetting(setting),
+      name: describeSetting(setting),
       remove: () => editor.edit((each) => withoutSetting(each, setting.path)),
     }));
   const original = isOriginal
@@ -50,15 +50,15 @@ export function alsoInForce(editor: Editor): Item[] {
   // of view.
   const faults = settings.filter(({ path }) => path.startsWith("faults["))
     .map((fault, i): Item => ({
-      name: wordsOfSetting(fault),
+      name: describeSetting(fault),
       remove: () => editor.removeFault(i),
     }));
   return [...original, ...others, ...faults, ...files];
 }
 
-function overruling(question: Question, name: string): string {
-  const ofFile = fieldsOfFile(question, name);
-  const own = settingsOf(question).filter(({ path }) => ofFile.has(path)).map(wordsOfSetting);
+function describeOverrides(question: Question, name: string): string {
+  const fileFields = fieldsOfFile(question, name);
+  const own = settingsOf(question).filter(({ path }) => fileFields.has(path)).map(describeSetting);
   return own.length === 0 ? "" : ` These settings overrule the file's: ${own.join("; ")}.`;
 }
 

@@ -14,7 +14,7 @@ Deno.test("clients in a region ask its node, and the original's settings stay be
   assert.match(namesIn(editor)[0], /original's instant disks/);
   await drop("regions.csv", MATRIX);
   assert.match(editor.note.value, /replaced the delay between regions. Removed .* original's/);
-  const { disk, workload } = bench.checked.value.usual;
+  const { disk, workload } = bench.checked.value.scenario;
   assert.deepEqual([disk, workload.routing], [parseScenario({}).disk, "any"]);
   assert.match(bench.checked.value.hints[0].text, /forwards the request, often to another region/);
   await set("Nodes", 3);
@@ -27,11 +27,14 @@ Deno.test("clients in a region ask its node, and the original's settings stay be
 });
 
 Deno.test("what differs from its default is listed, until only defaults are left", async () => {
-  const usual = parseScenario({ workload: { operations: 20 } });
+  const scenario = parseScenario({ workload: { operations: 20 } });
   const { bench, editor } = await opened({
     question: "q",
-    cluster: { config: { ...usual.config, readRepair: false }, network: { latency: "all=YMMR" } },
-    workload: { ...usual.workload, readBack: 0.5, acts: { get: 3, put: 1 } },
+    cluster: {
+      config: { ...scenario.config, readRepair: false },
+      network: { latency: "all=YMMR" },
+    },
+    workload: { ...scenario.workload, readBack: 0.5, acts: { get: 3, put: 1 } },
   });
   assert.deepEqual(namesIn(editor), [
     "Mix: 75% gets, 25% blind puts",
@@ -40,7 +43,7 @@ Deno.test("what differs from its default is listed, until only defaults are left
     "Delay: all=YMMR",
   ]);
   for (const { remove } of alsoInForce(editor)) await remove();
-  assert.deepEqual([namesIn(editor), bench.checked.value.usual], [[], usual]);
+  assert.deepEqual([namesIn(editor), bench.checked.value.scenario], [[], scenario]);
   assert.equal(bench.checked.value.runCount, 5);
 });
 
@@ -51,7 +54,7 @@ Deno.test("a file says what it replaced, and one that is refused changes nothing
   const question = editor.question.value;
   for (const text of ['{ "question": "q", "nodes": -1 }', '{ "dependencies": {} }']) {
     await drop("q.json", text);
-    assert.match(editor.unread.value.error, /q\.json/);
+    assert.match(editor.dropError.value.error, /q\.json/);
     assert.equal(editor.question.value, question);
   }
   await drop("q.json", '{ "question": "q", "network": { "zones": "m.csv" } }');
@@ -73,26 +76,26 @@ Deno.test("a fault takes its settings along, and a forgotten result those of the
   assert.ok(namesIn(editor).includes("Disk read: 0 ms"));
   bench.kept.value = null;
   await set("Nodes", 6);
-  const { usual } = bench.checked.value;
-  assert.deepEqual(usual.disk, parseScenario({}).disk);
+  const { scenario } = bench.checked.value;
+  assert.deepEqual(scenario.disk, parseScenario({}).disk);
   await editor.addFault("A partition");
   assert.ok(namesIn(editor).includes("Gossip interval: 200 ms"));
   await editor.removeFault(0);
-  assert.deepEqual(bench.checked.value.usual, usual);
+  assert.deepEqual(bench.checked.value.scenario, scenario);
   assert.match(editor.note.value, /Removed with the fault: Gossip/);
 });
 
 Deno.test("an edit outlasts the check of a dropped file, and a partition its matrix", async () => {
   const { bench, editor, set, drop } = await opened(OPENING);
-  const { services } = bench.machinery;
+  const { services } = bench.backend;
   const check = async (question) => {
-    bench.machinery.services = services;
+    bench.backend.services = services;
     await set("Keys", 7);
     return services.check(question);
   };
-  bench.machinery.services = { ...services, check };
+  bench.backend.services = { ...services, check };
   await drop("m.csv", MATRIX);
-  assert.equal(bench.checked.value.usual.workload.keys, 7);
+  assert.equal(bench.checked.value.scenario.workload.keys, 7);
   await editor.addFault("A partition");
   assert.match(namesIn(editor).join(), /A partition: nodes cut off eu/);
   await alsoInForce(editor).find(({ name }) => name === "m.csv").remove();
@@ -102,7 +105,7 @@ Deno.test("an edit outlasts the check of a dropped file, and a partition its mat
 Deno.test("the offer to delay every message keeps the delay", async () => {
   const { bench, editor } = await opened({ ...OPENING, network: { latency: "exp(0.1)" } });
   await editor.apply(bench.checked.value.hints[0].remedy);
-  assert.equal(bench.checked.value.usual.network.latency, "all=exp(0.1)");
+  assert.equal(bench.checked.value.scenario.network.latency, "all=exp(0.1)");
 });
 
 Deno.test("a new version of a file is told, also beside a kept result", async () => {
@@ -111,7 +114,7 @@ Deno.test("a new version of a file is told, also beside a kept result", async ()
   bench.keep();
   await drop("w", "recordcount=9\noperationcount=30\n");
   assert.equal(editor.note.value, "w replaced the earlier w.");
-  assert.match((await drawn()).ofKept, /another version of w\./);
+  assert.match((await drawn()).keptSummary, /another version of w\./);
 });
 
 Deno.test("only the original's own table has one run without a word", async () => {
@@ -128,7 +131,7 @@ Deno.test("a file tells which of its settings are overruled, and its new values 
   await set("Requests", 20);
   assert.match(alsoInForce(editor).at(-1).about, /overrule the file's: Keys: 3; Requests: 20\.$/);
   await drop("w", "recordcount=9\noperationcount=30\n");
-  const { keys, operations } = bench.checked.value.usual.workload;
+  const { keys, operations } = bench.checked.value.scenario.workload;
   assert.deepEqual([keys, operations], [9, 20]);
   assert.equal(editor.note.value, "w replaced Keys: 3; the earlier w.");
 });
@@ -139,7 +142,7 @@ Deno.test("listed nodes keep their zones at another number, or the page says tha
   const workload = { operations: 20 };
   const { bench, editor, set } = await opened({ question: "q", runs: 1, nodes, faults, workload });
   await set("Nodes", 6);
-  const placed = bench.checked.value.usual.nodes.map(({ id, zone }) => id + zone);
+  const placed = bench.checked.value.scenario.nodes.map(({ id, zone }) => id + zone);
   assert.equal(placed.join(" "), "n2a n3b n4a n5b n6a n7b");
   const hints = () => JSON.stringify(bench.checked.value.hints);
   assert.match(hints(), /part of a zone: 1 of the 3 nodes in a/);
@@ -147,7 +150,7 @@ Deno.test("listed nodes keep their zones at another number, or the page says tha
   await set("Keys", 9);
   assert.match(hints(), /zones and weights are not used/);
   await set("Nodes");
-  assert.equal(bench.checked.value.usual.nodes[5].zone, "b");
+  assert.equal(bench.checked.value.scenario.nodes[5].zone, "b");
   await editor.addFault("A partition");
   await set("Nodes", 4, 6);
   assert.match(bench.mistake.value.message, /zones and weights are not used/);

@@ -25,8 +25,8 @@ export abstract class Measurement<Data extends Measured = Measured> {
   readonly data = signal<Data | null>(null);
   protected readonly stopping = new AbortController();
 
-  constructor(readonly of: Checked) {
-    const progress = { done: 0, total: of.pointCount, leftMs: null };
+  constructor(readonly checked: Checked) {
+    const progress = { done: 0, total: checked.pointCount, leftMs: null };
     this.status = signal<Status>({ state: "running", progress, failure: null });
   }
 
@@ -42,10 +42,10 @@ export abstract class Measurement<Data extends Measured = Measured> {
    * needed.
    */
   answers({ key, extras }: Checked): boolean {
-    return key === this.of.key && extras.every((name) => this.of.extras.includes(name));
+    return key === this.checked.key && extras.every((name) => this.checked.extras.includes(name));
   }
 
-  protected tell(change: Partial<Status>): void {
+  protected updateStatus(change: Partial<Status>): void {
     this.status.value = { ...this.status.value, ...change };
   }
 }
@@ -53,26 +53,26 @@ export abstract class Measurement<Data extends Measured = Measured> {
 export class Simulation extends Measurement<readonly PointResult[]> {
   readonly engine = "simulated";
 
-  constructor(of: Checked, private readonly newWorker: () => Worker) {
-    super(of);
+  constructor(checked: Checked, private readonly newWorker: () => Worker) {
+    super(checked);
   }
 
   async run(): Promise<void> {
-    const { of, engine, newWorker, data } = this;
-    const { plan, workers } = of;
+    const { checked, engine, newWorker, data } = this;
+    const { plan, workers } = checked;
     try {
-      await runOnWorkers(of, { ...plan, engine }, {
+      await runOnWorkers(checked, { ...plan, engine }, {
         seed: plan.seed,
         signal: this.stopping.signal,
         newWorker,
         workers,
         onPoint: (point) => data.value = [...data.value ?? [], point],
-        onProgress: (progress) => this.tell({ progress }),
+        onProgress: (progress) => this.updateStatus({ progress }),
       });
-      this.tell({ state: data.value?.length === of.pointCount ? "done" : "stopped" });
+      this.updateStatus({ state: data.value?.length === checked.pointCount ? "done" : "stopped" });
     } catch (error) {
       if (!(error instanceof PointFailure)) throw error;
-      this.tell({ state: "failed", failure: error.message });
+      this.updateStatus({ state: "failed", failure: error.message });
     }
   }
 }
@@ -80,19 +80,19 @@ export class Simulation extends Measurement<readonly PointResult[]> {
 export class LiveRun extends Measurement<Result> {
   readonly engine = "live";
   /** The dashboard's record of this run. Null until the dashboard has accepted the run. */
-  readonly kept;
+  readonly record;
 
   /** If `record` is given, this object follows that existing run and starts no new one. */
-  constructor(of: Checked, private readonly api: RunsApi, kept: RunView | null = null) {
-    super(of);
-    this.kept = signal(kept);
+  constructor(checked: Checked, private readonly api: RunsApi, record: RunView | null = null) {
+    super(checked);
+    this.record = signal(record);
   }
 
   async run(): Promise<void> {
     const { api, engine } = this;
-    const { definition, seed } = this.of.plan;
+    const { definition, seed } = this.checked.plan;
     const { signal } = this.stopping;
-    const known = this.kept.value;
+    const known = this.record.value;
     const begun = known
       ? await api.find(known.id)
       : await api.start({ experiment: JSON.parse(definition), engine, seed });
@@ -101,7 +101,7 @@ export class LiveRun extends Measurement<Result> {
     if (known !== null && known.createdAt !== createdAt) {
       return this.fail({ title: `Run ${id} was kept by another dashboard` });
     }
-    this.kept.value = begun.value;
+    this.record.value = begun.value;
     if (signal.aborted) void api.stop(id);
     signal.onabort = () => void api.stop(id);
     for await (const answer of api.follow(id)) {
@@ -112,11 +112,11 @@ export class LiveRun extends Measurement<Result> {
         if (!result.ok) return this.fail(result.problem);
         this.data.value = result.value;
       }
-      this.tell({ state, progress, failure });
+      this.updateStatus({ state, progress, failure });
     }
   }
 
   private fail({ title, detail }: Pick<Problem, "title" | "detail">): void {
-    this.tell({ state: "failed", failure: detail ? `${title}. ${detail}` : title });
+    this.updateStatus({ state: "failed", failure: detail ? `${title}. ${detail}` : title });
   }
 }

@@ -14,14 +14,14 @@ export interface NamedFile extends FileFields {
 }
 
 const KINDS = Object.keys(FILE_FIELDS) as FileField[];
-const OF_KEYS = ["ycsb", "trace", "pattern", "skew", "hotKeys", "hotShare", "inserts"];
+const KEY_FIELDS = ["ycsb", "trace", "pattern", "skew", "hotKeys", "hotShare", "inserts"];
 /**
  * For each kind of file, the workload fields that it replaces in addition to those that it sets
  * itself.
  */
 const REPLACED: Readonly<Record<FileField, readonly string[]>> = {
-  ycsb: [...OF_KEYS, "rate", "warmUpMs"],
-  trace: [...OF_KEYS, "rate", "warmUpMs", "think", "acts", "keys", "operations"],
+  ycsb: [...KEY_FIELDS, "rate", "warmUpMs"],
+  trace: [...KEY_FIELDS, "rate", "warmUpMs", "think", "acts", "keys", "operations"],
   zones: [],
 };
 
@@ -33,13 +33,13 @@ const pathOf = (kind: FileField): string => `${FILE_FIELDS[kind]}.${kind}`;
  */
 export function withNamedFiles(question: Question, files: readonly NamedFile[]): Question {
   let next = question;
-  const carried = { ...objectOf(question.files) };
+  const embedded = { ...objectOf(question.files) };
   for (const [kind, own] of Map.groupBy(files, ({ kind }) => kind)) {
     const path = pathOf(kind);
     const pathFor = ({ name }: NamedFile): string | undefined =>
       valuesAt(question, path).map(String).find((each) => each.split(/[/\\]/).at(-1) === name);
     const paths = own.map((file) => pathFor(file) ?? file.name);
-    own.forEach(({ about, fields }, i) => carried[paths[i] as string] = { about, fields });
+    own.forEach(({ about, fields }, i) => embedded[paths[i] as string] = { about, fields });
     // The question's own fields override a file's, so those that the new version changes are
     // removed.
     if (own.every(pathFor)) {
@@ -52,7 +52,7 @@ export function withNamedFiles(question: Question, files: readonly NamedFile[]):
       .reduce(withoutField, kind === "zones" ? withoutRegions(next) : next);
     next = withValues(withFittingPlots(freed, next), { path, label: path }, paths);
   }
-  return withoutUnnamed({ ...next, files: carried });
+  return withoutUnusedFiles({ ...next, files: embedded });
 }
 
 /** Returns the workload fields that an embedded file sets, as a map from path to value. */
@@ -76,11 +76,11 @@ function renewedPaths(question: Question, name: string, file: NamedFile): string
 
 export function withoutNamedFile(question: Question, name: string): Question {
   const path = KINDS.map(pathOf).find((each) => valuesAt(question, each).includes(name));
-  if (path === undefined) return withoutUnnamed(question);
+  if (path === undefined) return withoutUnusedFiles(question);
   const left = valuesAt(question, path).filter((each) => each !== name);
   const endsRegions = path === pathOf("zones") && left.length === 0;
   const freed = withFittingPlots(endsRegions ? withoutRegions(question) : question, question);
-  return withoutUnnamed(withValues(freed, { path, label: path }, left));
+  return withoutUnusedFiles(withValues(freed, { path, label: path }, left));
 }
 
 /**
@@ -102,10 +102,10 @@ export function missingFiles(question: Question): string[] {
 
 /** Returns the names of the files that both questions embed, but with different content. */
 export function changedFiles(earlier: Question, later: Question): string[] {
-  const olds = objectOf(earlier.files);
-  const news = objectOf(later.files);
-  return Object.keys(olds).filter((name) => Object.hasOwn(news, name))
-    .filter((name) => JSON.stringify(olds[name]) !== JSON.stringify(news[name]));
+  const before = objectOf(earlier.files);
+  const after = objectOf(later.files);
+  return Object.keys(before).filter((name) => Object.hasOwn(after, name))
+    .filter((name) => JSON.stringify(before[name]) !== JSON.stringify(after[name]));
 }
 
 function namesIn(question: Question): string[] {
@@ -116,7 +116,7 @@ function namesIn(question: Question): string[] {
  * Removes embedded files that no field refers to, so that a link or a saved question does not leak
  * the keys of an unused trace.
  */
-function withoutUnnamed(question: Question): Question {
+function withoutUnusedFiles(question: Question): Question {
   const named = namesIn(question);
   const used = Object.entries(objectOf(question.files)).filter(([name]) => named.includes(name));
   return used.length > 0

@@ -20,10 +20,10 @@ export const ORIGINAL_ENDED =
   "Removed what only the original's table needs, such as its instant disks and replies.";
 
 /** Matches the paths that may change while the question still counts as the original's table. */
-const OF_TABLE = /^(quorums|config\.[nrw]|runs|seed|workload\.operations)$/;
+const TABLE_PATHS = /^(quorums|config\.[nrw]|runs|seed|workload\.operations)$/;
 
 export function hasOriginalSetup(question: Question): boolean {
-  return changesOf(original, question).every(({ path }) => OF_TABLE.test(path));
+  return changesOf(original, question).every(({ path }) => TABLE_PATHS.test(path));
 }
 
 /**

@@ -83,13 +83,13 @@ export function withFigures(question: Question, figures: readonly string[]): Que
 /**
  * True if the plot's figure has a separate value for each kind of operation, such as gets and puts.
  */
-function hasKinds({ y }: Question): boolean {
+function isPerOperation({ y }: Question): boolean {
   const name = `${y}`;
   return !isFigure(name) || !(FIGURES[name].isOfCluster || name in ONLY_OF);
 }
 
-export function plotsKinds(question: Question): boolean {
-  return plotsOf(question).some(hasKinds);
+export function plotsPerOperation(question: Question): boolean {
+  return plotsOf(question).some(isPerOperation);
 }
 
 /**
@@ -97,13 +97,13 @@ export function plotsKinds(question: Question): boolean {
  * separately.
  */
 export function operationOf(question: Question): string {
-  const kinds = new Set(plotsOf(question).filter(hasKinds).map(({ operation }) => operation));
+  const kinds = new Set(plotsOf(question).filter(isPerOperation).map(({ operation }) => operation));
   return kinds.size === 1 ? `${[...kinds][0] ?? ""}` : "";
 }
 
 export function withOperation(question: Question, operation: string): Question {
   const plots = plotsOf(question).map((plot) => {
-    if (!hasKinds(plot) || plot.operation === operation) return plot;
+    if (!isPerOperation(plot) || plot.operation === operation) return plot;
     // The plot stops being split by operation. It also loses a title that may name its previous
     // operation.
     const outdated = ["color", "facet"].filter((name) => plot[name] === "operation");
@@ -184,7 +184,7 @@ export function headingOf(question: Question): string {
     i > 0 ? title.toLowerCase() : title
   );
   const axes = new Set([axisOf(question) ?? [], variedOf(question).map(([path]) => path)].flat());
-  if (!plotsKinds(question) || operationOf(question) !== "") axes.delete("operation");
+  if (!plotsPerOperation(question) || operationOf(question) !== "") axes.delete("operation");
   return shorten(
     listed(titles) + (axes.size > 0 ? `, by ${listed([...axes].map(axisLabel))}` : ""),
     290,

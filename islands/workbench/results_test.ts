@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { chanceOfDifference, overRuns } from "../../lib/stats/intervals.ts";
-import { inPlainWords } from "./settings.ts";
+import { withLabels } from "./settings.ts";
 import { opened } from "../../tests/support/workbench.ts";
 
 const BASE = {
@@ -21,7 +21,7 @@ Deno.test("a flat setting is told, and moves the figure once the offer is taken"
     const workload = { ...BASE.workload, rate: 5 };
     const { editor, drawn } = await opened({ ...BASE, workload, vary, plots: [{ y }] });
     const [{ text, remedy }] = (await drawn()).hints;
-    assert.match(inPlainWords(text, editor.flat.value), expected);
+    assert.match(withLabels(text, editor.flat.value), expected);
     await editor.apply(remedy);
     assert.doesNotMatch(JSON.stringify((await drawn()).hints), /moves no/);
   }
@@ -59,7 +59,7 @@ Deno.test("a kept result is drawn beside the next, which says what differs", asy
   bench.keep();
   await editor.addFault("A slow node");
   const slow = await drawn();
-  assert.ok(slow.ofKept.startsWith(`${answer} Only the new one has “A slow node: node n1`));
+  assert.ok(slow.keptSummary.startsWith(`${answer} Only the new one has “A slow node: node n1`));
   assert.match(slow.plots[0].svg, /dashed: kept/);
   assert.deepEqual(slow.hints, []);
   await set("Nodes", 4, 6);
@@ -130,7 +130,7 @@ Deno.test("a kept result says that it may lack the warnings of a later figure", 
   const { bench, editor, set, drawn } = await opened({ ...BASE, runs: 1, plots: [{ y: "bytes" }] });
   bench.keep();
   await set("Nodes", 4);
-  assert.doesNotMatch((await drawn()).ofKept, /warnings/);
+  assert.doesNotMatch((await drawn()).keptSummary, /warnings/);
   await editor.edit((question) => ({ ...question, plots: [{ y: "served" }] }));
-  assert.match((await drawn()).ofKept, /may lack their warnings/);
+  assert.match((await drawn()).keptSummary, /may lack their warnings/);
 });

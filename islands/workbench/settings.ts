@@ -6,8 +6,8 @@ import { FIGURES, isFigure } from "../../lib/experiments/figures/figures.ts";
 import type { Value } from "../../lib/experiments/questions/varied.ts";
 import { formatCount, shorten } from "../../lib/text/format.ts";
 import { type Control, wordOf } from "./control.ts";
-import { ACTS, FIXED_CONTROLS } from "./controls.ts";
-import { DELAY_PATH, delayWords } from "./delay.ts";
+import { FIXED_CONTROLS, OPERATION_LABELS } from "./controls.ts";
+import { DELAY_PATH, describeDelay } from "./delay.ts";
 import { faultGroups } from "./fault_controls.ts";
 import { listOf, objectOf, type Question, valueAt, valuesAt, variedOf } from "./question.ts";
 
@@ -22,7 +22,7 @@ const WORDS_LENGTH_MAX = 120;
  * The top-level fields that are not listed as settings: they do not affect the results, or are
  * described separately.
  */
-const NO_SETTINGS =
+const NON_SETTING_FIELDS =
   "checks engine faults files format name plots question reading release title vary version"
     .split(" ");
 const SECTIONS = ["config", "network", "disk", "capacity", "knobs", "workload"];
@@ -62,7 +62,7 @@ const LABELS = new Map(Object.entries({
  * `flattened`.
  */
 export function settingsOf(question: Question): Setting[] {
-  const given = Object.keys(question).filter((name) => !NO_SETTINGS.includes(name))
+  const given = Object.keys(question).filter((name) => !NON_SETTING_FIELDS.includes(name))
     .flatMap((name) =>
       SECTIONS.includes(name)
         ? Object.keys(objectOf(question[name])).map((inner) => `${name}.${inner}`)
@@ -96,10 +96,10 @@ const PATH =
  * Replaces the field paths in a hint or warning with the labels that the page shows for those
  * fields.
  */
-export function inPlainWords(text: string, question: Question): string {
-  const ofFaults = faultGroups(question)
+export function withLabels(text: string, question: Question): string {
+  const faultLabels = faultGroups(question)
     .flatMap(({ title, controls }, i) => [{ path: `faults[${i}]`, label: title }, ...controls]);
-  const named = [...ofFaults, ...FIXED_CONTROLS];
+  const named = [...faultLabels, ...FIXED_CONTROLS];
   return text.replaceAll(PATH, (whole, quoted?: string, bare?: string) => {
     const path = `${quoted ?? bare}`;
     const control = named.find((each) => `.${each.path}`.endsWith(`.${path}`));
@@ -113,15 +113,15 @@ function settingAt(question: Question, path: string, control: Control | undefine
   const [label = path, unit = ""] = (LABELS.get(path) ?? control?.label ?? path)
     .replace(", 0–1", "").split(/,( ms| bytes)\b.*/);
   const wordsOf = (value: Value): string => {
-    if (path === DELAY_PATH) return delayWords(value);
-    if (value === control?.empty) return `${control.none}`;
+    if (path === DELAY_PATH) return describeDelay(value);
+    if (value === control?.emptyValue) return `${control.emptyLabel}`;
     return (Number.isInteger(value) ? formatCount(Number(value)) : wordOf(value, control)) + unit;
   };
   const values = valuesAt(question, path).map(wordsOf);
-  return { path, label, value: values.join(", ") || wordsOfObject(question, path) };
+  return { path, label, value: values.join(", ") || describeObject(question, path) };
 }
 
-function wordsOfObject(question: Question, path: string): string {
+function describeObject(question: Question, path: string): string {
   const value = valueAt(question, path);
   if (path === "workload.acts") {
     const weights = Object.entries(objectOf(value)).filter(([, weight]) => Number(weight) > 0);
@@ -130,7 +130,7 @@ function wordsOfObject(question: Question, path: string): string {
     return weights.map(([act, weight]) => {
       const share = `${rounded(100 * Number(weight) / total, 3)}%`;
       const parts = `${valuesAt(question, `${path}.${act}`).join(" or ")} parts`;
-      return `${isVaried ? parts : share} ${`${ACTS[act] ?? act}`.toLowerCase()}`;
+      return `${isVaried ? parts : share} ${`${OPERATION_LABELS[act] ?? act}`.toLowerCase()}`;
     }).join(", ");
   }
   if (path === "nodes" || path === "spares") {
@@ -141,7 +141,7 @@ function wordsOfObject(question: Question, path: string): string {
   return JSON.stringify(value ?? "").replaceAll('"', "").replaceAll(/[,:]/g, "$& ");
 }
 
-export function wordsOfSetting({ label, value }: Setting): string {
+export function describeSetting({ label, value }: Setting): string {
   return value === "yes" ? label : `${label}: ${shorten(value, WORDS_LENGTH_MAX)}`;
 }
 
@@ -164,6 +164,6 @@ export function changesOf(earlier: Question, later: Question): Change[] {
 /**
  * Lists the old (`from`) or new (`to`) settings of the changes in words, separated by semicolons.
  */
-export function wordsOfSide(changes: readonly Change[], side: "from" | "to"): string {
-  return changes.flatMap((change) => change[side] ?? []).map(wordsOfSetting).join("; ");
+export function describeSide(changes: readonly Change[], side: "from" | "to"): string {
+  return changes.flatMap((change) => change[side] ?? []).map(describeSetting).join("; ");
 }

@@ -5,7 +5,7 @@ import { QuietButton } from "../../../components/buttons.tsx";
 import type { Value } from "../../../lib/experiments/questions/varied.ts";
 import { type Control, shownValues, wordOf } from "../control.ts";
 import type { Editor } from "../editor.ts";
-import { pairedValues, triesOf } from "../edits.ts";
+import { pairedValues, suggestionsOf } from "../edits.ts";
 import { valueAt, valuesAt } from "../question.ts";
 import type { Mistake } from "../worker/check.ts";
 
@@ -24,41 +24,44 @@ export function mistakeText({ path, message }: Mistake, control: Control | null)
   return isNamed ? message.replace(/^\S+/, () => `“${control.label}”`) : message;
 }
 
-function defaultOf({ bench, flat }: Editor, { path, part, empty }: Control): Value | undefined {
+function defaultOf(
+  { bench, flat }: Editor,
+  { path, part, emptyValue }: Control,
+): Value | undefined {
   if (part !== undefined) return valuesAt(flat.value, path).length > 0 ? OWN_SPEC : undefined;
-  if (empty !== undefined) return undefined;
-  const usual = bench.checked.value?.usual;
-  if (valueAt(usual, "workload.trace") && /^workload\.(rate|keys|acts)/.test(path)) {
+  if (emptyValue !== undefined) return undefined;
+  const scenario = bench.checked.value?.scenario;
+  if (valueAt(scenario, "workload.trace") && /^workload\.(rate|keys|acts)/.test(path)) {
     return "as in the trace";
   }
-  const given = valueAt(usual, path);
-  if (path === "workload.rate" && valueAt(usual, "workload.openLoop")) {
+  const given = valueAt(scenario, path);
+  if (path === "workload.rate" && valueAt(scenario, "workload.openLoop")) {
     return given as Value ?? "by the think time";
   }
   return Array.isArray(given) ? given.length : given as Value | undefined;
 }
 
 export function ControlField({ editor, control }: ControlProps): JSX.Element {
-  const { path, label, about, options, none, isFixed, kind } = control;
+  const { path, label, about, options, emptyLabel, isFixed, kind } = control;
   const id = useId();
   const paired = pairedValues(editor.flat.value, path);
   // While N/R/W is varied as a whole, N, R or W shows its value if all settings agree on it.
   const commonValue = paired.length === 1 ? paired : [];
   const values = paired.length === 0 ? shownValues(editor.flat.value, control) : commonValue;
-  const usual = paired.length > 1
+  const defaultValue = paired.length > 1
     ? `${paired.join(", ")}, as paired below`
     : defaultOf(editor, control);
   const isVaried = values.length > 1;
   const draft = editor.draft.value;
-  const mistake = editor.blamed.value?.label === label ? editor.bench.mistake.value : null;
+  const mistake = editor.faultyControl.value?.label === label ? editor.bench.mistake.value : null;
   const set = (next: readonly Value[]): void => void editor.set(control, next);
   // Remembers the values from before "vary", so that "fix" restores them unless the user has edited
   // the list.
   const before = useRef<Record<string, readonly Value[]>>({});
   const vary = (): void => {
-    const tries = triesOf(control, values[0] ?? usual);
-    before.current = { [tries.join()]: values };
-    set(tries);
+    const suggestions = suggestionsOf(control, values[0] ?? defaultValue);
+    before.current = { [suggestions.join()]: values };
+    set(suggestions);
   };
   const fix = (): void => set(before.current[values.join()] ?? values.slice(0, 1));
   const shared = {
@@ -76,7 +79,7 @@ export function ControlField({ editor, control }: ControlProps): JSX.Element {
       if (mistake === null) editor.draft.value = null;
     },
     value: draft?.control?.label === label ? draft.text : values.join(", "),
-    placeholder: `${isFixed ? none ?? "" : usual ?? none ?? ""}`,
+    placeholder: `${isFixed ? emptyLabel ?? "" : defaultValue ?? emptyLabel ?? ""}`,
     onInput: ({ currentTarget }: { currentTarget: { value: string } }) =>
       editor.type(control, currentTarget.value),
   };
@@ -84,7 +87,7 @@ export function ControlField({ editor, control }: ControlProps): JSX.Element {
   // note.
   const isCurrent = !editor.bench.mistake.value && !(control.part && options);
   const note = isCurrent && editor.bench.checked.value?.notes[path];
-  const chosen = options?.indexOf(values[0] ?? usual ?? false);
+  const chosen = options?.indexOf(values[0] ?? defaultValue ?? false);
   return (
     <div class={`control ${isVaried ? "control-varied" : ""}`}>
       <label for={id} title={about}>{label}</label>
@@ -96,9 +99,12 @@ export function ControlField({ editor, control }: ControlProps): JSX.Element {
           value={chosen}
           onChange={({ currentTarget }) => set([options[Number(currentTarget.value)] ?? []].flat())}
         >
-          {(chosen === -1 || typeof options[0] === "string" && control.empty === undefined) && (
-            <option value={-1}>{usual === OWN_SPEC ? usual : none ?? "default"}</option>
-          )}
+          {(chosen === -1 || typeof options[0] === "string" && control.emptyValue === undefined) &&
+            (
+              <option value={-1}>
+                {defaultValue === OWN_SPEC ? defaultValue : emptyLabel ?? "default"}
+              </option>
+            )}
           {options.map((option, i) => <option key={i} value={i}>{wordOf(option, control)}</option>)}
         </select>
       )}

@@ -3,33 +3,35 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { QuietButton, SecondaryButton } from "../../../components/buttons.tsx";
 import type { Editor } from "../editor.ts";
-import { inPlainWords } from "../settings.ts";
+import { withLabels } from "../settings.ts";
 import type { Hint } from "../worker/hints.ts";
 
 export function Hints({ editor }: { readonly editor: Editor }): JSX.Element {
   const { bench } = editor;
-  const unread = editor.unread.value;
+  const dropError = editor.dropError.value;
   const failure = bench.main.value?.status.value.failure;
   const hints = bench.mistake.value === null ? bench.checked.value?.hints ?? [] : [];
   // The result may already quote a hint to explain a flat curve. That hint is not shown twice.
-  const told = bench.isOutdated.value ? [] : bench.drawing.value?.hints ?? [];
-  const untold = hints.filter(({ text }) => !told.some((each) => each.text.endsWith(text)));
+  const resultHints = bench.isOutdated.value ? [] : bench.drawing.value?.hints ?? [];
+  const otherHints = hints.filter(({ text }) =>
+    !resultHints.some((each) => each.text.endsWith(text))
+  );
   return (
     <>
-      {unread !== null && (
+      {dropError !== null && (
         <div class="problem row" role="alert">
-          {unread.error}.
-          {unread.zones && (
+          {dropError.error}.
+          {dropError.zones && (
             <ZoneChoice
-              key={unread.error}
-              zones={unread.zones}
-              onChoice={(only) => unread.retry({ only })}
+              key={dropError.error}
+              zones={dropError.zones}
+              onChoice={(only) => dropError.retry({ only })}
             />
           )}
-          {unread.choices?.map((choice, i) => (
+          {dropError.choices?.map((choice, i) => (
             <SecondaryButton
               key={i}
-              onClick={() => unread.retry(choice)}
+              onClick={() => dropError.retry(choice)}
             >
               {"decimal" in choice && "decimal "}
               {Object.values(choice).join().replace("-", " ")}
@@ -39,7 +41,7 @@ export function Hints({ editor }: { readonly editor: Editor }): JSX.Element {
       )}
       {failure && <p class="problem" role="alert">{failure}</p>}
       {editor.note.value && <p class="small" role="status">{editor.note.value}</p>}
-      {untold.map((hint) => <HintLine key={hint.text} editor={editor} hint={hint} />)}
+      {otherHints.map((hint) => <HintLine key={hint.text} editor={editor} hint={hint} />)}
     </>
   );
 }
@@ -49,7 +51,7 @@ export function HintLine(
 ): JSX.Element {
   return (
     <p class="notice-line">
-      {inPlainWords(text, editor.flat.value)}
+      {withLabels(text, editor.flat.value)}
       {remedy && <QuietButton onClick={() => void editor.apply(remedy)}>{remedy.label}
       </QuietButton>}
     </p>

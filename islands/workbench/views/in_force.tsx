@@ -18,7 +18,7 @@ export function InForce({ editor }: { readonly editor: Editor }): JSX.Element | 
           <QuietButton
             aria-label={`remove ${name}`}
             title="Remove"
-            disabled={editor.isUnreadable.value}
+            disabled={editor.isJsonInvalid.value}
             onClick={() => void remove()}
           >
             ×

@@ -44,7 +44,7 @@ export function Results(
   const { bench } = editor;
   const drawing = bench.drawing.value;
   if (drawing === null) return null;
-  const { engine, answer, ofKept, hints, legend, isTableFirst } = drawing;
+  const { engine, answer, keptSummary, hints, legend, isTableFirst } = drawing;
   const checks = checkRows(drawing);
   const verdict = verdictOf(drawing);
   const openPoint = ({ target }: MouseEvent): void => {
@@ -73,9 +73,9 @@ export function Results(
       <p class="bench-answer">
         <strong>{engine === "live" ? "On real processes." : "Simulated."}</strong> {answer}
       </p>
-      {ofKept && (
+      {keptSummary && (
         <p class="bench-kept">
-          <strong>Kept.</strong> {ofKept}
+          <strong>Kept.</strong> {keptSummary}
         </p>
       )}
       {hints.map((hint) => <HintLine key={hint.text} editor={editor} hint={hint} />)}
@@ -144,7 +144,7 @@ export function Downloads({ editor }: { readonly editor: Editor }): JSX.Element 
       >
         Save the rows as CSV
       </QuietButton>
-      <QuietButton disabled={editor.isUnreadable.value} onClick={saveQuestion}>
+      <QuietButton disabled={editor.isJsonInvalid.value} onClick={saveQuestion}>
         Save the question
       </QuietButton>
     </span>

@@ -11,7 +11,7 @@ import {
   figuresOf,
   fitsAxis,
   operationOf,
-  plotsKinds,
+  plotsPerOperation,
   titleOf,
   withAxis,
   withFigures,
@@ -48,18 +48,18 @@ export function RunBar({ editor }: Props): JSX.Element {
   const running = bench.running.value;
   return (
     <div class="row bench-bar">
-      <fieldset class="row" aria-label="Where it runs" disabled={editor.isUnreadable.value}>
+      <fieldset class="row" aria-label="Where it runs" disabled={editor.isJsonInvalid.value}>
         {ENGINES.map(([each, label]) => (
           <label key={each}>
             <input
               type="radio"
               name="engine"
               checked={engine === each}
-              disabled={each === "live" && bench.machinery.api === null}
+              disabled={each === "live" && bench.backend.api === null}
               onChange={() => void editor.setEngine(each)}
             />
             {label}
-            {each === "live" && bench.machinery.api === null && " (not on this site)"}
+            {each === "live" && bench.backend.api === null && " (not on this site)"}
           </label>
         ))}
       </fieldset>
@@ -87,7 +87,9 @@ function Status({ editor }: Props): JSX.Element | null {
   const running = bench.running.value;
   const main = bench.main.value;
   if (mistake !== null) {
-    return <span class="field-error">Not run: {mistakeText(mistake, editor.blamed.value)}</span>;
+    return (
+      <span class="field-error">Not run: {mistakeText(mistake, editor.faultyControl.value)}</span>
+    );
   }
   if (checked === null || bench.isUnchecked.value) return null;
   if (running?.status.value.state === "queued") {
@@ -111,7 +113,7 @@ function Status({ editor }: Props): JSX.Element | null {
     );
   }
   const { state } = main.status.value;
-  const kept = engine === "live" && bench.live.value?.kept.value;
+  const kept = engine === "live" && bench.live.value?.record.value;
   return (
     <>
       {state === "done" ? `Done: ${points}` : `The run has ${state}`}
@@ -139,7 +141,7 @@ export function PlotChoice({ editor }: Props): JSX.Element {
     ...figures.some((figure) => fitsAxis(figure, "time")) ? ["time"] : [],
   ]);
   return (
-    <fieldset class="row" aria-label="What is plotted" disabled={editor.isUnreadable.value}>
+    <fieldset class="row" aria-label="What is plotted" disabled={editor.isJsonInvalid.value}>
       Plot
       {[...figures, ""].map((figure, i) => (
         <select
@@ -171,7 +173,7 @@ export function PlotChoice({ editor }: Props): JSX.Element {
           </select>
         </label>
       )}
-      {!isPublishedTable && plotsKinds(question) && (
+      {!isPublishedTable && plotsPerOperation(question) && (
         <select
           aria-label="Operations"
           value={operationOf(question)}

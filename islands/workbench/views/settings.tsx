@@ -44,7 +44,7 @@ function ControlGroups({ editor, groups }: Props & { readonly groups: Groups }):
   return (
     <>
       {filled.map(([title, controls]) => (
-        <fieldset key={title} disabled={editor.isUnreadable.value}>
+        <fieldset key={title} disabled={editor.isJsonInvalid.value}>
           <legend>{title}</legend>
           {controls.map((control) => (
             <ControlField key={control.label} editor={editor} control={control} />
@@ -57,7 +57,7 @@ function ControlGroups({ editor, groups }: Props & { readonly groups: Groups }):
 
 function Faults({ editor }: Props): JSX.Element {
   return (
-    <fieldset class="bench-faults" aria-label="Faults" disabled={editor.isUnreadable.value}>
+    <fieldset class="bench-faults" aria-label="Faults" disabled={editor.isJsonInvalid.value}>
       {editor.controls.value.faults.map(({ title, rest, controls }, i) => (
         <fieldset key={title}>
           <legend>
@@ -91,7 +91,7 @@ function Faults({ editor }: Props): JSX.Element {
 
 function Files({ editor }: Props): JSX.Element {
   return (
-    <fieldset disabled={editor.isUnreadable.value}>
+    <fieldset disabled={editor.isJsonInvalid.value}>
       <label class="bench-drop">
         Drop or open a YCSB file, trace, matrix or question
         <input
@@ -115,14 +115,15 @@ function Files({ editor }: Props): JSX.Element {
 function Drawer({ editor }: Props): JSX.Element {
   const { drawer } = editor.controls.value;
   const mistake = editor.bench.mistake.value;
-  const blamed = editor.blamed.value;
+  const faultyControl = editor.faultyControl.value;
   const details = useRef<HTMLDetailsElement>(null);
   const hasMistake = mistake !== null &&
-    !editor.sideControls.some(({ label }) => label === blamed?.label);
+    !editor.sideControls.some(({ label }) => label === faultyControl?.label);
   useEffect(() => {
     if (hasMistake && details.current) details.current.open = true;
   }, [hasMistake]);
-  const isInJson = mistake !== null && (blamed === null || editor.draft.value?.control === null);
+  const isInJson = mistake !== null &&
+    (faultyControl === null || editor.draft.value?.control === null);
   return (
     <details
       ref={details}

@@ -28,10 +28,10 @@ import type { LoadTimes } from "../fault_menu.ts";
 import { isListUnused, listWarning } from "../listed_nodes.ts";
 import type { LogAxes } from "../plot_choice.ts";
 import { flattened, plainPath, type Question, valueAt, without } from "../question.ts";
-import { Asked, type Hint, hintsOf } from "./hints.ts";
+import { type Hint, hintsOf, ParsedQuestion } from "./hints.ts";
 import { controlNotes, repeatedDefaults } from "./in_force.ts";
 import { withRemedy } from "./warnings.ts";
-import { worded } from "./worded.ts";
+import { withReadableDelays } from "./readable_delays.ts";
 
 export type Engine = Definition["engine"];
 
@@ -63,7 +63,7 @@ export interface Checked {
   /**
    * The scenario of the first point, with all defaults filled in. The controls show these defaults.
    */
-  readonly usual: Scenario;
+  readonly scenario: Scenario;
   readonly load: LoadTimes;
   /** The paths of the settings that the question sets to their default values. */
   readonly defaults: readonly string[];
@@ -86,8 +86,8 @@ export function check(question: Question): Checked | Mistake {
     const { seed, experiment } = splitSeed(question);
     const definition = readDefinition(experiment);
     const { name, engine, points, plots } = definition;
-    const asked = new Asked(definition);
-    const usual = asked.first;
+    const parsed = new ParsedQuestion(definition);
+    const scenario = parsed.first;
     const plan = {
       experiment: name,
       definition: JSON.stringify(experiment),
@@ -101,9 +101,9 @@ export function check(question: Question): Checked | Mistake {
     const tasks = points.length * definition.runs;
     const workers = workersThatFit(memory, Math.min(cores, tasks), PAGE_BYTES);
     const own = customExperiment(experiment);
-    const ofList = listWarning(flattened(experiment));
+    const listHint = listWarning(flattened(experiment));
     const timeOn = (each: Engine): number => estimateMs(own.prepare(each, {}), workers);
-    return (engine === "live" ? whyNotLive(usual, plan.definition) : null) ?? {
+    return (engine === "live" ? whyNotLive(scenario, plan.definition) : null) ?? {
       plan,
       key: JSON.stringify(without(question, "question", "title", "reading", "plots", "engine")),
       extras: [
@@ -117,19 +117,21 @@ export function check(question: Question): Checked | Mistake {
       mayEndSooner: own.runs?.mayEndSooner(engine) ?? false,
       memory,
       bytes: workers * peakBytes(memory),
-      usual,
-      load: commonLoad(asked),
+      scenario,
+      load: commonLoad(parsed),
       defaults: [...repeatedDefaults(experiment), ...seed === SEED_DEFAULT ? ["seed"] : []],
-      notes: controlNotes(asked.scenarios),
-      logAxes: worded(definition, experiment).definition.plots.map(({ xScale, yScale, mark }) => ({
+      notes: controlNotes(parsed.scenarios),
+      logAxes: withReadableDelays(definition, experiment).definition.plots.map((
+        { xScale, yScale, mark },
+      ) => ({
         x: xScale === "point" || mark === "bar" ? null : xScale === "log",
         y: yScale === "log",
       })),
       hints: [
         ...engine === "simulated" ? memoryHints(memory) : [],
-        ...ofList === null ? [] : [{ text: ofList }],
-        ...hintsOf(asked),
-        ...definitionWarnings(experiment).map((text) => withRemedy(`${text}.`, asked)),
+        ...listHint === null ? [] : [{ text: listHint }],
+        ...hintsOf(parsed),
+        ...definitionWarnings(experiment).map((text) => withRemedy(`${text}.`, parsed)),
       ],
     };
   } catch (error) {
@@ -140,13 +142,13 @@ export function check(question: Question): Checked | Mistake {
     const path = plainPath(field.replace(/^experiment\.(cluster\.)?(vary\.)?/, ""));
     // If the list of nodes is ignored, the error may be that a fault names a node or zone from that
     // list.
-    const isOfName = path.startsWith("faults") && typeof valueAt(flat, path) === "string";
-    const cause = isOfName && isListUnused(flat) ? `. ${listWarning(flat)}` : "";
+    const isAboutName = path.startsWith("faults") && typeof valueAt(flat, path) === "string";
+    const cause = isAboutName && isListUnused(flat) ? `. ${listWarning(flat)}` : "";
     return { path, message: error.message + cause };
   }
 }
 
-function commonLoad({ scenarios }: Asked): LoadTimes {
+function commonLoad({ scenarios }: ParsedQuestion): LoadTimes {
   const loads = scenarios.map(loadOf);
   return {
     fromMs: Math.max(...loads.map(({ fromMs }) => fromMs)),

@@ -40,12 +40,12 @@ import { changedFiles } from "../named_files.ts";
 import { hasOriginalSetup } from "../opening.ts";
 import { DISTRIBUTION, figuresOf } from "../plot_choice.ts";
 import { flattened, listOf, type Question } from "../question.ts";
-import { changesOf, inPlainWords, wordsOfSide } from "../settings.ts";
+import { changesOf, describeSide, withLabels } from "../settings.ts";
 import type { Checked } from "./check.ts";
 import { flatHints } from "./flat.ts";
-import { Asked, type Hint } from "./hints.ts";
+import { type Hint, ParsedQuestion } from "./hints.ts";
 import { withoutExpectedWarnings, withRemedy } from "./warnings.ts";
-import { worded } from "./worded.ts";
+import { withReadableDelays } from "./readable_delays.ts";
 
 /**
  * The results of a run: the finished points of a simulation in the page, or the dashboard's result.
@@ -61,9 +61,9 @@ export interface Kept {
  * A result and its question, ready to draw. `definition` and `result` have passed through {@link
  * withReadableDelays}.
  */
-interface Shown {
+interface PreparedResult {
   readonly question: Question;
-  readonly asked: Asked;
+  readonly parsed: ParsedQuestion;
   readonly definition: Definition;
   readonly result: Result & Drawn;
   readonly answer: string;
@@ -90,7 +90,7 @@ export interface Drawing extends Pick<Result, "engine" | "checks"> {
   /**
    * The summary of the kept result, and how its question differs. Null if no kept result is drawn.
    */
-  readonly ofKept: string | null;
+  readonly keptSummary: string | null;
   readonly warnings: readonly string[];
   /** Hints on varied settings that have no effect, then the run's warnings with their remedies. */
   readonly hints: readonly Hint[];
@@ -125,12 +125,12 @@ export function draw(
   withPublished: boolean,
   beside: Kept | null,
 ): Drawing {
-  const all = measured.map((each) => shownOf(plan, each));
-  const [main, other] = all as [Shown, Shown?];
-  const kept = beside && shownOf(withFiguresOf(main.question, beside.plan), beside.measured);
-  const { asked, definition, result } = main;
+  const all = measured.map((each) => prepareResult(plan, each));
+  const [main, other] = all as [PreparedResult, PreparedResult?];
+  const kept = beside && prepareResult(withFiguresOf(main.question, beside.plan), beside.measured);
+  const { parsed, definition, result } = main;
   const { plots } = definition;
-  const hasPublished = isOriginal(asked.definition);
+  const hasPublished = isOriginal(parsed.definition);
   const published = hasPublished && withPublished ? publishedRows(definition) : [];
   const rows = [
     ...all.flatMap((each) => tabledRows(definition, each.result, ENGINE_WORDS[each.result.engine])),
@@ -148,11 +148,11 @@ export function draw(
   return {
     engine: result.engine,
     answer: main.answer,
-    ofKept: beside && kept && keptSentence(kept, main, beside.plan),
+    keptSummary: beside && kept && keptSentence(kept, main, beside.plan),
     warnings,
     hints: [
-      ...isJudged ? flatHints(asked, definition, plottedRows(plots, result)) : [],
-      ...warnings.map((text) => withRemedy(text, asked)),
+      ...isJudged ? flatHints(parsed, definition, plottedRows(plots, result)) : [],
+      ...warnings.map((text) => withRemedy(text, parsed)),
     ],
     checks: result.checks,
     notChecked: definition.checks.length > 0 ? result.notChecked ?? [] : [],
@@ -180,7 +180,7 @@ function withFiguresOf(question: Question, plan: Checked["plan"]): Checked["plan
   return { ...plan, definition: JSON.stringify({ ...file, plots }) };
 }
 
-function csvOf(main: Shown, kept: Shown | null): string {
+function csvOf(main: PreparedResult, kept: PreparedResult | null): string {
   if (kept === null) return rowsToCsv(main.savedRows);
   return rowsToCsv([
     ...main.savedRows.map((row) => ({ ...row, result: "new" })),
@@ -188,23 +188,26 @@ function csvOf(main: Shown, kept: Shown | null): string {
   ]);
 }
 
-function shownOf({ definition: text, seed }: Checked["plan"], measured: Measured): Shown {
+function prepareResult(
+  { definition: text, seed }: Checked["plan"],
+  measured: Measured,
+): PreparedResult {
   const file = JSON.parse(text);
-  const asked = new Asked(readDefinition(file));
+  const parsed = new ParsedQuestion(readDefinition(file));
   const experiment = customExperiment(file);
-  const raw = withoutExpectedWarnings(resultFrom(measured, experiment, seed), asked);
-  const { definition, rowsOf } = worded(asked.definition, file);
+  const raw = withoutExpectedWarnings(resultFrom(measured, experiment, seed), parsed);
+  const { definition, rowsOf } = withReadableDelays(parsed.definition, file);
   const series = Object.entries(raw.series).map(([name, rows]) => [name, rowsOf(rows)]);
   const question = flattened({ ...file, seed });
   const result = {
     ...raw,
     rows: rowsOf(raw.rows),
     series: Object.fromEntries(series),
-    reworded: (warning: string) => inPlainWords(warning, question),
+    reworded: (warning: string) => withLabels(warning, question),
   };
   return {
     question,
-    asked,
+    parsed,
     definition,
     result,
     answer: answerOf({ ...experiment, answer: () => answerSentence(definition, result) }, result),
@@ -216,7 +219,11 @@ function shownOf({ definition: text, seed }: Checked["plan"], measured: Measured
  * Returns the plots to show. A kept result is drawn into the main plots if it has the same points
  * and no other result is overlaid. Otherwise it gets plots of its own.
  */
-function plotsOf(main: Shown, other: Shown | undefined, kept: Shown | null): PlotView[] {
+function plotsOf(
+  main: PreparedResult,
+  other: PreparedResult | undefined,
+  kept: PreparedResult | null,
+): PlotView[] {
   const { definition, result } = main;
   const plots = definition.plots.map((spec) => ({
     ...spec,
@@ -238,11 +245,15 @@ function plotsOf(main: Shown, other: Shown | undefined, kept: Shown | null): Plo
   return [...views, ...plotViews({ plots: own }, kept.result, undefined, PLOT_WIDTH)];
 }
 
-function keptSentence(kept: Shown, main: Shown, keptPlan: Checked["plan"]): string {
+function keptSentence(
+  kept: PreparedResult,
+  main: PreparedResult,
+  keptPlan: Checked["plan"],
+): string {
   const checked = concernsOf(readDefinition(JSON.parse(keptPlan.definition)));
   const changes = changesOf(kept.question, main.question);
-  const from = wordsOfSide(changes, "from");
-  const to = wordsOfSide(changes, "to");
+  const from = describeSide(changes, "from");
+  const to = describeSide(changes, "to");
   return [
     answerSentence({ ...kept.definition, plots: main.definition.plots }, kept.result),
     kept.result.engine !== main.result.engine &&

@@ -30,7 +30,7 @@ export interface ReadOptions extends CurveOptions {
 /**
  * The reason why a dropped file was not used, and what the user can choose before it is read again.
  */
-export interface Unread {
+export interface DropError {
   readonly error: string;
   /** If the file is ambiguous, the ways to read it. The page offers a button for each. */
   readonly choices?: readonly ReadOptions[];
@@ -53,7 +53,7 @@ const JSON_TAKEN =
 export async function readDropped(
   file: File,
   options: ReadOptions,
-): Promise<NamedFile | Unread | { readonly json: string }> {
+): Promise<NamedFile | DropError | { readonly json: string }> {
   const read = await readChosenFile(file, "table");
   if ("error" in read) return read;
   const { text } = read;
@@ -78,14 +78,14 @@ export async function readDropped(
     return kind === "zones" ? withChosenZones(named, options) : named;
   } catch (error) {
     if (!(error instanceof LineError || error instanceof RangeError)) throw error;
-    return unread(`'${file.name}' as ${KIND_WORDS[kind]}`, error);
+    return dropErrorOf(`'${file.name}' as ${KIND_WORDS[kind]}`, error);
   }
 }
 
 function withChosenZones(
   file: NamedFile,
   { only, zonesMax = Infinity }: ReadOptions,
-): NamedFile | Unread {
+): NamedFile | DropError {
   const matrix = file.fields.zones as ZoneSpecs;
   const zones = zoneNames(matrix);
   if (only === undefined) {
@@ -103,7 +103,7 @@ function withChosenZones(
   };
 }
 
-function unread(what: string, error: LineError | RangeError): Unread {
+function dropErrorOf(what: string, error: LineError | RangeError): DropError {
   if (error instanceof LineError) {
     return {
       error: `Cannot read ${what}: line ${error.line}: ${error.message}`,

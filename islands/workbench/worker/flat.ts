@@ -12,12 +12,12 @@ import { formatCount } from "../../../lib/text/format.ts";
 import { RUNS } from "../plot_choice.ts";
 import { plainPath } from "../question.ts";
 import {
-  type Asked,
   bandwidthHint,
   capacityHint,
   type Hint,
-  OF_LOAD,
-  OF_REPAIR,
+  LOAD_FIGURES,
+  type ParsedQuestion,
+  REPAIR_FIGURES,
   VALUES_PER_SECOND,
 } from "./hints.ts";
 
@@ -34,10 +34,10 @@ const PAIRS_MAX = 50;
 /** A confidence interval wider than this share of its value could hide a large effect. */
 const WIDTH_MAX = 0.25;
 
-const FOR_CAPACITY = /^(nodes|workload\.(rate|clients|think|keys|pattern|skew|hot|acts|ycsb))/;
-const FOR_FAULTS =
+const NEEDS_CAPACITY = /^(nodes|workload\.(rate|clients|think|keys|pattern|skew|hot|acts|ycsb))/;
+const NEEDS_FAULT =
   /^workload\.failover|^config\.(sloppy|p[rw]$|timeout|patience|hint|handoff|antiEnt|gossip|phi|transfer)/;
-const OF_FAULTS: readonly Figure[] = ["served", "stale", "lost", "hints", ...OF_REPAIR];
+const FAULT_FIGURES: readonly Figure[] = ["served", "stale", "lost", "hints", ...REPAIR_FIGURES];
 
 type Pair = readonly [lower: Estimate, higher: Estimate];
 
@@ -46,7 +46,7 @@ type Pair = readonly [lower: Estimate, higher: Estimate];
  * finished run. The hints name fields by their paths.
  */
 export function flatHints(
-  asked: Asked,
+  parsed: ParsedQuestion,
   { varied, plots, runs }: Definition,
   rows: readonly Row[],
 ): Hint[] {
@@ -67,7 +67,7 @@ export function flatHints(
       ? "moves no figure here beyond chance"
       : "makes a difference that may still be chance";
     const text = `Varying \`${path}\` ${effect}${when} (${names}).`;
-    const cause = causeOf(asked, path) ?? noiseHint(unequal, runs);
+    const cause = causeOf(parsed, path) ?? noiseHint(unequal, runs);
     return [{ ...cause, text: cause === null ? text : `${text} ${cause.text}` }];
   });
   return [...new Set(hints)];
@@ -102,23 +102,24 @@ function pairsOf(
     .flatMap((line) => line.flatMap((lower, i) => line.slice(i + 1).map((b): Pair => [lower, b])));
 }
 
-function causeOf(asked: Asked, path: string): Hint | null {
-  const isOfTime = asked.plots(...OF_LOAD, ...OF_REPAIR);
-  const ofSize = path === "workload.valueBytes" ||
-    path === "workload.keys" && asked.plots(...OF_REPAIR);
-  if (isOfTime && ofSize) return bandwidthHint(asked);
-  if (isOfTime && path === "network.bytesPerSecond") return sizeHint(asked);
-  if (FOR_CAPACITY.test(path) && asked.plots(...OF_LOAD)) return capacityHint(asked);
-  if (path === "workload.rate" && asked.plots("served")) return capacityHint(asked);
-  const needsFault = FOR_FAULTS.test(path) || !asked.plots(...OF_LOAD) && asked.plots(...OF_FAULTS);
-  if (!needsFault || asked.first.faults.length > 0) return null;
+function causeOf(parsed: ParsedQuestion, path: string): Hint | null {
+  const plotsTime = parsed.plots(...LOAD_FIGURES, ...REPAIR_FIGURES);
+  const isAboutSize = path === "workload.valueBytes" ||
+    path === "workload.keys" && parsed.plots(...REPAIR_FIGURES);
+  if (plotsTime && isAboutSize) return bandwidthHint(parsed);
+  if (plotsTime && path === "network.bytesPerSecond") return sizeHint(parsed);
+  if (NEEDS_CAPACITY.test(path) && parsed.plots(...LOAD_FIGURES)) return capacityHint(parsed);
+  if (path === "workload.rate" && parsed.plots("served")) return capacityHint(parsed);
+  const needsFault = NEEDS_FAULT.test(path) ||
+    !parsed.plots(...LOAD_FIGURES) && parsed.plots(...FAULT_FIGURES);
+  if (!needsFault || parsed.first.faults.length > 0) return null;
   return {
     text: "The question has no fault.",
     remedy: { label: "Add random crashes", fault: "Random crashes" },
   };
 }
 
-function sizeHint({ scenarios }: Asked): Hint | null {
+function sizeHint({ scenarios }: ParsedQuestion): Hint | null {
   const narrowest = Math.min(...scenarios.map(({ network }) => network.bytesPerSecond ?? Infinity));
   const bytes = Math.min(100_000, Math.round(narrowest / VALUES_PER_SECOND));
   if (scenarios.some(({ workload }) => workload.valueBytes >= bytes)) return null;

@@ -21,7 +21,7 @@ export interface Hint {
 }
 
 /** A valid question's definition, with the scenario of each of its points. */
-export class Asked {
+export class ParsedQuestion {
   readonly scenarios: readonly Scenario[];
 
   constructor(readonly definition: Definition) {
@@ -41,8 +41,8 @@ export class Asked {
   }
 }
 
-export const OF_LOAD: readonly Figure[] = ["mean", "sd", "p50", "p99", "p999", "throughput"];
-export const OF_REPAIR: readonly Figure[] = ["recoverMs", "convergeMs"];
+export const LOAD_FIGURES: readonly Figure[] = ["mean", "sd", "p50", "p99", "p999", "throughput"];
+export const REPAIR_FIGURES: readonly Figure[] = ["recoverMs", "convergeMs"];
 /**
  * A suggested bandwidth carries this many values a second: few enough for the value size to matter,
  * and enough for the usual loads.
@@ -53,26 +53,27 @@ export const VALUES_PER_SECOND = 100;
  */
 const BYTES_PER_SECOND_MIN = 100_000;
 
-export function hintsOf(asked: Asked): Hint[] {
-  const variesSize = asked.varies("workload.valueBytes") && asked.plots(...OF_LOAD, ...OF_REPAIR);
-  const timesReplacement = asked.plots("recoverMs") &&
-    asked.first.faults.some(({ kind }) => kind === "replace");
+export function hintsOf(parsed: ParsedQuestion): Hint[] {
+  const variesSize = parsed.varies("workload.valueBytes") &&
+    parsed.plots(...LOAD_FIGURES, ...REPAIR_FIGURES);
+  const timesReplacement = parsed.plots("recoverMs") &&
+    parsed.first.faults.some(({ kind }) => kind === "replace");
   const movesData = variesSize || timesReplacement;
   return [
-    quorumHint(asked),
-    regionHint(asked),
-    forwardHint(asked),
-    deadNodeHint(asked),
-    gossipHint(asked),
-    contextHint(asked),
-    loadHint(asked),
-    countHint(asked),
-    movesData && asked.first.network.bytesPerSecond === undefined ? bandwidthHint(asked) : null,
+    quorumHint(parsed),
+    regionHint(parsed),
+    forwardHint(parsed),
+    deadNodeHint(parsed),
+    gossipHint(parsed),
+    contextHint(parsed),
+    loadHint(parsed),
+    countHint(parsed),
+    movesData && parsed.first.network.bytesPerSecond === undefined ? bandwidthHint(parsed) : null,
   ].filter((hint) => hint !== null);
 }
 
-function quorumHint(asked: Asked): Hint | null {
-  const { scenarios } = asked;
+function quorumHint(parsed: ParsedQuestion): Hint | null {
+  const { scenarios } = parsed;
   const small = scenarios.find(({ nodes, config }) => nodes.length < config.n);
   if (small !== undefined) {
     const nodes = plural(small.nodes.length, "node");
@@ -81,7 +82,7 @@ function quorumHint(asked: Asked): Hint | null {
         `${nodes} cannot hold N=${small.config.n} copies, and a request that waits for more fails.`,
     };
   }
-  const comparesStrict = asked.plots("stale") && asked.varies("config.sloppy");
+  const comparesStrict = parsed.plots("stale") && parsed.varies("config.sloppy");
   if (!comparesStrict || scenarios.some(({ config: { n, r, w } }) => r + w > n)) return null;
   return {
     text: "With R + W ≤ N, strict quorums read stale values too.",
@@ -89,22 +90,22 @@ function quorumHint(asked: Asked): Hint | null {
   };
 }
 
-function regionHint(asked: Asked): Hint | null {
-  const { workload } = asked.first;
+function regionHint(parsed: ParsedQuestion): Hint | null {
+  const { workload } = parsed.first;
   if (workload.kind !== "mix" || workload.zone === undefined) return null;
-  if (workload.routing === "nearest" || asked.varies("workload.routing")) return null;
+  if (workload.routing === "nearest" || parsed.varies("workload.routing")) return null;
   return {
     text: "The clients are in one region, but ask nodes of all regions.",
     remedy: { label: "Let them ask the nearest", set: { "workload.routing": [] } },
   };
 }
 
-function forwardHint(asked: Asked): Hint | null {
+function forwardHint(parsed: ParsedQuestion): Hint | null {
   const forwardsFar = ({ network, nodes, config, workload }: Scenario): boolean =>
     network.zones !== undefined && nodes.length > config.n && config.coordinator !== "fastest" &&
     workload.kind === "mix" && workload.routing !== "primaries";
-  if (!asked.plots(...OF_LOAD) || asked.varies("config.coordinator")) return null;
-  if (!asked.scenarios.some(forwardsFar)) return null;
+  if (!parsed.plots(...LOAD_FIGURES) || parsed.varies("config.coordinator")) return null;
+  if (!parsed.scenarios.some(forwardsFar)) return null;
   return {
     text:
       "A node that does not own a key forwards the request, often to another region, which adds that round trip.",
@@ -118,9 +119,9 @@ function forwardHint(asked: Asked): Hint | null {
  */
 const SILENT_FAULTS = ["partition", "partition-oneway", "pause", "clog"];
 
-function gossipHint(asked: Asked): Hint | null {
-  const { faults } = asked.first;
-  if (asked.scenarios.some(({ config }) => config.gossipIntervalMs > 0)) return null;
+function gossipHint(parsed: ParsedQuestion): Hint | null {
+  const { faults } = parsed.first;
+  if (parsed.scenarios.some(({ config }) => config.gossipIntervalMs > 0)) return null;
   if (!faults.some(({ kind }) => SILENT_FAULTS.includes(kind))) return null;
   return {
     text:
@@ -129,21 +130,21 @@ function gossipHint(asked: Asked): Hint | null {
   };
 }
 
-function deadNodeHint(asked: Asked): Hint | null {
-  const { workload, faults } = asked.first;
+function deadNodeHint(parsed: ParsedQuestion): Hint | null {
+  const { workload, faults } = parsed.first;
   if (workload.kind !== "mix" || workload.routing === "balancer" || workload.failover) return null;
   const stops = faults.some((each) => "node" in each && isStopped([each], each.node, each.atMs));
-  if (!stops || !asked.plots("served", "throughput")) return null;
-  if (asked.varies("workload.routing", "workload.failover")) return null;
+  if (!stops || !parsed.plots("served", "throughput")) return null;
+  if (parsed.varies("workload.routing", "workload.failover")) return null;
   return {
     text: "Clients also ask nodes that are down, and those requests fail with any N, R and W.",
     remedy: { label: "Let them try another node", set: { "workload.failover": [true] } },
   };
 }
 
-function contextHint(asked: Asked): Hint | null {
+function contextHint(parsed: ParsedQuestion): Hint | null {
   const path = "workload.sharedContexts";
-  if (!asked.plots("siblings") || !asked.first.workload.sharedContexts || asked.varies(path)) {
+  if (!parsed.plots("siblings") || !parsed.first.workload.sharedContexts || parsed.varies(path)) {
     return null;
   }
   return {
@@ -152,34 +153,36 @@ function contextHint(asked: Asked): Hint | null {
   };
 }
 
-function countHint(asked: Asked): Hint | null {
-  const { runs } = asked.definition;
-  if (runs === 1 || !asked.plots("operations")) return null;
+function countHint(parsed: ParsedQuestion): Hint | null {
+  const { runs } = parsed.definition;
+  if (runs === 1 || !parsed.plots("operations")) return null;
   return { text: `The table counts the operations of all ${runs} runs together.` };
 }
 
-function loadHint(asked: Asked): Hint | null {
-  if (!asked.plots(...OF_LOAD)) return null;
-  const hasFixedRate = "rate" in asked.first.workload && !asked.varies("workload.rate");
+function loadHint(parsed: ParsedQuestion): Hint | null {
+  if (!parsed.plots(...LOAD_FIGURES)) return null;
+  const hasFixedRate = "rate" in parsed.first.workload && !parsed.varies("workload.rate");
   const unpaced = { label: "Let each client ask without a pause", set: { "workload.rate": [] } };
-  if (hasFixedRate && asked.varies("workload.clients")) {
+  if (hasFixedRate && parsed.varies("workload.clients")) {
     const text = "The clients share a fixed rate, so more of them make no more load.";
     return { text, remedy: unpaced };
   }
-  if (hasFixedRate && asked.plots("throughput") && asked.first.faults.length === 0) {
+  if (hasFixedRate && parsed.plots("throughput") && parsed.first.faults.length === 0) {
     const text = "The clients send at a fixed rate, so the throughput cannot rise above that.";
     return { text, remedy: unpaced };
   }
-  const variesLoad = asked.varies("workload.rate", "workload.clients", "workload.skew") ||
-    asked.varies("nodes") && asked.plots("throughput");
-  return variesLoad ? capacityHint(asked) : null;
+  const variesLoad = parsed.varies("workload.rate", "workload.clients", "workload.skew") ||
+    parsed.varies("nodes") && parsed.plots("throughput");
+  return variesLoad ? capacityHint(parsed) : null;
 }
 
 /**
  * Returns a hint that the simulated nodes are infinitely fast, or null if the nodes' speed is
  * limited.
  */
-export function capacityHint({ definition, first: { capacity, faults } }: Asked): Hint | null {
+export function capacityHint(
+  { definition, first: { capacity, faults } }: ParsedQuestion,
+): Hint | null {
   const isLimited = capacity !== undefined || faults.some(({ kind }) => kind === "slow-node");
   if (definition.engine === "live" || isLimited) return null;
   return {
@@ -195,7 +198,7 @@ export function capacityHint({ definition, first: { capacity, faults } }: Asked)
  * Returns a hint to limit the bandwidth, or null if some link is already slow for the largest
  * value.
  */
-export function bandwidthHint({ scenarios }: Asked): Hint | null {
+export function bandwidthHint({ scenarios }: ParsedQuestion): Hint | null {
   const largest = Math.max(...scenarios.map(({ workload }) => workload.valueBytes));
   const narrow = Math.max(BYTES_PER_SECOND_MIN, VALUES_PER_SECOND * largest);
   const present = Math.min(...scenarios.map(({ network }) => network.bytesPerSecond ?? Infinity));

@@ -66,8 +66,8 @@ export function controlNotes(scenarios: readonly Scenario[]): Record<string, str
   const notes: Record<string, string | undefined> = { [DELAY_PATH]: common(delayNoteOf) };
   if (capacity !== undefined) {
     const inAll = (each: Scenario): number => requestsOf(each, each.capacity?.stepsPerSecond ?? 0);
-    const ofNode = range((each) => inAll(each) / each.nodes.length);
-    notes["capacity.stepsPerSecond"] = `About ${ofNode} requests a second a node, ${
+    const perNode = range((each) => inAll(each) / each.nodes.length);
+    notes["capacity.stepsPerSecond"] = `About ${perNode} requests a second a node, ${
       range(inAll)
     } in all.`;
   }

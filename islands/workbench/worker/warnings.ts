@@ -17,7 +17,7 @@ import { endOf, type Fault } from "../../../lib/faults/faults.ts";
 import { forAllMessages, FORWARDS_FORGOTTEN } from "../../../lib/random/latency.ts";
 import { DELAY_PATH } from "../delay.ts";
 import { valueAt } from "../question.ts";
-import type { Asked, Hint, Remedy } from "./hints.ts";
+import type { Hint, ParsedQuestion, Remedy } from "./hints.ts";
 
 const HOUR_MS = 3_600_000;
 const LATER_MS = 60_000;
@@ -27,10 +27,10 @@ const LATER_MS = 60_000;
  * load. The warning stays if a cluster-wide figure is plotted, because those also cover the repair
  * after the load.
  */
-export function withoutExpectedWarnings(result: Result, asked: Asked): Result {
-  if (asked.plots(...FIGURE_NAMES.filter((name) => FIGURES[name].isOfCluster))) return result;
-  const expected = asked.first.faults.flatMap(({ kind }, i) => {
-    const isWhole = asked.scenarios
+export function withoutExpectedWarnings(result: Result, parsed: ParsedQuestion): Result {
+  if (parsed.plots(...FIGURE_NAMES.filter((name) => FIGURES[name].isOfCluster))) return result;
+  const expected = parsed.first.faults.flatMap(({ kind }, i) => {
+    const isWhole = parsed.scenarios
       .every(({ faults, durationMs }) =>
         endOf(faults[i] as Fault) >= Math.max(durationMs, HOUR_MS)
       );
@@ -40,11 +40,16 @@ export function withoutExpectedWarnings(result: Result, asked: Asked): Result {
   return { ...result, warnings: result.warnings?.filter((text) => !isExpected(text)) ?? [] };
 }
 
-export function withRemedy(text: string, asked: Asked): Hint {
-  const starts = ["workload.startMs", ...asked.first.faults.map((_, i) => `faults[${i}].atMs`)];
+export function withRemedy(text: string, parsed: ParsedQuestion): Hint {
+  const starts = ["workload.startMs", ...parsed.first.faults.map((_, i) => `faults[${i}].atMs`)];
   const later = (ms: unknown): number => Number(ms ?? 0) + LATER_MS;
-  const afterPreload = changed(asked, "Begin load and faults a minute later", starts, later);
-  const { workload } = asked.first;
+  const afterPreload = remedyChanging(
+    parsed,
+    "Begin load and faults a minute later",
+    starts,
+    later,
+  );
+  const { workload } = parsed.first;
   const beginsWithPreload = workload.kind === "mix" && workload.preload && !workload.startMs;
   const remedies: readonly [words: string | undefined, remedy: Remedy | undefined][] = [
     [NOT_TIMED.noFault.why, { label: "Replace a node", fault: "A node is lost and replaced" }],
@@ -61,11 +66,21 @@ export function withRemedy(text: string, asked: Asked): Hint {
     }],
     [
       NEVER_BEGAN,
-      changed(asked, "Make the load longer", ["workload.operations"], (count) => 4 * Number(count)),
+      remedyChanging(
+        parsed,
+        "Make the load longer",
+        ["workload.operations"],
+        (count) => 4 * Number(count),
+      ),
     ],
     [
       FORWARDS_FORGOTTEN,
-      changed(asked, "Delay every message", [DELAY_PATH], (spec) => forAllMessages(`${spec}`)),
+      remedyChanging(
+        parsed,
+        "Delay every message",
+        [DELAY_PATH],
+        (spec) => forAllMessages(`${spec}`),
+      ),
     ],
   ];
   return { text, remedy: remedies.find(([words]) => words && text.includes(words))?.[1] };
@@ -75,8 +90,8 @@ export function withRemedy(text: string, asked: Asked): Hint {
  * Returns a remedy that applies `change` to each value of the fields at `paths`, whether varied or
  * not.
  */
-function changed(
-  { scenarios }: Asked,
+function remedyChanging(
+  { scenarios }: ParsedQuestion,
   label: string,
   paths: readonly string[],
   change: (value: unknown) => Value,

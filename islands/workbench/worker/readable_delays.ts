@@ -7,10 +7,10 @@ import type { Row } from "../../../lib/experiments/experiment.ts";
 import type { Definition } from "../../../lib/experiments/questions/definition.ts";
 import { readPlots } from "../../../lib/experiments/questions/plots.ts";
 import { combinations, type Value } from "../../../lib/experiments/questions/varied.ts";
-import { DELAY_PATH, delayWords, partsOf } from "../delay.ts";
+import { DELAY_PATH, describeDelay, partsOf } from "../delay.ts";
 import { plainPath, type Question } from "../question.ts";
 
-interface Worded {
+interface ReadableDelays {
   /**
    * The definition with the rewritten delays. It is for display only: its points cannot be turned
    * into scenarios.
@@ -19,12 +19,12 @@ interface Worded {
   readonly rowsOf: (measured: readonly Row[]) => Row[];
 }
 
-export function worded(definition: Definition, file: Question): Worded {
+export function withReadableDelays(definition: Definition, file: Question): ReadableDelays {
   const delay = definition.varied.find(({ path }) => plainPath(path) === DELAY_PATH);
   if (delay === undefined) return { definition, rowsOf: (rows) => [...rows] };
   const isNumber = partsOf(delay.values, "shape").length === 1;
   const column = isNumber ? "meanDelayMs" : "delay";
-  const values = isNumber ? partsOf(delay.values, "ms") : delay.values.map(delayWords);
+  const values = isNumber ? partsOf(delay.values, "ms") : delay.values.map(describeDelay);
   const varied = definition.varied.map((each) =>
     each === delay ? { ...each, column, values } : each
   );
