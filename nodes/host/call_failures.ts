@@ -1,6 +1,12 @@
 /** Classifies the failed calls to peers by their error messages. */
 import { TLS_FAILED } from "../rpc/peer_caller.ts";
 
+/** Matches the error messages of calls to a peer that does not answer. */
+const SILENT =
+  /in time$|no heartbeat$|not answered$|does not answer$|no longer used$|was replaced$/;
+/** Matches the error messages of calls to a peer whose process has ended or is stopping. */
+const GONE = /^connection refused|was lost$|has closed the connection$|is stopping/;
+
 /**
  * A call that was actively refused for a lasting reason, as opposed to a call that got no answer.
  */
@@ -23,15 +29,6 @@ export function refusalIn(failure: string): Refusal["kind"] | null {
  * otherwise each be logged.
  */
 export function causeOf(failure: string): string {
-  if (
-    /in time$|no heartbeat$|not answered$|does not answer$|no longer used$|was replaced$/.test(
-      failure,
-    )
-  ) {
-    return "silent";
-  }
-  const isGone = /^connection refused|was lost$|has closed the connection$|is stopping/.test(
-    failure,
-  );
-  return isGone ? "gone" : failure;
+  if (SILENT.test(failure)) return "silent";
+  return GONE.test(failure) ? "gone" : failure;
 }

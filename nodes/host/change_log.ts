@@ -215,10 +215,10 @@ export class ChangeLog {
     const isFinal = replica.recovery.status === "settled" && replica.ring.steps.length === 0;
     const counts = { loss: losses.lost.starts.length, doubt: losses.missing.length };
     for (const { condition, code, over, why } of LOSSES) {
-      const length = counts[condition];
-      const isNews = length > told[condition] && (isFinal || told[condition] === 0);
-      if (isNews || length < told[condition]) told[condition] = length;
-      if (length === 0) this.end(condition, `${over}: ${whyOver ?? why}`);
+      const count = counts[condition];
+      const isNews = count > told[condition] && (isFinal || told[condition] === 0);
+      if (isNews || count < told[condition]) told[condition] = count;
+      if (count === 0) this.end(condition, `${over}: ${whyOver ?? why}`);
       if (!isNews) continue;
       if (!this.since.has(condition)) this.since.set(condition, performance.now());
       for (const { text } of lossWarnings(losses).filter((each) => each.code === code)) {

@@ -164,7 +164,8 @@ export class Host {
     const unsubscribe = this.observe(listener);
     return () => {
       unsubscribe();
-      this.sink.isWatched = --this.watchers > 0;
+      this.watchers--;
+      this.sink.isWatched = this.watchers > 0;
     };
   }
 
@@ -434,9 +435,11 @@ export class Host {
     if (now - this.ringsAt <= PAUSE_MS) return;
     if (this.graceTurnsLeft === 0) {
       if (now - this.lastInGrace <= GRACES_APART_MS) return;
-      [this.graceTurnsLeft, this.gracePauses] = [GRACE_TURNS, 0];
+      this.graceTurnsLeft = GRACE_TURNS;
+      this.gracePauses = 0;
     }
-    if (++this.gracePauses > GRACE_PAUSES_MAX) this.graceTurnsLeft = 0;
+    this.gracePauses++;
+    if (this.gracePauses > GRACE_PAUSES_MAX) this.graceTurnsLeft = 0;
     this.lastInGrace = now;
   }
 }

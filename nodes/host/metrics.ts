@@ -351,9 +351,10 @@ function addProcess(registry: Registry): void {
   );
   const { user, system } = cpuUsage();
   counter(registry, "process_cpu_seconds_total", "User and system CPU time", (user + system) / 1e6);
-  const [open, most] = [openFiles(), openFilesMax()];
+  const open = openFiles();
+  const max = openFilesMax();
   if (open !== null) gauge(registry, "process_open_fds", "Open file descriptors", open);
-  if (most !== null) gauge(registry, "process_max_fds", "Limit of open file descriptors", most);
+  if (max !== null) gauge(registry, "process_max_fds", "Limit of open file descriptors", max);
   const startedAtS = performance.timeOrigin / 1_000;
   gauge(registry, "process_start_time_seconds", "Start of the process, since 1970", startedAtS);
 }

@@ -10,7 +10,7 @@ import { md5 } from "js-md5";
 import { withDeprecatedFields } from "../../lib/deprecated_names.ts";
 import type { MembershipState } from "../../lib/dynamo/membership/membership_state.ts";
 import type { Position } from "../../lib/dynamo/ring/position.ts";
-import type { DiskCondition, RecoveryState } from "../../lib/dynamo/types/boot.ts";
+import { type DiskCondition, type RecoveryState, SETTLED } from "../../lib/dynamo/types/boot.ts";
 import { type ClusterConfig, fixedPart } from "../../lib/dynamo/types/config.ts";
 import type { MemberStatus, NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
@@ -96,7 +96,7 @@ export interface Identity {
 const IDENTITY = g.object<Identity>({
   id: ID,
   dataId: ID,
-  condition: g.nullable(g.oneOf("whole", "recovering")),
+  condition: g.nullable(g.oneOf(SETTLED, "recovering")),
   url: NODE_URL,
   weight: g.nullable(WEIGHT),
   zone: g.nullable(ZONE),

@@ -121,7 +121,8 @@ export class PeerContacts implements Handshake {
 
   introduction(): Introduction {
     const { clusterIds, self: { url }, initialConfig: { ring: { zoneRule } }, tokens } = this.node;
-    const { settings, node: { gate: { told: kvAccess } } } = this;
+    const { settings } = this;
+    const kvAccess = this.node.gate.told;
     return {
       clusterIds,
       url,
@@ -229,12 +230,9 @@ export class PeerContacts implements Handshake {
     const { peerIds } = this.node;
     const refusals = peerIds.flatMap((id) => this.contactOf(id).refusal ?? []);
     const ofNode = refusals.filter(({ kind }) => kind !== "certificate");
-    const isAlone = peerIds.length > 1 && ofNode.length === peerIds.length;
-    const suspect = isAlone
-      ? ofNode
-      : this.wasAccepted
-      ? []
-      : refusals.filter(({ kind }) => kind !== "identity");
+    const isRefusedByAll = peerIds.length > 1 && ofNode.length === peerIds.length;
+    if (!isRefusedByAll && this.wasAccepted) return null;
+    const suspect = isRefusedByAll ? ofNode : refusals.filter(({ kind }) => kind !== "identity");
     const refusal = suspect.find(({ kind }) => kind === "secret") ?? suspect[0];
     if (refusal === undefined) return null;
     const { kind, reason } = refusal;
@@ -378,7 +376,9 @@ export class PeerContacts implements Handshake {
     }
     contact.isDown = false;
     contact.wasReached = true;
-    contact.failure = contact.refusal = contact.failingSinceMs = null;
+    contact.failure = null;
+    contact.refusal = null;
+    contact.failingSinceMs = null;
     contact.logged.clear();
   }
 
@@ -428,7 +428,8 @@ export class PeerContacts implements Handshake {
  */
 function kvAccessIn({ kvAccess, settings }: Introduction): string | undefined {
   const requiresToken = settings?.["requiresToken"];
-  return kvAccess ?? (requiresToken === undefined ? undefined : requiresToken ? "token" : "open");
+  if (requiresToken === undefined) return kvAccess;
+  return kvAccess ?? (requiresToken ? "token" : "open");
 }
 
 function originOf({ url }: Introduction): string | null {

@@ -68,11 +68,16 @@ export class RequestMeter {
    * Counts the HTTP status of a request for a key, whether or not the request reached the replica.
    */
   responded(method: string, status: number): void {
-    const outcomes = this.kv[method === "PUT" ? "put" : method === "DELETE" ? "delete" : "get"];
+    const outcomes = this.kvOutcomesOf(method);
     if (status < 400 || status === 404) outcomes.served++;
     else if (status >= 500 || status === 421) outcomes.failed++;
     else if (status === 401) outcomes.unauthorized++;
     else outcomes.rejected++;
+  }
+
+  private kvOutcomesOf(method: string): KvOutcomes {
+    if (method === "PUT") return this.kv.put;
+    return method === "DELETE" ? this.kv.delete : this.kv.get;
   }
 
   get series(): Iterable<RequestSeries> {

@@ -6,7 +6,7 @@
  */
 import { hasName, timelineOf } from "../../lib/dynamo/membership/membership_state.ts";
 import type { Replica } from "../../lib/dynamo/replica.ts";
-import type { Boot } from "../../lib/dynamo/types/boot.ts";
+import { type Boot, ROLLED_BACK, SETTLED } from "../../lib/dynamo/types/boot.ts";
 import type { ClusterConfig } from "../../lib/dynamo/types/config.ts";
 import {
   accountOf,
@@ -89,9 +89,9 @@ export class RestoreWatch {
     this.reusedAtMs = earlier === restored ? run?.reusedAtMs : Date.now();
     // Watch for a rollback only on a settled disk. An interrupted recovery resumes with the same
     // cause, which then says nothing about the disk's age.
-    if (condition !== "whole" || membership?.replaced !== undefined) return;
+    if (condition !== SETTLED || membership?.replaced !== undefined) return;
     host.observe((seen) => {
-      if (seen.type === "recovering" && seen.cause === "restored") this.onOlderDisk();
+      if (seen.type === "recovering" && seen.cause === ROLLED_BACK) this.onOlderDisk();
     });
   }
 

@@ -29,8 +29,8 @@ export class TransferWatch {
   /** Records whether this node's transfers have made progress. Must be called often. */
   look(): void {
     const { replica, uptimeMs } = this.node;
-    const { length } = this.ownSteps;
-    const progress = length === 0 ? null : `${length} ${keysAndRanges(replica)}`;
+    const stepsLeft = this.ownSteps.length;
+    const progress = stepsLeft === 0 ? null : `${stepsLeft}  ${keysAndRanges(replica)}`;
     if (progress === null || progress !== this.last.progress) {
       this.last = { progress, atMs: uptimeMs };
     }

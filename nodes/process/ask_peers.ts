@@ -1,4 +1,5 @@
 /** The questions that a starting node asks other nodes. */
+import { SETTLED } from "../../lib/dynamo/types/boot.ts";
 import { ConfigError } from "../../lib/dynamo/types/config.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import {
@@ -108,9 +109,9 @@ export async function whyNoRefill(
   }
   const complete = await Promise.all([...new Set(ranges.flatMap(othersOf))].map(async (owner) => {
     const identity = await identityAt(membership.entry(owner)?.member.url ?? "", credentials);
-    const isWhole = identity?.id === owner && identity.condition === "whole" &&
+    const isSettled = identity?.id === owner && identity.condition === SETTLED &&
       initialConfigDifference(cluster.initialConfig, cluster.state, identity) === null;
-    if (!isWhole) return [];
+    if (!isSettled) return [];
     const lacking = new Set(identity.neverComplete?.map((start) => ring.rangeAt(start)));
     return ring.rangesOf(owner).filter((range) => !lacking.has(range));
   }));

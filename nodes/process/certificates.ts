@@ -15,7 +15,8 @@ type TlsFiles = Pick<Credentials, "tls" | "ca">;
  * The object identifiers of the extended key usage and of `serverAuth` (RFC 5280, 4.2.1.12), as DER
  * in hex. Deno does not parse this extension.
  */
-const [EXTENDED_KEY_USAGE, SERVER_AUTH] = ["0603551d25", "06082b06010505070301"];
+const EXTENDED_KEY_USAGE = "0603551d25";
+const SERVER_AUTH = "06082b06010505070301";
 const FOR_CLIENTS = "Its extended key usage lacks serverAuth";
 
 export interface CertificateInUse {
@@ -128,13 +129,14 @@ export async function certificateWarning(files: TlsFiles, url: string): Promise<
 }
 
 function refusalText(tls: TlsOptions, refusal: string): string {
+  return `peers would refuse the certificate of --cert (${refusal}). ${likelyCauseOfRefusal(tls)}`;
+}
+
+function likelyCauseOfRefusal(tls: TlsOptions): string {
   const { ca: isCa, subject, issuer } = ownIn(tls);
-  const cause = isOnlyForClients(tls)
-    ? FOR_CLIENTS
-    : isCa && subject !== issuer
-    ? "It is marked as a CA (CA:TRUE), and is not self-signed"
-    : "It needs a trusted issuer and its whole chain, signed with SHA-256 or better";
-  return `peers would refuse the certificate of --cert (${refusal}). ${cause}`;
+  if (isOnlyForClients(tls)) return FOR_CLIENTS;
+  if (isCa && subject !== issuer) return "It is marked as a CA (CA:TRUE), and is not self-signed";
+  return "It needs a trusted issuer and its whole chain, signed with SHA-256 or better";
 }
 
 function isOnlyForClients(tls: TlsOptions): boolean {
@@ -195,7 +197,8 @@ function latestFirst(certificates: X509Certificate[]): X509Certificate[] {
 async function whyWrongHost(tls: TlsOptions, url: string | undefined): Promise<string | null> {
   if (url === undefined) return null;
   const { checkServerIdentity } = await import("node:tls");
-  const [own, host] = [ownIn(tls), new URL(url).hostname.replace(/^\[(.*)\]$/, "$1")];
+  const own = ownIn(tls);
+  const host = new URL(url).hostname.replace(/^\[(.*)\]$/, "$1");
   if (checkServerIdentity(host, own.toLegacyObject()) === undefined) return null;
   return `the certificate of --cert is for ${own.subjectAltName ?? own.subject}, and not for ` +
     `${host}, the host of the node's URL`;

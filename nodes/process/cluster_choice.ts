@@ -10,6 +10,7 @@ import {
   timelineOf,
 } from "../../lib/dynamo/membership/membership_state.ts";
 import { makeInitialRing } from "../../lib/dynamo/ring/initial_ring.ts";
+import { SETTLED } from "../../lib/dynamo/types/boot.ts";
 import { clusterConfig, ConfigError, fixedPart } from "../../lib/dynamo/types/config.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
@@ -266,7 +267,7 @@ export function belongsTo(disk: DiskMemory, { initialConfig, state }: ClusterVie
     ...initialConfig.members.map(({ dataId }) => dataId),
     ...entries.flatMap(({ member, removedData = [] }) => [member.dataId ?? "", ...removedData]),
   ];
-  return disk.condition !== "whole" || directories.includes(disk.dataId) ||
+  return disk.condition !== SETTLED || directories.includes(disk.dataId) ||
     directories.includes(undefined);
 }
 

@@ -141,7 +141,8 @@ export function wholeEnvironment(): Record<string, string> {
  */
 function readTls(files: Files): TlsOptions | undefined {
   if (files.cert === undefined || files.key === undefined) return undefined;
-  const [cert, keyFile] = [readFlagFile("--cert", files.cert), readFlagFile("--key", files.key)];
+  const cert = readFlagFile("--cert", files.cert);
+  const keyFile = readFlagFile("--key", files.key);
   // One file may have both the certificate and the key.
   const key = /-----BEGIN [A-Z ]*PRIVATE KEY-----[^]*?-----END .*\s*/.exec(keyFile)?.[0] ?? keyFile;
   const [own] = certificatesIn(cert, `--cert ${files.cert}`);

@@ -89,7 +89,9 @@ export class CredentialsWatch {
     if (unusable !== null) throw new Error(unusable);
     const changed = changesBetween(this.credentials, next).join(", ") || "nothing";
     this.node.use(next);
-    [this.credentials, this.certificates, this.failure] = [next, certificatesInUse(next), null];
+    this.certificates = certificatesInUse(next);
+    this.credentials = next;
+    this.failure = null;
     const message = `the credentials were read again; changed: ${changed}`;
     this.node.log().info(message, { event: "reloaded" });
     logReading(next, this.node.log());
@@ -125,7 +127,8 @@ export function certificateWarnings(
 
 function dateWarnings(certificate: CertificateInUse): Warning[] {
   const { name, startsAtMs, endsAtMs } = certificate;
-  const [fault, leftMs] = [whyOutOfDate(certificate), endsAtMs - Date.now()];
+  const fault = whyOutOfDate(certificate);
+  const leftMs = endsAtMs - Date.now();
   if (fault === null) {
     const noticeMs = Math.min(NOTICE_SHARE * (endsAtMs - startsAtMs), NOTICE_MS_MAX);
     const text = `${name} expires on ${dateText(endsAtMs)}`;

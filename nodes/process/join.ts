@@ -128,7 +128,11 @@ async function planAndCommit(
   const { secret, ca } = service;
   const id = service.boot.self;
   const fields = { url: service.self.url, ...joinAttributes };
-  const isNew = (topic: string) => !said.has(topic) && said.add(topic).has(topic);
+  const isNew = (topic: string): boolean => {
+    if (said.has(topic)) return false;
+    said.add(topic);
+    return true;
+  };
   let isServerWrong = false;
   const send: Fetch = (url, init) =>
     post(url, init, ca).catch((error) => {

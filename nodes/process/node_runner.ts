@@ -147,7 +147,8 @@ export class NodeRunner {
     try {
       const stored = await readMemory(store);
       const disk = claim === undefined ? stored : { ...stored, holdsWrites: false };
-      const waiting = this.waiting = await this.openWhileWaiting(disk);
+      const waiting = await this.openWhileWaiting(disk);
+      this.waiting = waiting;
       // The credentials may have been reloaded while the port was being opened.
       waiting?.useCredentials(this.options);
       const setup = await this.inquiry.decide(opened, disk, { claim, moved }, waiting).finally(() =>
@@ -168,7 +169,7 @@ export class NodeRunner {
           ...this.credentials.warnings,
         ],
         certificates: () => this.credentials.certificates,
-        onStranger: (url) => void this.checkClaim(url, { ...disk, ...setup.remembered }),
+        onStranger: (url) => this.checkClaim(url, { ...disk, ...setup.remembered }),
         onService: (service) => {
           if (outdated !== undefined && claim === undefined) service.restores.onOlderDisk();
           this.watch(service, setup);
@@ -180,7 +181,8 @@ export class NodeRunner {
       if (setup.role === "founder" && this.flags.peers !== undefined) {
         log.info(`founded a cluster of ${this.flags.peers.map(({ id }) => id).join(", ")}`);
       }
-      const [{ service }, started] = [this.node, { ...disk, ...setup.remembered }];
+      const { service } = this.node;
+      const started = { ...disk, ...setup.remembered };
       this.findMovedPeers(service, started).catch(this.options.onFailed);
       strangers.watch(service, this.flags.peers ?? [], started, log).catch(this.options.onFailed);
     } catch (error) {

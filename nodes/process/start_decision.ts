@@ -132,13 +132,14 @@ function setUp(facts: StartFacts, id: NodeId, choice: Choice): NodeSetup {
   // The store's ranges were complete in the cluster that the node drops, but none is complete in
   // this cluster.
   const wasOther = choice.forgetsDisk === true && isReplaced && member.dataId !== undefined;
+  const memberRole = choice.origin === "founded" ? "founder" : "member";
   const { weight = 1, zone } = flags;
   const lastFile = file === undefined
     ? disk.lastStart?.file
     : { config: file.config, members: file.members };
   return {
     kind: "start",
-    role: member === undefined ? "non-member" : choice.origin === "founded" ? "founder" : "member",
+    role: member === undefined ? "non-member" : memberRole,
     self: { ...member ?? { id, weight, ...(zone === undefined ? {} : { zone }) }, url },
     remembered: {
       initialConfig: { config, members, ring: choice.initialConfig.ring },
@@ -325,7 +326,9 @@ function addressOf(
     const admitted = stored?.memberStatus === "member" ? { url: stored.member.url } : last;
     last = { ...lastStart.address, ...isMember && !lastStart.wasMember && admitted };
   } else if (!isMember && known !== undefined) last = { port: portOf(known) };
-  const port = flags.port !== 0 ? flags.port : isMember && !isAlone && known ? undefined : freePort;
+  // With `--port 0`, a member keeps the port at which its peers know it.
+  const portForZero = isMember && !isAlone && known ? undefined : freePort;
+  const port = flags.port === 0 ? portForZero : flags.port;
   const address = ownAddress({ ...flags, port }, last);
   const isUnknown = flags.url === undefined && last.url === undefined;
   const isRemote = flags.peers?.some(({ url }) => !isLoopback(new URL(url).hostname)) === true;

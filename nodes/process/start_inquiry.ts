@@ -56,10 +56,11 @@ interface RunnerState {
 export class StartInquiry {
   constructor(private readonly runner: RunnerState) {}
 
+  /** Asks the peers until the node may start, and returns its setup. Throws {@link StartError}. */
   async decide(
     opened: NodeStore,
     disk: DiskMemory,
-    { claim, moved }: Findings,
+    findings: Findings,
     waiting: WaitingServer | null,
   ): Promise<NodeSetup> {
     const { options, likelyId, knownPeers } = this.runner;
@@ -67,16 +68,9 @@ export class StartInquiry {
     const wasJoined = hasJoined === true && id === likelyId && urls.length > 0;
     const forPeers = `waiting for a peer of '${likelyId}' to answer, as its store is empty. To ` +
       `found a new cluster instead, delete ${knownPeers.path} and start again`;
-    for (const told = new Set<string>();;) {
-      const facts = this.runner.flags.peers === undefined
-        ? this.factsOf(disk, claim ?? await this.ask(disk))
-        : {
-          ...this.factsOf(disk, undefined),
-          answers: claim
-            ? [claim]
-            : [...await this.askListed(waiting !== null), ...moved ? [moved] : []],
-          callers: await this.askCallers(waiting),
-        };
+    const told = new Set<string>();
+    while (true) {
+      const facts = await this.gatherFacts(disk, findings, waiting);
       let decision = decideStart(facts);
       if (decision.kind === "start" && decision.formerUrl !== null) {
         decision = decideStart({
@@ -115,6 +109,21 @@ export class StartInquiry {
     }
   }
 
+  /** Asks the peers once, and returns everything that `decideStart` needs. */
+  private async gatherFacts(
+    disk: DiskMemory,
+    { claim, moved }: Findings,
+    waiting: WaitingServer | null,
+  ): Promise<StartFacts> {
+    if (this.runner.flags.peers === undefined) {
+      return this.factsOf(disk, claim ?? await this.ask(disk));
+    }
+    const facts = this.factsOf(disk, undefined);
+    const ofMoved = moved ? [moved] : [];
+    const answers = claim ? [claim] : [...await this.askListed(waiting !== null), ...ofMoved];
+    return { ...facts, answers, callers: await this.askCallers(waiting) };
+  }
+
   private get listedUrls(): string[] {
     const { flags, likelyId } = this.runner;
     return flags.peers?.filter(({ id }) => id !== likelyId).map(({ url }) => url) ?? [];
@@ -141,7 +150,8 @@ export class StartInquiry {
     const id = this.runner.flags.id ?? disk.fixed?.id ?? this.runner.likelyId;
     const flags = { ...this.runner.flags, id };
     const freePort = flags.port === 0 ? freePortOn(flags.host ?? HOST_DEFAULT) : 0;
-    const [hasSecret, hasKvToken] = [secret !== null, kvToken !== null];
+    const hasSecret = secret !== null;
+    const hasKvToken = kvToken !== null;
     return { flags, hasSecret, hasKvToken, disk, file, answer, freePort };
   }
 

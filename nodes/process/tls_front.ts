@@ -68,10 +68,16 @@ export function openTlsFront({ tls, hostname, port, inner, warn }: FrontOptions)
     const closed = new Promise<void>((resolve) => stream.once("close", resolve));
     if (server === undefined) forward(stream);
     else server.emit("connection", stream);
-    return { closed, close: () => void stream.destroy() };
+    const close = (): void => {
+      stream.destroy();
+    };
+    return { closed, close };
   };
   const listening = new Port({ hostname, port }, serve, warn);
-  return { port: listening, use: (tls) => void (server = serverWith(tls)) };
+  const use = (next: TlsOptions): void => {
+    server = serverWith(next);
+  };
+  return { port: listening, use };
 }
 
 /** Wraps a Deno connection in the kind of stream that `node:tls` takes. */
@@ -88,8 +94,12 @@ function duplexOf(connection: Deno.TcpConn): Duplex {
         (error) => stream.destroy(error),
       );
     },
-    write: (bytes, _, done) => void writeAll(bytes).then(() => done(), done),
-    final: (done) => void connection.closeWrite().then(() => done(), done),
+    write: (bytes, _, done) => {
+      writeAll(bytes).then(() => done(), done);
+    },
+    final: (done) => {
+      connection.closeWrite().then(() => done(), done);
+    },
     destroy: (error, done) => {
       connection.close();
       done(error);

@@ -92,7 +92,8 @@ export async function openWaitingServer(
     if (caller === null) return;
     if (server.callers.some((each) => each.id === caller.id && each.url === caller.url)) return;
     const others = server.callers.filter((each) => each.id !== caller.id);
-    const callers = server.callers = [...others, caller].slice(-CALLERS_MAX);
+    const callers = [...others, caller].slice(-CALLERS_MAX);
+    server.callers = callers;
     knownPeers.write({ ...known, id, callers });
     log.info(waitingForCallers(callers, id, knownPeers.path));
   };

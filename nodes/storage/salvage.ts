@@ -47,11 +47,14 @@ function* readableRows(database: DatabaseSync): Generator<Record<string, SQLOutp
   // Without this setting, SQLite refuses to read anything from a truncated file.
   database.exec("PRAGMA writable_schema = ON");
   const next = database.prepare("SELECT rowid, * FROM kv WHERE rowid > ? ORDER BY rowid LIMIT 1");
-  for (let [last, skipped] = [0, 0]; skipped < SKIPPED_ROWS_MAX;) {
+  let last = 0;
+  let skipped = 0;
+  while (skipped < SKIPPED_ROWS_MAX) {
     try {
       const [row] = next.all(last + skipped);
       if (row === undefined) return;
-      [last, skipped] = [Math.max(Number(row["rowid"]), last + skipped + 1), 0];
+      last = Math.max(Number(row["rowid"]), last + skipped + 1);
+      skipped = 0;
       yield row;
     } catch {
       skipped++;

@@ -80,9 +80,9 @@ export class StoreUpkeep {
     this.files?.look();
     if (this.files?.gone) return;
     const { writer } = this.documents;
-    const isQuiet = writer.commits - this.#commitsSeen < QUIET_COMMITS;
+    const activity = writer.commits - this.#commitsSeen < QUIET_COMMITS ? "quiet" : "busy";
     this.space?.measure();
-    const urgency = this.space?.shortage ? "full" : isQuiet ? "quiet" : "busy";
+    const urgency = this.space?.shortage ? "full" : activity;
     try {
       // After a failure, make an empty commit, because only a commit shows that the disk works
       // again.

@@ -264,8 +264,9 @@ export class KvDocuments {
         removed = before.filter(({ id }) => !sets.some((set) => set.id === id));
         batch.sets.set(address, sets);
         for (const set of removed) listUnreferenced(batch, set);
-        for (const { id } of isWhole ? [] : created.sets) {
-          batch.set(unreferencedSetAddress(id), null);
+        // Sets that were begun in an earlier commit were listed as unreferenced until now.
+        if (!isWhole) {
+          for (const { id } of created.sets) batch.set(unreferencedSetAddress(id), null);
         }
         last.stage(batch, isWhole);
       },
@@ -277,7 +278,9 @@ export class KvDocuments {
         end();
       },
       dropped: () => {
-        if (created.isBegun) { for (const set of created.sets) this.#remove(set); }
+        if (created.isBegun) {
+          for (const set of created.sets) this.#remove(set);
+        }
         end();
       },
     });
@@ -306,7 +309,9 @@ export class KvDocuments {
     );
     const listing = unreferencedSetAddress(set.id);
     return this.writer.submit(listing, ...chunks, deletion(listing, 1))
-      .catch(() => void this.#left.push(set));
+      .catch(() => {
+        this.#left.push(set);
+      });
   }
 
   /** Reads the chunks of a frame, and returns its document; null if a chunk is missing. */

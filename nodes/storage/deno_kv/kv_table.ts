@@ -179,7 +179,8 @@ export class KvTable {
     const commit = this.#indeterminate;
     if (commit === null || await this.#look(commit) !== "open") return;
     const fence = this.reader.kv.atomic();
-    this.#mark(fence, commit.fenceId ??= newId(), this.records.extent);
+    commit.fenceId ??= newId();
+    this.#mark(fence, commit.fenceId, this.records.extent);
     const outcome = await outcomeOf(fence);
     if (typeof outcome === "string") this.#settled(commit, false, outcome);
     else if (outcome.code !== "io" || await this.#look(commit) === "open") throw outcome;
@@ -212,7 +213,8 @@ export class KvTable {
       },
     );
     for (const page of log.pages) this.#bytesWritten += page.bytes.length;
-    const commit = this.#indeterminate = { id: newId(), log };
+    const commit: Commit = { id: newId(), log };
+    this.#indeterminate = commit;
     this.#mark(atomic, commit.id, log.extent);
     const outcome = await outcomeOf(atomic);
     if (typeof outcome === "string") return this.#settled(commit, true, outcome);
@@ -248,10 +250,11 @@ export class KvTable {
     if (versionstamp === null || (id !== commit.id && id !== commit.fenceId)) {
       this.#indeterminate = null;
       commit.onSettled?.(false);
-      throw this.#broken = new StorageError(
+      this.#broken = new StorageError(
         "in-use",
         "Another process writes to this store. Stop that process, then restart this node",
       );
+      throw this.#broken;
     }
     this.#settled(commit, id === commit.id, versionstamp);
     return id === commit.id ? "happened" : "fenced";

@@ -354,16 +354,19 @@ export class KvWriter {
     // If the oldest write is larger than half a commit, skip the pass over the small sequences.
     // Otherwise they could keep it waiting forever.
     const [oldest] = this.#queue;
-    for (const sequence of oldest && countThatFit(oldest, room) > 0 ? this.#queue : []) {
+    const firstPass = oldest && countThatFit(oldest, room) > 0 ? this.#queue : [];
+    for (const sequence of firstPass) {
       const count = countThatFit(sequence, room);
       const isAll = sequence.done + count === sequence.writes.length;
       if (isAll && (held.size === 0 || !held.has(sequence.address))) take(sequence, count);
       else {
         held.add(sequence.address);
+        passed.push(sequence);
         // Stop after this many skipped sequences, so that a long queue does not slow each commit.
-        if (passed.push(sequence) === MUTATIONS_MAX) break;
+        if (passed.length === MUTATIONS_MAX) break;
       }
     }
+    // The second half goes to the oldest sequences that are left, even if they fit only in part.
     room.bytes += half.bytes;
     room.mutations += half.mutations;
     for (const sequence of taken.length === 0 ? this.#queue : passed) {

@@ -130,7 +130,9 @@ export class DiskSpace {
     if (isVital) return this.#reserve.release(RELEASED_BYTES);
     const kept = Math.min(VITAL_BYTES, this.#reserveMax >> 2);
     if (!this.#reserve.release(RELEASED_BYTES, kept)) return false;
-    while (!this.#checkpoint() && this.#reserve.release(4 * RELEASED_BYTES, kept));
+    while (!this.#checkpoint()) {
+      if (!this.#reserve.release(4 * RELEASED_BYTES, kept)) break;
+    }
     return true;
   }
 

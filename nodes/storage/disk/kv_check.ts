@@ -121,7 +121,8 @@ function pagesMatchRows(database: DatabaseSync): boolean {
     isUsed[Number(pageno) - 1] = 1;
     if (name === "kv" && pagetype === "leaf") count.rows += Number(ncell);
     if (name === "sqlite_autoindex_kv_1") count.keys += Number(ncell);
-    if (++count.pages % PAGES_AHEAD === 0 && !checkRows()) return false;
+    count.pages++;
+    if (count.pages % PAGES_AHEAD === 0 && !checkRows()) return false;
   }
   // `dbstat` ends without an error at a dangling pointer, so the number of pages is checked too.
   return count.pages === file?.["in_trees"] && checkRows() && count.keys === count.rows;

@@ -73,7 +73,9 @@ export function joinRecord(
   const siblings = record.siblings.map((version) => {
     const number: unknown = version.value;
     if (typeof number !== "number") return version;
-    return large[number] = { ...version, value: values[number] as string };
+    const withValue: Version = { ...version, value: values[number] as string };
+    large[number] = withValue;
+    return withValue;
   });
   return { record: { ...record, siblings }, large };
 }

@@ -73,7 +73,8 @@ export class PageCache {
     if (location === undefined) return;
     this.#locations.delete(page);
     const slab = this.#slabs.get(slabAt(location)) as Slab;
-    if (--slab.kept > 0) return;
+    slab.kept--;
+    if (slab.kept > 0) return;
     this.#slabs.delete(slabAt(location));
     this.#bytes -= slab.view.byteLength;
   }

@@ -114,8 +114,10 @@ export class PageReader {
    * page's number and size, or zeros if no page was added.
    */
   stageRepair(atomic: Deno.AtomicOperation, bytesMax: number): { number: number; bytes: number } {
-    const [[number, page] = [0, NO_HEADS]] = this.#repairs;
-    if (number === 0 || page.length > bytesMax) return { number: 0, bytes: 0 };
+    const [oldest] = this.#repairs;
+    if (oldest === undefined) return { number: 0, bytes: 0 };
+    const [number, page] = oldest;
+    if (page.length > bytesMax) return { number: 0, bytes: 0 };
     atomic.set(pageKey(number), page);
     return { number, bytes: page.length };
   }

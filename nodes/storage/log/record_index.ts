@@ -145,7 +145,9 @@ export class RecordIndex {
     const block = this.#blocks[index] as Uint32Array;
     const at = this.#reference * REFERENCE_WORDS;
     block.copyWithin(at, at + REFERENCE_WORDS);
-    if (--(this.#lengths[index] as number) > 0) {
+    const length = (this.#lengths[index] as number) - 1;
+    this.#lengths[index] = length;
+    if (length > 0) {
       this.#starts[index] = block[0] as number;
       this.#joinNext(index);
       this.#joinNext(index - 1);
@@ -166,7 +168,8 @@ export class RecordIndex {
         if (address < start) continue;
         if (address >= end) return found;
         if (found.length >= count && !haveSamePosition(address, last)) return found;
-        found.push(last = address);
+        found.push(address);
+        last = address;
       }
     }
     return found;
@@ -179,7 +182,8 @@ export class RecordIndex {
   #find(address: Address): number {
     setWanted(address);
     const first = wanted[0] as number;
-    const index = this.#block = this.#findBlock(first);
+    const index = this.#findBlock(first);
+    this.#block = index;
     const block = this.#blocks[index] as Uint32Array;
     const length = this.#lengths[index] as number;
     const start = this.#starts[index] as number;

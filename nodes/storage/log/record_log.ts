@@ -134,7 +134,8 @@ export class RecordLog {
   async open(extent: LogExtent | null): Promise<NotableFrames> {
     this.#extent = await extentOnDisk(this.reader.kv, extent);
     const notable = new Map<Address, Uint8Array>();
-    let next = this.#firstCurrent = this.#extent.first;
+    this.#firstCurrent = this.#extent.first;
+    let next = this.#extent.first;
     for await (const listed of this.#lists.open(this.#extent.end)) {
       const pages = listed.filter(({ number }) => number >= next);
       const [first] = pages;

@@ -5,7 +5,7 @@ import type {
 } from "../../../lib/dynamo/membership/membership_state.ts";
 import type { Position } from "../../../lib/dynamo/ring/position.ts";
 import type { LocalMark, RangeRegister, Token } from "../../../lib/dynamo/ring/ring_state.ts";
-import type { DiskCondition } from "../../../lib/dynamo/types/boot.ts";
+import { type DiskCondition, SETTLED } from "../../../lib/dynamo/types/boot.ts";
 import type { FixedConfig } from "../../../lib/dynamo/types/config.ts";
 import type { MemberStatus, NodeId } from "../../../lib/dynamo/types/ids.ts";
 import type { InitialClusterConfig } from "../../../lib/dynamo/types/initial_config.ts";
@@ -94,8 +94,9 @@ export function convertDocuments(
   const neverAsked = isFounder || known?.config.gossipIntervalMs === 0 ||
     known?.config.antiEntropyIntervalMs === 0;
   const hadOtherDisk = [...nodes.get(fixed.id) ?? []].some((each) => each !== dataId);
-  const isWhole = migrated.wasAlone || old.meta("proven") !== undefined ||
+  const isSettled = migrated.wasAlone || old.meta("proven") !== undefined ||
     (neverAsked && !hadOtherDisk);
+  const memberCondition: DiskCondition = isSettled ? SETTLED : "recovering";
   return {
     documents: {
       "initial-config": founding && withPresentSettings(founding),
@@ -103,7 +104,7 @@ export function convertDocuments(
       membership,
       seal,
     },
-    condition: !wasMember ? undefined : isWhole ? "whole" : "recovering",
+    condition: wasMember ? memberCondition : undefined,
   };
 }
 

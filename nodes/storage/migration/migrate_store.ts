@@ -154,7 +154,8 @@ async function copyRecords(
 
 /** Throws unless the new store has exactly the records of the old store. Returns their number. */
 async function compareRecords(old: Format1Reader, store: RecordStore): Promise<number> {
-  let [records, hints] = [0, 0];
+  let records = 0;
+  let hints = 0;
   await forEachRecord(old, async ([address, record]) => {
     records++;
     if (record instanceof UnreadableFrame) return;

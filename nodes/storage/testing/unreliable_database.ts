@@ -49,8 +49,11 @@ export class UnreliableDatabase {
       return Object.assign(operation, { commit: () => this.#commit(commit) });
     };
     return new Proxy(kv, {
-      get: (_, name) =>
-        name === "get" ? get : name === "atomic" ? atomic : Reflect.get(kv, name)?.bind(kv),
+      get: (_, name) => {
+        if (name === "get") return get;
+        if (name === "atomic") return atomic;
+        return Reflect.get(kv, name)?.bind(kv);
+      },
     });
   };
 
