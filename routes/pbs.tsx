@@ -38,7 +38,8 @@ async function view(
 ): Promise<PageResponse<PbsPageProps>> {
   const state = stateAt(url);
   const { scriptOf } = await server.assets;
-  const [trials, services] = [scriptOf("wars_worker"), scriptOf("pbs_worker")];
+  const trials = scriptOf("wars_worker");
+  const services = scriptOf("pbs_worker");
   const props: PbsPageProps = {
     state,
     samplesError,

@@ -16,7 +16,8 @@ const TICK_MS = 10;
 /** Returns code for the batch's module that saves the process's CPU time to `file` when it ends. */
 export function codeToSaveCpuTime(file: string): string {
   if (Deno.build.os !== "linux") return "";
-  const [from, to] = [OWN_STAT, file].map((path) => JSON.stringify(path));
+  const from = JSON.stringify(OWN_STAT);
+  const to = JSON.stringify(file);
   return `addEventListener("unload", () => Deno.writeFileSync(${to}, Deno.readFileSync(${from})));\n`;
 }
 

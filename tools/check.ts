@@ -11,7 +11,8 @@ import { readJson, usersLock } from "./users_lock.ts";
  * the versions that users get.
  */
 function lockErrors(): string[] {
-  const [users, tests] = [usersLock(), readJson("tools/deno.lock")];
+  const users = usersLock();
+  const tests = readJson("tools/deno.lock");
   const misplaced = Object.keys(readJson("deno.lock").npm).filter((name) => !(name in users.npm))
     .map((name) =>
       `deno.lock has ${name}, which users do not need: run deno run -A tools/users_lock.ts`

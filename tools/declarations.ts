@@ -128,11 +128,9 @@ function declaredBy(statement: ts.Statement): string[] {
 
 /** Returns the names between the braces of an import or an export. */
 function listedBy(statement: ts.Statement): string[] {
-  const list = ts.isImportDeclaration(statement)
-    ? statement.importClause?.namedBindings
-    : ts.isExportDeclaration(statement)
-    ? statement.exportClause
-    : undefined;
+  let list: ts.NamedImportBindings | ts.NamedExportBindings | undefined;
+  if (ts.isImportDeclaration(statement)) list = statement.importClause?.namedBindings;
+  else if (ts.isExportDeclaration(statement)) list = statement.exportClause;
   if (list === undefined || !("elements" in list)) return [];
   return list.elements.map(({ name }) => name.text);
 }
@@ -159,6 +157,9 @@ function mentionedBy(node: ts.Node, names: string[] = []): string[] {
   if (ts.isTypeReferenceNode(node)) names.push(node.typeName.getText());
   if (ts.isTypeQueryNode(node)) names.push(node.exprName.getText());
   if (ts.isExpressionWithTypeArguments(node)) names.push(node.expression.getText());
-  ts.forEachChild(node, (child) => void mentionedBy(child, names));
+  // The callback must return nothing, because `forEachChild` stops at the first truthy result.
+  ts.forEachChild(node, (child) => {
+    mentionedBy(child, names);
+  });
   return names;
 }

@@ -170,7 +170,10 @@ async function founded(): Promise<Written> {
   await writeKinds(url, "early", written);
   await start(3, "--join", url, "--weight", "2");
   let most = 0;
-  await untilMoves(3, (left) => left < (most = Math.max(most, left)) * 0.7);
+  await untilMoves(3, (left) => {
+    most = Math.max(most, left);
+    return left < most * 0.7;
+  });
   await Promise.all([...running].map((child) => end(child, "SIGKILL")));
   return written;
 }

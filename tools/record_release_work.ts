@@ -144,7 +144,8 @@ export async function recordWork(checkout: Checkout, target: string): Promise<vo
 /** Returns the student's work together with the marks that the release gives it, as JSON. */
 async function gradedWork(checkout: Checkout): Promise<string> {
   const work = JSON.parse(await evaluate(checkout, WORK_PROGRAM));
-  const [handedIn, marks] = [join(checkout.scratch, "class"), join(checkout.scratch, "marks.csv")];
+  const handedIn = join(checkout.scratch, "class");
+  const marks = join(checkout.scratch, "marks.csv");
   await Deno.mkdir(join(handedIn, work.name), { recursive: true });
   for (const [name, text] of Object.entries<string>(work.files)) {
     await Deno.writeTextFile(join(handedIn, work.name, name), text);

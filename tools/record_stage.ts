@@ -13,7 +13,8 @@ const VIEWPORT = { width: 1280, height: 720 };
  * Each frame is shown for `FRAME_MS`, and covers `PAGE_MS` of the page's time, so the animation
  * plays at 1.5 times the real speed.
  */
-const [FRAME_MS, PAGE_MS] = [100, 150];
+const FRAME_MS = 100;
+const PAGE_MS = 150;
 /**
  * The buttons to click, in order, each with the number of frames to record afterwards: enough for
  * its animation to end.

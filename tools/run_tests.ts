@@ -108,7 +108,8 @@ async function runLane(queue: Batch[], isComputing: boolean): Promise<Result[]> 
   using ports = isComputing ? null : await claimPortShare(() => queue.length > 0 && !isStopped);
   const TMPDIR = await Deno.makeTempDir({ prefix: "t-" });
   const env = { TMPDIR, ...ports?.env };
-  const [module, cpuFile] = [join(TMPDIR, "batch.js"), join(TMPDIR, "batch.stat")];
+  const module = join(TMPDIR, "batch.js");
+  const cpuFile = join(TMPDIR, "batch.stat");
   for (let batch = queue.shift(); batch !== undefined && !isStopped; batch = queue.shift()) {
     const pipes = { stdin: "null", stdout: "piped", stderr: "piped" } as const;
     const heap = isComputing ? [LARGE_YOUNG_GENERATION] : [];
@@ -139,7 +140,8 @@ async function runLanes(suite: string, files: readonly string[]): Promise<number
   print(`\n${slowestLines(results, performance.now() - startMs).join("\n")}`);
   for (const { batch, output } of results.filter(({ failed }) => failed > 0)) {
     const lines = stripVTControlCharacters(output).split("\n");
-    const [errors, names] = [lines.indexOf(" ERRORS "), lines.indexOf(" FAILURES ")];
+    const errors = lines.indexOf(" ERRORS ");
+    const names = lines.indexOf(" FAILURES ");
     const reasons = errors < 0
       ? ["These files ended badly, or ran no test:", ...batch]
       : lines.slice(errors + 1, names).slice(0, REASON_LINES);

@@ -4,9 +4,9 @@ import { MANUAL_PAGES, manualPage } from "../../server/pages/manual.ts";
 
 export const handler = define.handlers({
   GET({ params, state }) {
-    const [name, title] = Object.entries(MANUAL_PAGES).find(([each]) => each === params["page"]) ??
-      [];
-    if (name === undefined || title === undefined) throw new HttpError(404);
+    const found = Object.entries(MANUAL_PAGES).find(([each]) => each === params["page"]);
+    if (found === undefined) throw new HttpError(404);
+    const [name, title] = found;
     state.document = { title, island: null };
     return page(manualPage(name));
   },

@@ -71,7 +71,10 @@ export class AttachedCluster implements WatchedCluster {
    * has changed, fetches its membership and merges it.
    */
   async learn({ id, url }: NodeAddress, status: NodeStatus | null): Promise<void> {
-    if (status === null) return void this.#silent.add(id);
+    if (status === null) {
+      this.#silent.add(id);
+      return;
+    }
     this.#silent.delete(id);
     const listed = JSON.stringify(status.members);
     if (listed === this.#listed.get(id)) return;

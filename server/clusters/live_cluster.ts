@@ -260,8 +260,8 @@ export class LiveCluster {
 
   #startPolling(): void {
     if (this.cluster === null || this.#poll !== null) return;
-    this.#poll = setInterval(() => void this.#tick(), POLL_MS);
-    void this.#tick();
+    this.#poll = setInterval(() => this.#tick(), POLL_MS);
+    this.#tick();
   }
 
   /** Asks the nodes for their status and for the figures of the last second. */
@@ -290,7 +290,7 @@ export class LiveCluster {
     // Skip a node that is not shown yet: it has just joined, which is marked as a change of the
     // ring.
     if (this.#marks.has(change.node.id)) this.#recorder?.markNode(change);
-    void this.#faults?.onNodes().then(() => this.#sendFaults());
+    this.#faults?.onNodes().then(() => this.#sendFaults());
     this.#followNodes();
     this.#send({ event: "nodes", data: this.#nodes() });
   }
@@ -310,7 +310,7 @@ export class LiveCluster {
       const abort = new AbortController();
       const stream = { pid: node.pid, abort };
       this.#streams.set(node.id, stream);
-      void followEvents(
+      followEvents(
         `${node.url}/events`,
         abort.signal,
         (event, data) => this.#onNodeEvent(event, data),

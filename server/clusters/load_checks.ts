@@ -55,7 +55,8 @@ function workloadOf({ operation, workload }: LoadBody): string {
 }
 
 function operationOf(workload: string): "get" | "put" | undefined {
-  return workload === "gets" ? "get" : workload === "puts" ? "put" : undefined;
+  if (workload === "gets") return "get";
+  return workload === "puts" ? "put" : undefined;
 }
 
 function requireFits(

@@ -12,7 +12,8 @@ export function clientSender(live: LiveCluster, plan: LoadPlan): SendOperation {
   const nodes = live.summary().nodes;
   const running = nodes.filter((node) => node.state === "running");
   const named = nodes.filter((node) => node.id === plan.to);
-  const chosen = named.length > 0 ? named : running.length > 0 ? running : nodes;
+  const byDefault = running.length > 0 ? running : nodes;
+  const chosen = named.length > 0 ? named : byDefault;
   return storeSender({
     nodes: chosen.map((node) => node.url),
     routing: plan.to === "partition-aware" ? "partition-aware" : "any",

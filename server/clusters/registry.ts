@@ -155,7 +155,8 @@ export class ClusterRegistry {
   }
 
   #freeName(): string {
-    do this.#lastNumber++; while (this.#clusters.has(`cluster-${this.#lastNumber}`));
+    this.#lastNumber++;
+    while (this.#clusters.has(`cluster-${this.#lastNumber}`)) this.#lastNumber++;
     return `cluster-${this.#lastNumber}`;
   }
 

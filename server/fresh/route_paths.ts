@@ -30,12 +30,14 @@ export function specialNameOf(file: string): string | null {
  * place.
  */
 export function byPath(a: string, b: string): number {
-  const [left, right] = [segmentsOf(a), segmentsOf(b)];
+  const left = segmentsOf(a);
+  const right = segmentsOf(b);
   for (const [i, segment] of left.entries()) {
     const other = right[i];
     if (other === undefined) return 1;
     if (segment === other) continue;
-    const [isParameter, otherIsParameter] = [segment.startsWith("["), other.startsWith("[")];
+    const isParameter = segment.startsWith("[");
+    const otherIsParameter = other.startsWith("[");
     if (isParameter !== otherIsParameter) return isParameter ? 1 : -1;
     return segment < other ? -1 : 1;
   }

@@ -60,7 +60,8 @@ export async function workbenchView(
 ): Promise<PageResponse<WorkbenchProps>> {
   const laboratory = await state.laboratory();
   const { scriptOf } = await state.assets;
-  const [services, points] = [scriptOf("workbench_worker"), scriptOf("points_worker")];
+  const services = scriptOf("workbench_worker");
+  const points = scriptOf("points_worker");
   const runs = laboratory.ownRuns();
   return islandPage(state, "workbench", "Workbench", {
     text,

@@ -8,7 +8,8 @@ import type { State } from "../define.ts";
  */
 export async function pageRunScripts({ isStatic, assets }: State): Promise<RunScripts | null> {
   const { scriptOf } = await assets;
-  const [runs, points] = [scriptOf("run_worker"), scriptOf("points_worker")];
+  const runs = scriptOf("run_worker");
+  const points = scriptOf("points_worker");
   if (!isStatic || runs === null || points === null) return null;
   return { runs, points, version: VERSION };
 }

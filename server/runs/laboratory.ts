@@ -142,7 +142,8 @@ export class Laboratory {
 
   /** Compares two runs. Throws {@link ProblemError} unless they are of the same experiment. */
   async comparison(a: string, b: string): Promise<ComparisonView> {
-    const [first, second] = [await this.runs.evidence(a), await this.runs.evidence(b)];
+    const first = await this.runs.evidence(a);
+    const second = await this.runs.evidence(b);
     if (first.result.experiment !== second.result.experiment) {
       throw new ProblemError(
         "conflict",

@@ -75,7 +75,7 @@ async function follow(
     ) {
       for (const line of lines.take(text)) {
         const message = JSON.parse(line) as Message;
-        if ("ended" in message) ({ failure } = message.ended);
+        if ("ended" in message) failure = message.ended.failure;
         else onMessage(message);
       }
     }

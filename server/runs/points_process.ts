@@ -32,7 +32,7 @@ async function readOrder(closed: () => void): Promise<Order> {
     if (done) throw new Error("the input must be an order: it ended");
     text += value;
   }
-  void reader.read().then(closed, closed);
+  reader.read().then(closed, closed);
   return JSON.parse(text);
 }
 

@@ -305,10 +305,11 @@ export class Runs {
     const { store } = this.options;
     const { points, prepared, elapsedMs } = active;
     const isComplete = points.length === prepared.pointCount;
+    const stateWithoutFailure = isComplete ? "done" : "stopped";
     const result = resultFrom(record, prepared, points);
     let ended: RunRecord = {
       ...record,
-      state: failure !== null ? "failed" : isComplete ? "done" : "stopped",
+      state: failure === null ? stateWithoutFailure : "failed",
       failure,
       points: { done: points.length, total: prepared.pointCount },
       checks: result?.checks ?? [],

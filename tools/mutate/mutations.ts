@@ -243,8 +243,8 @@ function turned(node: SyntaxNode, text: string): Replacement[] {
 }
 
 /**
- * True if the number at `start` is the positive 1 of `a < b ? -1 : 1` or of `a < b ? -1 : a > b ? 1 :
- * 0`.
+ * True if the number at `start` is the positive 1 in a comparator: `a < b ? -1 : 1`, or
+ * `a < b ? -1 : a > b ? 1 : 0`.
  */
 function isSign(text: string, start: number): boolean {
   return /\? -1 : ([^?:]+ \? )?$/.test(text.slice(Math.max(0, start - 200), start));
