@@ -9,14 +9,15 @@
  */
 import { type Position, positionOf } from "../../dynamo/ring/position.ts";
 import type { Evidence, Finding } from "../checkers/checker.ts";
-import { LINES, type Overrun } from "./lines.ts";
-import { asGetOf, isWrite } from "../workload/history.ts";
+import { LINES } from "./lines.ts";
+import type { Overrun } from "./overrun.ts";
+import { asGetOf, isWrite, type Operation } from "../workload/history.ts";
 
 /** The name of a line of the budget, which says why a finding was excused. */
 export type Cause = keyof typeof LINES;
 
 /** A time later than every event of a run, but still inside a period that never ends. */
-const END = Number.MAX_VALUE;
+const END_OF_RUN = Number.MAX_VALUE;
 
 export interface BudgetCounts {
   /**
@@ -32,11 +33,15 @@ export interface BudgetCounts {
   readonly excusedWrites: number;
 }
 
-type Caused = Overrun & { readonly cause: Cause };
+/** An overrun, with the line of the budget that found it. */
+type NamedOverrun = Overrun & { readonly cause: Cause };
+
+/** A period in which a rule may have broken, with the nodes that took part. */
+type Involvement = Pick<Operation, "startedAt" | "endedAt" | "acks" | "blind">;
 
 export class Budget {
   /** Caches the overruns at each position of the ring. */
-  private readonly overruns = new Map<Position, Caused[]>();
+  private readonly overruns = new Map<Position, NamedOverrun[]>();
 
   constructor(private readonly evidence: Evidence) {}
 
@@ -44,31 +49,28 @@ export class Budget {
    * Returns the overruns that excuse this finding of the checker. If there are none, the faults
    * were within the budget, and the finding is a violation.
    */
-  excusesOf(checker: string, finding: Omit<Finding, "message">): Caused[] {
+  excusesOf(checker: string, finding: Omit<Finding, "message">): NamedOverrun[] {
     const { history, record } = this.evidence;
-    const { key, rule = checker, about = finding.operations ?? [], at = END, since = at } = finding;
-    const operations = about.map((id) => history.get(id))
+    const { key, rule = checker } = finding;
+    const ids = finding.about ?? finding.operations ?? [];
+    const operations = ids.map((id) => history.get(id))
       .map((each) => each.kind === "list" ? asGetOf(each, key ?? "") : each);
-    // A finding about a get is judged at the times of its operations, since no later fault can
-    // explain what the get returned. Other findings are also judged in their own period.
-    const moments = operations.some(({ kind }) => kind === "get")
-      ? operations
-      : [...operations, { startedAt: since, endedAt: at, acks: finding.nodes ?? [], blind: false }];
-    const readers = operations.filter(({ kind, blind }) => kind === "get" || blind);
-    const r = readers.length === 0 ? 0 : Math.min(...readers.map(({ options }) => options.r));
-    const applies = ({ suspends, only, node, from, to = Infinity }: Overrun): boolean =>
-      suspends.includes(rule) && (only === undefined || operations.some((each) => only(each, r))) &&
-      // The history does not say which nodes a delete without a context has read, so any may count.
-      moments.some(({ startedAt, endedAt, acks, blind }) =>
-        from <= endedAt && startedAt < to && (node === undefined || blind || acks.includes(node))
-      );
+    const involvements = involvementsOf(finding, operations);
+    const r = smallestReadQuorum(operations);
+    const isExcuse = (overrun: Overrun): boolean => {
+      const { suspends, appliesTo } = overrun;
+      if (!suspends.includes(rule)) return false;
+      if (appliesTo !== undefined && !operations.some((each) => appliesTo(each, r))) return false;
+      return involvements.some((each) => fallsInto(overrun, each));
+    };
+
     const position = key === undefined ? finding.position : positionOf(key);
-    // A finding about the whole cluster may come from any range that has moved.
-    const points = position === undefined ? record.registers.starts : [position];
-    const excuses = points.flatMap((each) => this.overrunsAt(each, key)).filter(applies);
+    // A finding without a key or position is about the entire cluster, so any range that has moved may excuse it.
+    const positions = position === undefined ? record.registers.starts : [position];
+    const excuses = positions.flatMap((each) => this.overrunsAt(each, key)).filter(isExcuse);
     if (excuses.length > 0 || finding.otherwise === undefined) return excuses;
-    const { otherwise, ...same } = finding;
-    return this.excusesOf(checker, { ...same, ...otherwise });
+    const { otherwise, ...rest } = finding;
+    return this.excusesOf(checker, { ...rest, ...otherwise });
   }
 
   /**
@@ -77,33 +79,49 @@ export class Budget {
    * some write. `excusedIds` lists the operations that did break a rule, and were excused.
    */
   counts(excusedIds: readonly number[]): BudgetCounts {
-    const { history, news, nodes, record } = this.evidence;
+    const { history, news, record } = this.evidence;
     const excused = new Set(excusedIds.map((id) => history.get(id)));
-    const done = history.operations.filter(({ kind, outcome, healing }) =>
+    const successful = history.operations.filter(({ kind, outcome, healing }) =>
       kind !== "list" && outcome === "ok" && !healing
     );
-    const isHarmed = record.copiesDestroyed + news.all("swap").length + news.removals.length > 0;
-    /** The first write that each overrun has hit. Reads are tested against that write alone. */
-    const firsts = new Map<Overrun, number>();
-    const { length: beyond } = (isHarmed ? done : []).filter((operation) => {
-      const { id, kind, key, startedAt: since } = operation;
-      const hit = this.overrunsAt(positionOf(key), key).flatMap((each) => firsts.get(each) ?? []);
-      const about = kind === "get" ? [id, ...hit] : [id];
-      const own = this.excusesOf("quorum-reads", { key, about, since });
-      // Any node may answer a later read.
-      const later = this.excusesOf("quorum-reads", { key, about, since, nodes })
-        .filter(({ only }) => only);
-      for (const each of kind === "get" ? [] : [...own, ...later]) {
-        firsts.set(each, firsts.get(each) ?? id);
-      }
-      return own.length + later.length > 0 || excused.has(operation);
-    });
+    // Only destroyed copies, swapped disks and removals can overrun the budget.
+    const mayOverrun = record.copiesDestroyed > 0 || news.all("swap").length > 0 ||
+      news.removals.length > 0;
+    const beyond = mayOverrun ? this.countBeyond(successful, excused) : 0;
     const excusedReads = [...excused].filter((each) => !isWrite(each)).length;
     const excusedWrites = excused.size - excusedReads;
-    return { within: done.length - beyond, beyond, excusedReads, excusedWrites };
+    return { within: successful.length - beyond, beyond, excusedReads, excusedWrites };
   }
 
-  private overrunsAt(position: Position, key = ""): Caused[] {
+  /** Counts the operations that were excused, or for which a stale read would have been. */
+  private countBeyond(operations: readonly Operation[], excused: ReadonlySet<Operation>): number {
+    const { nodes } = this.evidence;
+    /** The first write that each overrun applies to. Reads are tested against that write alone. */
+    const firstWrites = new Map<Overrun, number>();
+    let beyond = 0;
+    for (const operation of operations) {
+      const { id, kind, key, startedAt } = operation;
+      const atRisk = this.overrunsAt(positionOf(key), key).flatMap((each) =>
+        firstWrites.get(each) ?? []
+      );
+      const staleRead = { key, about: kind === "get" ? [id, ...atRisk] : [id], since: startedAt };
+      const atOwnNodes = this.excusesOf("quorum-reads", staleRead);
+      // Any node may answer a later read of a write. So an overrun at another node counts too, if it
+      // singles out the operations that it applies to.
+      const atAnyNode = this.excusesOf("quorum-reads", { ...staleRead, nodes })
+        .filter(({ appliesTo }) => appliesTo !== undefined);
+      const excuses = [...atOwnNodes, ...atAnyNode];
+      if (excuses.length > 0 || excused.has(operation)) beyond++;
+      if (kind === "get") continue;
+      for (const overrun of excuses) {
+        if (!firstWrites.has(overrun)) firstWrites.set(overrun, id);
+      }
+    }
+    return beyond;
+  }
+
+  /** Returns the overruns of all lines at a position of the ring. `key` is the key there, if any. */
+  private overrunsAt(position: Position, key = ""): NamedOverrun[] {
     const known = this.overruns.get(position);
     if (known !== undefined) return known;
     const { puts = [], deletes = [] } = this.evidence.writes.get(key) ?? {};
@@ -115,4 +133,32 @@ export class Budget {
     this.overruns.set(position, overruns);
     return overruns;
   }
+}
+
+/**
+ * Returns the periods in which a finding's rule may have broken. A finding about a get is judged only at
+ * the times of its operations, because no later fault can explain what the get returned. Any other
+ * finding is also judged in its own period.
+ */
+function involvementsOf(
+  finding: Omit<Finding, "message">,
+  operations: readonly Operation[],
+): readonly Involvement[] {
+  if (operations.some(({ kind }) => kind === "get")) return operations;
+  const { at = END_OF_RUN, since = at, nodes = [] } = finding;
+  return [...operations, { startedAt: since, endedAt: at, acks: nodes, blind: false }];
+}
+
+/** True if the involvement overlaps the overrun in time, and includes the overrun's node if it has one. */
+function fallsInto({ from, to = Infinity, node }: Overrun, involvement: Involvement): boolean {
+  const { startedAt, endedAt, acks, blind } = involvement;
+  const overlaps = from <= endedAt && startedAt < to;
+  // The history does not say which nodes a delete without a context has read, so it may involve any node.
+  return overlaps && (node === undefined || blind || acks.includes(node));
+}
+
+/** Returns the smallest R among the gets and the deletes without a context, or 0 if there are none. */
+function smallestReadQuorum(operations: readonly Operation[]): number {
+  const reads = operations.filter(({ kind, blind }) => kind === "get" || blind);
+  return reads.length === 0 ? 0 : Math.min(...reads.map(({ options }) => options.r));
 }

@@ -24,35 +24,31 @@ import { parseDistribution } from "../../random/latency.ts";
 import type { Entry } from "../record/fault_log.ts";
 import type { Scenario } from "../scenario/scenario.ts";
 import { OPERATION_US_MAX } from "../world/disk_operations.ts";
+import {
+  type AboutDisk,
+  Fact,
+  FactReplay,
+  isDuring,
+  isSentDuring,
+  type NodePeriod,
+  type Period,
+  type Source,
+} from "./fact.ts";
 
-/**
- * The number of gossip rounds after which a node must know what its peers know. One round is not
- * enough: the first call only finds a difference, further calls carry the news, and any of them may
- * be lost.
- */
-const ROUNDS = 4;
-
-interface Period {
-  readonly from: number;
-  /** The end of the period, exclusive; infinite if the period has not ended. */
-  to: number;
-}
-
-/** True if the time `at` lies in the period. */
-export function covers({ from, to }: Period, at: number): boolean {
-  return from <= at && at < to;
-}
-
-/**
- * The first moment, from `since` on, at which the node must know the fact; infinite if there is
- * none.
- */
-export type Fact = (node: NodeId, since: number) => number;
-
-type NodePeriod = Period & { readonly node: NodeId };
 type Kind = Entry["kind"];
-type Source = Pick<Entry, "node" | "at">;
 
+interface Absence extends NodePeriod {
+  readonly peer: NodeId;
+  readonly hasLeft: boolean;
+}
+
+/**
+ * The condition on which a node begins to serve after a start. `wait` is the end of its wait for the
+ * answers to its boot checks, and `answer` is the first such answer.
+ */
+type ServesAfter = "wait" | "wait-and-answer" | "wait-or-answer";
+
+/** Answers the checkers' questions about starts, swaps and removals, and about who must know of them. */
 export class News {
   /** The swaps that gave a node an older copy of its disk. */
   readonly restores: readonly Entry[];
@@ -62,25 +58,33 @@ export class News {
    * The periods in which a node was out of the cluster: from the fault that made it leave or
    * removed it, until `peer` admitted it again. `hasLeft` is true for a leave.
    */
-  readonly absences: readonly (NodePeriod & { peer: NodeId; hasLeft: boolean })[];
+  readonly absences: readonly Absence[];
   /**
    * The periods in which a rolled-back node need not have noticed the rollback, each with its swap.
    */
   readonly hidden: readonly (Period & Entry)[];
-  private readonly ailments: readonly NodePeriod[];
+  private readonly saveOutages: readonly NodePeriod[];
+  /** Caches facts about the membership by their sources, and facts about disks by their rollback. */
   private readonly facts = new Map<Entry | string, Fact>();
   private readonly byKind: Map<Kind, Entry[]>;
 
   constructor(private readonly log: readonly Entry[], private readonly scenario: Scenario) {
-    this.ailments = ailmentsOf(scenario);
+    this.saveOutages = saveOutagesOf(scenario);
     this.byKind = Map.groupBy(log, ({ kind }) => kind);
     this.restores = this.all("swap").filter(({ diskAt }) => diskAt !== undefined);
     this.removals = this.all("removal")
       .map((each) => ({ ...each, from: each.at, to: this.next("join", each.node, each.at) }));
     this.absences = scenario.faults.filter(isMembershipFault).flatMap(({ kind, node, atMs }) => {
       if (kind === "join" || kind === "return") return [];
-      const { at: to = Infinity, peer = node } = this.all("join", node, usOf(atMs))[0] ?? {};
-      return [{ node, peer, from: usOf(atMs), to, hasLeft: kind === "leave" }];
+      const from = usOf(atMs);
+      const rejoin = this.all("join", node, from)[0];
+      return [{
+        node,
+        peer: rejoin?.peer ?? node,
+        from,
+        to: rejoin?.at ?? Infinity,
+        hasLeft: kind === "leave",
+      }];
     });
     this.hidden = this.restores
       .flatMap((swap) => this.unnoticed(swap).map((period) => ({ ...swap, ...period })));
@@ -89,7 +93,7 @@ export class News {
   /** Returns the log entries of this kind from `since` on, for one node or for all nodes. */
   all(kind: Kind, node?: NodeId, since = 0): Entry[] {
     const entries = this.byKind.get(kind) ?? [];
-    return entries.filter((each) => each.at >= since && each.node === (node ?? each.node));
+    return entries.filter((each) => each.at >= since && (node === undefined || each.node === node));
   }
 
   /**
@@ -117,12 +121,13 @@ export class News {
    */
   of(sources: readonly Source[]): Fact {
     const name = sources.map(({ node, at }) => `${node} ${at}`).join();
-    // A notice may carry only the latest change. So it need not bring the fact to a node whose disk
-    // was swapped after the fact arose.
-    const isPartial = ({ kind, node, at }: Entry): boolean =>
-      kind === "notice" && sources.every((each) => this.next("swap", node, each.at) <= at);
-    if (!this.facts.has(name)) this.facts.set(name, this.spread(sources, isPartial));
-    return this.facts.get(name) as Fact;
+    // A membership notice may carry only the latest change. So it need not bring the fact to a node
+    // whose disk was swapped after the fact arose.
+    const mayLackFact = ({ kind, node, at }: Entry): boolean =>
+      kind === "notice" && sources.every((source) => this.next("swap", node, source.at) <= at);
+    const fact = this.facts.get(name) ?? this.spread(sources, mayLackFact);
+    this.facts.set(name, fact);
+    return fact;
   }
 
   /**
@@ -133,59 +138,18 @@ export class News {
   ofEra(sources: readonly Source[], skipped: readonly Kind[] = ["notice"]): Fact {
     return this.spread(
       sources,
-      (entry) => skipped.includes(entry.kind) || hits(this.absences, entry),
+      (entry) => skipped.includes(entry.kind) || isSentDuring(this.absences, entry),
     );
   }
 
-  /**
-   * Replays the log, and notes the periods in which each node knows a fact from these sources.
-   * `skips` selects the messages that do not carry the fact.
-   *
-   * `disk` is given if the fact is about the disk of `disk.node`. Peers keep such a fact in memory
-   * at first, and forget it in a restart unless they have run for `savedMs` since they heard it.
-   */
+  /** Spreads a fact from its sources through the log. `skips` selects the messages that do not carry it. */
   private spread(
     sources: readonly Source[],
     skips: (entry: Entry) => boolean,
-    disk?: { node: NodeId; savedMs: number },
+    aboutDisk?: AboutDisk,
   ): Fact {
-    const known = new Map<NodeId, Period[]>();
-    /** The times of each node's rounds with nodes that knew, since its start. */
-    const rounds = new Map<NodeId, number[]>();
-    const fact: Fact = (node, since) =>
-      Math.max(since, known.get(node)?.find(({ to }) => to > since)?.from ?? Infinity);
-    const knows = (node: NodeId, at: number): boolean => fact(node, at) === at;
-    const learn = (node: NodeId, from: number): void => {
-      if (!knows(node, from)) known.set(node, [...known.get(node) ?? [], { from, to: Infinity }]);
-    };
-    const hear = (node: NodeId, peer: NodeId, at: number): void => {
-      if (disk === undefined && knows(node, at)) return;
-      if (knows(peer, at) && (rounds.get(node)?.push(at) ?? 0) >= ROUNDS) learn(node, at);
-    };
-    const entries = this.log.filter((each) => !skips(each) && (disk || !hits(this.ailments, each)));
-    const origins = sources.map(({ node, at }) => ({ kind: "source", node, at } as const));
-    for (const entry of [...origins, ...entries].sort((a, b) => a.at - b.at)) {
-      const { kind, node, at, peer = node, diskAt = 0 } = entry as Entry;
-      const last = known.get(node)?.at(-1) ?? { from: at, to: at };
-      if (entry.kind === "source") learn(node, at);
-      else if (kind === "round") {
-        hear(node, peer, at);
-        hear(peer, node, at);
-      } else if (kind === "answer" || kind === "notice") {
-        if (knows(peer, at)) learn(node, at);
-      } else if (kind === "swap") {
-        last.to = Math.min(last.to, at);
-        // A backup brings back what the node knew when the backup was made.
-        if (disk === undefined && knows(node, diskAt - 1)) learn(node, at);
-      } else if (kind === "start") {
-        const ranUntil = rounds.get(node)?.findLast((time) => !this.isAiling(node, time)) ?? 0;
-        const isSaved = ranUntil - last.from >= usOf(disk?.savedMs ?? 0);
-        const isVolatile = disk ? node !== disk.node : this.isAiling(node, last.from);
-        if (isVolatile && !isSaved) last.to = Math.min(last.to, at);
-        rounds.set(node, []);
-      }
-    }
-    return fact;
+    const entries = this.log.filter((entry) => !skips(entry));
+    return new FactReplay(this.saveOutages, aboutDisk).run(sources, entries);
   }
 
   /**
@@ -195,79 +159,121 @@ export class News {
    * After each start the node has to wait for its peers, and nothing is excused during that wait.
    * `servesAfter` says what ends the wait.
    */
-  unaware(
-    swap: Entry,
-    fact: Fact,
-    ready = (waited: number, _answered: number) => waited,
-  ): Period[] {
+  unaware(swap: Entry, fact: Fact, servesAfter: ServesAfter = "wait"): Period[] {
+    const { node } = swap;
+    const nextSwapAt = this.next("swap", node, swap.at + 1);
+    const periods = this.lives(node, swap.at).map((life) => {
+      const from = this.servesFrom(swap, life.from, servesAfter);
+      return { from, to: Math.min(fact.knownFrom(node, from), life.to, nextSwapAt) };
+    });
+    return periods.filter(({ from, to }) => from < to);
+  }
+
+  /**
+   * Returns the time from which the node of `swap` may serve after its start at `startedAt`. Returns
+   * infinity if the node has failed to ask a peer that it must know.
+   */
+  private servesFrom(swap: Entry, startedAt: number, servesAfter: ServesAfter): number {
     const { node } = swap;
     const { config, nodes } = this.scenario;
-    return this.lives(node, swap.at).map(({ from: at, to }) => {
-      const waited = Math.min(at + usOf(config.patienceMs), this.next("quiet", node, at));
-      const gone = this.absences.filter(({ from }) => from <= waited).map((each) => each.node);
-      const founders = nodes.map(({ id }) => id).filter((id) => !gone.includes(id));
-      const asked = this.all("ask", node, at).filter((each) => each.at <= waited);
-      // A founder knows the other founders even on an empty disk. If it has not asked them all, its
-      // ignorance is its own fault, and is not excused.
-      const isIdle = founders.includes(node) &&
-        founders.some((id) => id !== node && !asked.some(({ peer }) => peer === id));
-      // A backup in which the node is the only member has nobody to wait for (hole 9).
-      const isSole = swap.diskAt !== undefined && asked.length === 0 && founders.join() === node;
-      const from = isIdle ? Infinity : ready(isSole ? at : waited, this.next("answer", node, at));
-      return { from, to: Math.min(fact(node, from), to, this.next("swap", node, swap.at + 1)) };
-    }).filter(({ from, to }) => from < to);
+    const waitEndsAt = Math.min(
+      startedAt + usOf(config.patienceMs),
+      this.next("quiet", node, startedAt),
+    );
+    const gone = this.absences.filter(({ from }) => from <= waitEndsAt).map((each) => each.node);
+    const founders = nodes.map(({ id }) => id).filter((id) => !gone.includes(id));
+    const asked = this.all("ask", node, startedAt).filter(({ at }) => at <= waitEndsAt).map((
+      { peer },
+    ) => peer);
+    // A founder knows the other founders even on an empty disk. If it has not asked them all, its
+    // ignorance is its own fault, and is not excused.
+    const unasked = founders.filter((id) => id !== node && !asked.includes(id));
+    if (founders.includes(node) && unasked.length > 0) return Infinity;
+    // A node does not wait at all if it is the only member in its backup (hole 9).
+    const isOnlyMember = swap.diskAt !== undefined && asked.length === 0 &&
+      founders.length === 1 && founders[0] === node;
+    const waitedAt = isOnlyMember ? startedAt : waitEndsAt;
+    const answeredAt = this.next("answer", node, startedAt);
+    switch (servesAfter) {
+      case "wait":
+        return waitedAt;
+      case "wait-and-answer":
+        return Math.max(waitedAt, answeredAt);
+      case "wait-or-answer":
+        return Math.min(waitedAt, answeredAt);
+    }
   }
 
   /**
    * Returns the periods in which the node of `swap` need not know that it was rolled back. There
    * are none if the swap gave it an empty disk.
    */
-  unnoticed(swap: Entry, ready?: typeof Math.max): Period[] {
+  unnoticed(swap: Entry, servesAfter: ServesAfter = "wait"): Period[] {
     if (swap.diskAt === undefined) return [];
-    if (!this.facts.has(swap)) this.facts.set(swap, this.laterDisk(swap, swap.diskAt));
-    return this.unaware(swap, this.facts.get(swap) as Fact, ready);
+    const fact = this.facts.get(swap) ?? this.laterDiskFact(swap, swap.diskAt);
+    this.facts.set(swap, fact);
+    return this.unaware(swap, fact, servesAfter);
   }
 
   /**
    * Works out who must know that a node started or wrote again after its backup was made at
    * `copiedAt`. Peers learn that from the node's gossip, and can tell the node after the rollback.
    */
-  private laterDisk({ node, at: swappedAt }: Entry, copiedAt: number): Fact {
-    const { config: { gossipIntervalMs, timeoutMs }, knobs } = this.scenario;
+  private laterDiskFact({ node, at: swappedAt }: Entry, copiedAt: number): Fact {
+    const { config, knobs } = this.scenario;
     const restartedAt = this.next("start", node, copiedAt);
-    if (gossipIntervalMs === 0) {
-      // Without gossip, a peer learns only of a new start, from the node's second boot check.
-      const checks = this.all("answer", node, restartedAt).filter(({ at }) => at < swappedAt);
-      const seconds = [...Map.groupBy(checks, ({ peer = node }) => peer)]
-        .map(([peer, [, second]]) => ({ node: peer, at: second?.at ?? Infinity }));
-      return this.spread(seconds, (each) => each.peer !== undefined && each.node !== node);
-    }
-    // The node may have run on another directory between the backup and the restore. That life
-    // counts as later than the backup's only once the node has heard of the backup's life.
-    const startedAt = this.all("start", node).findLast(({ at }) => at < copiedAt)?.at ?? 0;
-    const life = this.spread([{ node, at: startedAt + 1 }], ({ kind }) => kind === "notice");
-    const calls = this.all("round", node).filter(({ at }) =>
-      at < swappedAt && life(node, at) === at &&
-      (at < this.next("start", node, 1) || !this.isAiling(node, at))
+    if (config.gossipIntervalMs === 0) return this.restartFact(node, restartedAt, swappedAt);
+
+    // The node may have run on another directory between the backup and the rollback. That life is
+    // known to be later than the backup's only once the node has heard of the backup's life.
+    const backupStartedAt = this.all("start", node).findLast(({ at }) => at < copiedAt)?.at ?? 0;
+    const backupLife = this.spread(
+      [{ node, at: backupStartedAt + 1 }],
+      ({ kind }) => kind === "notice",
     );
-    const unconfirmed = this.unconfirmed(node);
-    // After the swap, gossip is about the node's new life, and no longer spreads the fact. The node
-    // can learn it only by calling a peer that knows.
-    const skips = (entry: Entry): boolean =>
-      entry.kind === "round"
-        ? entry.at < swappedAt ? hits(unconfirmed, entry) : entry.node !== node
-        : entry.kind === "notice" || (entry.kind === "answer" && entry.node !== node);
-    const changed = (since: number, savedMs: number): Fact =>
-      this.spread(calls.filter(({ diskAt = 0 }) => diskAt >= since), skips, { node, savedMs });
-    // Peers save a new start at once, and further changes only now and then.
-    const started = changed(restartedAt, 1);
-    const written = changed(copiedAt, { ...KNOBS, ...knobs }.livesSavedEveryMs + 2 * timeoutMs);
-    // Peers compare counts, and a backup's own counts rise with each start. So missing writes are
-    // sure to show only in its first life, and a missing start only in its first two.
-    const lives = this.lives(node, swappedAt);
-    const facts = [written, started]
-      .filter((fact, i) => fact(node, swappedAt) < (lives[i]?.to ?? Infinity));
-    return (id, since) => Math.min(...facts.map((fact) => fact(id, since)));
+    const firstRestartAt = this.next("start", node, 1);
+    const gossipCalls = this.all("round", node).filter(({ at }) =>
+      at < swappedAt && backupLife.isKnownTo(node, at) &&
+      (at < firstRestartAt || !isDuring(this.saveOutages, node, at))
+    );
+    const unconfirmed = this.unconfirmedPeriods(node);
+    const skips = (entry: Entry): boolean => {
+      if (entry.kind === "notice") return true;
+      if (entry.kind === "answer") return entry.node !== node;
+      if (entry.kind !== "round") return false;
+      // After the rollback, gossip is about the node's new life, and does not spread the fact between
+      // peers. The node itself can learn the fact only by calling a peer that knows it.
+      return entry.at < swappedAt ? isSentDuring(unconfirmed, entry) : entry.node !== node;
+    };
+    const changedSince = (since: number, savedAfterMs: number): Fact => {
+      const sources = gossipCalls.filter(({ diskAt = 0 }) => diskAt >= since);
+      return this.spread(sources, skips, { node, savedAfterMs });
+    };
+    // Peers save a node's new start at once, but its count of writes only at intervals.
+    const savedEveryMs = knobs?.livesSavedEveryMs ?? KNOBS.livesSavedEveryMs;
+    const laterStart = changedSince(restartedAt, 1);
+    const laterWrite = changedSince(copiedAt, savedEveryMs + 2 * config.timeoutMs);
+
+    // Peers compare counts, and the backup's own counts rise with each start. So missing writes are sure
+    // to show only in the node's first life after the rollback, and a missing start only in its first two.
+    const [firstLife, secondLife] = this.lives(node, swappedAt);
+    const isHeardByEndOf = (fact: Fact, life: Period | undefined): boolean =>
+      fact.knownFrom(node, swappedAt) < (life?.to ?? Infinity);
+    const facts: Fact[] = [];
+    if (isHeardByEndOf(laterWrite, firstLife)) facts.push(laterWrite);
+    if (isHeardByEndOf(laterStart, secondLife)) facts.push(laterStart);
+    return new Fact((id, since) => Math.min(...facts.map((fact) => fact.knownFrom(id, since))));
+  }
+
+  /**
+   * Works out who must know of a node's restart in a cluster without gossip. There, a peer learns nothing
+   * of the node's writes, and learns of a new start only from the node's second boot check.
+   */
+  private restartFact(node: NodeId, restartedAt: number, swappedAt: number): Fact {
+    const answers = this.all("answer", node, restartedAt).filter(({ at }) => at < swappedAt);
+    const byPeer = Map.groupBy(answers, ({ peer = node }) => peer);
+    const sources = [...byPeer].map(([peer, own]) => ({ node: peer, at: own[1]?.at ?? Infinity }));
+    return this.spread(sources, (entry) => entry.peer !== undefined && entry.node !== node);
   }
 
   /**
@@ -275,15 +281,18 @@ export class News {
    * until a peer that knows the node has answered its boot check, or until all peers have. Peers
    * remember nothing of an unconfirmed life.
    */
-  private unconfirmed(node: NodeId): NodePeriod[] {
+  private unconfirmedPeriods(node: NodeId): NodePeriod[] {
     const starts = this.all("start", node);
-    const known = this.spread(starts, ({ kind }) => kind === "answer" || kind === "notice");
+    const nodeExists = this.spread(starts, ({ kind }) => kind === "answer" || kind === "notice");
     return this.lives(node).map(({ from, to }) => {
       const answers = this.all("answer", node, from);
-      const first = answers.find(({ peer = node }) => known(peer, from) === from);
-      const all = this.all("ask", node, from).filter(({ at }) => at < to)
-        .map(({ peer }) => answers.find((each) => each.peer === peer)?.at ?? to);
-      return { node, from, to: Math.min(to, first?.at ?? to, Math.max(from, ...all)) };
+      const confirmation = answers.find(({ peer = node }) => nodeExists.isKnownTo(peer, from));
+      const checks = this.all("ask", node, from).filter(({ at }) => at < to);
+      const answerTimes = checks.map(({ peer }) =>
+        answers.find((each) => each.peer === peer)?.at ?? to
+      );
+      const allAnsweredAt = Math.max(from, ...answerTimes);
+      return { node, from, to: Math.min(to, confirmation?.at ?? to, allAnsweredAt) };
     });
   }
 
@@ -294,24 +303,11 @@ export class News {
   isDated(node: NodeId, at: number): boolean {
     const { nodes, config } = this.scenario;
     const founders = nodes.map(({ id }) => ({ node: id, at: 0 }));
-    const fact = this.ofEra(founders, ["notice", "round"]);
-    return [Math.max(0, at - usOf(config.patienceMs)), at - 1]
-      .every((time) => fact(node, time) === time && !this.isAiling(node, time));
+    const era = this.ofEra(founders, ["notice", "round"]);
+    const canSaveEra = (time: number): boolean =>
+      era.isKnownTo(node, time) && !isDuring(this.saveOutages, node, time);
+    return canSaveEra(Math.max(0, at - usOf(config.patienceMs))) && canSaveEra(at - 1);
   }
-
-  private isAiling(node: NodeId, at: number): boolean {
-    return this.ailments.some((each) => each.node === node && covers(each, at));
-  }
-}
-
-/**
- * True if the log entry is a message whose sender was in one of these periods at the time. In a
- * round of gossip, both nodes are senders.
- */
-function hits(periods: readonly NodePeriod[], { kind, node, peer, at }: Entry): boolean {
-  return periods.some((each) =>
-    covers(each, at) && (each.node === peer || (kind === "round" && each.node === node))
-  );
 }
 
 /**
@@ -319,16 +315,18 @@ function hits(periods: readonly NodePeriod[], { kind, node, peer, at }: Entry): 
  * hears. A node passes on only the membership that it has saved, so during such an outage its
  * messages need carry no news.
  */
-function ailmentsOf({ config, disk, faults }: Scenario): NodePeriod[] {
+function saveOutagesOf({ config, disk, faults }: Scenario): NodePeriod[] {
   return faults.flatMap((fault) => {
-    const storeMs = fault.kind === "disk-slow"
+    if (!("node" in fault)) return [];
+    const slowStoreMs = fault.kind === "disk-slow"
       ? 5 * fault.factor * parseDistribution(disk.store).mean()
       : 0;
-    const fails = fault.kind === "disk-full" ||
+    const blocksSaves = fault.kind === "disk-full" ||
       (fault.kind === "hold" && fault.what.startsWith("save")) ||
       (fault.kind === "disk-failing" && fault.probability > 0.2);
-    if (!("node" in fault) || (!fails && storeMs < config.patienceMs)) return [];
-    const to = usOf(endOf(fault)) + Math.min(OPERATION_US_MAX, usOf(storeMs)) + 1;
+    if (!blocksSaves && slowStoreMs < config.patienceMs) return [];
+    // A store that begins just before the end of a `disk-slow` fault is still slow.
+    const to = usOf(endOf(fault)) + Math.min(OPERATION_US_MAX, usOf(slowStoreMs)) + 1;
     return [{ node: fault.node, from: usOf(fault.atMs), to }];
   });
 }

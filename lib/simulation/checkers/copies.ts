@@ -101,8 +101,8 @@ export function gapsDuring(key: string, from: number, until: number, evidence: E
     if (hasRecord && mayBeDeleted(evidence.history.get(write), until, evidence)) return false;
     // A node that has not heard of a move repairs a damaged record from the earlier owners.
     const moves = evidence.record.registers.changesAfter(positionOf(key), 0);
-    const move = gap.how === "damaged" && moves.findLast(({ at }) => at <= gap.from);
-    if (move && evidence.news.of([move])(gap.node, gap.from) > gap.from) return false;
+    const move = gap.how === "damaged" ? moves.findLast(({ at }) => at <= gap.from) : undefined;
+    if (move !== undefined && !evidence.news.of([move]).isKnownTo(gap.node, gap.from)) return false;
     // The gap needs a keeper that was never removed, because no refill copies from a removed node.
     const owners = steadyOwners(key, gap.from, until, evidence);
     const keepers = owners.filter((id) => (gap.keepers.get(id) ?? 0) > until);

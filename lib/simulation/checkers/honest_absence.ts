@@ -65,7 +65,7 @@ export function unearnedAnswer(
     );
     return read.options.sloppy &&
       registers.initialRing?.primariesOfKey(key).includes(id) === false &&
-      evidence.news.of(changes)(id, startedAt) > startedAt;
+      !evidence.news.of(changes).isKnownTo(id, startedAt);
   };
   const unfit = gapsDuring(key, startedAt, endedAt, evidence)
     .find(({ node }) => acks.includes(node) && !standsIn(node));

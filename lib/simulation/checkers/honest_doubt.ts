@@ -12,7 +12,7 @@
  */
 import { isWithin } from "../../dynamo/ring/ownership.ts";
 import { positionOf } from "../../dynamo/ring/position.ts";
-import { covers } from "../budget/news.ts";
+import { covers } from "../budget/fact.ts";
 import type { Verdict } from "../cluster_view.ts";
 import type { Shortage } from "../record/copy_log.ts";
 import { type Evidence, type Finding, labelOf } from "./checker.ts";

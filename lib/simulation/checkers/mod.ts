@@ -66,7 +66,7 @@ export const CHECKERS: readonly Checker[] = [
 
 /** A broken rule that one of the known holes in docs/guarantees.md explains. */
 export interface HoleMet {
-  readonly hole: Exclude<Cause, "copies-lost" | "rolled-back">;
+  readonly hole: Exclude<Cause, "copies-lost" | "all-restored">;
   readonly checker: string;
   readonly message: string;
 }
@@ -127,7 +127,7 @@ export function runCheckers(
     const lostPuts = checker === noLostWrite ? onceEach(byCause.get("copies-lost") ?? []) : [];
     const lost = lostPuts.concat(storedLosses);
     byCause.delete("copies-lost");
-    byCause.delete("rolled-back");
+    byCause.delete("all-restored");
     const holes = [...byCause]
       .map(([hole, [first]]) => ({ hole, checker: name, message: first?.message } as HoleMet));
     const shown = (some: readonly Finding[]): Violation[] =>

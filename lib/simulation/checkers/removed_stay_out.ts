@@ -22,7 +22,7 @@ export const removedStayOut: Checker = {
         at,
       }));
       const fact = news.of(sources);
-      return memberData.some(({ node }) => node !== id && fact(node, Number.MAX_VALUE) < Infinity);
+      return memberData.some(({ node }) => node !== id && fact.isKnownTo(node, Number.MAX_VALUE));
     };
     const findings = memberData
       .filter(({ node, dataId }) =>

@@ -1,0 +1,189 @@
+/** The lines of the fault budget (`lines.ts`) for disks that are destroyed or get older contents. */
+import { type Evidence, ownersCount } from "../checkers/checker.ts";
+import { isRefillOverdue } from "../checkers/copies.ts";
+import { rollbacksIn } from "../checkers/snapshots_hold.ts";
+import type { Entry } from "../record/fault_log.ts";
+import type { Operation } from "../workload/history.ts";
+import { covers } from "./fact.ts";
+import type { News } from "./news.ts";
+import {
+  FRESHNESS_RULES,
+  isShrink,
+  NEVER,
+  type Overrun,
+  type Point,
+  QUORUM_RULES,
+  SURVIVAL_RULES,
+  VERDICT_RULES,
+} from "./overrun.ts";
+
+/**
+ * Returns the overruns caused by a restore of all nodes from snapshots. The restore undoes writes
+ * by design, so the usual rules are suspended for operations from before it. The checker
+ * `snapshots-hold` judges those operations instead.
+ */
+export function allRestored(_: Point, evidence: Evidence): Overrun[] {
+  const { causality, history } = evidence;
+  return rollbacksIn(evidence).flatMap(({ first: firstSnapshotAt, at: restoredAt }) => {
+    const mayBeUndone = ({ startedAt, endedAt }: Operation): boolean =>
+      endedAt >= firstSnapshotAt && startedAt <= restoredAt;
+    // A later write is affected too if its context comes from a write that the restore has undone.
+    // Such a context need not cover the restored values that its client had replaced.
+    const isAffected = ({ id, startedAt }: Operation): boolean =>
+      startedAt <= restoredAt ||
+      [...causality.pastOf([id])].some((earlier) => mayBeUndone(history.get(earlier)));
+    return [
+      {
+        from: restoredAt,
+        appliesTo: isAffected,
+        suspends: [...QUORUM_RULES, ...SURVIVAL_RULES, "reaped"],
+      },
+      // These rules are suspended for good. They read the logs of copies and registers, which keep
+      // the history that the restore has undone.
+      { from: restoredAt, suspends: [...VERDICT_RULES, "one-owner-list", "fences-hold"] },
+    ];
+  });
+}
+
+/**
+ * Returns the overruns in which W copies of a write were destroyed before a repair.
+ *
+ * For example, n1, n2 and n3 have a write with W = 2, and n1 and n2 are wiped. Reads may miss the
+ * write until the repair. But n3 still has a copy, so the write must be there at the end. A
+ * permanent loss is excused only if a fault destroyed the last copy.
+ */
+export function copiesLost({ key, writes, changes }: Point, evidence: Evidence): Overrun[] {
+  const { copies } = evidence.record;
+  const quorumLostAt = (write: Operation): number => {
+    // A range that shrinks to fewer than W owners has fewer than W copies, so losing those is enough.
+    const allOwnersLostAt = changes
+      .filter((change) => isShrink(change) && change.at > write.startedAt)
+      .map(({ owners, at }) => Math.max(at, copies.missingFrom(write, owners.length, owners)));
+    return Math.min(copies.missingFrom(write, write.options.w), ...allOwnersLostAt);
+  };
+  return [...Map.groupBy(writes, quorumLostAt)].flatMap(([from, affected]) => {
+    if (from < NEVER && isRefillOverdue(key, from, evidence)) return [];
+    const destructions = new Set(affected.flatMap((write) => copies.woundsOf(write)));
+    const repairedAt = Math.max(...[...destructions].map(({ to }) => to));
+    // If the range moved before the repair, its new owner may have copied from a node without the
+    // write. The log shows no destroyed copy for the new owner, so the overrun has no known end.
+    const movedBeforeRepair = changes.some(({ at }) => at > from && at < repairedAt);
+    const to = movedBeforeRepair ? NEVER : repairedAt;
+    const ids = new Set(affected.map(({ id }) => id));
+    const isAffected = ({ id }: Operation): boolean => ids.has(id);
+    const hasNoCopyLeft = ({ id }: Operation): boolean => ids.has(id) && copies.excused.has(id);
+    return [
+      { from, to, appliesTo: isAffected, suspends: FRESHNESS_RULES },
+      { from: 0, appliesTo: hasNoCopyLeft, suspends: ["no-lost-write"] },
+    ];
+  });
+}
+
+/**
+ * Returns the overruns of hole 5, in which a node serves on a rolled-back disk, and no peer has
+ * told it that the disk had later changes:
+ *
+ * 1. n1 and n2 acknowledge a put while n3 is cut off.
+ * 2. n1 stops, and n2 is rolled back to a backup without the put.
+ * 3. n3 remembers nothing later of n2, so a strict get at n2 and n3 misses the put.
+ *
+ * A read is excused only if its quorum need not overlap the copies that are left. If the node hands
+ * the range on, its successor lacks the same writes. The excuse then holds for any node, and never
+ * ends.
+ */
+export function backupUnnoticed(point: Point, evidence: Evidence): Overrun[] {
+  const { news } = evidence;
+  return news.restores.flatMap((rollback) => [
+    ...staleReadsAfter(rollback, point, evidence),
+    ...missedDoubtsAfter(rollback, news),
+    ...falseDoubtsAfter(rollback, news),
+  ]);
+}
+
+/** Returns the overruns in which reads may miss the writes that an unnoticed rollback has undone. */
+function staleReadsAfter(rollback: Entry, { changes }: Point, evidence: Evidence): Overrun[] {
+  const { news, record, scenario } = evidence;
+  const { n, w } = scenario.config;
+  const { node } = rollback;
+  const hasUndone = (swap: Entry, write: Operation): boolean =>
+    record.copies.woundsOf(write).some((each) => each.node === swap.node && covers(each, swap.at));
+  const copiesLeft = (write: Operation): number => {
+    const swaps = news.hidden.filter((swap) => hasUndone(swap, write));
+    return write.options.w - new Set(swaps.map((swap) => swap.node)).size;
+  };
+  const mayBeMissed = (write: Operation, r: number): boolean =>
+    hasUndone(rollback, write) && copiesLeft(write) + r <= ownersCount(evidence);
+  const isHandedOn = changes.some(({ at, senders }) => at > rollback.at && senders.includes(node));
+  // With W = N > 1, a node answers no strict read before a peer has answered its boot check.
+  const servesAfter = n === 1 || w < n ? "wait" : "wait-and-answer";
+  return news.unnoticed(rollback, servesAfter).map(({ from, to }) => {
+    const overrun: Overrun = { from, appliesTo: mayBeMissed, suspends: FRESHNESS_RULES };
+    return isHandedOn ? overrun : { ...overrun, to, node };
+  });
+}
+
+/** Returns the overruns in which an unnoticed rollback may go without the doubt that it deserves. */
+function missedDoubtsAfter(rollback: Entry, news: News): Overrun[] {
+  const { node, at, diskAt: backupAt = at } = rollback;
+  const unnoticed = news.unnoticed(rollback);
+  const suspends = ["doubt", "restored", "one-owner-list"];
+  const overruns: Overrun[] = unnoticed.map((period) => ({ ...period, node, suspends }));
+  // No doubt is ever raised if the backup is mistaken for a disk that went missing after the backup
+  // was made, or if the rollback stays unnoticed for as long as the node has this disk.
+  const missingAt = news.next("swap", node, backupAt);
+  const passesForMissingDisk = missingAt > backupAt && missingAt < at;
+  const isNeverNoticed = unnoticed.at(-1)?.to === news.next("swap", node, at + 1);
+  if (passesForMissingDisk || isNeverNoticed) {
+    overruns.push({ from: at, to: NEVER, node, suspends: ["doubt"] });
+  }
+  return overruns;
+}
+
+/**
+ * Returns the overruns in which a rolled-back node may raise a needless doubt. Its backup remembers
+ * the old disk of a peer that has since left, and joined again with a new disk.
+ */
+function falseDoubtsAfter({ at, diskAt: backupAt = at }: Entry, news: News): Overrun[] {
+  return news.absences
+    .filter(({ hasLeft, to }) => hasLeft && to < NEVER)
+    .filter(({ node }) => news.next("swap", node, backupAt) < at)
+    .map(({ node }) => ({ from: at, node, suspends: ["false-doubt"] }));
+}
+
+/**
+ * Returns the overruns of hole 6, in which a node has a value from before its tombstone was reaped,
+ * and has not heard of the later eras:
+ *
+ * 1. n2 is backed up with the value v. Then v is deleted, and its tombstone is reaped.
+ * 2. n2 is rolled back, and reaches no member whose era would show that the backup is outdated.
+ * 3. n2 serves v, and no tombstone is left to supersede it.
+ */
+export function reapingForgotten({ key }: Point, { news, record }: Evidence): Overrun[] {
+  const reapings = record.copies.reapings.get(key) ?? [];
+  const afterRollbacks = news.restores.flatMap((rollback) => {
+    const { node, at, diskAt: backupAt = at } = rollback;
+    // A backup of a disk that was itself rolled back has data as old as the earliest backup.
+    const earlier = news.restores.filter((each) => each.node === node && each.at <= backupAt);
+    const dataFrom = Math.min(backupAt, ...earlier.map((each) => each.diskAt ?? at));
+    const missed = reapings.filter((each) => each.at > dataFrom && each.at <= at);
+    if (missed.length === 0) return [];
+    // A backup without an era cannot be recognised as outdated, so its node never has to know.
+    const reaping = news.ofEra(news.isDated(node, backupAt) ? missed : []);
+    // A peer that answers the node and has missed the reaping too may copy the deleted value. That
+    // copy stays when the rollback is noticed, so these overruns never end.
+    const copied = news.unaware(rollback, reaping, "wait-and-answer").map(({ from }) => ({ from }));
+    return [...news.unaware(rollback, reaping), ...copied];
+  });
+  // A node that has left may be admitted again by a member that has not heard of the leave. The other
+  // members may still take the node for gone, and reap without asking what it holds.
+  const afterRejoins = news.absences
+    .filter(({ hasLeft, node, peer, from, to }) =>
+      hasLeft && !news.of([{ node, at: from }]).isKnownTo(peer, to)
+    )
+    .map(({ to }) => ({ from: reapings.find(({ at }) => at > to)?.at ?? NEVER }));
+  return [...afterRollbacks, ...afterRejoins].map((period) => ({
+    ...period,
+    appliesTo: ({ kind, startedAt }) => kind !== "get" && startedAt < period.from,
+    suspends: [...FRESHNESS_RULES, "exact-siblings", "reaped"],
+  }));
+}

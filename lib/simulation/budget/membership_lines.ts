@@ -1,0 +1,227 @@
+/** The lines of the fault budget (`lines.ts`) for changes of owners that a node misses or forgets. */
+import { isWithin } from "../../dynamo/ring/ownership.ts";
+import type { NodeId } from "../../dynamo/types/ids.ts";
+import type { Evidence } from "../checkers/checker.ts";
+import { steadyOwners } from "../checkers/copies.ts";
+import type { Entry } from "../record/fault_log.ts";
+import type { OwnerChange } from "../record/register_log.ts";
+import type { Operation } from "../workload/history.ts";
+import { covers, Fact } from "./fact.ts";
+import type { News } from "./news.ts";
+import {
+  FRESHNESS_RULES,
+  isShrink,
+  NEVER,
+  type Overrun,
+  type Point,
+  QUORUM_RULES,
+  SETTLING_RULES,
+  SURVIVAL_RULES,
+  VERDICT_RULES,
+} from "./overrun.ts";
+
+/**
+ * Returns the overruns of hole 8 in which all owners of a range were removed. The range then has no
+ * register writer, so two nodes may each take it under the same epoch. Only a forced removal can
+ * remove the last owner, so a run without one has no such excuse.
+ */
+export function rangeTakenTwice({ changes }: Point, { news, scenario }: Evidence): Overrun[] {
+  if (!scenario.faults.some((fault) => fault.kind === "remove" && fault.force)) return [];
+  const ownerLists = changes.flatMap(({ before, owners }) => [before, owners]);
+  return ownerLists.map((owners) => {
+    const allRemovedAt = Math.max(...owners.map((id) => news.next("removal", id, 0)));
+    return { from: allRemovedAt, suspends: ["one-owner-list"] };
+  });
+}
+
+/**
+ * Returns the overruns of hole 9, in which the cluster forgets that a range has moved. That happens
+ * if all owners of the range, or all founders, lose their disks:
+ *
+ * 1. n1, n2 and n3 found a cluster. n4 joins, and takes over a range from n3.
+ * 2. While n4 is down, the three founders are wiped.
+ * 3. They start with the first ring, so n3 acts as an owner again, and may reuse an epoch.
+ *
+ * The overrun lasts until one of the wiped nodes must know of the move again. It never ends if the
+ * range moves once more before that. For claims such as "Healthy" it never ends at all.
+ */
+export function ownersForgotten({ changes }: Point, { news, scenario }: Evidence): Overrun[] {
+  const founders = scenario.nodes.map(({ id }) => id);
+  const diskLosses = [...news.all("swap"), ...news.all("removal")];
+
+  const overrunsAfter = (move: OwnerChange, nextMoveAt: number, loss: Entry): Overrun[] => {
+    const from = loss.at;
+    const fact = news.of([move]);
+    const firstKnownAt = (ids: readonly NodeId[]): number =>
+      Math.min(...ids.map((id) => fact.knownFrom(id, from)));
+    // Founders mislead other nodes only if one of them still runs after the loss.
+    const founderRuns = founders.some((id) => news.lives(id).some(({ to }) => to > from));
+    const groups = founderRuns ? [move.owners, founders] : [move.owners];
+    const lostDisk = diskLosses.filter(({ at }) => at <= from).map(({ node }) => node);
+    const wipedGroups = groups.filter((ids) => ids.every((id) => lostDisk.includes(id)));
+    const rememberedAt = Math.max(from, ...wipedGroups.map(firstKnownAt));
+    if (rememberedAt === from) return refillFromEarlierOwners(move, loss, news);
+
+    const movedMeanwhile = changes.some(({ at }) => at > from && at < rememberedAt);
+    const to = movedMeanwhile ? NEVER : rememberedAt;
+    const epochReused: Overrun = { from, to, suspends: ["one-owner-list"] };
+    // A node on an empty disk asks the founders, so one founder that knows of the move corrects it.
+    if (firstKnownAt(founders) === from) return [epochReused];
+    if (!founderRuns && nextMoveAt < from) return [epochReused];
+    const suspends = [...QUORUM_RULES, ...SURVIVAL_RULES, ...SETTLING_RULES, "reaped"];
+    return [epochReused, { from, to, suspends }, { from, suspends: VERDICT_RULES }];
+  };
+
+  return changes.flatMap((move, i) => {
+    const nextMoveAt = changes[i + 1]?.at ?? NEVER;
+    const laterLosses = diskLosses.filter(({ at }) => at >= move.at);
+    return laterLosses.flatMap((loss) => overrunsAfter(move, nextMoveAt, loss));
+  });
+}
+
+/**
+ * Returns the overruns in which the cluster remembers a move, but one node that has lost its disk
+ * need not. If the peers that answer that node know nothing of the move, the node refills its disk
+ * from the earlier owners, and may miss writes.
+ */
+function refillFromEarlierOwners(move: OwnerChange, loss: Entry, news: News): Overrun[] {
+  if (loss.kind !== "swap") return [];
+  const suspends = ["honest-absence", "unfilled"];
+  // If an owner has left without a successor, the node may also still count that owner.
+  const ownerHasLeft = isShrink(move) &&
+    move.senders.every((id) => news.next("removal", id, 0) > loss.at);
+  if (ownerHasLeft) suspends.push("miscounted");
+  const periods = news.unaware(loss, news.of([move]), "wait-and-answer");
+  return periods.map((period) => ({ ...period, node: loss.node, suspends }));
+}
+
+/**
+ * Returns the overruns of hole 8 in which a removed node has not heard of its removal, and still
+ * acts as an owner. For example, n3 is removed while it is cut off, and answers a get with R = 1
+ * from its old copy.
+ *
+ * A stale read is excused only if every owner that the read or the write counted had been removed.
+ * One remaining owner in the quorum would have made the request safe.
+ */
+export function removedUnaware({ key }: Point, evidence: Evidence): Overrun[] {
+  const { news } = evidence;
+  return news.removals.flatMap(({ node, peer: remover = node, from, to }) => {
+    /**
+     * True if the operation involved the removed node, and counted no owner that stayed an owner and
+     * a member from the operation's start to the time `until`.
+     */
+    const countedNoRemainingOwner = (operation: Operation, until: number): boolean => {
+      const { acks, startedAt, endedAt } = operation;
+      const wasRemoved = (id: NodeId): boolean =>
+        news.removals.some((each) =>
+          each.node === id && each.from <= endedAt && each.to > startedAt
+        );
+      if (!wasRemoved(node)) return false;
+      const owners = steadyOwners(key, startedAt, until, evidence);
+      if (acks.some((id) => owners.includes(id) && !wasRemoved(id))) return false;
+      return acks.includes(node) ||
+        steadyOwners(key, startedAt, startedAt, evidence).includes(node);
+    };
+    const whileUnaware = news.lives(node).flatMap((life): Overrun[] => {
+      const since = Math.max(from, life.from);
+      const knownFrom = news.of([{ node: remover, at: from }]).knownFrom(node, since);
+      const period = { from: since, to: Math.min(to, life.to, knownFrom), node };
+      return [
+        {
+          ...period,
+          appliesTo: (operation) => countedNoRemainingOwner(operation, operation.endedAt),
+          suspends: QUORUM_RULES,
+        },
+        { ...period, suspends: ["kept-copies", "vacancy", "lost-range", "miscounted", "doubt"] },
+      ];
+    });
+    // A write may even be lost, because stand-ins and leaving owners may hand their copies to the
+    // removed node.
+    const writesLost: Overrun = {
+      from,
+      to,
+      appliesTo: (operation) => countedNoRemainingOwner(operation, NEVER),
+      suspends: SURVIVAL_RULES,
+    };
+    return [...whileUnaware, writesLost];
+  });
+}
+
+/**
+ * Returns the overruns of hole 8 in which a node has lost its fence with its disk, and serves a
+ * range that it had given up:
+ *
+ * 1. n1 hands a range to n4, while n2 is cut off.
+ * 2. n1 is wiped, and then reaches only n2, which knows nothing of the move.
+ * 3. n1 acknowledges writes as an owner, and n4 does not get them.
+ *
+ * The same can happen if the range's first owner, which writes the register, has lost its own disk
+ * and so has forgotten the move.
+ */
+export function fenceLost({ position, changes }: Point, { news, record }: Evidence): Overrun[] {
+  const { registers } = record;
+  const fences = registers.fences.filter(({ start, end }) => isWithin(position, start, end));
+  const steps = [...fences, ...changes].sort((a, b) => a.at - b.at);
+  return news.all("swap").flatMap((swap) => {
+    const { node, diskAt: backupAt = 0 } = swap;
+    const givenUp = steps.filter(({ at, senders }) => at <= swap.at && senders.includes(node));
+    // The new disk lacks a step that came after its backup, or that an earlier swap had already erased.
+    const forgotten = givenUp.find(({ at }) =>
+      at >= backupAt || news.next("swap", node, at) < backupAt
+    );
+    if (forgotten === undefined) return [];
+
+    const fenceOrMove = news.of(steps.filter(({ at }) => at >= forgotten.at));
+    const move = news.of(changes.filter(({ at }) => at >= forgotten.at));
+    const writersWithLostDisk = registers.ownersDuring(position, forgotten.at - 1, swap.at)
+      .map((owners) => owners[0] ?? node)
+      .filter((id) => news.next("swap", id, forgotten.at) < NEVER);
+    // News of the fence keeps the node from serving only if the node and those register writers all
+    // have that news in time. Once the node serves, only the new owners' register is sure to stop it.
+    const mustStop = new Fact((_, since) => {
+      const isInTime = [node, ...writersWithLostDisk].every((id) =>
+        fenceOrMove.isKnownTo(id, since)
+      );
+      return isInTime ? since : move.knownFrom(node, since);
+    });
+    // A node that has not noticed its rollback trusts its disk as soon as the first peer answers.
+    const periods = [...news.unaware(swap, mustStop), ...news.unnoticed(swap, "wait-or-answer")];
+    return periods.map((period) => ({
+      ...period,
+      node,
+      suspends: [...QUORUM_RULES, "fences-hold"],
+    }));
+  });
+}
+
+/**
+ * Returns the overruns of hole 8 in which an owner has left without a successor, so that fewer than
+ * W faults can hide a write:
+ *
+ * 1. In a cluster of three, n1 and n3 acknowledge a put with W = 2.
+ * 2. n3 leaves, and no node can take its place.
+ * 3. n1 is wiped before n2 has the put. One fault has left no owner with the put.
+ *
+ * A removed owner is skipped here, because `copiesLost` counts its copy as destroyed.
+ */
+export function leftUnreplaced({ changes }: Point, { news, record }: Evidence): Overrun[] {
+  const { copies } = record;
+  return changes.filter(isShrink).flatMap(({ senders, owners, at: from }) => {
+    const node = senders[0] ?? "";
+    if (news.removals.some((removal) => removal.node === node && covers(removal, from))) return [];
+    const vacancies = Math.max(...changes.map(({ before }) => before.length)) - owners.length;
+    const arrival = changes.findLast(({ receiver, at }) => receiver === node && at < from);
+    const mayBeMissed = (write: Operation): boolean => {
+      // The leaving owner held the writes that it acknowledged, and those that it took over with the range.
+      const heldIfBefore = write.acks.includes(node) ? from : arrival?.at ?? 0;
+      return write.startedAt < heldIfBefore &&
+        copies.woundsOf(write).some(({ isUniform, to }) => !isUniform && to > from) &&
+        copies.missingFrom(write, write.options.w - vacancies) < NEVER;
+    };
+    const isEarlier = ({ startedAt }: Operation): boolean => startedAt < from;
+    return [
+      { from, appliesTo: mayBeMissed, suspends: FRESHNESS_RULES },
+      { from, node, appliesTo: isEarlier, suspends: ["doubt"] },
+    ];
+  });
+}
