@@ -6,6 +6,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { stringify } from "yaml";
 import { withDirectory } from "../support/live_cluster.ts";
+import { pageOf } from "../support/markdown.ts";
 import { PROJECT } from "../support/sources.ts";
 import { broken, deployFile, statefulSet, verdictOf } from "./deploy_files.ts";
 import { withApiServer } from "./kubernetes.ts";
@@ -24,6 +25,34 @@ Deno.test("deploy: docker-compose accepts its file, and no broken copy", () =>
     assert.match((await config(broken(file, "read_only", "readonly"))).output, /readonly/);
     assert.match((await config(broken(file, "n3:/data", "n4:/data"))).output, /undefined volume/);
   }));
+
+/** Stands in for the definition of `VolumeSnapshot` that a storage driver installs. */
+const SNAPSHOT_DEFINITION = {
+  apiVersion: "apiextensions.k8s.io/v1",
+  kind: "CustomResourceDefinition",
+  metadata: {
+    name: "volumesnapshots.snapshot.storage.k8s.io",
+    annotations: { "api-approved.kubernetes.io": "unapproved, only for this test" },
+  },
+  spec: {
+    group: "snapshot.storage.k8s.io",
+    scope: "Namespaced",
+    names: { kind: "VolumeSnapshot", plural: "volumesnapshots" },
+    versions: [{
+      name: "v1",
+      served: true,
+      storage: true,
+      schema: { openAPIV3Schema: { type: "object", "x-kubernetes-preserve-unknown-fields": true } },
+    }],
+  },
+};
+
+const snapshot = (name, readyToUse) => ({
+  apiVersion: "snapshot.storage.k8s.io/v1",
+  kind: "VolumeSnapshot",
+  metadata: { name },
+  status: { readyToUse, restoreSize: "1Mi" },
+});
 
 Deno.test("deploy: a kube-apiserver accepts the manifests, and no broken copy", (t) =>
   withDirectory((directory) =>
@@ -81,10 +110,30 @@ Deno.test("deploy: a kube-apiserver accepts the manifests, and no broken copy", 
 
       await t.step("the runbook's lines for a restore from snapshots", async () => {
         const page = await Deno.readTextFile(join(PROJECT, "docs", "recovery.md"));
-        const [lines] = page.match(/^kubectl scale [^`]*/m);
+        const script = pageOf("", page).blocks.find(({ code }) => code.includes("kubectl scale"));
+        const env = {
+          KUBECONFIG: join(directory, "kubeconfig"),
+          HOME: directory,
+          TMPDIR: directory,
+        };
+        const restore = () => verdictOf("bash", ["-c", script.code], env);
+        const apply = async (object) => {
+          await Deno.writeTextFile(copy, stringify(object));
+          await accepts("apply", "-f", copy);
+        };
         await accepts("delete", "pod", "pod");
-        const env = { KUBECONFIG: join(directory, "kubeconfig"), HOME: directory };
-        const { success, output } = await verdictOf("bash", ["-ec", lines], env);
+        await apply(SNAPSHOT_DEFINITION);
+        await accepts("wait", "--for=condition=Established", "-f", copy);
+        for (const i of [0, 1, 2]) await apply(snapshot(`march-3-${i}`, i < 2));
+
+        const early = await restore();
+        assert.ok(!early.success, "the script runs although a snapshot is not ready");
+        assert.match(early.output, /march-3-2 is missing or not ready/);
+        const untouched = JSON.parse(await accepts("get", "statefulset", "dynamo", "-o=json"));
+        assert.equal(untouched.spec.replicas, 3);
+
+        await apply(snapshot("march-3-2", true));
+        const { success, output } = await restore();
         assert.ok(success, output);
         const [{ metadata, spec }] = statefulSet().spec.volumeClaimTemplates;
         const claim = JSON.parse(
