@@ -13,6 +13,7 @@
  * The outer two lines keep the formatter away, so that the test can compare the table as text.
  */
 import { errorCodesTable } from "./reference/error_codes.ts";
+import { figuresTable } from "./reference/figures.ts";
 import { findingsTable } from "./reference/findings.ts";
 import { settingsTables } from "./reference/settings.ts";
 
@@ -28,6 +29,7 @@ export const TABLES: readonly GeneratedTable[] = [
   { name: "settings", page: "configuration.md", markdown: settingsTables },
   { name: "findings", page: "recovery-reference.md", markdown: findingsTable },
   { name: "error codes", page: "http-api.md", markdown: errorCodesTable },
+  { name: "figures", page: "questions-reference.md", markdown: figuresTable },
 ];
 
 const END_MARKER = "<!-- deno-fmt-ignore-end -->";
