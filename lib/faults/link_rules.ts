@@ -44,6 +44,7 @@ export const PASS: Verdict = { kind: "pass" };
 const HOLD: Verdict = { kind: "hold" };
 const DROP: Verdict = { kind: "drop" };
 const REFUSE: Verdict = { kind: "refuse" };
+const CUT_VERDICTS: Readonly<Record<CutMode, Verdict>> = { drop: DROP, hold: HOLD, refuse: REFUSE };
 
 export interface LinkRule {
   judge(message: InTransit, now: number): Verdict;
@@ -201,13 +202,15 @@ class PriorityRule implements LinkRule {
     const link = `${message.from}>${message.to}`;
     let priority = priorities.get(link);
     if (priority === undefined) {
-      priorities.set(link, priority = random.uint32() % PRIORITIES);
+      priority = random.uint32() % PRIORITIES;
+      priorities.set(link, priority);
     }
     // When a change is due, the link that sends next is demoted, because it certainly has a message
     // to delay.
     if ((changesAt.at(-1) ?? Infinity) <= now) {
       changesAt.pop();
-      priorities.set(link, priority = PRIORITIES);
+      priority = PRIORITIES;
+      priorities.set(link, priority);
     }
     if (priority === 0) return PASS;
     const laterUs = Math.round(fault.stepMs * US_PER_MS * SPREAD ** (priority - 1));
@@ -252,7 +255,7 @@ class CutRule implements LinkRule {
     private readonly cuts: (message: InTransit, now: number) => boolean,
     how: CutMode,
   ) {
-    this.verdict = how === "drop" ? DROP : how === "hold" ? HOLD : REFUSE;
+    this.verdict = CUT_VERDICTS[how];
   }
 
   judge(message: InTransit, now: number): Verdict {

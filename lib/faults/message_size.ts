@@ -25,7 +25,8 @@ export function sizeOf(data: unknown): number {
   if (typeof data === "boolean") return `${data}`.length;
   if (data === null || data === undefined) return "null".length;
   if (Array.isArray(data)) return sizeOfList(data, sizeOf);
-  let [size, fields] = [0, 0];
+  let size = 0;
+  let fields = 0;
   for (const name in data) {
     const value = sentFormOf((data as Record<string, unknown>)[name]);
     if (value === undefined) continue;

@@ -149,7 +149,10 @@ function mixSampler(terms: readonly MixTerm[]): (random: FloatSource) => number 
   const samplers = terms.map((term) => sampler(term.shape));
   const upTo: number[] = [];
   let sum = 0;
-  for (const term of terms) upTo.push(sum += term.weight);
+  for (const term of terms) {
+    sum += term.weight;
+    upTo.push(sum);
+  }
   // The weights may add up to slightly less than 1. The last term with a weight takes the rest.
   let last = terms.length - 1;
   while (last > 0 && terms[last]?.weight === 0) last--;

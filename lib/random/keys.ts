@@ -209,7 +209,8 @@ class Chooser implements KeyChooser {
     private readonly draw: (random: FloatSource, count: number) => number,
   ) {
     requireCount(initialCount);
-    this.held = this.named = initialCount;
+    this.held = initialCount;
+    this.named = initialCount;
     this.acknowledged = options.awaitsInserts === true ? [] : null;
     this.prefix = options.prefix ?? KEY_PREFIX;
   }
@@ -232,7 +233,9 @@ class Chooser implements KeyChooser {
   }
 
   acknowledge(key: string): void {
-    if (this.acknowledged !== null) this.held = this.initialCount + this.acknowledged.push(key);
+    if (this.acknowledged === null) return;
+    this.acknowledged.push(key);
+    this.held = this.initialCount + this.acknowledged.length;
   }
 
   private name(index: number): string {
@@ -299,7 +302,8 @@ function exactRank(random: FloatSource, count: number, skew: number): number {
   const power = 1 - skew;
   const areaTo = (x: number): number =>
     power === 0 ? Math.log(x) : Math.expm1(power * Math.log(x)) / power;
-  const [first, last] = [areaTo(1.5) - 1, areaTo(count + 0.5)];
+  const first = areaTo(1.5) - 1;
+  const last = areaTo(count + 0.5);
   for (;;) {
     const area = first + random.float() * (last - first);
     const x = Math.exp(power === 0 ? area : Math.log1p(power * area) / power);

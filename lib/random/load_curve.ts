@@ -33,7 +33,8 @@ export class LoadCurve {
   constructor(points: readonly CurvePoint[]) {
     requirePoints(points);
     const times = points.map(([time]) => time);
-    const [first, last] = [Math.min(...times), Math.max(...times)];
+    const first = Math.min(...times);
+    const last = Math.max(...times);
     const peak = Math.max(...points.map(([, load]) => load));
     this.positions = times.map((time) => (time - first) / (last - first));
     this.shares = points.map(([, load]) => load / peak);
@@ -87,7 +88,8 @@ export class LoadCurve {
 
 /** Returns the index of the last segment that starts at or before `value`. */
 function segmentOf(starts: readonly number[], value: number): number {
-  let [low, high] = [0, starts.length - 2];
+  let low = 0;
+  let high = starts.length - 2;
   while (low < high) {
     const middle = (low + high + 1) >> 1;
     if ((starts[middle] as number) <= value) low = middle;
@@ -189,10 +191,8 @@ function argumentsOf(shape: string, takes: readonly Argument[], list: string): n
 function pointsOf(text: string): CurvePoint[] {
   const isTimed = text.includes(":");
   return text.split(",").map((item, i) => {
-    const [time = NaN, load = NaN, ...more] = [
-      ...isTimed ? [] : [i],
-      ...item.split(":").map(numberOf),
-    ];
+    const numbers = item.split(":").map(numberOf);
+    const [time = NaN, load = NaN, ...more] = isTimed ? numbers : [i, ...numbers];
     if (Number.isFinite(time) && Number.isFinite(load) && more.length === 0) return [time, load];
     const form = isTimed ? "two numbers, time:load" : "a number";
     throw new RangeError(`point ${i + 1} must be ${form}: it is '${item.trim()}'`);

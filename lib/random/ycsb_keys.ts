@@ -45,7 +45,8 @@ export class YcsbKeys implements KeyChooser {
     private readonly initialCount: number,
     private readonly options: YcsbOptions,
   ) {
-    this.count = this.named = initialCount;
+    this.count = initialCount;
+    this.named = initialCount;
     // If the exponent is YCSB's own, YCSB's approximation of Zipf's law is used instead of the
     // exact law.
     const skew = options.skew === ZIPFIAN_THETA ? undefined : options.skew;

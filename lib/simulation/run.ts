@@ -254,7 +254,7 @@ export class Run {
       excused: checks.reduce((sum, each) => sum + (each.asserted ? each.excused : 0), 0),
       holes: checks.flatMap(({ asserted, holes = [] }) => asserted ? holes : []),
       budget: budget.counts(
-        checks.flatMap((each) => each.asserted && each.excusedOperations || []),
+        checks.flatMap((each) => each.asserted ? each.excusedOperations ?? [] : []),
       ),
       virtualMs: simulation.now / 1_000,
       events: simulation.steps,

@@ -28,7 +28,7 @@ import {
   sendOperation,
 } from "./workload/requests.ts";
 import { History, type Operation, type OperationStart } from "./workload/history.ts";
-import { bytesOf } from "./workload/workload_plan.ts";
+import { bytesOf, FIRST_REQUEST } from "./workload/workload_plan.ts";
 import { CLOCK_START_US } from "./world/machine.ts";
 import type { ClientOutcome } from "./world/tasks.ts";
 import type { World } from "./world/world.ts";
@@ -151,7 +151,8 @@ export class RunDriver implements Driver {
 
   begin(world: World): void {
     const { workload, durationMs, config } = this.scenario;
-    const ring = this.record.registers.initialRing = Ring.over(world.initialConfig.ring, config.n);
+    const ring = Ring.over(world.initialConfig.ring, config.n);
+    this.record.registers.initialRing = ring;
     this.storeKeys(world, ring);
     world.scheduleActs({
       faults: singleFaults(this.scenario),
@@ -219,10 +220,9 @@ export class RunDriver implements Driver {
    * numbers 0, 2, 4 and so on.
    */
   private occurrence(number: number): Fault {
-    const { length } = this.recurrences;
-    return (this.recurrences[number % length] as Recurrence).occurrence(
-      Math.floor(number / length),
-    );
+    const count = this.recurrences.length;
+    const recurrence = this.recurrences[number % count] as Recurrence;
+    return recurrence.occurrence(Math.floor(number / count));
   }
 
   private awaitOccurrence(world: World, number: number): void {
@@ -242,7 +242,8 @@ export class RunDriver implements Driver {
     this.limitBandwidth(world);
     // The load begins 1 µs after a preload, so that a preload put that took no time is not
     // measured.
-    const atUs = this.clients.beginLoad(this.history, world.now + Math.sign(this.history.size));
+    const earliestUs = this.history.size > 0 ? world.now + 1 : world.now;
+    const atUs = this.clients.beginLoad(this.history, earliestUs);
     for (let i = 0; i < this.scenario.workload.clients; i++) this.think(world, i, atUs);
     this.endSafetyWhenIdle(world);
   }
@@ -285,11 +286,11 @@ export class RunDriver implements Driver {
   private startOperation(world: World, client: number, planned: PlannedOperation): void {
     if (planned.act === "list") return this.send(world, client, planned, "list", undefined, null);
     this.keys.add(planned.key);
-    const reads = planned.act === "get" || planned.act === "update";
+
     const known = planned.act === "put-with-context" || planned.act === "delete"
       ? this.clients.knowledge(client, planned)
       : undefined;
-    const kind = reads ? "get" : planned.act.startsWith("delete") ? "delete" : "put";
+    const kind = FIRST_REQUEST[planned.act];
     this.send(world, client, planned, kind, known, planned.act === "update" ? planned : null);
   }
 

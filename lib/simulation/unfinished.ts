@@ -31,17 +31,18 @@ export function hasLostMember({ machines }: World): boolean {
 export function unsettled(world: World): string[] {
   const replicas = activeReplicasOf(world.machines);
   const version = replicas[0]?.membership.version;
-  const restless = replicas.flatMap(({ self: id, membership, ring, isAtRest, recovery }) =>
-    recovery.status !== "settled"
-      ? [`${id} is ${recovery.status} and waits for ${recovery.waitingFor.join(", ")}`]
-      : ring.steps.length > 0
-      ? [`${id} has ${ring.steps.length} ranges that must still move`]
-      : membership.version !== version
-      ? [`${id} has another membership than ${replicas[0]?.self}`]
-      : isAtRest
-      ? []
-      : [`${id} has unfinished transfers or orphaned copies`]
-  );
+  const restless = replicas.flatMap(({ self: id, membership, ring, isAtRest, recovery }) => {
+    if (recovery.status !== "settled") {
+      return [`${id} is ${recovery.status} and waits for ${recovery.waitingFor.join(", ")}`];
+    }
+    if (ring.steps.length > 0) {
+      return [`${id} has ${ring.steps.length} ranges that must still move`];
+    }
+    if (membership.version !== version) {
+      return [`${id} has another membership than ${replicas[0]?.self}`];
+    }
+    return isAtRest ? [] : [`${id} has unfinished transfers or orphaned copies`];
+  });
   const all = [...restless, ...unknownLives(replicas)];
   return world.orders.isIdle ? all : ["a membership change is not committed or refused", ...all];
 }

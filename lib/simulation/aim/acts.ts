@@ -127,7 +127,8 @@ export function faultsAt(
   scenario: Record<"nodes" | "spares", readonly { readonly id: string }[]>,
   random: SeededRandom,
 ): Fault[] {
-  const [atMs, forMs] = [atUs / US_PER_MS, forUs / US_PER_MS];
+  const atMs = atUs / US_PER_MS;
+  const forMs = forUs / US_PER_MS;
   const copiesLost = { kind: "loss", atMs, forMs, legs: ["W"] } as const;
   if (harm === "lag") return [{ ...copiesLost, to: [node], probability: 1 }];
   if (harm === "thin") return [{ ...copiesLost, probability: 0.4 }];
@@ -172,8 +173,10 @@ export function faultsAt(
   const links = pick(random, [{ from: [node], to: others }, { from: others, to: [node] }]);
   return drawFault(harm, dice, atMs).map((fault) => ({
     ...fault,
-    ..."forMs" in fault ? { forMs } : "downMs" in fault && { downMs: forMs },
-    ..."groups" in fault ? { groups: [[node], others] } : isLinkFault(fault) && links,
+    ..."forMs" in fault && { forMs },
+    ...!("forMs" in fault) && "downMs" in fault && { downMs: forMs },
+    ..."groups" in fault && { groups: [[node], others] },
+    ...!("groups" in fault) && isLinkFault(fault) && links,
     ..."probability" in fault && chance(random, 0.6) && { probability: 1 },
     ..."records" in fault && { records: fault.records * 5 },
     ...fault.kind === "remove" && chance(random, 0.4) && { force: true },

@@ -158,14 +158,14 @@ function drawHabits(
       ...chance(random, 0.08) && { pr: integer(random, 0, n), pw: integer(random, 0, n) },
     };
   };
+  const shareWithoutReaping = isLate ? 0.25 : 0.1;
+  const blindShare = reapIntervalMs > 0 ? 0.5 : shareWithoutReaping;
   const drawWrites = (): Act[] => [
     "put",
     ...(["put-with-context", "update", "delete"] as const).filter(() => chance(random, 0.6)),
     // Most keys get no deletes without a context, because the checkers cannot know all that such a
     // delete covers.
-    ...chance(random, reapIntervalMs > 0 ? 0.5 : isLate ? 0.25 : 0.1)
-      ? ["delete-blind", "delete-blind"] as const
-      : [],
+    ...chance(random, blindShare) ? ["delete-blind", "delete-blind"] as const : [],
   ];
   const keys = Array.from({ length: isLate ? 16 : pick(random, [6, 12, 24]) }, (_, i) => {
     const heat = { reads: pick(random, [0.3, 0.7, 1]), writes: pick(random, [0.3, 0.7, 1]) };

@@ -85,7 +85,10 @@ export class Director {
         // chosen to lose its disk again.
         const isLoss = FAMILIES.losses.includes(step.does);
         const favourite = isLoss && chance(random, 0.6) ? this.lastLoser : undefined;
-        const rank = (id: string): number => hit.includes(id) ? 2 : id === favourite ? 0 : 1;
+        const rank = (id: string): number => {
+          if (hit.includes(id)) return 2;
+          return id === favourite ? 0 : 1;
+        };
         const nodes = cast.toSorted((a, b) => rank(a) - rank(b)).slice(0, step.nodes);
         if (isLoss) this.lastLoser = nodes[0];
         for (const node of nodes) {
@@ -169,7 +172,8 @@ export class Director {
     // The fault is parsed as if it came from a file, because the trace hash depends on the order of
     // its fields.
     const fault = readFault(new Fields(drawn.kind, drawn), simulation.machines.map(({ id }) => id));
-    simulation.scheduleFault(fault, this.faults.push(fault) - 1);
+    this.faults.push(fault);
+    simulation.scheduleFault(fault, this.faults.length - 1);
     return fault as F;
   }
 
@@ -206,6 +210,7 @@ export class Director {
   }
 
   private schedule(operation: ScriptedOperation): void {
-    this.run.simulation.scheduleRequest(operation.atUs, this.operations.push(operation) - 1);
+    this.operations.push(operation);
+    this.run.simulation.scheduleRequest(operation.atUs, this.operations.length - 1);
   }
 }

@@ -223,9 +223,10 @@ export class Grammar {
       const isWide = this.isWild &&
         chance(random, does === "wipe" || does === "unmount" ? 0.5 : 0.2);
       const wideRole = pick<Role>(random, ["owner", "owner", "holder"]);
+      const memberRole = isWide ? wideRole : role;
       const harm: Draft = {
         does,
-        role: does === "join" && role !== "last hit" ? "spare" : isWide ? wideRole : role,
+        role: does === "join" && role !== "last hit" ? "spare" : memberRole,
         nodes: isWide ? pick(random, [2, Infinity]) : 1,
         gap: pick(random, FAMILIES.changes.includes(does) ? ["medium", "medium", "change"] : GAPS),
         lasts: isBrief ? 0 : pick(random, this.isWild ? [1, 2, 3, 4, 8, 16] : [1, 2, 3, 3, 4, 8]),
@@ -243,13 +244,7 @@ export class Grammar {
    */
   private cued(step: Draft, before: Draft): Draft {
     const { random } = this;
-    const likely: readonly Sign[] = before.does === "writes"
-      ? MOMENTS.write
-      : isIn(FAMILIES.changes, before)
-      ? ["range.keys", "range.keys recovery", ...MOMENTS.transfer]
-      : isIn(FAMILIES.losses, before)
-      ? MOMENTS.refill
-      : [];
+    const likely = signsCausedBy(before);
     const signs = likely.length > 0 && chance(random, 0.65)
       ? [pick(random, likely)]
       : Object.values(BACKGROUND).flat().filter(() => chance(random, 0.5));
@@ -273,6 +268,15 @@ export class Grammar {
   protected some<T>(counts: readonly number[], draw: () => T[]): T[] {
     return Array.from({ length: pick(this.random, counts) }, draw).flat();
   }
+}
+
+/** Returns the signs of the moments that this step is likely to bring about. */
+function signsCausedBy(step: Draft): readonly Sign[] {
+  if (step.does === "writes") return MOMENTS.write;
+  if (isIn(FAMILIES.changes, step)) {
+    return ["range.keys", "range.keys recovery", ...MOMENTS.transfer];
+  }
+  return isIn(FAMILIES.losses, step) ? MOMENTS.refill : [];
 }
 
 export function isIn(family: Family, { does }: Draft): boolean {

@@ -142,11 +142,8 @@ export class Holder {
     if (quota.left === 0) return;
     const key = held.key ?? this.someKeyOf(effect);
     const earlier = held.key === undefined ? undefined : this.plans.get(held.key);
-    const probability = earlier === undefined
-      ? quota.probability
-      : earlier.kind === kind
-      ? 0.8
-      : earlier.others;
+    let probability = quota.probability;
+    if (earlier !== undefined) probability = earlier.kind === kind ? 0.8 : earlier.others;
     if (!chance(this.random, probability)) return;
     quota.left--;
     const plan = earlier ?? this.drawPlan(kind);
@@ -264,11 +261,12 @@ export class Holder {
 
   private onReached(by: string, { milestone, keys, range }: Reached): void {
     const { now, ring } = this.world;
-    const isMeant = ({ node, peer }: Held, key: string | undefined): boolean =>
-      milestone === "restarted" || milestone === "refilled"
-        ? by === node || by === peer
-        : key === undefined ||
-          (keys?.includes(key) ?? (range ?? ring.rangeOfKey(key)) === ring.rangeOfKey(key));
+    const isMeant = ({ node, peer }: Held, key: string | undefined): boolean => {
+      if (milestone === "restarted" || milestone === "refilled") return by === node || by === peer;
+      if (key === undefined) return true;
+      if (keys !== undefined) return keys.includes(key);
+      return range === undefined || range === ring.rangeOfKey(key);
+    };
     this.holds = this.holds.filter(({ fault, key, until, endUs }) => {
       if (until !== milestone || now < usOf(fault.atMs) || !isMeant(fault, key)) return now < endUs;
       const atUs = this.soonAfter(now);

@@ -84,7 +84,8 @@ function hasOnly({ faults }: Scenario, kinds: readonly FaultKind[]): boolean {
  * True if messages, nodes and disks are fast, and there is room for hints and for waiting writes.
  */
 function isFast({ config, network, disk, capacity, knobs }: Scenario): boolean {
-  if ((capacity ?? knobs?.forwardsMax ?? knobs?.changesPerKeyMax) !== undefined) return false;
+  if (capacity !== undefined) return false;
+  if (knobs?.forwardsMax !== undefined || knobs?.changesPerKeyMax !== undefined) return false;
   if (network.bytesPerSecond !== undefined) return false;
   const legs = parseLegs(network.latency);
   const { far = legs } = legs;

@@ -190,7 +190,8 @@ function searchPast(
     for (const parent of history.get(id).parents) {
       if (parent === earlier) return true;
       if (parent > earlier && !seen.has(parent)) {
-        if (seen.add(parent).size > most) return null;
+        seen.add(parent);
+        if (seen.size > most) return null;
         open.push(parent);
       }
     }
@@ -210,7 +211,10 @@ export function writesByKey(history: History): Map<string, KeyWrites> {
   for (const operation of history.operations) {
     if (operation.kind === "list") continue;
     let writes = byKey.get(operation.key);
-    if (writes === undefined) byKey.set(operation.key, writes = { puts: [], deletes: [] });
+    if (writes === undefined) {
+      writes = { puts: [], deletes: [] };
+      byKey.set(operation.key, writes);
+    }
     if (operation.kind === "put") writes.puts.push(operation);
     else if (operation.kind === "delete") writes.deletes.push(operation);
   }

@@ -24,13 +24,11 @@ export const convergence: Checker = {
       message: `${node} still holds ${count} hints for ${target}`,
     }));
     const findings = converged ? [] : divergentKeys.map((key) => {
-      const held = (final.get(key) ?? []).map(({ node, siblings }) =>
-        `${node} ${
-          siblings === null
-            ? "cannot read its record"
-            : `has ${siblings?.map((version) => version.dot.join(":")).join(", ") || "nothing"}`
-        }`
-      );
+      const held = (final.get(key) ?? []).map(({ node, siblings }) => {
+        if (siblings === null) return `${node} cannot read its record`;
+        const dots = siblings?.map((version) => version.dot.join(":")).join(", ");
+        return `${node} has ${dots || "nothing"}`;
+      });
       return {
         message: `the owners of ${key} still differ ${scenario.convergeWithinMs} ms after ` +
           `healing: ${held.join("; ")}`,

@@ -42,9 +42,12 @@ function checkPage(list: Operation, { keys, next }: ListReply, evidence: Evidenc
   if (!isBelow(start, next)) return wrong("has not advanced");
   if (stray !== undefined) return wrong(`named ${stray}, which does not belong to its page`);
   if (named.size < keys.length) return wrong("named a key twice");
-  return [...evidence.writes].filter(([key]) => belongs(key)).flatMap(([key, writes]) =>
-    (named.has(key) ? checkNamed : checkLeftOut)(asGetOf(list, key), writes, evidence)
-  );
+  return [...evidence.writes].filter(([key]) => belongs(key)).flatMap(([key, writes]) => {
+    const read = asGetOf(list, key);
+    return named.has(key)
+      ? checkNamed(read, writes, evidence)
+      : checkLeftOut(read, writes, evidence);
+  });
 }
 
 /** Checks a key that a page leaves out, as if a get of that key had answered "absent". */
@@ -79,7 +82,8 @@ function checkNamed(read: Operation, { puts, deletes }: KeyWrites, evidence: Evi
       evidence.causality.covers(write.id, put.id) || (write.blind && mustSee(write, put, evidence))
     );
     if (by === undefined) return [];
-    about.push(by.id, ...by.blind ? [put.id] : []);
+    about.push(by.id);
+    if (by.blind) about.push(put.id);
   }
   const message = `${labelOf(read)} named ${read.key}, although it had no value: ` +
     "all its puts had failed, or were replaced or deleted before the listing began";

@@ -67,7 +67,7 @@ export const noLostWrite: Checker = {
 function isOwed(key: string, { record, news, scenario }: Evidence): boolean {
   const owners = record.registers.ownersDuring(positionOf(key), 0, Infinity);
   const destroyed = (record.unwrittenDestroyed.get(key) ?? 0) + news.removals.length;
-  return destroyed < Math.min(scenario.config.w, ...owners.map(({ length }) => length));
+  return destroyed < Math.min(scenario.config.w, ...owners.map((list) => list.length));
 }
 
 function isStored({ siblings }: Holding): boolean {

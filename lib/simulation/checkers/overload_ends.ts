@@ -149,7 +149,8 @@ class Load {
    * the span that begins at `start` or the recovery time before it.
    */
   hasCalmedBy(start: number): boolean {
-    const [from, to] = [start - RECOVERY_TIMEOUTS, start + SPAN_TIMEOUTS];
+    const from = start - RECOVERY_TIMEOUTS;
+    const to = start + SPAN_TIMEOUTS;
     const last = this.waits.slice(0, to).findLastIndex((us) => us > this.patienceUs);
     const { faults, config: { timeoutMs } } = this.scenario;
     return last >= 0 && last < from &&

@@ -151,7 +151,8 @@ export function checkReads(
       // reads return, because then it supersedes none of them.
       const isSpent = (write.kind === "delete" || write.id <= deletedUpTo) &&
         write.id < (oldest[i] as number);
-      if (isSpent || (supersededBy.get(write.id) ?? next) < next) {
+      const isSuperseded = (supersededBy.get(write.id) ?? Infinity) < next;
+      if (isSpent || isSuperseded) {
         frontier.delete(write);
         continue;
       }
@@ -166,8 +167,11 @@ export function checkReads(
 
 /** Returns, for each read, the lowest id of a write that this read or a later one returned. */
 function oldestReturnedFrom(reads: readonly Operation[]): number[] {
-  let oldest = Infinity;
-  return reads.toReversed().map(({ returned }) => oldest = Math.min(oldest, ...returned)).reverse();
+  const oldestIds: number[] = [];
+  for (const { returned } of reads.toReversed()) {
+    oldestIds.push(Math.min(oldestIds.at(-1) ?? Infinity, ...returned));
+  }
+  return oldestIds.reverse();
 }
 
 function missOf(
@@ -222,7 +226,10 @@ class Deletions {
     this.coveredBy = causality.firstToCover(this.deletes);
     let reach = 0;
     this.blindReach = this.deletes
-      .map((each) => reach = Math.max(reach, each.blind ? lastInReach(each) : 0));
+      .map((each) => {
+        if (each.blind) reach = Math.max(reach, lastInReach(each));
+        return reach;
+      });
   }
 
   blindReachBefore(operation: Operation): number {

@@ -180,13 +180,13 @@ function wrongValues(
     ...promised.filter(({ kind, id }) => kind === "put" && !seen.includes(id) && !replaced.has(id))
       .filter((put) => !deleted.has(put))
       .map((put) => finding(put, "came before an owner's snapshot, and is missing")),
-    ...seen.map((id) => history.get(id)).flatMap((put) =>
-      ended.has(put.id)
-        ? finding(put, "was deleted or replaced before an owner's snapshot, and is back")
-        : endOfEffects(put) < at && !saved.includes(put.id)
-        ? finding(put, "is in no snapshot, and still is")
-        : []
-    ),
+    ...seen.map((id) => history.get(id)).flatMap((put) => {
+      if (ended.has(put.id)) {
+        return [finding(put, "was deleted or replaced before an owner's snapshot, and is back")];
+      }
+      const isAbandoned = endOfEffects(put) < at && !saved.includes(put.id);
+      return isAbandoned ? [finding(put, "is in no snapshot, and still is")] : [];
+    }),
   ];
 }
 

@@ -13,7 +13,6 @@ import {
   pastOf,
   sameDot,
   sameSiblings,
-  type Siblings,
 } from "../../dynamo/versions/versions.ts";
 import type { Holding } from "../healing.ts";
 import { describeValue } from "../report/describe.ts";
@@ -91,7 +90,7 @@ function described(content: string): string {
 function brokenMerges(holdings: readonly Holding[], { rules, news }: Evidence): Finding[] {
   const held = holdings.map((each) => each.siblings ?? []);
   const [a = [], b = [], c = []] = held;
-  const same = (x: Siblings, y: Siblings) => sameSiblings(x, y);
+
   const { merge } = rules;
   // In two known cases the order of merges can matter, so associativity is not demanded:
   // - A version at the limit of detached dots may have dropped one. It then supersedes its parent,
@@ -105,16 +104,13 @@ function brokenMerges(holdings: readonly Holding[], { rules, news }: Evidence): 
     );
   const isTransitive = !hasOutdated &&
     all.every(({ dots = [] }) => dots.length < DETACHED_DOTS_MAX);
-  const broken = !same(merge(a, b), merge(b, a))
-    ? "commutative"
-    : isTransitive && !same(merge(merge(a, b), c), merge(a, merge(b, c)))
-    ? "associative"
-    : !same(merge(a, a), a)
-    ? "idempotent"
-    : null;
-  return broken === null ? [] : [{
-    message: `merging is not ${broken} for the copies of ${
-      holdings.map((each) => each.node).join(", ")
-    }`,
-  }];
+  const broken = (law: string): Finding[] => {
+    const nodes = holdings.map((each) => each.node).join(", ");
+    return [{ message: `merging is not ${law} for the copies of ${nodes}` }];
+  };
+  if (!sameSiblings(merge(a, b), merge(b, a))) return broken("commutative");
+  if (isTransitive && !sameSiblings(merge(merge(a, b), c), merge(a, merge(b, c)))) {
+    return broken("associative");
+  }
+  return sameSiblings(merge(a, a), a) ? [] : broken("idempotent");
 }

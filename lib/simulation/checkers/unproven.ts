@@ -14,12 +14,13 @@ interface Counts {
  */
 export function whyUnproven(byKind: Readonly<Record<string, Counts>>): string | null {
   const { get, list, ...writes } = byKind;
-  const examined = Object.values(writes);
-  const [what, ended, counts] = examined.length > 0
-    ? ["writes", "acknowledged", examined]
-    : ["reads", "answered", [get, list].filter((each) => each !== undefined)];
+  const hasWrites = Object.keys(writes).length > 0;
+  const counts = hasWrites
+    ? Object.values(writes)
+    : [get, list].filter((each) => each !== undefined);
   // A scenario without operations is not unproven, because it is meant to test only the membership.
   if (counts.length === 0 || counts.some(({ ok }) => ok > 0)) return null;
   const total = counts.reduce((sum, each) => sum + each.failed + each.indeterminate, 0);
-  return `none of the ${total} ${what} was ${ended}, so the checks had nothing to examine`;
+  const what = hasWrites ? "writes was acknowledged" : "reads was answered";
+  return `none of the ${total} ${what}, so the checks had nothing to examine`;
 }

@@ -104,8 +104,8 @@ export class Search {
   }
 
   get progress(): Progress {
-    const { states, runs, depth, completed, explored: { size: distinct } } = this;
-    return { states, distinct, runs, depth, completed };
+    const { states, runs, depth, completed } = this;
+    return { states, distinct: this.explored.size, runs, depth, completed };
   }
 
   /**

@@ -167,9 +167,8 @@ class Walk {
     if (value < CLOCK_START_US) this.mixer.addNumber(value);
     else if (value < CALL_IDS_FROM) this.times.push(value);
     else {
-      let order = this.ids.get(value);
-      if (order === undefined) this.ids.set(value, order = this.ids.size);
-      this.mixer.add(order);
+      if (!this.ids.has(value)) this.ids.set(value, this.ids.size);
+      this.mixer.add(this.ids.get(value) as number);
     }
   }
 

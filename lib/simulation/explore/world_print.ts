@@ -131,7 +131,10 @@ export class WorldPrint {
 
   private addContent(mixer: Mixer, owner: object, now: number, content: object = owner): void {
     let print = contents.get(owner);
-    if (print === undefined) contents.set(owner, print = printOf(content));
+    if (print === undefined) {
+      print = printOf(content);
+      contents.set(owner, print);
+    }
     this.addPrint(mixer, print, now);
   }
 

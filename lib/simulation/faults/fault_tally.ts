@@ -19,7 +19,8 @@ export class FaultTally {
 
   /** Records that a fault of this kind begins, and returns the number that identifies it. */
   begin(kind: FaultKind): number {
-    return this.kinds.push(kind);
+    this.kinds.push(kind);
+    return this.kinds.length;
   }
 
   /**

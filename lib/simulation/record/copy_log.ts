@@ -159,8 +159,7 @@ export class CopyLog {
   }
 
   onDestroyed(change: CopyChange, how: Destroyed, { values, tombstones }: Versions): void {
-    const { node, key, at, writes, isUniform } = change;
-    const { owners, others } = change;
+    const { node, key, at, writes, isUniform, owners, others } = change;
     const copiesOf = (write: number): number =>
       owners.filter((id) => (id === node ? writes : others.get(id))?.has(write)).length;
     // A former owner never gets its copy back, so its destroyed copy is repaired once W owners have
@@ -171,10 +170,8 @@ export class CopyLog {
     const wound = { node, how, from: at, to: Infinity, writes, tombstones, isUniform };
     // Writes and tombstones are logged as separate destructions. A tombstone that is superseded
     // meanwhile never returns, and must not keep the writes marked as missing.
-    const parts = [
-      { ...wound, tombstones: [] },
-      ...tombstones.length === 0 ? [] : [{ ...wound, writes: new Map() }],
-    ];
+    const parts: Wound[] = [{ ...wound, tombstones: [] }];
+    if (tombstones.length > 0) parts.push({ ...wound, writes: new Map() });
     this.wounds.set(key, [...this.wounds.get(key) ?? [], ...parts]);
     if (how === "wiped") this.noteUncopied(node, key, at);
     this.endKeeping(node, key, at);

@@ -13,9 +13,15 @@ export class DotMap<T> {
 
   set(key: string, [actor, counter]: Dot, value: T): void {
     let byActor = this.byKey.get(key);
-    if (byActor === undefined) this.byKey.set(key, byActor = new Map());
+    if (byActor === undefined) {
+      byActor = new Map();
+      this.byKey.set(key, byActor);
+    }
     let byCounter = byActor.get(actor);
-    if (byCounter === undefined) byActor.set(actor, byCounter = new Map());
+    if (byCounter === undefined) {
+      byCounter = new Map();
+      byActor.set(actor, byCounter);
+    }
     byCounter.set(counter, value);
   }
 

@@ -100,10 +100,11 @@ export class FaultLog {
    * start.
    */
   private isAwaited({ kind, node, peer }: Entry): boolean {
-    return kind === "answer" &&
-      this.entries.findLast((each) =>
-          each.node === node &&
-          (each.kind === "start" || (each.kind === kind && each.peer === peer))
-        )?.kind === "start";
+    if (kind !== "answer") return false;
+    const startOrAnswer = this.entries.findLast((each) =>
+      each.node === node &&
+      (each.kind === "start" || (each.kind === "answer" && each.peer === peer))
+    );
+    return startOrAnswer?.kind === "start";
   }
 }

@@ -119,8 +119,8 @@ export class RegisterLog {
   }
 
   private add(register: LoggedRegister): void {
-    let others = this.byEpoch.get(register.epoch);
-    if (others === undefined) this.byEpoch.set(register.epoch, others = []);
+    const others = this.byEpoch.get(register.epoch) ?? [];
+    this.byEpoch.set(register.epoch, others);
     if (others.some((other) => isSame(other, register))) return;
     const first = others.find((other) =>
       overlap(other, register) && !hasSameOwners(other, register)

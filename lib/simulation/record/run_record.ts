@@ -293,7 +293,7 @@ export class RunRecord implements Witness {
     const quorumOf = ({ options: { w }, startedAt }: Operation): number =>
       Math.min(
         w,
-        ...this.registers.ownersDuring(position, startedAt, at).map(({ length }) => length),
+        ...this.registers.ownersDuring(position, startedAt, at).map((list) => list.length),
       );
     const writes = new Map(
       [...effectsOf(lost, this.history)].map((id) => [id, quorumOf(this.history.get(id))]),
@@ -419,13 +419,11 @@ export class RunRecord implements Witness {
     known: readonly (KnownDot | undefined)[],
   ): Descent {
     return {
-      writes: siblings.map(({ value }, i) =>
-        value === null
-          ? undefined
-          : known[i]?.meaning === value
-          ? known[i].writer
-          : this.history.writerOf(value)
-      ),
+      writes: siblings.map(({ value }, i) => {
+        if (value === null) return undefined;
+        const dot = known[i];
+        return dot?.meaning === value ? dot.writer : this.history.writerOf(value);
+      }),
       firsts: known.map((each) => each?.first),
       before: this.holdings.get(key)?.get(node)?.descent,
     };

@@ -179,7 +179,10 @@ function describeBeat(id: string, incarnation: number, heartbeat: number): strin
  */
 function describeHeartbeats(counts: CountsText): string {
   let heartbeat = 0;
-  return heartbeatsIn(counts).map((difference) => heartbeat += difference).join(", ");
+  return heartbeatsIn(counts).map((difference) => {
+    heartbeat += difference;
+    return heartbeat;
+  }).join(", ");
 }
 
 function heartbeatsIn(counts: CountsText): number[] {

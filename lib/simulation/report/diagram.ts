@@ -95,7 +95,9 @@ export function renderText({ title, lanes, messages, notes }: Diagram): string {
   }));
   for (const { from, to, sentAt, endedAt, lost, text } of messages) {
     const at = endedAt ?? sentAt;
-    const end = endedAt === null ? "?" : lost === null ? (to > from ? "▶" : "◀") : "✗";
+    let end = to > from ? "▶" : "◀";
+    if (endedAt === null) end = "?";
+    else if (lost !== null) end = "✗";
     const since = endedAt === null
       ? "in flight"
       : `sent ${ms(sentAt)}${lost === null ? "" : `, ${lost}`}`;

@@ -75,7 +75,8 @@ function laneX(lane: number): number {
 
 function drawMessage(message: DiagramMessage, y: (at: number) => number, end: number): string {
   const { from, to, sentAt, endedAt, lost, text } = message;
-  const [x1, y1] = [laneX(from), y(sentAt)];
+  const x1 = laneX(from);
+  const y1 = y(sentAt);
   const y2 = y(endedAt ?? end);
   // The arrow of a lost message ends halfway between the two lanes.
   const x2 = lost === null ? laneX(to) : (laneX(from) + laneX(to)) / 2;

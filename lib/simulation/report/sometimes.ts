@@ -89,7 +89,7 @@ export function sometimesOf(
   const restarts = simulation.machines.reduce((sum, { boot }) => sum + Math.max(0, boot - 1), 0);
   const guards = GUARDS.map((
     name,
-  ) => [`guard ${name}`, Number(simulation.processes.guards.has(name))]);
+  ) => [`guard ${name}`, simulation.processes.guards.has(name) ? 1 : 0]);
   return {
     "read with siblings": count((each) => each.returned.length > 1),
     "read of nothing": count((each) =>

@@ -47,7 +47,8 @@ function chromeTrace(entries: readonly TraceEntry[]): string {
   const track = (process: string) => {
     let tid = tracks.get(process);
     if (tid === undefined) {
-      tracks.set(process, tid = tracks.size + 1);
+      tid = tracks.size + 1;
+      tracks.set(process, tid);
       events.push({ ph: "M", pid: 1, tid, name: "thread_name", args: { name: process } });
     }
     return { pid: 1, tid };

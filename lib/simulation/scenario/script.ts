@@ -10,7 +10,9 @@ import type { Scenario } from "./scenario.ts";
 export function withScript(scenario: Scenario, operations: readonly Operation[]): Scenario {
   // A script with any of these fields is kept as it is, because the history does not record them.
   const saysMore = (each: ScriptedOperation) =>
-    (each.waitMs ?? each.value ?? each.valueBase64 ?? each.putsAnyway) !== undefined;
+    [each.waitMs, each.value, each.valueBase64, each.putsAnyway].some((field) =>
+      field !== undefined
+    );
   if (operationsOf(scenario).some(saysMore)) return scenario;
   const { clients, valueBytes, graceMs, zone, sharedContexts } = scenario.workload;
   const optional = { ...zone !== undefined && { zone }, ...sharedContexts && { sharedContexts } };

@@ -104,13 +104,11 @@ export function swarmRun(seed: number, limits: SwarmLimits = {}, options?: RunOp
     return aimedRun(seed, random.child("aimed"), aim, options);
   }
   const race = RACE_NAMES.find((name) => name === style);
-  const scenario = race !== undefined
-    ? drawRace(race, seed, random.child("race"), config)
-    : style === "overload"
-    ? drawOverload(seed, random.child("overload"), config)
-    : style === "snapshots"
-    ? drawSnapshots(seed, random.child("snapshots"), config)
-    : drawScattered(seed, random, { ...limits, readFanout, calm }, story);
+  let scenario: Scenario;
+  if (race !== undefined) scenario = drawRace(race, seed, random.child("race"), config);
+  else if (style === "overload") scenario = drawOverload(seed, random.child("overload"), config);
+  else if (style === "snapshots") scenario = drawSnapshots(seed, random.child("snapshots"), config);
+  else scenario = drawScattered(seed, random, { ...limits, readFanout, calm }, story);
   return Run.start(scenario, options);
 }
 
@@ -139,11 +137,10 @@ function drawScattered(
 ): Scenario {
   const { calm, readFanout } = limits;
   const shapes = random.child("shape");
-  const suits = story !== null
-    ? suitsStory(story)
-    : limits.churn === true
-    ? suitsChurn
-    : () => true;
+  const suits = (shape: Shape): boolean => {
+    if (story !== null) return suitsStory(story)(shape);
+    return limits.churn !== true || suitsChurn(shape);
+  };
   let shape = drawShape(shapes, limits, calm);
   for (let i = 0; !suits(shape); i++) shape = drawShape(shapes.child(`${i}`), limits, calm);
   const kinds = limits.kinds ?? FAULT_KINDS;

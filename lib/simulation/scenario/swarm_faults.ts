@@ -206,7 +206,8 @@ export function drawFault(
         : [{ kind, atMs, node: pick(random, fragile) }];
     case "replace": {
       if (fragile.length === 0 || spares.length === 0) return [];
-      const [dead, by] = [pick(random, fragile), pick(random, spares)];
+      const dead = pick(random, fragile);
+      const by = pick(random, spares);
       return dead === by ? [] : [{ kind, atMs, node: dead, by }];
     }
   }

@@ -37,8 +37,9 @@ const REFUSING: readonly string[] = ["forwardsMax", "changesPerKeyMax"] satisfie
  */
 export function drawKnobs(random: SeededRandom, isCalm: boolean): Partial<Knobs> {
   const share = pick(random, [0, 0.3, 0.6, 0.9]);
+  const refusingShare = isCalm ? 0 : share / 4;
   const names = Object.keys(KNOBS).filter((name) => name !== "treeFanOut")
-    .filter((name) => chance(random, !REFUSING.includes(name) ? share : isCalm ? 0 : share / 4));
+    .filter((name) => chance(random, REFUSING.includes(name) ? refusingShare : share));
   return {
     ...Object.fromEntries(names.map((name) => [name, pick(random, VALUES[name] ?? [1, 2, 3])])),
     ...drawFanOut(random.child("tree"), share),

@@ -33,8 +33,10 @@ export function drawOverload(
   const steps = (given.readFanout === "all" || n === 2 ? 3 * n - 1 : 7) + forward +
     updates * (4 * n + forward);
   const fullRate = nodes * STEPS_PER_SECOND / steps;
-  const [usual, peak] = [integer(random, 46, 52) / 100, pick(random, [1.5, 2, 3])];
-  const [from, to] = [integer(random, 1, 2), SPAN_TIMEOUTS - 1];
+  const usual = integer(random, 46, 52) / 100;
+  const peak = pick(random, [1.5, 2, 3]);
+  const from = integer(random, 1, 2);
+  const to = SPAN_TIMEOUTS - 1;
   const end = SPAN_TIMEOUTS + RECOVERY_TIMEOUTS + SPAN_TIMEOUTS;
   const clients = 4;
   const change = pick(random, [null, { kind: "join", node: "s1" }, { kind: "join", node: "s1" }, {

@@ -134,8 +134,11 @@ export class Experiments {
       const parsed = parseScenario(this.reroute(scenario));
       const isCloser = differAt(lastRun.scenario, parsed) > differAt(timeline.scenario, parsed);
       const other = (isCloser ? lastRun : timeline).edited(parsed);
-      while (!other.advance(EVENTS_AT_ONCE) && !this.anomaly.canTell?.(other));
-      return this.lastRun = other;
+      while (!other.advance(EVENTS_AT_ONCE)) {
+        if (this.anomaly.canTell?.(other)) break;
+      }
+      this.lastRun = other;
+      return other;
     } catch (error) {
       const isRefused = error instanceof ScenarioError || error instanceof ConfigError ||
         error instanceof TimelineError;
@@ -231,7 +234,7 @@ export class Experiments {
     const helps = (faults: readonly Fault[]) => this.confirms(withoutFaults(scenario, faults));
     // At most half of the remaining tries go to single faults. The rest are kept for a cause that
     // consists of several.
-    const alone = suspects.slice(0, this.triesLeft >> 1).find((fault) => helps([fault]));
+    const alone = suspects.slice(0, Math.floor(this.triesLeft / 2)).find((fault) => helps([fault]));
     if (alone !== undefined) return [alone];
     if (suspects.length === 0 || !helps(suspects)) return [];
     const cause = fewest(suspects, helps);
@@ -248,7 +251,7 @@ function fewest(
   passes: (some: readonly Fault[]) => boolean,
 ): readonly Fault[] {
   let kept = faults;
-  for (let size = faults.length >> 1; size >= 1; size >>= 1) {
+  for (let size = Math.floor(faults.length / 2); size >= 1; size = Math.floor(size / 2)) {
     for (let end = faults.length; end > 0; end -= size) {
       const group = faults.slice(Math.max(0, end - size), end);
       const rest = kept.filter((fault) => !group.includes(fault));
@@ -282,7 +285,11 @@ function begunFaults({ faults }: Scenario, { from, to }: Anomaly): readonly Faul
   const weightOf = (fault: Fault) => {
     const isForGood = fault.kind === "remove" || fault.kind === "replace" || fault.kind === "leave";
     const endedAt = isForGood ? Infinity : endOf(fault) * 1_000;
-    return (endedAt >= from ? 4 : endedAt >= from - AFTERMATH_US ? 2 : 0) + Number("node" in fault);
+    // Recent faults are the most suspect. Among equally recent ones, a fault on a node comes first.
+    const nodeBonus = "node" in fault ? 1 : 0;
+    if (endedAt >= from) return 4 + nodeBonus;
+    if (endedAt >= from - AFTERMATH_US) return 2 + nodeBonus;
+    return nodeBonus;
   };
   return faults.filter((fault) => fault.atMs * 1_000 <= to)
     .toSorted((a, b) => weightOf(b) - weightOf(a) || b.atMs - a.atMs);

@@ -82,7 +82,8 @@ function lossesIn(world: Run["simulation"]): Pick<Frame, "losses"> {
   );
   const view = isAny ? clusterViewOf(world) : null;
   if (view === null) return {};
-  const { starts: { length: doubtful }, missing } = doubtOf(view);
+  const { starts, missing } = doubtOf(view);
+  const doubtful = starts.length;
   const lost = lossOf(view).starts.length;
   if (lost + doubtful === 0) return {};
   return { losses: { lost, doubtful, missing: [...new Set(missing.map(({ id }) => id))] } };

@@ -41,7 +41,8 @@ export function keyPathOf(world: World, key: string, keys: Iterable<string>): Ke
   const owners = ring.primaries(range);
   const disks = owners.map((id) => world.machine(world.indexOf(id)).disk);
   const newTree = (): MerkleTree => new MerkleTree(ring.range(range), fanOut);
-  const [shape, trees] = [newTree(), owners.map(newTree)];
+  const shape = newTree();
+  const trees = owners.map(newTree);
   const leafOf = (each: string): number => shape.leafOf(positionOf(each));
   const held = [...keys].filter((each) =>
     ring.rangeOfKey(each) === range && disks.some((disk) => disk.peek(each)?.siblings.length)
@@ -67,7 +68,7 @@ export function keyPathOf(world: World, key: string, keys: Iterable<string>): Ke
   const named = [...others.slice(0, LEAF_KEYS_MAX - 1), key];
   const branches = named.map((id): Branch => {
     const hashes = digestsOf(id, disks.map((disk) => disk.peek(id)?.siblings)).map(hexOf);
-    return { id, hashes, keyCount: Number(held.includes(id)) };
+    return { id, hashes, keyCount: held.includes(id) ? 1 : 0 };
   });
   const leaf = { branches, place: named.length - 1 };
   return { key, grid: ring.grid, range, owners, rows: [...rows, leaf] };

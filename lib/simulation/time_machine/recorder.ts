@@ -179,8 +179,8 @@ export class Recorder implements Tracer {
   private noteAccesses(step: RecordedStep): void {
     const ids = this.accessIds.get(step);
     if (ids === undefined) return;
-    let accesses = this.accesses.get(step.node);
-    if (accesses === undefined) this.accesses.set(step.node, accesses = new Map());
+    const accesses = this.accesses.get(step.node) ?? new Map<number, RecordedStep>();
+    this.accesses.set(step.node, accesses);
     for (const id of ids) accesses.set(id, step);
   }
 

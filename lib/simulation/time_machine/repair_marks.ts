@@ -29,11 +29,9 @@ export function repairMarkOf(note: RecordedNote, held: Held): RepairMark[] {
     return value === null ? key : `${key} (${value})`;
   });
   if (text === null) return [];
-  const kind = observation.type === "hint-stored"
-    ? "hint"
-    : observation.type === "hint-delivered"
-    ? "handoff"
-    : "repair";
+  let kind: RepairMark["kind"] = "repair";
+  if (observation.type === "hint-stored") kind = "hint";
+  else if (observation.type === "hint-delivered") kind = "handoff";
   const key = "key" in observation ? { key: observation.key } : {};
   return [{ at, kind, text, node, operations: [], ...key }];
 }

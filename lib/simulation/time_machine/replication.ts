@@ -98,7 +98,8 @@ function changesOf(timeline: Timeline): RingChange[] {
     let change = changes.find((each) => each.member === member && each.isJoin === isJoin);
     if (change === undefined) {
       const { segments: _, ...planned } = timeline.ringOf(node, at).state;
-      changes.push(change = { at, member, isJoin, planned, heard: [] });
+      change = { at, member, isJoin, planned, heard: [] };
+      changes.push(change);
     }
     const from = senderTo(node, at, timeline.recorder);
     if (from !== undefined && change.heard.every((each) => each.node !== node)) {

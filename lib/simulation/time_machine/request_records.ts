@@ -154,16 +154,16 @@ export class RequestRecords {
       node === coordinator
         ? acks.includes(trace.node)
         : (trace.answeredUs ?? Infinity) <= (tookUs ?? Infinity);
+    const outcomeOf = (trace: ReplicaTrace): AskedReplica["outcome"] => {
+      if (trace.outcome === "pending") return "silent";
+      return trace.outcome === "failed" || isInTime(trace) ? trace.outcome : "late";
+    };
     const replicas = request.replicas.map((trace): AskedReplica => ({
       node: trace.node,
       isOwner: trace.primary,
       askedAt: begunAt + trace.sentUs,
       endedAt: begunAt + (trace.answeredUs ?? Infinity),
-      outcome: trace.outcome === "pending"
-        ? "silent"
-        : trace.outcome === "failed" || isInTime(trace)
-        ? trace.outcome
-        : "late",
+      outcome: outcomeOf(trace),
       writes: trace.dots?.map((dot) => this.writers.get(versionName(key, dot)) ?? 0) ?? null,
     }));
     const answeredAt = begunAt + (tookUs ?? Infinity);

@@ -71,11 +71,9 @@ export class RequestWords {
   /** Returns a sentence that says how a successful request met its quorum. */
   success(operation: Operation): string {
     const { kind, acks, options: { r, w } } = operation;
-    const reason = kind === "list"
-      ? `enough owners of each range answered (R = ${r})`
-      : kind === "get"
-      ? `${listed(acks)} answered, which is enough for R = ${r}`
-      : `${listed(acks)} stored it, which is enough for W = ${w}`;
+    let reason = `${listed(acks)} stored it, which is enough for W = ${w}`;
+    if (kind === "list") reason = `enough owners of each range answered (R = ${r})`;
+    else if (kind === "get") reason = `${listed(acks)} answered, which is enough for R = ${r}`;
     return `${this.label(operation)} succeeded because ${reason}.`;
   }
 
@@ -120,26 +118,31 @@ export class RequestWords {
       .filter(({ outcome }) => outcome === "answered");
     const isOfStandIns = kind === "get" && answers.length >= options.r &&
       answers.every(({ isOwner, writes }) => !isOwner && writes?.length === 0);
-    const text = reason === "range-lost"
-      ? kind === "delete"
+    if (reason === "range-lost") {
+      const text = kind === "delete"
         ? "Disks of this range are missing, so no owner can say what there is to delete."
-        : "No owner has the earlier data of this range, so none can say that the key is absent."
-      : isOfStandIns
-      ? "No owner answered, and stand-ins alone cannot say that a key is absent."
-      : at - startedAt >= options.timeoutMs * 1_000
-      ? `Its timeout of ${formatSpan(options.timeoutMs)} ran out.`
-      : reason === "quorum-not-met"
-      ? null
-      : `The error was ${reason}.`;
-    return text === null ? [] : [{ text, at }];
+        : "No owner has the earlier data of this range, so none can say that the key is absent.";
+      return [{ text, at }];
+    }
+    if (isOfStandIns) {
+      return [{
+        text: "No owner answered, and stand-ins alone cannot say that a key is absent.",
+        at,
+      }];
+    }
+    if (at - startedAt >= options.timeoutMs * 1_000) {
+      return [{ text: `Its timeout of ${formatSpan(options.timeoutMs)} ran out.`, at }];
+    }
+    return reason === "quorum-not-met" ? [] : [{ text: `The error was ${reason}.`, at }];
   }
 
   /** Describes how long a successful request took, and which answer it waited for. */
   timing(operation: Operation): Sentence[] {
     const { id, startedAt, endedAt } = operation;
-    const [last] = this.timeline.requests.of(id)?.replicas
-      .filter(({ outcome }) => outcome === "answered").toSorted((a, b) => b.endedAt - a.endedAt) ??
-      [];
+    const replicas = this.timeline.requests.of(id)?.replicas ?? [];
+    const [last] = replicas.filter(({ outcome }) => outcome === "answered").toSorted((a, b) =>
+      b.endedAt - a.endedAt
+    );
     if (last === undefined) return [];
     const span = (from: number, to: number) => formatMs((to - from) / 1_000);
     const text = `It took ${span(startedAt, endedAt)}. The last answer in time came from ` +

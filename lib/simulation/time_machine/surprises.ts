@@ -51,10 +51,15 @@ export class Surprises {
     const missed = timeline.marks
       .find(({ kind, operations }) => kind === "stale" && operations[0] === read.id)
       ?.operations.at(-1);
-    const flaw = read.outcome !== "ok"
-      ? "failed, and the write was sent anyway"
-      : missed !== undefined && `missed ${words.label(timeline.history.get(missed))}`;
-    return [...flaw ? [`But ${words.label(read)} ${flaw}.`] : [], ...this.of(read)];
+    const surprises = this.of(read);
+    if (read.outcome !== "ok") {
+      return [`But ${words.label(read)} failed, and the write was sent anyway.`, ...surprises];
+    }
+    if (missed === undefined) return surprises;
+    return [
+      `But ${words.label(read)} missed ${words.label(timeline.history.get(missed))}.`,
+      ...surprises,
+    ];
   }
 
   private notRolledBack({ id, kind, endedAt }: Operation): string[] {

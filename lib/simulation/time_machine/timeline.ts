@@ -313,10 +313,9 @@ function firstDifference<T>(
   other: readonly T[],
   timeOf: (item: T) => number,
 ): number {
-  const [a, b] = [one, other].map((items) => items.toSorted((x, y) => timeOf(x) - timeOf(y))) as [
-    T[],
-    T[],
-  ];
+  const byTime = (x: T, y: T): number => timeOf(x) - timeOf(y);
+  const a = one.toSorted(byTime);
+  const b = other.toSorted(byTime);
   for (let i = 0; i < Math.max(a.length, b.length); i++) {
     if (JSON.stringify(a[i]) === JSON.stringify(b[i])) continue;
     return Math.min(...[a[i], b[i]].map((item) => item === undefined ? Infinity : timeOf(item)));

@@ -125,11 +125,10 @@ export class Why {
       },
     });
     const reads = largerReads(timeline, read);
-    const guesses = shared.length > 0
-      ? [...saferSettings(timeline), "faults", ...reads] as const
-      : sum > n
-      ? ["faults", ...reads] as const
-      : [...reads, "faults"] as const;
+    let guesses: readonly Guess[];
+    if (shared.length > 0) guesses = [...saferSettings(timeline), "faults", ...reads];
+    else if (sum > n) guesses = ["faults", ...reads];
+    else guesses = [...reads, "faults"];
     const overlap = shared.length > 0
       ? `Both quorums have ${listed(shared)}.`
       : `No node is in both quorums; R + W = ${sum}, and N = ${n}.`;
@@ -151,11 +150,9 @@ export class Why {
     if (!write.options.sloppy && !read.options.sloppy) return [];
     const other = experiments.run(withStrictQuorums(this.timeline.scenario));
     if (other === null || this.isStale(read, other)) return [];
-    const outcome = !this.areServed([write], other)
-      ? "the write is not acknowledged"
-      : this.areServed([read], other)
-      ? "the read is not stale"
-      : "the read is refused";
+    let outcome = "the read is refused";
+    if (!this.areServed([write], other)) outcome = "the write is not acknowledged";
+    else if (this.areServed([read], other)) outcome = "the read is not stale";
     return [{
       text: `In a run with strict quorums, without stand-ins, ${outcome}.`,
       at: read.endedAt,
@@ -167,16 +164,15 @@ export class Why {
     const pair = returned.toSorted((a, b) => a.id - b.id).slice(0, 2) as [Operation, Operation];
     const [earlier, later] = pair;
     const source = later.contextFrom === 0 ? null : this.operation(later.contextFrom);
-    const knew = hadSeen(timeline.finished.driver.history, later.id, earlier.id)
-      ? "had"
-      : "had not";
+    const hadSeenEarlier = hadSeen(timeline.finished.driver.history, later.id, earlier.id);
+    const had = hadSeenEarlier ? "had" : "had not";
     const facts: Sentence[] = [
       { text: `${words.label(read)} returned ${words.values(read.returned)}.`, at: read.endedAt },
       ...words.told(earlier),
       ...source?.kind === "get" ? words.told(source) : [],
       ...words.failedRead(later),
       {
-        text: `${words.label(later)} ${knew} seen ${words.values([earlier.id])}.`,
+        text: `${words.label(later)} ${had} seen ${words.values([earlier.id])}.`,
         at: later.startedAt,
       },
     ];
@@ -193,13 +189,13 @@ export class Why {
       });
     const experiments = new Experiments(timeline, this.reroute, {
       ...this.around(earlier, ...source === null ? [] : [source], later),
-      canTell: (other) => knew === "had not" && this.haveEnded(pair, other),
+      canTell: (other) => !hadSeenEarlier && this.haveEnded(pair, other),
       isGone: (other) =>
         areMadeIn(other) &&
-        (knew === "had" ? !this.isMarked("siblings", read, other) : isOrderedIn(other)),
+        (hadSeenEarlier ? !this.isMarked("siblings", read, other) : isOrderedIn(other)),
       isThere: (other) =>
         areMadeIn(other) &&
-        (knew === "had"
+        (hadSeenEarlier
           ? isOrderedIn(other) && this.isMarked("siblings", read, other)
           : !isOrderedIn(other)),
     });
@@ -207,12 +203,11 @@ export class Why {
     // Writers that overlap in time, or do not read, need no fault to miss each other.
     const isRace = later.act !== "update" ||
       !precedes(earlier, firstHalfOf(later, timeline));
-    const guesses = knew === "had"
-      ? saferSettings(timeline)
-      : isRace
-      ? [...waiting, "faults"] as const
-      : ["faults", ...waiting] as const;
-    const verb = knew === "had" ? "replace" : "see";
+    let guesses: readonly Guess[];
+    if (hadSeenEarlier) guesses = saferSettings(timeline);
+    else if (isRace) guesses = [...waiting, "faults"];
+    else guesses = ["faults", ...waiting];
+    const verb = hadSeenEarlier ? "replace" : "see";
     const { cause, sentences, remedy } = this.cause(experiments, guesses, {
       what: `${words.label(later)} did not ${verb} ${words.label(earlier)}`,
       sequel: ", so both versions are kept",
@@ -296,11 +291,8 @@ export class Why {
     const { faults, doubt } = experiments.enoughFaults(found);
     const reasons = [...faultReasons(faults), ...changes.flatMap((change) => change.reasons)];
     const because = `because ${listedReasons(reasons)}${effect.sequel ?? ""}.`;
-    const lead = doubt !== null
-      ? "A possible cause"
-      : faults.length === 1
-      ? "A cause"
-      : "One of the causes";
+    const confirmedLead = faults.length === 1 ? "A cause" : "One of the causes";
+    const lead = doubt !== null ? "A possible cause" : confirmedLead;
     const texts = [
       ...undone.length === 0 ? [] : [withoutText(undone, faults)],
       ...changes.map(({ text }) => text),

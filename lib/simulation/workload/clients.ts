@@ -167,13 +167,11 @@ export class Clients {
     const { routing, options: choices } = this.mix.workload;
     const { random, home } = this.client(index);
     const options = pick(random, choices);
-    const node = routing === "sticky"
-      ? home
-      : routing === "any" || routing === "nearest"
-      ? pick(random, this.entries).id
-      : routing === "balancer"
-      ? pick(random, this.running(world, nowUs))
-      : pick(random, world.ring.primariesOfKey(key));
+    let node: string;
+    if (routing === "sticky") node = home;
+    else if (routing === "any" || routing === "nearest") node = pick(random, this.entries).id;
+    else if (routing === "balancer") node = pick(random, this.running(world, nowUs));
+    else node = pick(random, world.ring.primariesOfKey(key));
     return { act, key, node, options };
   }
 

@@ -23,9 +23,15 @@ export function compactor(values: PutValues): (ended: Operation) => Operation {
     if (foreign.length > 0) return ended;
     const nodes = hints.length === 0 ? acks.join() : JSON.stringify([acks, hints]);
     let known = byNodes.get(nodes);
-    if (known === undefined) byNodes.set(nodes, known = []);
+    if (known === undefined) {
+      known = [];
+      byNodes.set(nodes, known);
+    }
     let shared = known.find((each) => areAlike(each, ended));
-    if (shared === undefined) known.push(shared = { ...ended, value: null, values });
+    if (shared === undefined) {
+      shared = { ...ended, value: null, values };
+      known.push(shared);
+    }
     return new CompactOperation(ended, shared);
   };
 }

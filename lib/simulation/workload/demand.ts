@@ -67,7 +67,8 @@ export class Demand {
    * `startMs` if it is later.
    */
   begin(nowUs: number): number {
-    return this.beganUs = Math.max(nowUs, usOf(this.workload.startMs ?? 0));
+    this.beganUs = Math.max(nowUs, usOf(this.workload.startMs ?? 0));
+    return this.beganUs;
   }
 
   next(random: SeededRandom): { readonly act: Act; readonly key: string } {
@@ -79,7 +80,8 @@ export class Demand {
     const act = drawAct(random, acts);
     if (chooser === undefined) {
       const number = random.uint32() % keys;
-      return { act, key: this.keyNames[number] ??= `k${number}` };
+      this.keyNames[number] ??= `k${number}`;
+      return { act, key: this.keyNames[number] };
     }
     const isInsert = inserts > 0 && act.startsWith("put") && random.float() < inserts;
     return { act, key: isInsert ? chooser.insert() : chooser.next(random) };

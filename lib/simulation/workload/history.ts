@@ -305,6 +305,7 @@ function operationOf(
  * script gave none.
  */
 export function givenBytes({ id, value }: Operation): string | null {
-  const [stored, tag] = [atob(value ?? ""), `w${id} `];
+  const stored = atob(value ?? "");
+  const tag = `w${id} `;
   return stored.startsWith(tag) ? stored.slice(tag.length) : null;
 }

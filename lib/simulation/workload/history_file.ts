@@ -141,8 +141,9 @@ export class HistoryExport implements HistoryListener {
     this.open.delete(id);
     const isOk = outcome === "ok";
     const written = returned.map((write) => textOf(history.get(write).value ?? ""));
+    const failure = outcome === "failed" ? "fail" : "info";
     const index = this.writer.complete(operation.endedAt, open, {
-      type: isOk ? "ok" : outcome === "failed" ? "fail" : "info",
+      type: isOk ? "ok" : failure,
       values: isOk && kind === "get" ? [...written, ...foreign] : null,
       ...(reason === null ? {} : { error: reason }),
       ...(coordinator === null ? {} : { coordinator }),

@@ -39,7 +39,8 @@ export function readKeys(fields: Fields): KeyPlan {
   };
   if (!fields.has("pattern") && Object.keys(given).length === 0) return { keys };
   const isHot = "hotKeys" in given || "hotShare" in given;
-  const implied = "skew" in given ? "zipfian" : isHot ? "hot-set" : "uniform";
+  const withoutSkew = isHot ? "hot-set" : "uniform";
+  const implied = "skew" in given ? "zipfian" : withoutSkew;
   const pattern = fields.oneOf("pattern", KEY_PATTERNS, implied);
   return { keys, pattern, ...defaultsOf(pattern, keys), ...given };
 }

@@ -36,6 +36,16 @@ export const ACTS: readonly Act[] = [
   "delete-blind",
 ];
 
+/** The kind of request with which each act begins. */
+export const FIRST_REQUEST = {
+  "get": "get",
+  "put": "put",
+  "put-with-context": "put",
+  "update": "get",
+  "delete": "delete",
+  "delete-blind": "delete",
+} as const satisfies Record<Act, string>;
+
 /** The rule by which a client chooses the node for each request. */
 type Routing =
   /** The client picks a random node for each request. */

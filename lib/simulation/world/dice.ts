@@ -32,8 +32,8 @@ export class Dice {
    * to be changed.
    */
   turn(drawn: number): number {
-    const isChanged = this.changed?.index === this.drawn++;
-    return isChanged && this.changed !== null ? (drawn + this.changed.by) >>> 0 : drawn;
+    const index = this.drawn++;
+    return this.changed?.index === index ? (drawn + this.changed.by) >>> 0 : drawn;
   }
 }
 

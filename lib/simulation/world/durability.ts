@@ -46,10 +46,10 @@ export function notYetDurable(
   }
   const { state, life } = contentOf(node, message);
   if (state === null && life === null) return undefined;
-  return (state === null ? null : unknownOf(state, disk)) ??
-    (life === null || (life.incarnation <= disk.incarnation && life.dataId === disk.dataId)
-      ? null
-      : `incarnation ${life.incarnation} over ${life.dataId}`);
+  const unsaved = state === null ? null : unknownOf(state, disk);
+  if (unsaved !== null || life === null) return unsaved;
+  const isLifeSaved = life.incarnation <= disk.incarnation && life.dataId === disk.dataId;
+  return isLifeSaved ? null : `incarnation ${life.incarnation} over ${life.dataId}`;
 }
 
 function isStored(message: Message): boolean {

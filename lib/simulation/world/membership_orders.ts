@@ -186,7 +186,8 @@ export class MembershipOrders {
     // that removal is lost.
     if (!isAlive && !this.removals.has(act.node)) this.removals.set(act.node, order);
     if (isRemoved || this.isBeingRemoved(act.node)) return;
-    const destroyedBy = !isAlive ? order : machine.isGone ? this.removals.get(act.node) : undefined;
+    const earlierRemoval = machine.isGone ? this.removals.get(act.node) : undefined;
+    const destroyedBy = isAlive ? earlierRemoval : order;
     if (destroyedBy?.removedDataId !== undefined) {
       world.driver.witness?.removalFailed?.(machine.id, destroyedBy.removedDataId);
     }

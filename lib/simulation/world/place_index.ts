@@ -33,7 +33,7 @@ export class PlaceIndex {
   }
 
   get size(): number {
-    return this.chunks.reduce((sum, { length }) => sum + length, 0);
+    return this.chunks.reduce((sum, chunk) => sum + chunk.length, 0);
   }
 
   add(place: KeyPlace): void {

@@ -361,7 +361,8 @@ export class Processes {
 /** Returns the kinds of faults that have affected this disk operation, if they are active. */
 function faultsShownBy({ failure }: DiskOperation, isFull: boolean): FaultKind[] {
   if (failure === null) return ["disk-slow"];
-  return ["disk-slow", failure !== NO_SPACE ? "disk-failing" : isFull ? "disk-full" : "key-limit"];
+  if (failure !== NO_SPACE) return ["disk-slow", "disk-failing"];
+  return ["disk-slow", isFull ? "disk-full" : "key-limit"];
 }
 
 /**

@@ -119,7 +119,9 @@ export class Simulation implements World {
       this.machines = isFork
         ? [...original.machines]
         : original.machines.map((machine) => machine.clone());
-      if (isFork) { for (const { index } of this.machines) this.shared.add(index); }
+      if (isFork) {
+        for (const { index } of this.machines) this.shared.add(index);
+      }
       this.faults = original.faults.clone();
       this.router = original.router.clone(this);
       this.processes = original.processes.clone(this);
