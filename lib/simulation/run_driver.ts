@@ -9,15 +9,14 @@
 import { resolveOptions } from "../dynamo/requests/request_options.ts";
 import { Ring } from "../dynamo/ring/ring.ts";
 import { IdTable } from "../dynamo/util/id_table.ts";
-import { EMPTY_CONTEXT, versioning } from "../dynamo/versions/versions.ts";
 import { isRestless } from "./checkers/checker.ts";
 import { US_PER_MS, usOf } from "../faults/link_rules.ts";
 import { type Holding, holdingsOf, KEYS_AT_ONCE } from "./healing.ts";
+import { writeStoredKeys } from "./initial_keys.ts";
 import { LivenessRounds } from "./liveness_rounds.ts";
 import { RunRecord } from "./record/run_record.ts";
 import type { Scenario } from "./scenario/scenario.ts";
 import { operationsOf } from "./scenario/script.ts";
-import { STORED_VALUE, storedKeysOf } from "./scenario/stored_keys.ts";
 import { hasBacklog, hasRequests, isBusy } from "./unfinished.ts";
 import { Clients, type PlannedOperation, PRELOADS_AT_ONCE } from "./workload/clients.ts";
 import {
@@ -29,7 +28,6 @@ import {
 } from "./workload/requests.ts";
 import { History, type Operation, type OperationStart } from "./workload/history.ts";
 import { bytesOf, FIRST_REQUEST } from "./workload/workload_plan.ts";
-import { CLOCK_START_US } from "./world/machine.ts";
 import type { ClientOutcome } from "./world/tasks.ts";
 import type { World } from "./world/world.ts";
 import type { Driver } from "./world/world.ts";
@@ -58,18 +56,6 @@ const RECUR = 3;
 const WAKE_NAMES = ["client", "patience", "phase", "recurrence"];
 
 const NO_PARENTS: readonly number[] = [];
-
-/**
- * The write behind every key stored at the start. Its actor looks like a node's, but belongs to no
- * node.
- */
-const STORED_WRITE = {
-  actor: "stored/d1/1-0.1",
-  context: EMPTY_CONTEXT,
-  value: STORED_VALUE,
-  contentType: "text/plain",
-  nowUs: CLOCK_START_US,
-};
 
 /**
  * An operation in progress. `known` is the context that it sent, and `then` is the put that follows
@@ -153,7 +139,7 @@ export class RunDriver implements Driver {
     const { workload, durationMs, config } = this.scenario;
     const ring = Ring.over(world.initialConfig.ring, config.n);
     this.record.registers.initialRing = ring;
-    this.storeKeys(world, ring);
+    for (const key of writeStoredKeys(world, this.scenario, ring)) this.keys.add(key);
     world.scheduleActs({
       faults: singleFaults(this.scenario),
       operations: operationsOf(this.scenario),
@@ -165,22 +151,6 @@ export class RunDriver implements Driver {
       this.preload(world);
     } else this.limitBandwidth(world);
     this.endSafetyWhenIdle(world);
-  }
-
-  /**
-   * Writes the scenario's stored keys to their owners' disks. No node has taken a step yet, so each
-   * finds these keys when it builds its trees.
-   */
-  private storeKeys(world: World, ring: Ring): void {
-    const { stored, config } = this.scenario;
-    const { siblings } = versioning(config.mode).write([], STORED_WRITE);
-    for (const key of storedKeysOf(stored)) {
-      this.keys.add(key);
-      for (const owner of ring.primariesOfKey(key)) {
-        const machine = world.machine(world.indexOf(owner));
-        machine.disk.overwrite({ key, siblings }, world.processes.diskWatcher(machine));
-      }
-    }
   }
 
   endSafetyAt(world: World, atUs: number): void {

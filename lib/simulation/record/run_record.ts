@@ -14,6 +14,7 @@ import { deepClone } from "../../dynamo/util/clone.ts";
 import type { Dot } from "../../dynamo/versions/clock.ts";
 import { sameDot, type Siblings, type Version } from "../../dynamo/versions/versions.ts";
 import type { Verdict } from "../cluster_view.ts";
+import { CommitLog } from "./commit_log.ts";
 import { type CopyChange, CopyLog } from "./copy_log.ts";
 import { DotMap } from "./dot_map.ts";
 import { EndingLog } from "./ending_log.ts";
@@ -53,16 +54,6 @@ interface KnownDot {
   readonly writer: number | undefined;
   /** The first record that had the version: the one that its coordinator stored and sent. */
   readonly first: Descent;
-}
-
-/**
- * The time at which a write first became durable on a node. The commits of one write form a linked
- * list, newest first.
- */
-interface Commit {
-  readonly node: number;
-  readonly at: number;
-  readonly earlier: Commit | undefined;
 }
 
 export class RunRecord implements Witness {
@@ -141,8 +132,7 @@ export class RunRecord implements Witness {
   private restoredAt = -1;
   /** The indexes of the nodes that were removed but keep running. */
   private readonly expelled = new Set<number>();
-  /** The newest commit of each write, indexed by the write's id. */
-  private commits: (Commit | undefined)[] = [];
+  private commits = new CommitLog();
   private dots = new DotMap<KnownDot>();
   readonly dotOf = new Map<number, Dot>();
   private readonly holdings = new Map<string, Map<number, Holding>>();
@@ -383,12 +373,12 @@ export class RunRecord implements Witness {
    * did.
    */
   committedAt(write: number, node: number): number | undefined {
-    return commitOn(node, this.commits[write])?.at;
+    return this.commits.committedAt(write, node);
   }
 
   /** True if the write ever became durable on any node. */
   surfaced(write: number): boolean {
-    return this.commits[write] !== undefined;
+    return this.commits.has(write);
   }
 
   private noteCommit(write: number, node: number, at: number, { before }: Descent): void {
@@ -397,8 +387,7 @@ export class RunRecord implements Witness {
     if (isNew && reaped.has(write) && !revived.has(write) && !this.expelled.has(node)) {
       revived.set(write, this.idOf(node));
     }
-    const earlier = this.commits[write];
-    if (commitOn(node, earlier) === undefined) this.commits[write] = { node, at, earlier };
+    this.commits.add(write, node, at);
   }
 
   private noteWriter(write: number, { dot }: Version): void {
@@ -449,10 +438,4 @@ export class RunRecord implements Witness {
       this.clashes.push({ key, dot: textOf(dot), node, first: known.meaning, second: meaning });
     }
   }
-}
-
-function commitOn(node: number, newest: Commit | undefined): Commit | undefined {
-  let commit = newest;
-  while (commit !== undefined && commit.node !== node) commit = commit.earlier;
-  return commit;
 }
