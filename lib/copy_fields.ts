@@ -1,6 +1,7 @@
 /**
- * Gives `copy` the state of `original`, but for the fields in `except`. A field with a `clone` method is
- * cloned, and a collection gets the same items. Items and other objects are shared, so they must not change.
+ * Copies the fields of `original` into `copy`, except those named in `except`, and returns `copy`.
+ * A field that has a `clone` method is cloned, and an array, map or set is copied shallowly. Their
+ * items and all other objects are shared between the two, so they must be immutable.
  */
 export function copyFields<T extends object>(original: T, copy: T, except: string[] = []): T {
   for (const name in original) {

@@ -1,19 +1,22 @@
 /**
- * Every deprecated name. A release offered each one, so each keeps working beside the name that
- * replaces it. No help shows them, and the rest of the code uses only the current names.
+ * All deprecated names. Each was part of a release, so it keeps working beside the name that
+ * replaces it. Help texts do not show them, and the rest of the code uses only the current names.
  *
  * Each table maps a current name to its deprecated one.
  */
 
-/** Flags of `node`, without their dashes. */
+/** The deprecated flags of the `node` command, without their leading dashes. */
 export const DEPRECATED_NODE_FLAGS = { "initial-config": "founding" } as const;
 
-/** Flags of the commands that start or simulate a cluster, by the name of the setting. */
+/**
+ * The deprecated flags of the commands that start or simulate a cluster, keyed by the name of the
+ * setting.
+ */
 export const DEPRECATED_SETTING_FLAGS: Readonly<Record<string, string>> = {
   tokensPerNode: "tokens",
 };
 
-/** Fields of JSON answers, events and output, and labels of metrics. */
+/** The deprecated names of JSON fields (in responses, events and output) and of metric labels. */
 const FIELDS: Readonly<Record<string, string>> = {
   "memberStatus": "standing",
   "registers": "stretches",
@@ -26,7 +29,7 @@ const FIELDS: Readonly<Record<string, string>> = {
   "disk replaced and filled": "wiped disk proven",
 };
 
-/** Types of events. A subscriber gets the event under both types. */
+/** The deprecated event types. A subscriber receives each such event under both its types. */
 export const DEPRECATED_EVENTS: Readonly<Record<string, string>> = {
   "recovering": "wiped",
   "caught-up": "proven",
@@ -36,15 +39,21 @@ export const DEPRECATED_METRICS: Readonly<Record<string, string>> = {
   dynamo_orphans_dropped_total: "dynamo_leftovers_dropped_total",
 };
 
-/** The RPC method that `initial-config` replaces. */
+/** The deprecated name of the RPC method `initial-config`. */
 export const DEPRECATED_INITIAL_CONFIG_METHOD = "founding";
 
-/** A copy that has each renamed field under its deprecated name too. Inner objects stay as they are. */
+/**
+ * Returns a copy of `fields` in which each renamed field also appears under its deprecated name.
+ * Nested objects are left as they are.
+ */
 export function withDeprecatedFields<T extends object>(fields: T): T {
   return withCopies(fields, (value) => value);
 }
 
-/** The same for the properties of an OpenAPI schema. `mark` returns the schema of a deprecated one. */
+/**
+ * Returns a copy of an OpenAPI schema's properties in which each renamed property also appears
+ * under its deprecated name. `mark` builds the schema of the deprecated property.
+ */
 export function withDeprecatedProperties<S, T extends Readonly<Record<string, S>>>(
   properties: T,
   mark: (schema: S, note: { deprecated: true; description: string }) => S,
@@ -55,7 +64,10 @@ export function withDeprecatedProperties<S, T extends Readonly<Record<string, S>
   );
 }
 
-/** The same for a value and everything in it. For answers that are rare, as it copies all of them. */
+/**
+ * Applies {@link withDeprecatedFields} to a value and to every object nested in it. This copies the
+ * whole value, so use it only for responses that are rarely requested.
+ */
 export function withDeprecatedFieldsThroughout<T>(value: T): T {
   if (typeof value !== "object" || value === null) return value;
   if (Array.isArray(value)) return value.map(withDeprecatedFieldsThroughout) as T;

@@ -1,14 +1,17 @@
-/** The largest file of each kind, in MiB. Reading a file takes several times its size in memory. */
+/**
+ * The size limit for each kind of file, in MiB. Reading a file takes several times its size in
+ * memory.
+ */
 const MIB_MAX = { "table": 128, "JSON file": 128, "file of credentials": 16 };
 export type FileKind = keyof typeof MIB_MAX;
 
-/** Throws an error that states the limit. */
+/** Throws an error that states the limit if a file of `bytes` is too large for its kind. */
 export function requireSize(bytes: number, kind: FileKind): void {
   if (bytes <= MIB_MAX[kind] * 2 ** 20) return;
   throw new Error(`it is larger than ${MIB_MAX[kind]} MiB, the limit for a ${kind}`);
 }
 
-/** The text of a file that was chosen on a page, or why it cannot be read. */
+/** Reads a file that the user chose on a page. Returns its text, or an error message. */
 export async function readChosenFile(
   file: Pick<File, "name" | "size" | "arrayBuffer">,
   kind: FileKind,
@@ -22,12 +25,12 @@ export async function readChosenFile(
 }
 
 /**
- * The text of a file that a person saved. Spreadsheets and Windows also write UTF-16 and
- * Windows-1252. A byte-order mark is dropped.
+ * Decodes a text file that a user saved. Besides UTF-8 it accepts UTF-16 and Windows-1252, which
+ * spreadsheets and Windows programs write. A byte-order mark is dropped.
  */
 export function fileText(bytes: Uint8Array): string {
   const [first, second] = bytes;
-  // Without a mark, UTF-16 shows in the zero byte of its first character.
+  // UTF-16 without a byte-order mark is recognised by the zero byte in its first character.
   if (first === 0xff && second === 0xfe || first !== 0 && second === 0) {
     return new TextDecoder("utf-16le").decode(bytes);
   }

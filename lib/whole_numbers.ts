@@ -1,8 +1,9 @@
 /** Checks whole numbers in input: as text in flags and queries, and as arguments of functions. */
 
 /**
- * Returns the number that the digits in `text` spell, or undefined if it is not within the bounds.
- * Unlike `Number`, this refuses empty text, spaces, signs, exponents and hexadecimal digits.
+ * Parses `text` as decimal digits. Returns undefined if it is anything else, or if the number is
+ * outside the inclusive bounds. Unlike `Number`, this refuses empty text, spaces, signs, exponents
+ * and hexadecimal digits.
  */
 export function wholeNumberIn(text: string, least: number, most: number): number | undefined {
   const value = /^\d+$/.test(text) ? Number(text) : NaN;

@@ -1,21 +1,26 @@
 /**
- * Calls to a worker. Its script gives an object to {@link serve}, and {@link connect} makes that
- * object's methods callable from outside.
+ * Remote calls to a Web Worker. The worker's script passes an object to {@link serve}, and
+ * {@link connect} makes that object's methods callable from outside the worker.
  *
- * Comlink carries the calls, results and errors. Two things are added. Comlink never settles a call
- * to a worker that has ended. And it gives each callback a channel of its own, on which progress
- * may arrive after the result.
+ * Comlink carries the calls, results and errors. This file makes up for two of its gaps:
+ *
+ * - Comlink never settles a call to a worker that has ended. Here such a call is rejected.
+ * - Comlink gives each callback its own channel, so a progress report could arrive after the
+ *   result. Here callbacks share the result's channel, which keeps them in order.
  */
 // The package's main file is CommonJS, which slows the start of every worker in Deno.
 // @ts-types="comlink"
 import { type Endpoint, expose, transfer, wrap } from "comlink/dist/esm/comlink.mjs";
 
-/** Marks the buffers of a result, so that they are handed over without a copy. */
+/**
+ * `transfer` marks the buffers of a result, so that they move to the caller without being copied.
+ */
 export { transfer };
 
 /**
- * The worker's methods. An argument may be a callback, which returns nothing to the worker. It is
- * called in the worker's order, and only until its call is settled.
+ * The worker's methods as the caller sees them: each returns a promise. An argument may be a
+ * callback, whose return value does not reach the worker. Callbacks run in the order in which the
+ * worker invoked them, and only until their call has settled.
  */
 export type Calls<Api> = {
   readonly [Name in keyof Api]: Api[Name] extends (...args: infer Args) => infer Result
@@ -25,20 +30,27 @@ export type Calls<Api> = {
 
 export interface Connection<Api> {
   readonly calls: Calls<Api>;
-  /** Terminates the worker. Open and later calls are rejected, by default with an `AbortError`. */
+  /**
+   * Terminates the worker. Pending and later calls are rejected with `reason`, by default an
+   * `AbortError`.
+   */
   close(reason?: unknown): void;
 }
 
-/** The worker's script did not load, or threw outside a call. */
+/** The error for a worker whose script did not load, or threw outside a call. */
 export class WorkerFailure extends Error {
   override name = "WorkerFailure";
 }
 
 type Method = (...args: unknown[]) => unknown;
-/** `callbacks` are the positions of the arguments that are functions. */
+/**
+ * The one function that the worker exposes through Comlink: it runs the method `name`. `call` is
+ * the call's id, and `callbacks` lists the positions in `args` at which the caller passed a
+ * function.
+ */
 type Invoke = (call: number, name: string, args: unknown[], callbacks: number[]) => unknown;
 
-/** The worker's side. */
+/** Makes the methods of `api` callable through {@link connect}. A worker's script calls this. */
 export function serve(api: object, port = globalThis as unknown as Endpoint): void {
   const invoke: Invoke = (call, name, args, callbacks) => {
     for (const position of callbacks) {
@@ -50,8 +62,9 @@ export function serve(api: object, port = globalThis as unknown as Endpoint): vo
 }
 
 /**
- * The caller's side. If the signal is aborted or the script fails, the worker is terminated, and
- * open and later calls are rejected with the signal's reason or a {@link WorkerFailure}.
+ * Connects to a worker whose script calls {@link serve}. If the signal is aborted or the script
+ * fails, the worker is terminated, and pending and later calls are rejected with the signal's
+ * reason or a {@link WorkerFailure}.
  */
 export function connect<Api>(worker: Worker, signal?: AbortSignal): Connection<Api> {
   const invoke = wrap<Invoke>(worker);
@@ -89,7 +102,7 @@ export function connect<Api>(worker: Worker, signal?: AbortSignal): Connection<A
   else signal?.addEventListener("abort", () => end(signal.reason), { signal: ended.signal });
 
   const calls = new Proxy({} as Calls<Api>, {
-    // With a `then`, the object would be taken for a promise.
+    // The proxy must have no `then` method, or `await` would treat it as a promise.
     get: (_, name: string) =>
       name === "then" ? undefined : (...args: unknown[]) => send(name, args),
   });

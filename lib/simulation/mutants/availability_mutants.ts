@@ -1,4 +1,6 @@
-/** Mutants that fail puts which other nodes could take, and the scenarios that show them. */
+/**
+ * Mutants that fail puts which other nodes could have stored, and the scenarios that expose them.
+ */
 import type { FailedDisk } from "../../dynamo/requests/failed_disk.ts";
 import { Writes } from "../../dynamo/requests/writes.ts";
 import type { ClusterConfig } from "../../dynamo/types/config.ts";
@@ -7,7 +9,7 @@ import { parseScenario, type Scenario } from "../scenario/scenario.ts";
 import { alterReplica } from "./patches.ts";
 import { at } from "./scenarios.ts";
 
-/** A put fails when the disk of its coordinator is full. */
+/** Mutant: a put fails when its coordinator's disk is full, although other nodes could store it. */
 export const fullDiskCoordinates = () =>
   alterReplica(({ parts: { coordination: { failedDisk } } }) => {
     failedDisk.stepAside = function (this: FailedDisk, id, error) {
@@ -15,13 +17,16 @@ export const fullDiskCoordinates = () =>
     };
   });
 
-/** Requests are forwarded to owners whatever is believed of them. */
+/** Mutant: a request is forwarded to an owner even if that owner is believed to be down. */
 export const forwardedToFrozen = () =>
   alterReplica(({ parts: { forwardDriver } }) => {
     forwardDriver["isWell"] = () => true;
   });
 
-/** Stand-ins for silent replicas have a budget of a tenth of the requests, whether W needs them or not. */
+/**
+ * Mutant: at most a tenth of all requests may get a stand-in for a silent replica, even if a put
+ * needs the stand-in to reach W.
+ */
 export const budgetStarvesQuorum = () =>
   alterReplica(({ parts: { writes } }) => {
     writes.onPatienceOver = function (this: Writes, conversation, put) {
@@ -32,7 +37,7 @@ export const budgetStarvesQuorum = () =>
     };
   });
 
-/** A node never notices an overload, so every late answer costs a stand-in and a hint. */
+/** Mutant: a node never notices an overload, so every late answer costs a stand-in and a hint. */
 export const hedgesUnlimited = () =>
   alterReplica(({ node: { hedges } }) => {
     hedges.noteLate = () => {};
@@ -40,7 +45,10 @@ export const hedgesUnlimited = () =>
 
 const FULL = { kind: "disk-full", atMs: 500, forMs: 60_000, node: "n2" } as const;
 
-/** From the fourth second on, each node in turn gets puts and deletes, while the disk of n2 is full. */
+/**
+ * Returns a scenario in which n2's disk is full. After four seconds, a client sends puts and
+ * deletes to each node in turn.
+ */
 export function oneFullDisk(
   seed: number,
   nodes = 4,
@@ -76,7 +84,10 @@ export function oneFullDisk(
   });
 }
 
-/** The disks of n2 and n4 are full, and n3 has been frozen for so long that all believe it down. */
+/**
+ * Returns a scenario in which the disks of n2 and n4 are full, and n3 has been paused for so long
+ * that all nodes believe it is down.
+ */
 export function fullAndFrozen(seed: number): Scenario {
   const frozen: Fault = { kind: "pause", atMs: 500, forMs: 60_000, node: "n3" };
   const scenario = oneFullDisk(seed, 5, {}, [FULL, { ...FULL, node: "n4" }, frozen]);

@@ -12,7 +12,7 @@ import type { DiskState } from "../../dynamo/types/boot.ts";
 import type { NodeId } from "../../dynamo/types/ids.ts";
 import { alterReplica, whileReplaced } from "./patches.ts";
 
-/** A node with a new disk treats a peer that does not answer as one without data. */
+/** Mutant: a node that refills a new disk treats a peer that does not answer as having no data. */
 export const silenceCountsAsCaughtUp = () =>
   alterReplica(({ parts: { recoveryDriver } }) => {
     recoveryDriver.onReply = function (this: RecoveryDriver, check, reply) {
@@ -25,7 +25,7 @@ export const silenceCountsAsCaughtUp = () =>
     };
   });
 
-/** A node trusts a disk that is older than what its peers remember of it. */
+/** Mutant: a node trusts a rolled-back disk, although its peers remember a later state of it. */
 export const oldDiskTrusted = () =>
   alterReplica(({ parts: { recoveryDriver } }) => {
     recoveryDriver.on = function (this: RecoveryDriver, event) {
@@ -34,13 +34,19 @@ export const oldDiskTrusted = () =>
     };
   });
 
-/** A delete without a context is committed without checking that the node may still do so. */
+/**
+ * Mutant: a delete without a context is committed after its read, without checking that the node
+ * still owns the range.
+ */
 export const writtenAfterFence = () =>
   alterReplica(({ parts: { writes } }) => {
     writes["mayCommit"] = () => true;
   });
 
-/** Time without heartbeats is counted in the shortest gossip interval, which peers may have left. */
+/**
+ * Mutant: the failure detector expects heartbeats at a quarter of their real interval, so it
+ * suspects healthy peers.
+ */
 export const heartbeatsImpatient = () =>
   alterReplica(({ node: { detector } }) => {
     detector.onHeartbeat = function (this: FailureDetector, id, intervalUs, now) {
@@ -48,7 +54,10 @@ export const heartbeatsImpatient = () =>
     };
   });
 
-/** A read that asks R replicas takes a late one for empty, and does not ask the next. */
+/**
+ * Mutant: a read that asks only R replicas counts a late replica as having no value, instead of
+ * asking the next replica.
+ */
 export const lateMeansAbsent = () =>
   alterReplica(({ parts: { reads } }) => {
     reads.onLate = function (this: ReadFanout, id: number) {
@@ -59,13 +68,13 @@ export const lateMeansAbsent = () =>
     };
   });
 
-/** A replica that does not answer a write is waited for until the timeout. */
+/** Mutant: a write waits for a silent replica until the timeout, instead of asking a stand-in. */
 export const patienceEndless = () =>
   alterReplica(({ parts: { writes } }) => {
     writes.onPatienceOver = () => [];
   });
 
-/** The membership counts as durable as soon as its save begins. */
+/** Mutant: the membership counts as durable as soon as its save begins. */
 export const toldBeforeDurable = () =>
   alterReplica(({ node: { registry } }) => {
     registry.save = function (this: Registry) {
@@ -75,7 +84,10 @@ export const toldBeforeDurable = () =>
     };
   });
 
-/** A node with a new disk starts its incarnations anew, whatever its peers remember. */
+/**
+ * Mutant: a node with a new disk counts its incarnations from the start again, even if its peers
+ * remember a higher one.
+ */
 export const incarnationForgotten = () =>
   alterReplica(({ parts: { recoveryDriver } }) => {
     recoveryDriver.disk.save = function (this: DiskStateKeeper, change: Partial<DiskState>) {
@@ -85,8 +97,9 @@ export const incarnationForgotten = () =>
   });
 
 /**
- * Members forget that a node was removed, and its data directory: it seems to have left. They know how often
- * it was removed, or the removal would win over its return.
+ * Mutant: members forget that a node was removed and which data directory it had, so the node seems
+ * to have left voluntarily. The number of its removals is kept (under altered directory ids),
+ * because otherwise the entry of the removal would win over the entry of the node's return.
  */
 export const removedDataForgotten = () =>
   alterReplica(({ node: { membership } }) => {
@@ -99,7 +112,7 @@ export const removedDataForgotten = () =>
     };
   });
 
-/** A leaving node does not wait for hints that it has accepted and that are not on its disk yet. */
+/** Mutant: a leaving node does not wait for hints that it has accepted but not yet stored. */
 export const leftWithHint = () =>
   alterReplica(({ parts: { acts } }) => {
     acts["leaveWhenDone"] = function (this: MembershipActs) {

@@ -19,7 +19,7 @@ import type { ClientReply } from "../../dynamo/types/client_messages.ts";
 import type { PeerReply } from "../../dynamo/types/peer_messages.ts";
 import { alterReplica } from "./patches.ts";
 
-/** A client is answered after W acknowledgements, and again after all. */
+/** Mutant: a client is answered after W acknowledgements, and again when the write ends. */
 export const answeredTwice = () =>
   alterReplica(({ parts: { writes } }) => {
     writes["conclude"] = function (this: Writes, put, outcome) {
@@ -29,7 +29,7 @@ export const answeredTwice = () =>
     };
   });
 
-/** At the timeout a write's conversation ends before its client is answered. */
+/** Mutant: at the timeout, a write's conversation ends before its client is answered. */
 export const repliedAfterEnd = () =>
   alterReplica(({ parts: { writes } }) => {
     writes.onTimeout = function (this: Writes, conversation, put) {
@@ -38,7 +38,9 @@ export const repliedAfterEnd = () =>
     };
   });
 
-/** A silent replica is asked again instead of a fallback, as if it were another replica. */
+/**
+ * Mutant: instead of a stand-in, the silent replica is asked again, as if it were another replica.
+ */
 export const askedTwice = () =>
   alterReplica(({ parts: { writes } }) => {
     writes["replace"] = function (this: Writes, conversation, put, node) {
@@ -52,7 +54,7 @@ export const askedTwice = () =>
     };
   });
 
-/** An acknowledgement is counted when it arrives and again when it is processed. */
+/** Mutant: an acknowledgement is counted when it arrives and again when it is processed. */
 export const ackCountedTwice = () =>
   alterReplica(({ parts: { writes } }) => {
     writes.onReply = function (this: Writes, conversation, put, from, reply) {
@@ -61,7 +63,7 @@ export const ackCountedTwice = () =>
     };
   });
 
-/** A write is acknowledged as soon as its coordinator has stored it. */
+/** Mutant: a write is acknowledged as soon as its coordinator has stored it, whatever W is. */
 export const acknowledgedBelowW = () =>
   alterReplica(({ parts: { writes } }) => {
     writes["onProgress"] = function (this: Writes, conversation, put) {
@@ -72,7 +74,7 @@ export const acknowledgedBelowW = () =>
     };
   });
 
-/** A write whose last replica has failed ends before a fallback is asked. */
+/** Mutant: a write whose last replica has failed is ended first, and then asks a stand-in. */
 export const calledAfterEnd = () =>
   alterReplica(({ parts: { writes } }) => {
     writes["replace"] = function (this: Writes, conversation, put, node, mayAsk) {
@@ -81,7 +83,7 @@ export const calledAfterEnd = () =>
     };
   });
 
-/** The calls of a conversation are kept when it ends. */
+/** Mutant: when a conversation ends, its calls stay in the table of open calls. */
 export const callsOutliveConversation = () =>
   alterReplica(({ node: { conversations } }) => {
     conversations.end = function (this: Conversations, id: number) {
@@ -89,7 +91,10 @@ export const callsOutliveConversation = () =>
     };
   });
 
-/** The bytes of the answers that a conversation has kept are not given back when it ends. */
+/**
+ * Mutant: when a conversation ends, the bytes of the answers that it held still count as memory in
+ * use.
+ */
 export const bytesKept = () =>
   alterReplica(({ node: { conversations } }) => {
     conversations.end = function (this: Conversations, id: number) {
@@ -99,7 +104,7 @@ export const bytesKept = () =>
     };
   });
 
-/** A failed request is subtracted twice from the number of requests in flight. */
+/** Mutant: a failed request is subtracted twice from the number of requests in flight. */
 export const inFlightCountedDown = () =>
   alterReplica(({ node }) => {
     node.requests.finish = function (
@@ -112,7 +117,9 @@ export const inFlightCountedDown = () =>
     };
   });
 
-/** The duplicate of a forwarded write in progress is treated as a new write. */
+/**
+ * Mutant: the duplicate of a forwarded write that is still in progress is treated as a new write.
+ */
 export const forwardCarriedOutTwice = () =>
   alterReplica(({ node: { forwards } }) => {
     forwards.admit = function (this: KnownForwards, requestId: string, request: number) {
@@ -121,7 +128,10 @@ export const forwardCarriedOutTwice = () =>
     };
   });
 
-/** A change that arrives during a store is applied at once, and acknowledged with that store. */
+/**
+ * Mutant: a change that arrives while its record is being stored is applied at once, and is
+ * acknowledged when that store ends, although the store does not include it.
+ */
 export const appliedWhileStoring = () =>
   alterReplica(({ node: { records } }) => {
     records.change = function (this: LocalRecords, key: string, change: Change, out: Outbox) {
@@ -134,13 +144,13 @@ export const appliedWhileStoring = () =>
     };
   });
 
-/** Hints are accepted without a limit. */
+/** Mutant: a node accepts hints without a limit. */
 export const hintsUnbounded = () =>
   alterReplica(({ node: { hints } }) => {
     hints.hasRoom = () => true;
   });
 
-/** A hint that has reached the disk is subtracted twice from the hints being stored. */
+/** Mutant: a hint that has reached the disk is subtracted twice from the hints being stored. */
 export const hintsSettledTwice = () =>
   alterReplica(({ node: { hints } }) => {
     hints.settleChange = function (this: HintBook, change, certain) {
@@ -149,7 +159,7 @@ export const hintsSettledTwice = () =>
     };
   });
 
-/** A delivered hint is subtracted from its target's count, but not from the total. */
+/** Mutant: a delivered hint is subtracted from its target's count, but not from the total. */
 export const hintSumForgotten = () =>
   alterReplica(({ node: { hints } }) => {
     hints["change"] = function (this: HintBook, node, by) {
@@ -159,7 +169,7 @@ export const hintSumForgotten = () =>
     };
   });
 
-/** A delivery is ended by its answer, and then once more. */
+/** Mutant: the delivery of a hint is ended twice, first by its answer and then as a failure. */
 export const deliveryEndedTwice = () =>
   alterReplica(({ parts: { handoff } }) => {
     handoff.onReply = function (this: Handoff, delivery: HintDelivery, reply: PeerReply) {
@@ -168,7 +178,7 @@ export const deliveryEndedTwice = () =>
     };
   });
 
-/** Every repair of a key is ended twice. */
+/** Mutant: anti-entropy ends every repair of a key twice. */
 export const repairEndedTwice = () =>
   alterReplica(({ parts: { antiEntropy } }) => {
     antiEntropy.finishRepair = function (this: AntiEntropy, repair: KeyRepair, wentWell: boolean) {
@@ -177,7 +187,7 @@ export const repairEndedTwice = () =>
     };
   });
 
-/** A changed leaf does not change the root of its tree. */
+/** Mutant: changing a leaf of a Merkle tree does not change the tree's root hash. */
 export const rootNotRehashed = () =>
   alterReplica(({ node: { trees } }) => {
     for (const tree of trees["trees"].values()) {
@@ -189,7 +199,10 @@ export const rootNotRehashed = () =>
     }
   });
 
-/** The heap's last deadline replaces the removed first one, and does not sink to its place. */
+/**
+ * Mutant: when the first deadline is removed from the heap, the last one takes its place and is not
+ * sifted down.
+ */
 export const deadlinesUnsorted = () =>
   alterReplica(({ node: { deadlines } }) => {
     deadlines["queue"]["emptyTop"] = () => 0;

@@ -1,9 +1,10 @@
-/** Mutants that spoil a listing of keys. */
+/** Mutants that make a listing of keys return the wrong keys. */
 import type { SliceReply } from "../../dynamo/types/listing.ts";
 import { valuesOf } from "../../dynamo/versions/versions.ts";
 import { type FaultHook, stateless } from "../world/fault_hook.ts";
 import type { Mutant } from "./mutant.ts";
 
+/** The checker and the search that expose every mutant of this file. */
 const FOUND = { caughtBy: "listed-keys", seeds: 400, limits: { style: "aimed" } } as const;
 
 function alterSlices(alter: (reply: SliceReply) => SliceReply): FaultHook {

@@ -1,12 +1,11 @@
-/**
- * Scenarios in which the owners of ranges change, for mutants that random faults rarely show.
- */
+/** Scenarios in which the owners of ranges change, for mutants that random faults rarely expose. */
 import { parseScenario, type Scenario } from "../scenario/scenario.ts";
 import { at } from "./scenarios.ts";
 
 /**
- * Many keys are put or deleted at n1, which waits for messages to n2 of one kind. Meanwhile three nodes
- * join, and the owners of many keys change once or twice.
+ * Returns a scenario in which n1 coordinates puts or deletes of many keys, while its messages of
+ * one `leg` to n2 are held back. Meanwhile three nodes join, so the owners of many keys change once
+ * or twice.
  */
 function ownersChange(
   seed: number,
@@ -35,17 +34,17 @@ function ownersChange(
   });
 }
 
-/** The owners change while the puts are on their way to n2. */
+/** Returns a scenario in which the owners change while puts are on their way to n2. */
 export const ownersChangeDuringPuts = (seed: number) =>
   ownersChange(seed, "put", "W", { r: 1, w: 3 });
 
-/** The owners change between the read of each delete and its write. */
+/** Returns a scenario in which the owners change between each delete's read and its write. */
 export const ownersChangeDuringDeletes = (seed: number) =>
   ownersChange(seed, "delete", "R", { r: 3, w: 1 });
 
 /**
- * s1 takes ranges over from their only owner, n1, and is slow to save that it has. Meanwhile keys are
- * put at n1, and each is read at s1 soon after.
+ * Returns a scenario in which s1 takes ranges over from their only owner, n1, and is slow to save
+ * the change. Meanwhile keys are put at n1, and each is read at s1 soon after.
  */
 export function putsDuringTakeover(seed: number): Scenario {
   const operations = Array.from({ length: 400 }, (_, i) => {
@@ -72,11 +71,11 @@ export function putsDuringTakeover(seed: number): Scenario {
 }
 
 /**
- * s1 joins, and asks n1 to make it an owner while n1 is paused. s1 leaves again before n1 continues
- * and finds the request.
+ * Returns a scenario in which s1 joins, and asks n1 to make it an owner while n1 is paused. s1
+ * leaves again before n1 resumes and finds the request.
  */
 export function pausedRegisterWriter(seed: number): Scenario {
-  // The faults last as long as a client has something to do.
+  // Faults end with the clients' last operation, so this late get keeps them active.
   const last = { atUs: at(4_000), client: 0, act: "get", key: "k0", node: "n2", options: {} };
   return parseScenario({
     name: "a register writer is paused while plans change",
@@ -95,8 +94,8 @@ export function pausedRegisterWriter(seed: number): Scenario {
 }
 
 /**
- * n3 leaves while n5 is paused. It has fenced the ranges of which n5 is the register writer, and must
- * keep them fenced when it restarts.
+ * Returns a scenario in which n3 leaves while n5 is paused, and then restarts. n3 has fenced the
+ * ranges whose register writer is n5, and must keep them fenced after the restart.
  */
 export function restartWhileLeaving(seed: number): Scenario {
   return parseScenario({

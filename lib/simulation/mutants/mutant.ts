@@ -10,20 +10,20 @@ export interface Mutant {
   readonly name: string;
   /** The bug, in one line. */
   readonly about: string;
-  /** What the bug did in real systems, or what it would cause if no assert stopped it. */
+  /** The harm that this bug did in real systems, or would do if no assert stopped it. */
   readonly story: string;
-  /** The name of the checker that must report it. */
+  /** The name of the checker that must report the bug. */
   readonly caughtBy: string;
   /**
-   * The invariant whose assert must stop the node, if that happens before a checker can see
-   * effects.
+   * The invariant whose assert must stop the node. Present only if the assert fires before a
+   * checker can see the bug's effects.
    */
   readonly invariant?: string;
-  /** It must be caught by one of the seeds from 1 to this number. */
+  /** The number of seeds to try: one of the seeds from 1 to this number must expose the bug. */
   readonly seeds: number;
-  /** A scenario that shows the bug, if random faults rarely do. */
+  /** Builds a scenario that exposes the bug. If absent, random scenarios are used. */
   readonly scenario?: (seed: number) => Scenario;
-  /** Limits of the random scenarios, if the bug needs certain faults. */
+  /** Restricts the random scenarios, for a bug that needs certain faults. */
   readonly limits?: SwarmLimits;
   /** Returns a new hook that puts the bug into a simulation. */
   readonly createHook: () => FaultHook;

@@ -1,5 +1,6 @@
 /**
- * Mutants that change the events that a replica gets, or its effects.
+ * Mutants that leave the replica's code alone, and alter the events it receives or the effects it
+ * returns.
  */
 import type { ClientRequest } from "../../dynamo/types/client_messages.ts";
 import type { Effect, Event } from "../../dynamo/types/events.ts";
@@ -8,7 +9,7 @@ import { type FaultHook, stateless } from "../world/fault_hook.ts";
 import type { Machine } from "../world/machine.ts";
 import type { World } from "../world/world.ts";
 
-/** A store is reported as done as soon as it is requested. */
+/** Mutant: a write to the disk is reported as done as soon as it is requested. */
 export const ackBeforeStore = () =>
   stateless({
     effects: (_machine, effects) =>
@@ -17,11 +18,14 @@ export const ackBeforeStore = () =>
       ),
   });
 
-/** A node starts with its first identity, even if its disk was replaced. */
+/**
+ * Mutant: a node always starts with the directory id and incarnation of its first boot, even on a
+ * replaced disk, so it issues the same dots again.
+ */
 export const reusedDot = () =>
   stateless({ boot: (boot) => ({ ...boot, dataId: "d1", incarnation: 1, bootNumber: 0 }) });
 
-/** Read repair replaces the record instead of merging with it. */
+/** Mutant: read repair replaces the stored record instead of merging with it. */
 export const repairOverwrites = () =>
   stateless({
     event: (world, machine, event) => {
@@ -34,14 +38,16 @@ export const repairOverwrites = () =>
     },
   });
 
-/** A call that was interrupted is treated as one that did not arrive. */
+/**
+ * Mutant: every failed call counts as undelivered, although an interrupted call may have arrived.
+ */
 export const forwardRetried = () =>
   stateless({
     event: (_world, _machine, event) =>
       event.kind === "call-failed" ? { ...event, undelivered: true } : event,
   });
 
-/** Duplicates of a forwarded request are not recognised. */
+/** Mutant: a coordinator does not recognise the duplicate of a forwarded request. */
 export const requestIdsForgotten = () =>
   stateless({
     event: (_world, _machine, event) => {
@@ -51,7 +57,7 @@ export const requestIdsForgotten = () =>
     },
   });
 
-/** A coordinator sends only the new version instead of the merged record. */
+/** Mutant: a coordinator sends only the new version instead of the merged record. */
 export const newVersionOnly = () =>
   stateless({
     effects: (machine, effects) => {
@@ -69,7 +75,7 @@ export const newVersionOnly = () =>
     },
   });
 
-/** An unreadable record is treated as absent. */
+/** Mutant: an unreadable record is treated as absent. */
 export const damagedMeansAbsent = () =>
   stateless({
     event: (_world, _machine, event) =>
@@ -78,7 +84,7 @@ export const damagedMeansAbsent = () =>
         : event,
   });
 
-/** Every error is reported as definite. */
+/** Mutant: every error is reported as definite, even if a replica may have stored the write. */
 export const failureCalledCertain = () =>
   stateless({
     effects: (_machine, effects) => {
@@ -91,7 +97,7 @@ export const failureCalledCertain = () =>
     },
   });
 
-/** Every read needs only one answer. */
+/** Mutant: every read returns after one answer, whatever R is. */
 export const quorumIgnored = () =>
   stateless({
     event: (_world, _machine, event) => {
@@ -105,7 +111,10 @@ export const quorumIgnored = () =>
     },
   });
 
-/** A delete without a context removes what one replica has, whatever R is. */
+/**
+ * Mutant: a delete without a context reads only one replica, whatever R is, and deletes only the
+ * versions found there.
+ */
 export const deleteReadsOne = () =>
   stateless({
     event: (_world, _machine, event) => {
@@ -122,7 +131,7 @@ export const deleteReadsOne = () =>
     },
   });
 
-/** A fallback stores the record, but forgets which node it is for. */
+/** Mutant: a stand-in stores the record, but forgets which owner it is for. */
 export const hintDropped = () =>
   stateless({
     effects: (_machine, effects) => {
@@ -135,7 +144,7 @@ export const hintDropped = () =>
     },
   });
 
-/** Every request to a fallback fails at once, as if the fallback had refused it. */
+/** Mutant: every write to a stand-in fails at once, as if the stand-in had refused it. */
 export const fallbacksUnused = () =>
   stateless({
     effects: (_machine, effects) => {
@@ -153,7 +162,7 @@ export const fallbacksUnused = () =>
     },
   });
 
-/** A node that is asked which of its Merkle trees differ answers that none does. */
+/** Mutant: a node that is asked which of its Merkle trees differ answers that none does. */
 export const treesAgree = () =>
   stateless({
     effects: (_machine, effects) => {
@@ -165,7 +174,7 @@ export const treesAgree = () =>
     },
   });
 
-/** Some children of a Merkle tree node are never compared. */
+/** Mutant: only the first eight children of each Merkle tree node are compared. */
 export const branchSkipped = () =>
   stateless({
     effects: (_machine, effects) => {
@@ -178,7 +187,7 @@ export const branchSkipped = () =>
     },
   });
 
-/** A node at its limit of hints acknowledges one more and drops it. */
+/** Mutant: a node at its limit of hints acknowledges a further hint and drops it. */
 export const hintDroppedAtBound = () =>
   stateless({
     effects: (machine, effects) => {
@@ -192,7 +201,7 @@ export const hintDroppedAtBound = () =>
     },
   });
 
-/** A hint counts as delivered as soon as it is sent. */
+/** Mutant: a hint counts as delivered as soon as it is sent. */
 export const hintDeletedEarly = () =>
   stateless({
     effects: (_machine, effects) =>
@@ -204,7 +213,7 @@ export const hintDeletedEarly = () =>
       ),
   });
 
-/** Hints are received without a limit on how many at once. */
+/** Mutant: a node does not limit how many hints it receives at once. */
 export const receiverUncapped = () =>
   stateless({
     event: (_world, _machine, event) => {
@@ -214,7 +223,7 @@ export const receiverUncapped = () =>
     },
   });
 
-/** A delete removes the record instead of storing a tombstone. */
+/** Mutant: a delete removes the record instead of storing a tombstone. */
 export const reapedAtOnce = () =>
   stateless({
     effects: (_machine, effects) => {
@@ -228,7 +237,7 @@ export const reapedAtOnce = () =>
     },
   });
 
-/** The receiver of a range is told that the sender has no keys. */
+/** Mutant: in a transfer, the sender tells the receiver that the range has no keys. */
 export const newOwnerTooSoon = () =>
   stateless({
     event: (_world, _machine, event) => {
@@ -238,7 +247,7 @@ export const newOwnerTooSoon = () =>
     },
   });
 
-/** A sender confirms its fence, but continues to serve the range. */
+/** Mutant: the sender of a range confirms its fence, but continues to serve the range. */
 export const fenceIgnored = () =>
   stateless({
     event: (_world, _machine, event) => {
@@ -248,7 +257,7 @@ export const fenceIgnored = () =>
     },
   });
 
-/** No gossip is sent. */
+/** Mutant: nodes send no gossip. */
 export const gossipSilenced = () =>
   stateless({
     effects: (_machine, effects) => {
@@ -260,7 +269,7 @@ export const gossipSilenced = () =>
     },
   });
 
-/** Clients get no answer if their request failed. */
+/** Mutant: a client whose request failed gets no answer. */
 export const failuresSwallowed = () =>
   stateless({
     effects: (machine, effects) => {
@@ -273,11 +282,11 @@ export const failuresSwallowed = () =>
     },
   });
 
-/** No timer ever fires. */
+/** Mutant: no timer ever fires. */
 export const timersLost = () =>
   stateless({ event: (_world, _machine, event) => event.kind === "timer" ? null : event });
 
-/** A failed store is reported as done. */
+/** Mutant: a failed write to the disk is reported as done. */
 export class FailedStoreForgotten implements FaultHook {
   private readonly stores = new Map<string, Set<number>>();
 
@@ -307,7 +316,7 @@ export class FailedStoreForgotten implements FaultHook {
   }
 }
 
-/** Loads are served from a cache that stores do not update. */
+/** Mutant: records are loaded from a cache that writes do not update. */
 export class StaleCache implements FaultHook {
   private static readonly KEPT_US = 20_000;
   private readonly cached = new Map<string, { record: StoredRecord | null; until: number }>();

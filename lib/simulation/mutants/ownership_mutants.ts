@@ -1,6 +1,7 @@
 /**
- * Mutants of range ownership that no assert can see, because each node by itself acts consistently:
- * who may advance a range, and which copies a quorum counts while owners change.
+ * Mutants of range ownership that no assert can detect, because each node by itself acts
+ * consistently. They change which node may advance a range's register, and which copies a quorum
+ * counts while owners change.
  */
 import { LocalOwnership } from "../../dynamo/context/local_ownership.ts";
 import type { RegisterWriter } from "../../dynamo/membership/register_writer.ts";
@@ -10,7 +11,9 @@ import type { NodeId } from "../../dynamo/types/ids.ts";
 import { stateless } from "../world/fault_hook.ts";
 import { alterReplica, whileReplaced } from "./patches.ts";
 
-/** While a range's register writer seems to be down, the next owner advances the register. */
+/**
+ * Mutant: while a range's register writer seems to be down, the next owner advances the register.
+ */
 export const registerWriterReplaced = () =>
   alterReplica(({ parts: { registerWriter } }) => {
     registerWriter.registerWriterOf = function (this: RegisterWriter, range: number): NodeId {
@@ -22,19 +25,19 @@ export const registerWriterReplaced = () =>
     };
   });
 
-/** Ranges that membership changes have cut stay cut. */
+/** Mutant: ranges that were split by membership changes are never joined again. */
 export const rangesStayCut = () =>
   alterReplica(({ parts: { registerWriter } }) => {
     registerWriter["joinable"] = () => [];
   });
 
-/** What gossip has told of a node is remembered for ever. */
+/** Mutant: a node keeps its gossip state about former members for ever. */
 export const formerMembersKept = () =>
   alterReplica(({ parts: { gossipDriver } }) => {
     gossipDriver["gossip"].keepOnly = () => {};
   });
 
-/** A node that starts again does not remember which ranges it has fenced. */
+/** Mutant: a restarted node forgets which ranges it has fenced. */
 export const fenceForgotten = () =>
   stateless({
     boot: (boot) => {
@@ -45,7 +48,7 @@ export const fenceForgotten = () =>
     },
   });
 
-/** Changes the placement of each request. */
+/** Returns a hook that applies `alter` to the {@link Placement} of each request. */
 function alterPlacement(alter: (placement: Placement) => void) {
   return alterReplica(({ node }) => {
     node.ownership.placement = function (this: LocalOwnership, key: string, sloppy: boolean) {
@@ -56,7 +59,10 @@ function alterPlacement(alter: (placement: Placement) => void) {
   });
 }
 
-/** An owner that refuses is replaced by any new owner, also by the successor of another one. */
+/**
+ * Mutant: when a former owner refuses a write, any new owner may replace it, even the successor of
+ * a different owner.
+ */
 export const successorsConfused = () =>
   alterPlacement((placement) => {
     placement.successorOf = function (this: Placement, node: NodeId, ring: Ring, range: number) {
@@ -70,7 +76,7 @@ export const successorsConfused = () =>
     };
   });
 
-/** Once the owners of a range have changed, a stand-in counts as a primary. */
+/** Mutant: once the owners of a range have changed, a stand-in counts as an owner. */
 export const standInsPromoted = () =>
   alterPlacement((placement) => {
     placement["take"] = function (this: Placement, node, standsInFor) {

@@ -1,5 +1,5 @@
 /**
- * The means by which a mutant changes a correct replica.
+ * Helpers with which a mutant patches a correct replica.
  *
  * A mutant replaces a method on the object that has it. The new method refers to its object only as
  * `this`, so a clone of the replica has the same bug but shares no state with the original.
@@ -11,7 +11,7 @@ import type { NodeContext } from "../../dynamo/node_context.ts";
 import type { Parts } from "../../dynamo/parts.ts";
 import { type FaultHook, stateless } from "../world/fault_hook.ts";
 
-/** Changes each replica before its first step. */
+/** Returns a hook that applies `alter` to each replica before the replica's first step. */
 export function alterReplica(
   alter: (internals: { readonly node: NodeContext; readonly parts: Parts }) => void,
 ): FaultHook {
@@ -20,7 +20,10 @@ export function alterReplica(
   });
 }
 
-/** Runs `action` while `value` hides a getter or a method of the object's class. */
+/**
+ * Runs `action` while `object[name]` is temporarily `value`. The member must be a getter or a
+ * method of the object's class, because the override is deleted afterwards.
+ */
 export function whileReplaced<Target extends object, Name extends keyof Target, Result>(
   object: Target,
   name: Name,

@@ -1,27 +1,32 @@
-/** Mutants of reaping: a tombstone goes although something older is left, or never goes. */
+/**
+ * Mutants of reaping: a tombstone is dropped while an older copy still exists, or is never dropped.
+ */
 import { Reaping } from "../../dynamo/repair/reaping.ts";
 import { valuesOf } from "../../dynamo/versions/versions.ts";
 import { alterReplica, whileReplaced } from "./patches.ts";
 
-/** Records are accepted, however long ago they were read. */
+/** Mutant: a node accepts a record from a peer, however many eras ago the record was read. */
 export const oldCopiesAccepted = () =>
   alterReplica(({ node: { conversations } }) => {
     conversations.isOutdated = () => false;
   });
 
-/** A disk is used, however many eras it is behind. */
+/** Mutant: a node uses its disk, however many eras the disk is behind. */
 export const oldBackupUsed = () =>
   alterReplica(({ parts: { recoveryDriver } }) => {
     recoveryDriver.age.isBehind = () => false;
   });
 
-/** A member agrees to every tombstone's removal, whatever it holds. */
+/** Mutant: a member agrees to the removal of every tombstone, even if the key has changed there. */
 export const agreedUnseen = () =>
   alterReplica(({ node: { tombstones } }) => {
     tombstones.isUnchanged = () => true;
   });
 
-/** Tombstones are dropped as soon as every member has answered once. */
+/**
+ * Mutant: reaping skips the mark step, and drops tombstones once every member has answered the ask
+ * step.
+ */
 export const droppedUnmarked = () =>
   alterReplica(({ parts: { reaping } }) => {
     reaping["markNext"] = function (this: Reaping) {
@@ -31,7 +36,7 @@ export const droppedUnmarked = () =>
     };
   });
 
-/** Only tombstones are looked for. */
+/** Mutant: reaping handles only tombstones, and never shortens the clocks of live values. */
 export const pastKept = () =>
   alterReplica(({ parts: { reaping } }) => {
     reaping["isDue"] = function (this: Reaping, record) {
@@ -40,15 +45,15 @@ export const pastKept = () =>
     };
   });
 
-/** A node that reaps waits for an era that no node begins. */
+/** Mutant: a reaping node waits for the next era, but no node ever raises the era. */
 export const eraNeverBegins = () =>
   alterReplica(({ parts: { reaping } }) => {
     reaping["markNext"] = () => {};
   });
 
 /**
- * Tombstones are reaped while their range changes owners, and dropped as soon as every member has
- * answered once.
+ * Mutant: tombstones are reaped while their range changes owners, and are dropped as soon as every
+ * member has answered once.
  */
 export const reapedWhileMoving = () =>
   alterReplica(({ parts: { reaping } }) => {
@@ -63,7 +68,10 @@ export const reapedWhileMoving = () =>
     };
   });
 
-/** A store that failed counts as not done, although the disk may have the record. */
+/**
+ * Mutant: after a failed write to the disk, the node assumes that the record is unchanged, although
+ * the disk may have stored it.
+ */
 export const unknownChangeIgnored = () =>
   alterReplica(({ node: { tombstones } }) => {
     tombstones.onUnknownChange = () => {};

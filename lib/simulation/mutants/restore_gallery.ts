@@ -1,9 +1,10 @@
-/** Mutants that spoil a restore of all nodes from snapshots. */
+/** Mutants that break a restore of all nodes from snapshots. */
 import { Recovery } from "../../dynamo/recovery/recovery.ts";
 import { Restore } from "../../dynamo/recovery/restore.ts";
 import type { Mutant } from "./mutant.ts";
 import { alterReplica, whileReplaced } from "./patches.ts";
 
+/** The checker and the search that expose every mutant of this file. */
 const FOUND = { caughtBy: "snapshots-hold", seeds: 150, limits: { style: "snapshots" } } as const;
 
 export const RESTORE_MUTANTS: readonly Mutant[] = [

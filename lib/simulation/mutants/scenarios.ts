@@ -1,6 +1,6 @@
 /**
- * Scenarios for mutants that random faults rarely show. Those in which the owners of ranges change are
- * in `membership_scenarios.ts`.
+ * Scenarios for mutants that random faults rarely expose. The scenarios in which the owners of
+ * ranges change are in `membership_scenarios.ts`.
  */
 import type { Fault } from "../../faults/faults.ts";
 import { SCOPES } from "../explore/scopes.ts";
@@ -8,9 +8,10 @@ import { parseScenario, type Scenario } from "../scenario/scenario.ts";
 import type { Deviation } from "../world/event_order.ts";
 
 const KEYS = Array.from({ length: 12 }, (_, i) => `k${i}`);
+/** Converts milliseconds to the microseconds of an operation's `atUs`. */
 export const at = (ms: number) => ms * 1_000;
 
-/** n3 is partitioned while every key is put at n1, and misses all puts. */
+/** A partition that cuts n3 off while the keys are put at n1, so that n3 misses all puts. */
 const MISSED_BY_N3: Fault = {
   kind: "partition",
   atMs: 0,
@@ -20,8 +21,8 @@ const MISSED_BY_N3: Fault = {
 };
 
 /**
- * Three nodes, N=3 R=2 W=2, strict. Every key is put at n1, and only n1 and n2 store it. After
- * `faults` every key is read at `reader`.
+ * Returns a scenario with three nodes and strict quorums (N=3, R=2, W=2). Every key is put at n1,
+ * and only n1 and n2 store it. After `faults`, every key is read at the node `reader`.
  */
 function missedByOne(
   name: string,
@@ -56,8 +57,8 @@ function missedByOne(
 }
 
 /**
- * All nodes lose power. n2 gets an empty disk and starts first. When the others are back, n2 and n3
- * do not have the writes that n1 and n2 acknowledged.
+ * Returns a scenario in which all nodes go down, and n2 restarts first, on an empty disk. When the
+ * others are back, n2 and n3 both lack the writes that n1 and n2 acknowledged.
  */
 export function replacedDiskFirst(seed: number): Scenario {
   return missedByOne("a node with a replaced disk starts first", seed, [
@@ -67,14 +68,16 @@ export function replacedDiskFirst(seed: number): Scenario {
   ], "n2");
 }
 
-/** The records of n2 become unreadable, and n3 does not have them. */
+/** Returns a scenario in which n2's records become unreadable, and n3 never received them. */
 export function damagedDisk(seed: number): Scenario {
   return missedByOne("records become unreadable", seed, [
     { kind: "disk-corrupt", atMs: 8_000, node: "n2", records: KEYS.length },
   ], "n3");
 }
 
-/** An owner of some keys is down while they are put with W = N. */
+/**
+ * Returns a scenario in which keys are put with W = N while n2, which owns some of them, is down.
+ */
 function putWhileDown(
   name: string,
   seed: number,
@@ -84,7 +87,7 @@ function putWhileDown(
   const puts = Array.from({ length: 24 }, (_, i) => (
     { atUs: at(1_000 + i), client: 0, act: "put", key: `k${i}`, node: "n1", options: {} }
   ));
-  // The faults last as long as a client has something to do.
+  // Faults end with the clients' last operation, so this late get keeps them active.
   const last = { atUs: at(4_000), client: 0, act: "get", key: "k0", node: "n1", options: {} };
   return parseScenario({
     name,
@@ -104,19 +107,27 @@ function putWhileDown(
   });
 }
 
-/** The only owner of some keys is down while they are put, and loses messages when it is back. */
+/**
+ * Returns a scenario in which the only owner of some keys is down while they are put. When it is
+ * back, the network loses half of all messages, and so some deliveries of hints.
+ */
 export function hintsSentInVain(seed: number): Scenario {
   return putWhileDown("hints are sent in vain", seed, { n: 1 }, [
     { kind: "loss", atMs: 1_500, forMs: 2_000, probability: 0.5 },
   ]);
 }
 
-/** The other nodes have room for few of the hints for an owner that is down. */
+/**
+ * Returns a scenario in which an owner is down, and the other nodes have room for only two hints
+ * each.
+ */
 export function hintsAtBound(seed: number): Scenario {
   return putWhileDown("more hints are needed than allowed", seed, { n: 2, hintsMax: 2 }, []);
 }
 
-/** While n2 is down, the disk of n1 is restored from a backup made before the puts. */
+/**
+ * Returns a scenario in which n1 is rolled back to a backup from before the puts, while n2 is down.
+ */
 export function olderDisk(seed: number): Scenario {
   return missedByOne("an older disk is restored", seed, [
     { kind: "crash", atMs: 4_000, node: "n2", downMs: 60_000 },
@@ -124,7 +135,7 @@ export function olderDisk(seed: number): Scenario {
   ], "n1");
 }
 
-/** The same operation for each key, at n1. */
+/** Returns one operation `act` for each key, sent to n1 from the time `ms` on. */
 function each(act: string, ms: number) {
   return KEYS.map((key, i) => (
     { atUs: at(ms + 5 * i), client: 0, act, key, node: "n1", options: {} }
@@ -132,8 +143,8 @@ function each(act: string, ms: number) {
 }
 
 /**
- * Three nodes that reap after half a second. Every key is put and deleted at n1, and read when all is
- * long over.
+ * Returns a scenario with three nodes that reap tombstones after half a second. Every key is put
+ * and deleted at n1, and is read much later, at `readAtMs`.
  */
 function deletedKeys(
   name: string,
@@ -169,39 +180,55 @@ function deletedKeys(
   });
 }
 
-/** Copies of the puts arrive up to ten seconds later, most of them after the tombstones are gone. */
+/**
+ * Returns a scenario in which duplicates of the puts arrive up to ten seconds late, most of them
+ * after the tombstones were reaped.
+ */
 export function lateCopies(seed: number): Scenario {
   return deletedKeys("copies of puts arrive after the tombstones are gone", seed, 11_000, [
     { kind: "duplicate", atMs: 0, forMs: 400, legs: ["W"], probability: 1, withinMs: 10_000 },
   ]);
 }
 
-/** n3 misses the deletes, and hears of them only from anti-entropy. */
+/** Returns a scenario in which n3 misses the deletes, and learns of them only from anti-entropy. */
 export function missedDeletes(seed: number): Scenario {
   return deletedKeys("a node misses deletes", seed, 7_000, [
     { kind: "loss", atMs: 500, forMs: 400, to: ["n3"], legs: ["W"], probability: 1 },
   ]);
 }
 
-/** When the tombstones are gone, n3 gets a backup that has the values. */
+/**
+ * Returns a scenario in which n3 is rolled back, after the tombstones were reaped, to a backup that
+ * still has the values.
+ */
 export function backupBeforeReaping(seed: number): Scenario {
   return deletedKeys("a backup from before the last reaping is restored", seed, 7_000, [
     { kind: "restore", atMs: 5_000, node: "n3", agoMs: 4_500, downMs: 100 },
   ]);
 }
 
-/** A scope of `deno task explore`, with the order of events that it found. */
+/**
+ * Returns the scenario of a scope of `deno task explore`, with an order of events that the explorer
+ * found.
+ */
 function explored(scope: string, ...order: readonly Deviation[]): Scenario {
   return parseScenario({ ...SCOPES.find(({ name }) => name === scope)?.scenario, order });
 }
 
-/** Before n2 has left, it takes a write for n1, which is down. Its disk is slow to load the record. */
+/**
+ * Returns a scenario in which n2, while leaving, accepts a write as a stand-in for n1, which is
+ * down. n2's disk is slow to load the record, so the hint is not yet stored when n2 is ready to
+ * leave.
+ */
 export function hintOnItsWay(): Scenario {
   const order = { next: "n2 disk load 1", do: "delay", until: "n2 disk save 8" } as const;
   return explored("hints-and-leave", order);
 }
 
-/** n4 takes over an old value from n3, which has missed the delete, just before the tombstone goes. */
+/**
+ * Returns a scenario in which n4 copies an old value from n3, which missed the delete, just before
+ * the tombstone is reaped.
+ */
 export function oldValueOnItsWay(): Scenario {
   const order = { next: "reply>n4 record 1", do: "delay", until: "n1>n3 reap.ask 1" } as const;
   return explored("reaping-with-transfer", order);

@@ -16,7 +16,10 @@ import type { LocalMark, RangeRegister } from "../../dynamo/ring/ring_state.ts";
 import type { DiskState } from "../../dynamo/types/boot.ts";
 import { alterReplica } from "./patches.ts";
 
-/** Changes each new {@link Ownership}. Every change of the membership creates one. */
+/**
+ * Returns a hook that applies `alter` to each new {@link Ownership}. Every change of the membership
+ * creates a new one.
+ */
 function alterOwnership(alter: (ownership: Ownership) => void) {
   return alterReplica(({ node: { membership } }) => {
     membership["begin"] = function (this: Membership) {
@@ -27,7 +30,7 @@ function alterOwnership(alter: (ownership: Ownership) => void) {
   });
 }
 
-/** A node accepts any register from a peer, even an older one. */
+/** Mutant: a node accepts any register from a peer, even one that is older than its own. */
 export const olderRegisterWins = () =>
   alterOwnership((ownership) => {
     ownership.merge = function (this: Ownership, register: RangeRegister) {
@@ -38,7 +41,9 @@ export const olderRegisterWins = () =>
     };
   });
 
-/** Any register received for a range lifts its fence. */
+/**
+ * Mutant: any register received for a range lifts the range's fence, even without a higher epoch.
+ */
 export const fenceLifted = () =>
   alterOwnership((ownership) => {
     ownership.merge = function (this: Ownership, register: RangeRegister) {
@@ -48,7 +53,7 @@ export const fenceLifted = () =>
     };
   });
 
-/** A new boundary is added at the end of the list instead of in order. */
+/** Mutant: a new range boundary is appended to the sorted list instead of inserted in order. */
 export const boundariesUnsorted = () =>
   alterOwnership((ownership) => {
     ownership.split = function (this: Ownership, at: Position) {
@@ -58,7 +63,7 @@ export const boundariesUnsorted = () =>
     };
   });
 
-/** The walk along the ring that finds a range's owners returns one node twice. */
+/** Mutant: the walk along the ring that finds a range's owners returns one node twice. */
 export const nodeWalkedTwice = () =>
   alterReplica(({ node: { membership } }) => {
     membership["refresh"] = function (this: Membership, ...changes) {
@@ -69,6 +74,7 @@ export const nodeWalkedTwice = () =>
     };
   });
 
+/** Returns a hook that applies `alter` to each new register that a register writer creates. */
 function alterTurn(
   alter: (register: RangeRegister, step: OwnerStep, ring: Ring) => RangeRegister,
 ) {
@@ -80,24 +86,27 @@ function alterTurn(
   });
 }
 
-/** The new register lacks both the sender and the receiver of the range. */
+/** Mutant: after a transfer, the new register lists neither the sender nor the receiver. */
 export const ownerLost = () =>
   alterTurn((register, { range, sender }, ring) => {
     const owners = ring.primaries(range).filter((id) => id !== sender);
     return { ...register, owners };
   });
 
-/** The new register lists the receiver twice: in place of the sender, and at the end. */
+/** Mutant: the new register lists the receiver twice: in place of the sender, and at the end. */
 export const ownerDoubled = () =>
   alterTurn((register, { receiver }) =>
     receiver === null ? register : { ...register, owners: [...register.owners, receiver] }
   );
 
-/** All owners in the new register have one slot. */
+/** Mutant: all owners in the new register get the same slot. */
 export const slotsMixedUp = () =>
   alterTurn((register) => ({ ...register, slots: register.owners.map(() => 0) }));
 
-/** A copied range is taken over at once, while its sender continues to acknowledge writes. */
+/**
+ * Mutant: the receiver takes a copied range over without waiting for the fence, while the sender
+ * still acknowledges writes.
+ */
 export const fenceSkipped = () =>
   alterReplica(({ parts: { rangeReceiver } }) => {
     rangeReceiver["onPassOver"] = function (this: RangeReceiver, conversation, transfer) {
@@ -114,7 +123,7 @@ export const fenceSkipped = () =>
     };
   });
 
-/** A received key is subtracted twice from the keys in transfer. */
+/** Mutant: a received key is subtracted twice from the number of keys in transfer. */
 export const pullEndedTwice = () =>
   alterReplica(({ parts: { rangeReceiver } }) => {
     rangeReceiver.finishPull = function (this: RangeReceiver, pull: KeyPull, wentWell: boolean) {
@@ -123,7 +132,10 @@ export const pullEndedTwice = () =>
     };
   });
 
-/** Actions that wait for a mark run after the save in progress, which does not include it. */
+/**
+ * Mutant: actions that wait for a mark to be saved run after the save that is already in progress,
+ * which does not include the mark.
+ */
 export const savedWithEarlierSave = () =>
   alterReplica(({ node: { registry } }) => {
     registry.mark = function (this: Registry, mark: LocalMark, ...afterwards: Afterwards[]) {
@@ -133,7 +145,7 @@ export const savedWithEarlierSave = () =>
     };
   });
 
-/** An owner that has fenced a range continues to serve it. */
+/** Mutant: an owner that has fenced a range continues to serve it. */
 export const servedBehindFence = () =>
   alterReplica(({ node }) => {
     node.ownership.isPrimaryOf = function (this: LocalOwnership, key: string) {
@@ -142,7 +154,7 @@ export const servedBehindFence = () =>
     };
   });
 
-/** A node decreases its incarnation by one whenever it saves the state of its disk. */
+/** Mutant: a node decreases its incarnation by one whenever it saves the state of its disk. */
 export const incarnationTakenBack = () =>
   alterReplica(({ parts: { recoveryDriver } }) => {
     recoveryDriver.disk.save = function (this: DiskStateKeeper, change: Partial<DiskState>) {

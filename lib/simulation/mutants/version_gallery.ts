@@ -76,7 +76,7 @@ export const VERSION_MUTANTS: readonly Mutant[] = [
       "the clock then claims siblings that the receiver never got. For this reason delta-state " +
       "CRDTs must join deltas in causal order (Almeida, Shoker and Baquero, 2018)",
     caughtBy: "no-lost-write",
-    // About one seed in a hundred loses a write.
+    // This mutant needs many seeds, because only about one in a hundred loses a write.
     seeds: 600,
     createHook: newVersionOnly,
   },

@@ -19,15 +19,16 @@ import {
 type Supersedes = (newer: Clock, older: Clock) => boolean;
 
 /**
- * Versioning with plain vector clocks: one entry for each server. `supersedes` compares two clocks.
- * The coordinator's new counter is one more than the highest that it knows.
+ * Returns versioning rules with plain vector clocks, which have one entry for each server.
+ * `supersedes` compares two clocks. The coordinator's new counter is one more than the highest that
+ * it knows.
  */
 function clockRules(supersedes: Supersedes): Versioning {
   const drop = (versions: readonly Version[]): Siblings =>
     versions.filter((version) =>
       !versions.some((other) =>
         !sameDot(other.dot, version.dot) && supersedes(other.clock, version.clock) &&
-        // If each supersedes the other, keep the version with the greater dot.
+        // If two versions supersede each other, the one with the greater dot is kept.
         (!supersedes(version.clock, other.clock) || compareDots(other.dot, version.dot) > 0)
       )
     ).sort((a, b) => compareDots(a.dot, b.dot));
@@ -54,10 +55,16 @@ function clockRules(supersedes: Supersedes): Versioning {
   };
 }
 
-/** One counter for each server cannot distinguish two clients of that server. */
+/**
+ * Mutant: plain vector clocks, whose one counter per server cannot tell two clients of that server
+ * apart.
+ */
 export const plainVectorClock: Versioning = clockRules((newer, older) => isCoveredBy(older, newer));
 
-/** As in the original Dynamo Simulator: a clock is older if no entry that both have is greater. */
+/**
+ * Mutant: clocks are compared as in the original Dynamo Simulator. A clock counts as older if it is
+ * not greater in any entry that both clocks have.
+ */
 export const originalComparison: Versioning = clockRules((newer, older) =>
   older.every(([actor, counter]) => {
     const other = counterOf(newer, actor);
@@ -65,7 +72,7 @@ export const originalComparison: Versioning = clockRules((newer, older) =>
   })
 );
 
-/** Only the newest sibling is kept. */
+/** Mutant: only the sibling with the newest timestamp is kept. */
 export const newestOnly: Versioning = {
   isExact: false,
   write(siblings, write) {
@@ -79,7 +86,7 @@ export const newestOnly: Versioning = {
   },
 };
 
-/** Merging keeps all versions, also superseded ones. */
+/** Mutant: merging keeps all versions, even superseded ones. */
 export const nothingDropped: Versioning = {
   isExact: false,
   write: versioning("dvv").write,
@@ -89,7 +96,7 @@ export const nothingDropped: Versioning = {
   },
 };
 
-/** When merging, any value replaces a tombstone. */
+/** Mutant: in a merge, any value replaces a tombstone. */
 export const tombstonesDropped: Versioning = {
   isExact: false,
   write: versioning("dvv").write,
@@ -97,16 +104,19 @@ export const tombstonesDropped: Versioning = {
     const values = [...a, ...b].filter((version) => version.value !== null);
     const all = versioning("dvv").merge(a, b);
     if (values.length === 0) return all;
-    // Without the tombstones, values that only a tombstone superseded return.
+    // Merging without the tombstones brings back the values that only a tombstone had superseded.
     const kept = (siblings: Siblings) => siblings.filter((version) => version.value !== null);
     return versioning("dvv").merge(kept(a), kept(b));
   },
 };
 
-/** {@link nothingDropped}, under rules that claim to be exact. */
+/**
+ * Mutant: merges like {@link nothingDropped}, but claims to be exact, so an assert checks each
+ * merge.
+ */
 export const supersededKept: Versioning = { ...versioning("dvv"), merge: nothingDropped.merge };
 
-/** A write gets the same counter as the previous one. */
+/** Mutant: a write gets the same counter as its coordinator's previous write of the key. */
 export const counterRepeated: Versioning = {
   ...versioning("dvv"),
   write(siblings, write) {
