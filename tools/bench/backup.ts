@@ -1,6 +1,6 @@
 /**
- * The time and the peak memory of `admin import` and `admin export`, on a cluster of local nodes with
- * N = 3 and values of 100 bytes. Memory and CPU time are read from /proc, on Linux only.
+ * Measures the time and the peak memory of `admin import` and `admin export`, on a cluster of local
+ * nodes with N = 3 and values of 100 bytes. Memory and CPU time are read from /proc, on Linux only.
  *
  *     deno run -A tools/bench/backup.ts [--keys 20000,100000] [--nodes 3]
  */
@@ -46,7 +46,10 @@ async function cpuMsOf({ nodes }: RunningCluster): Promise<number> {
   return usages.reduce((sum, usage) => sum + (usage?.cpuMs ?? 0), 0);
 }
 
-/** Runs a verb, checks the number of keys that it reports, and prints a line. */
+/**
+ * Runs `admin` with the arguments `verb`, checks the number of keys that it reports, and prints its
+ * time, memory and CPU time.
+ */
 async function measure(cluster: RunningCluster, keys: number, ...verb: string[]): Promise<void> {
   const access = ["--url", cluster.node("n1").url, "--secret-file", cluster.secretFile];
   const nodesBeforeMs = await cpuMsOf(cluster);

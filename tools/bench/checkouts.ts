@@ -1,14 +1,19 @@
-/** What the tools share that compare this checkout with another one, such as a clone of an earlier commit. */
+/**
+ * Helpers for the benchmarks that compare this checkout with another, such as a clone of an earlier
+ * commit.
+ */
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { wholeNumberIn } from "../../lib/whole_numbers.ts";
 import { ownPath } from "../../nodes/system/installation.ts";
 
-/** The launcher's folder differs between releases. */
+/** The folders in which a checkout may have its launcher. The folder differs between releases. */
 const LAUNCHER_FOLDERS = ["cluster/launcher", "nodes/cluster"];
 
-/** The paths of this checkout and of the others. */
+/**
+ * Returns the absolute paths of this checkout and of `others`. Throws if a path is not a checkout.
+ */
 export function checkoutsOf(others: readonly string[]): string[] {
   const checkouts = [ownPath("."), ...others].map((path) => resolve(path));
   if (checkouts[0] === checkouts[1]) throw new Error("The other checkout is this one");
@@ -16,14 +21,20 @@ export function checkoutsOf(others: readonly string[]): string[] {
   return checkouts;
 }
 
-/** The URL of a module of the checkout's launcher. Throws if there is none. */
+/**
+ * Returns the URL of the module `name` in the checkout's launcher. Throws if there is no such
+ * module.
+ */
 export function launcherModule(checkout: string, name: string): string {
   const path = LAUNCHER_FOLDERS.map((folder) => resolve(checkout, folder, name)).find(existsSync);
   if (path === undefined) throw new Error(`${checkout} is not a checkout: it has no ${name}`);
   return pathToFileURL(path).href;
 }
 
-/** The workloads in a list such as `put,get`; all of them without a list. */
+/**
+ * Parses the value of `--only`, such as `put,get`, into workloads. Returns all if the flag is
+ * absent.
+ */
 export function chosen<T extends string>(list: string | undefined, all: readonly T[]): T[] {
   const names = list?.split(",") ?? all;
   const wrong = names.find((name) => !all.includes(name as T));
@@ -39,7 +50,10 @@ export function countOf(flag: string, text: string): number {
   return count;
 }
 
-/** The program with which a checkout's launcher starts nodes. Only that checkout's imports can bundle it. */
+/**
+ * Bundles the program with which a checkout's launcher starts nodes, and returns its path. The
+ * bundling runs in a child process in that checkout, because it needs that checkout's import map.
+ */
 export async function bundledNode(checkout: string): Promise<string> {
   const module = launcherModule(checkout, "node_program.ts");
   const code = `console.log(await (await import(${JSON.stringify(module)})).nodeProgram())`;

@@ -3,12 +3,16 @@
  *
  *     deno run -A --cached-only tools/bench/client.ts [OTHER_CHECKOUT]
  *
- * The first comparison is the rate of a client with `multiplex` over that of a client without it. The
- * second client is that of the other checkout, if one is named. Each of the two calls three nodes of its
- * own. The second comparison is the CPU time of single calls over that of plain `node:http`.
+ * It makes two comparisons:
  *
- * The two sides of a comparison take turns for nine rounds, with values of 100 bytes. The result is the
- * median of the rounds' ratios, with its quartiles. `client_turns.ts` is the part that Node.js runs.
+ * - The request rate of a client with `multiplex`, divided by that of a client without it. If
+ *   another checkout is named, the second client comes from there. Each client has its own three
+ *   nodes.
+ * - The CPU time of the library's single calls, divided by that of plain `node:http`.
+ *
+ * The two sides of a comparison take turns for nine rounds, with values of 100 bytes. The result is
+ * the median of the rounds' ratios, with its quartiles. `client_turns.ts` is the part that Node.js
+ * runs.
  */
 import { join } from "node:path";
 import { bundledNode, checkoutsOf, launcherModule } from "./checkouts.ts";

@@ -1,4 +1,7 @@
-/** The part of `client.ts` that runs in Node.js. Its argument names two libraries with their nodes. */
+/**
+ * The part of the benchmark `client.ts` that runs in Node.js. Its argument is JSON that names two
+ * builds of the client library, each with the URLs of its nodes.
+ */
 import http from "node:http";
 import process from "node:process";
 import { formatQuartiles, quartilesOf } from "../../cli/bench/quartiles.ts";
@@ -23,7 +26,10 @@ async function libraryWay({ library, nodes }: Side, multiplex: boolean): Promise
   return { put: (key) => client.put(key, VALUE), get: (key) => client.get(key) };
 }
 
-/** The least that a program can do: it has no time limit, and drops the answer's body. */
+/**
+ * Returns the cheapest possible client, as a baseline: plain `node:http`, with no timeout, which
+ * discards the body of each response.
+ */
 function plainWay({ nodes }: Side): Way {
   const agent = new http.Agent({ keepAlive: true });
   const ports = nodes.map((url) => new URL(url).port);
@@ -65,7 +71,7 @@ async function compare(
   const count = callers === 1 ? 300 : 4_000;
   for (const operation of ["put", "get"] as const) {
     const ratios: number[] = [];
-    // The first three rounds warm the client up.
+    // The first three rounds warm the client up, and are not measured.
     for (let round = -3; round < ROUNDS; round++) {
       const first = await measure(ways[0], operation, callers, count);
       const second = await measure(ways[1], operation, callers, count);

@@ -1,21 +1,21 @@
 /**
- * Counts the instructions of one operation, in this checkout and in another one:
+ * Counts the CPU instructions that one operation takes, in this checkout and in another one:
  *
  *     deno run -A --cached-only tools/bench/count.ts [OTHER_CHECKOUT]
  *         [--only simulate,fuzz,requests,batches]
  *
- * Times differ by a tenth between runs, but these counts by less than a hundredth, also on a busy
- * machine. The tool needs Linux, valgrind, `deno task fetch`, and a core for each checkout. It takes
- * about a quarter of an hour. A checkout without `POST /kv` has no count of batches.
+ * Timings vary by 10% between runs, but these counts vary by less than 1%, even on a busy machine.
+ * The tool needs Linux, valgrind, `deno task fetch`, and a core for each checkout. It takes about a
+ * quarter of an hour. Batches are not counted in a checkout without `POST /kv`.
  *
- * - A count is the difference between a long and a short run, so it leaves out the start. It also
- *   leaves out the kernel, and the waits for memory.
- * - Requests have values of 100 bytes, and are counted on all of three nodes, from HTTP to the store.
- *   They come in waves. One node runs at a time, and its clock moves only between waves, so every run
- *   has the same batches (`count/requests.ts`).
+ * - A count is the difference between a long and a short run, so it excludes start-up. It also
+ *   excludes the kernel, and time spent waiting for memory.
+ * - Requests have values of 100 bytes, and are counted on all three nodes, from HTTP to the store.
+ *   They are sent in waves. One node runs at a time, and its clock moves only between waves, so
+ *   every run forms the same batches (`count/requests.ts`).
  * - Full garbage collections, anti-entropy and the scrub are off, because they are rare and long.
- * - V8's last compiler is off too, because its own work would be most of the count. So real nodes run
- *   better optimised code than the counted ones.
+ * - V8's top-tier compiler, TurboFan, is off too, because its own work would be most of the count.
+ *   So real nodes run better optimised code than the counted ones.
  */
 import { parseArgs } from "node:util";
 import { formatCount } from "../../lib/text/format.ts";
@@ -25,11 +25,12 @@ import { countRequests } from "./count/requests.ts";
 import { countedDeno, countsIn, requireValgrind } from "./count/valgrind.ts";
 import { runSimulation, type Simulation, SIMULATIONS } from "./simulations.ts";
 
-/** Instructions by the name of an operation. */
+/** Maps the name of an operation to the number of instructions that it takes. */
 type Counts = ReadonlyMap<string, number>;
 
 async function countSimulation(simulation: Simulation, checkout: string): Promise<Counts> {
-  // The first run in a checkout translates its TypeScript, which would count for the short run alone.
+  // The first run in a checkout transpiles its TypeScript. An uncounted run goes first, so that
+  // this work does not inflate the short run.
   const plain = [Deno.execPath(), "run", "-A", "--cached-only"];
   await runSimulation(simulation, checkout, "short", plain);
   const deno = countedDeno(simulation.v8Flags);
@@ -63,7 +64,7 @@ if (import.meta.main) {
         ? countRequests(checkout, name === "batches")
         : countSimulation(simulation, checkout)
     );
-    // After a failure in one checkout, the other one's processes must still be ended.
+    // If one checkout fails, wait for the other too, so that it can end its processes.
     await Promise.allSettled(counts);
     rows.push(...rowsOf(await Promise.all(counts)));
   }

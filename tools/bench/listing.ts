@@ -1,6 +1,7 @@
 /**
- * How long a listing of all keys takes on three local nodes, and what it does to their memory and to the
- * gets beside it. Gets run alone and beside a listing in turns. Memory is read from /proc, on Linux only.
+ * Measures how long a listing of all keys takes on three local nodes, and how it affects their
+ * memory and the latency of concurrent gets. Gets run alternately alone and during a listing.
+ * Memory is read from /proc, on Linux only.
  *
  *     deno run -A tools/bench/listing.ts [--keys 1000000] [--clients 1,64] [--rounds 7]
  */
@@ -29,7 +30,10 @@ const cluster = await launchCluster({ port: 0, nodes: 3, listKeys: true });
 running.defer(() => cluster.close());
 const client = new DynamoClient({ nodes: cluster.nodes.map(({ url }) => url) });
 
-/** Returns the p99. Puts write each key once, and gets last one turn. */
+/**
+ * Runs a load and returns its p99 latency in milliseconds. Puts write each key once; gets run for
+ * `TURN_MS`.
+ */
 async function load(operation: "put" | "get", clients: number): Promise<number> {
   const { failure, latencies } = await runBenchLoad({
     dialect: "dynamo",
@@ -50,7 +54,7 @@ async function load(operation: "put" | "get", clients: number): Promise<number> 
   return recorder.summary().p99Ms ?? NaN;
 }
 
-/** Of the largest node. */
+/** Returns the resident memory of the node that uses the most, in bytes. */
 async function memoryBytes(): Promise<number> {
   const usages = await Promise.all(cluster.nodes.map(({ pid }) => usageOf(pid ?? 0)));
   return Math.max(...usages.map((usage) => usage?.residentBytes ?? 0));
@@ -67,7 +71,10 @@ async function listAll(): Promise<string> {
     `memory of a node: ${formatBytes(before)} before, ${formatBytes(peak)} at the peak`;
 }
 
-/** The p99 of gets beside a listing over that of gets alone, and the keys listed in a second. */
+/**
+ * Runs gets alone and then during a listing. Returns the ratio of their p99 latencies (during the
+ * listing to alone), and the number of keys listed per second.
+ */
 async function round(clients: number): Promise<{ ratio: number; rate: number }> {
   const alone = await load("get", clients);
   const turn = { isOver: false, keys: 0 };

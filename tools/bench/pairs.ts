@@ -1,18 +1,19 @@
 /**
- * Compares the time that this checkout takes with that of another one, in turns, so that whatever else
- * the machine does affects both:
+ * Compares the speed of this checkout with that of another one. The two take turns, so that other
+ * load on the machine affects both alike:
  *
  *     deno run -A --cached-only tools/bench/pairs.ts OTHER_CHECKOUT [--pairs 5]
  *         [--only simulate,fuzz,put,overwrite,get] [--rounds 7] [--warm-up 120000] [--keys 2000]
  *         [--multiplex this|both]
  *
- * For `simulate` and `fuzz` it is the duration of the whole command. For the others it is the CPU time of
- * three nodes under the load of `bench`, after a warm-up. `--keys` are read and overwritten: with too few,
- * clients write one key at once, and the run fails on siblings. `simulate` and `fuzz` need 0.3.0 or later.
+ * For `simulate` and `fuzz`, which need 0.3.0 or later, the figure is the duration of the whole
+ * command. For requests it is the CPU time of three nodes under the load of `bench`, after a
+ * warm-up. `--keys` is the number of keys that are read and overwritten. With too few, clients
+ * write the same key concurrently, and the run fails on siblings.
  *
- * Requests are also compared by their rate, and by the peak memory of the largest node. After the warm-up
- * both clusters have the same keys; at the end the faster one has more. `--multiplex` says which checkouts
- * get their calls in batches. 0.4.0 and earlier cannot.
+ * Requests are also compared by their rate, and by the peak memory of the largest node. After the
+ * warm-up both clusters have the same keys; at the end the faster one has more. `--multiplex` says
+ * which checkouts get their calls in batches, which 0.4.0 and earlier do not support.
  */
 import { parseArgs } from "node:util";
 import { usageOf } from "../../cli/bench/process_usage.ts";
@@ -55,7 +56,10 @@ async function peakOf({ name: checkout, pids }: BenchedSystem, name: string): Pr
   return { unit: "peak MiB of a node", name, checkout, value: Math.max(...peaks) / 1_048_576 };
 }
 
-/** Equal clusters differ by up to a sixth for as long as they run, so each call starts new ones. */
+/**
+ * Measures requests on a new cluster for each checkout. Clusters are not reused, because two
+ * identical clusters can differ in speed by up to a sixth for as long as they run.
+ */
 async function timeRequests(
   checkouts: readonly string[],
   batched: readonly string[],
@@ -94,7 +98,7 @@ async function timeSimulation(checkout: string, simulation: Simulation): Promise
   return { unit: "ms", name: unit, checkout, value: (performance.now() - startedMs) / units };
 }
 
-/** The medians of both checkouts, and the quartiles of the pairs' ratios. */
+/** Returns a table row with the median of each checkout, and the quartiles of the pairs' ratios. */
 function rowOf(name: string, figures: readonly Figure[], checkouts: readonly string[]): string[] {
   const [ours = [], theirs = []] = checkouts.map((wanted) =>
     figures.filter(({ checkout }) => checkout === wanted).map(({ value }) => value)
@@ -132,7 +136,7 @@ if (import.meta.main) {
   const figures: Figure[] = [];
   for (let pair = 0; pair < pairs; pair++) {
     console.error(`Pair ${pair + 1} of ${pairs}`);
-    // The one that begins changes, because the second may profit from the first.
+    // The checkouts take turns to go first, because the second run may benefit from the first.
     const order = pair % 2 === 0 ? checkouts : checkouts.toReversed();
     for (const [name, simulation] of SIMULATIONS) {
       if (!only.includes(name)) continue;

@@ -1,10 +1,11 @@
 /**
- * Compares what large questions cost in this checkout and in another one, from 0.5.0 on, in turns:
+ * Compares the cost of large questions (users' own experiments) in this checkout and in another
+ * one, which must be 0.5.0 or later. The two take turns:
  *
  *     deno run -A --cached-only tools/bench/questions.ts OTHER_CHECKOUT [--pairs 3] [--only keys,trace]
  *
- * Each figure is of the whole command `experiment run`, with its start and its report, by GNU time.
- * Without another checkout, it measures this one alone.
+ * GNU time measures the whole command `experiment run`, including its start-up and its report.
+ * Without another checkout, only this one is measured.
  */
 import { join } from "node:path";
 import { parseArgs } from "node:util";
@@ -24,7 +25,7 @@ const BACKGROUND = {
   reapIntervalMs: 60_000,
 };
 const BUSY = { rate: 1_000, keys: 1_000 };
-/** A quarter of an hour. */
+/** A nearly idle workload: one get per second for a quarter of an hour. */
 const QUIET = { preload: true, rate: 1, operations: 900, acts: { get: 1 } };
 
 const QUESTIONS = {
@@ -45,7 +46,7 @@ type Name = keyof typeof QUESTIONS;
 const FIGURES = ["CPU s", "peak MiB", "cores"] as const;
 type Cost = Readonly<Record<typeof FIGURES[number], number>>;
 
-/** A million gets and puts of five keys, 500 a second. */
+/** Returns a CSV trace of a million gets and puts on five keys, at 500 per second. */
 function traceText(): string {
   const random = SeededRandom.from("trace");
   const rowOf = (_: unknown, i: number): string =>
@@ -53,7 +54,10 @@ function traceText(): string {
   return "time_ms,key,operation\n" + Array.from({ length: 1_000_000 }, rowOf).join("");
 }
 
-/** The task gives V8 the flags of that checkout. */
+/**
+ * Runs the question in `file` and returns its cost. It runs through `deno task`, so that V8 gets
+ * the flags that this checkout's task defines.
+ */
 async function costOf(checkout: string, file: string, signal: AbortSignal): Promise<Cost> {
   const task = ["task", "experiment", "run", file, "--fresh", "--out", `${file}.out`];
   const args = ["-f", "%U %S %e %M", Deno.execPath(), ...task];
@@ -66,7 +70,10 @@ async function costOf(checkout: string, file: string, signal: AbortSignal): Prom
   return { "CPU s": user + system, "peak MiB": kib / 1_024, cores: (user + system) / elapsed };
 }
 
-/** `costs` has a list for each checkout, with an item for each pair. */
+/**
+ * Returns a table row for each figure. `costs` has a list for each checkout, with one item per pair
+ * of runs.
+ */
 function rowsOf(costs: readonly (readonly Cost[])[]): string[][] {
   return FIGURES.map((figure) => {
     const values = costs.map((all) => all.map((cost) => cost[figure]));

@@ -3,16 +3,22 @@ import { join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { onStopSignal } from "../../cli/bench/stop_signal.ts";
 
-/** After a short run V8 has compiled most of the code. */
+/**
+ * The length of a run. Instruction counts subtract a `short` run, by whose end V8 has compiled most
+ * of the code, from a `long` one. Timings use a `timed` run.
+ */
 type Size = "short" | "long" | "timed";
 
 export interface Simulation {
-  /** What a figure is given for. */
+  /** The unit of work that figures are divided by, such as "event of simulate". */
   readonly unit: string;
   readonly sizes: Readonly<Record<Size, number>>;
-  /** The flags of V8 with which users run it. */
+  /** The V8 flags with which users run this workload. */
   readonly v8Flags: readonly string[];
-  /** The arguments after `deno run`, to be run in the checkout. Files go into `directory`. */
+  /**
+   * Returns the arguments that follow `deno run`, for a run in the checkout. Temporary files go
+   * into `directory`.
+   */
   argumentsOf(checkout: string, size: number, directory: string): string[];
   unitsIn(stdout: string, size: number): number;
 }
@@ -31,7 +37,7 @@ export const SIMULATIONS: ReadonlyMap<string, Simulation> = new Map<string, Simu
     unit: "seed of the cart example",
     sizes: { short: 200, long: 400, timed: 1_000 },
     v8Flags: [],
-    // Both checkouts run this one's example, each on its own simulator.
+    // Both checkouts run this checkout's cart example, each with its own simulator.
     argumentsOf(checkout, size, directory) {
       const simulator = pathToFileURL(resolve(checkout, "nodes/client/simulation.ts")).href;
       const example = Deno.readTextFileSync(CART);
@@ -43,7 +49,10 @@ export const SIMULATIONS: ReadonlyMap<string, Simulation> = new Map<string, Simu
   }],
 ]);
 
-/** Runs a simulation in a checkout. `deno` is the command line up to the program. */
+/**
+ * Runs a simulation in a checkout. The last argument is the command line that precedes the
+ * simulation's program, such as `deno run -A`.
+ */
 export async function runSimulation(
   { unit, sizes, argumentsOf, unitsIn }: Simulation,
   checkout: string,
@@ -51,12 +60,13 @@ export async function runSimulation(
   [program = "", ...deno]: readonly string[],
 ): Promise<{ readonly units: number; readonly stderr: string }> {
   const directory = await Deno.makeTempDir({ prefix: "dynamo-bench-" });
-  // The run ends with this process, which then cleans up.
+  // A stop signal aborts the child process, so that the temporary directory is still removed.
   const stop = new AbortController();
   using _ = onStopSignal(() => stop.abort());
   try {
     const args = [...deno, ...argumentsOf(checkout, sizes[size], directory)];
-    // The example saves the scenario of its wrong merge in a temporary directory.
+    // The cart example saves a failing scenario in a temporary folder, so TMPDIR points into
+    // `directory`.
     const options = { args, cwd: checkout, env: { TMPDIR: directory }, signal: stop.signal };
     const output = await new Deno.Command(program, options).output();
     const stderr = new TextDecoder().decode(output.stderr);

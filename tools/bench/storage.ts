@@ -1,11 +1,12 @@
 /**
- * The speed of one node's storage, without network or protocol: stores of 100-byte values under
- * random keys while the store grows, with several numbers in flight, then loads and memory.
- * With `--sizes`, it measures stores and loads for each of these sizes of a value instead.
+ * Measures one node's storage, without network or protocol. It stores 100-byte values, first under
+ * new keys and then under random ones with several levels of concurrency, and then measures loads
+ * and memory. With `--sizes`, it measures stores and loads for each of these value sizes instead.
  *
  *     deno run -A tools/bench/storage.ts [--keys 100000] [--seconds 3] [--dir DIR] [--sizes 100,13000]
  *
- * The number of stores in flight matters for group commit: they can share one commit.
+ * Concurrency matters because of group commit: stores that are in flight together can share a
+ * commit.
  */
 import process from "node:process";
 import { parseArgs } from "node:util";
@@ -93,7 +94,10 @@ async function benchLoads(store: RecordStore, keys: number, seconds: number): Pr
   console.log(`scan: ${Math.round(scanned)} records/s`);
 }
 
-/** Overwrites keys with about 16 MB of values, and then loads them from a store without a cache. */
+/**
+ * Measures overwrites of values of one size, on about 16 MB of data, and then loads from a store
+ * without a cache.
+ */
 async function benchSize(location: string, bytes: number, seconds: number): Promise<void> {
   const value = new Uint8Array(bytes).fill(120).toBase64();
   const keys = Math.max(64, Math.min(10_000, Math.floor(16e6 / bytes)));

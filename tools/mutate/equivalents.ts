@@ -1,13 +1,13 @@
 /**
- * Mutations that change nothing that anybody could notice, each with its reason. They are not
- * sampled.
+ * The equivalent mutations: changes to the code that have no observable effect, each with its
+ * reason. Mutation testing leaves them out of its sample.
  */
 interface Equivalent {
-  /** Its path in `lib/dynamo`, or in the project if it begins with a slash. */
+  /** The file's path below `lib/dynamo`, or below the project's root if it begins with a slash. */
   readonly file: string;
-  /** The whole expression or statement that is mutated; null for every number on the line. */
+  /** The whole expression or statement that is mutated. Null means every number on the line. */
   readonly code: string | null;
-  /** Part of its first line, where the code alone is not enough to find it. */
+  /** Part of the line on which `code` begins. Needed only where `code` alone is ambiguous. */
   readonly line?: string;
   readonly reason: string;
 }
@@ -33,7 +33,7 @@ const CACHES: Readonly<Record<string, readonly string[]>> = {
   "membership/initial_index.ts": ["indexes.set(initialConfig, made);"],
 };
 
-/** Lines that return early what the lines below them would come to as well. */
+/** Early returns that only save time: the lines below them would compute the same result. */
 const SHORTCUTS: readonly (readonly [file: string, condition: string, statement: string])[] = [
   ["ring/ring.ts", "known !== undefined && known.n === n", "return known;"],
   ["ring/ring.ts", "cached !== undefined", "return cached;"],
@@ -65,7 +65,10 @@ const SHORTCUTS: readonly (readonly [file: string, condition: string, statement:
   ["repair/merkle.ts", "++this.changes % CHANGES_PER_CHECK !== 0", "return;"],
 ];
 
-/** Numbers of which one more or less is as good: sizes of pages and tables, and how often to look. */
+/**
+ * Lines whose numbers could as well be one more or less, such as page sizes, table sizes and
+ * polling intervals.
+ */
 const TUNED: Readonly<Record<string, readonly string[]>> = {
   "gossip/failure_detector.ts": ["let i = 0; i < 60;", "let high = 100;"],
   "gossip/gossip_core.ts": ["this.states.get(this.self)?.heartbeat ?? 0"],
@@ -109,7 +112,7 @@ const TUNED: Readonly<Record<string, readonly string[]>> = {
   "types/knobs.ts": [": "],
 };
 
-/** Without a mistake elsewhere nothing changes when these are missing. */
+/** Code that only serves asserts. Removing it changes nothing unless there is a bug elsewhere. */
 const ASSERTING: readonly (readonly [file: string, code: string])[] = [
   ["storage_completions.ts", "this.parts.rangeSender.requireUnfenced(key);"],
   [
@@ -134,7 +137,7 @@ const ASSERTING: readonly (readonly [file: string, code: string])[] = [
   ["membership/register_writer.ts", "new Set(ids).size < ids.length"],
 ];
 
-/** They only decide how often what is over is swept out. */
+/** Expressions that only decide how often finished entries are swept out of a table. */
 const SWEEPS: Readonly<Record<string, readonly string[]>> = {
   "context/calls.ts": [
     "this.node.deadlines.size > this.sweepAbove",
@@ -149,7 +152,10 @@ const SWEEPS: Readonly<Record<string, readonly string[]>> = {
   "requests/forward_core.ts": ["incarnation !== floor"],
 };
 
-/** Comparisons of what is known to differ, and others whose two results come to the same. */
+/**
+ * Comparisons whose mutation changes nothing, because the operands are never equal or both branches
+ * give the same result.
+ */
 const COMPARISONS: readonly Equivalent[] = [
   {
     file: "ring/initial_ring.ts",
@@ -303,18 +309,24 @@ export const EQUIVALENTS: readonly Equivalent[] = [
   ...ASSERTING.map(([file, code]) => ({ file, code, reason: "It only asserts." })),
 ];
 
-/** The path in the project of an entry's file. */
+/** Converts an entry's `file` to a path from the project's root. */
 export function pathOf(file: string): string {
   return file.startsWith("/") ? file.slice(1) : `lib/dynamo/${file}`;
 }
 
-/** True if the entry names this code of its file, which begins on this line. */
+/**
+ * True if the entry matches the expression or statement `code`, which begins on the source line
+ * `line`.
+ */
 export function namesCode(entry: Equivalent, line: string, code: string): boolean {
   const isSame = entry.code === null ? /^[\d_]+$/.test(code) : entry.code === code;
   return isSame && line.includes(entry.line ?? "");
 }
 
-/** True if a mutation of this code, which begins on this line, is known to change nothing. */
+/**
+ * True if mutating `code`, which begins on the source line `line` of `path`, is known to change
+ * nothing.
+ */
 export function isEquivalent(path: string, line: string, code: string): boolean {
   return EQUIVALENTS.some((entry) => pathOf(entry.file) === path && namesCode(entry, line, code));
 }

@@ -29,7 +29,7 @@ type line struct {
 	Context        *int64
 }
 
-// A write's value, or a read's siblings.
+// values holds the value of a write, or the siblings that a read returned.
 type values []string
 
 func (v *values) UnmarshalJSON(text []byte) error {
@@ -52,8 +52,8 @@ func setOf(v values) set {
 
 type request struct {
 	line
-	// The values that the operation which gave the context read or wrote. The values that those
-	// replaced are already gone from the state.
+	// The values that this operation's context covers: those that the operation which returned the
+	// context read or wrote. Older values that they replaced are already gone from the state.
 	covered set
 }
 
@@ -89,7 +89,7 @@ func operationsByKey(text []byte) (map[string][]porcupine.Operation, error) {
 		operation := porcupine.Operation{Input: asked, Call: asked.Index, Output: read, Return: end}
 		byKey[asked.Key] = append(byKey[asked.Key], operation)
 	}
-	// A write of unknown outcome may take effect at any later time, or after all else.
+	// A write of unknown outcome may take effect at any later time, even after all other operations.
 	addUnknown := func(asked request) {
 		if asked.F != "read" {
 			add(asked, nil, math.MaxInt64)

@@ -1,6 +1,7 @@
 /**
- * The bugs by which the fuzzer is measured: mistakes of one line, each of which breaks a promise of
- * `docs/guarantees.md`. They are not chosen by what the fuzzer finds, and it never sees their proofs.
+ * The planted bugs by which the fuzzer is measured. Each is a one-line mistake that breaks a
+ * promise of `docs/guarantees.md`, and comes with a *proof*: a scripted scenario that exposes it.
+ * The bugs were not chosen by what the fuzzer finds, and the fuzzer never sees their proofs.
  */
 import { APART } from "./bugs_apart.ts";
 import { type Bug, down, failing, lags, REAPING, SLOPPY, wiped } from "./proofs.ts";

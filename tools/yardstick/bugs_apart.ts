@@ -1,5 +1,5 @@
-// These bugs were planted by someone who had not seen the fuzzer's generator,
-// and were not used to tune it.
+// The held-out bugs. A language model that had not seen the fuzzer's generator planted them, and
+// they were not used to tune the fuzzer.
 import { type Bug, down, failing, lags, REAPING, SLOPPY, wiped } from "./proofs.ts";
 
 const REQUESTS: readonly Bug[] = [{

@@ -1,11 +1,14 @@
 /**
- * The core's guards, each as a bug: in the planted copy, the guard lets everything pass. They need no
- * proofs, as `lib/dynamo/types/guards.ts` says what each prevents.
+ * Turns each of the core's guards into a planted bug, in which the guard lets everything pass.
+ * These bugs need no proofs, because `lib/dynamo/types/guards.ts` says what each guard prevents.
  */
 import { type Guard, GUARDS } from "../../lib/dynamo/types/guards.ts";
 import type { Mistake } from "./proofs.ts";
 
-/** The guards that mostly prevent the same harm, and are therefore switched off with it. */
+/**
+ * Maps a guard to other guards that mostly prevent the same harm. Those would hide the guard's
+ * absence, so they are switched off with it.
+ */
 const COVERS: Partial<Record<Guard, readonly Guard[]>> = {
   "answer-outdated": ["copy-outdated"],
   "lookup-other-ring": ["orphan-unconfirmed"],
@@ -24,6 +27,6 @@ function without(guards: readonly Guard[]): Mistake {
 export const WITHOUT_GUARDS: readonly Mistake[] = GUARDS.map((name) => {
   const covers = COVERS[name];
   if (covers === undefined) return without([name]);
-  // A seed that fails without the covers alone has not shown that this guard is needed.
+  // A seed shows that this guard is needed only if it passes when just the covering guards are off.
   return { ...without([name, ...covers]), name, baseline: without(covers) };
 });

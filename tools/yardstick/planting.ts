@@ -1,4 +1,7 @@
-/** A copy of a checkout with bugs in it, each behind a switch, and the runs in that copy. */
+/**
+ * Copies a checkout, plants bugs in the copy, each behind its own switch, and runs simulations
+ * there.
+ */
 import { dirname, join } from "node:path";
 import { switched } from "../mutate/mutations.ts";
 import { Sandbox } from "../mutate/sandbox.ts";
@@ -10,10 +13,13 @@ import type { Order, Outcome, Subject } from "./runner.ts";
 const RUNNER = "tools/yardstick/runner.ts";
 const START_MS_MAX = 300_000;
 
-/** The bugs cannot be planted in this checkout. */
+/** Thrown if the bugs cannot be planted in a checkout, for example because its code differs. */
 export class UnfitCheckout extends Error {}
 
-/** Simulates with one bug or with none. Null if the process breaks down or exceeds `limitMs`. */
+/**
+ * Runs one simulation with `bug` switched on, or with no bug for null. Resolves to null if the
+ * process crashes or exceeds `limitMs`.
+ */
 export type Simulate = (
   subject: Subject,
   bug: Mistake | null,
@@ -35,7 +41,10 @@ export class Planting {
     return new Planting(sandbox, bugs);
   }
 
-  /** Gives the work a new process, in which no earlier work has warmed the compiler up. */
+  /**
+   * Runs `work` with a new simulator process, so that no earlier work has warmed up the JIT
+   * compiler.
+   */
   async inProcess<T>(signal: AbortSignal, work: (simulate: Simulate) => Promise<T>): Promise<T> {
     const process = SandboxProcess.start(this.sandbox.root, [RUNNER], signal);
     try {
@@ -57,7 +66,10 @@ export class Planting {
   }
 }
 
-/** The files that have bugs: path → text. The switch of a bug is its index. */
+/**
+ * Returns the source of each file with its bugs planted, keyed by path. A bug's switch is its index
+ * in `bugs`.
+ */
 async function switchedSources(
   checkout: string,
   bugs: readonly Mistake[],
@@ -79,7 +91,7 @@ async function switchedSources(
       const end = start + text.length;
       const line = source.slice(0, start).split("\n").length;
       const host = { start, end, isStatement: text.endsWith(";") };
-      // Without braces, an `if` in the replacement would take the `else` of the switch.
+      // Without braces, an `if` in the replacement would capture the `else` of the bug's switch.
       const replacement = host.isStatement ? `{ ${bug.replacement} }` : bug.replacement;
       return { id: bugs.indexOf(bug), mutation: { start, end, replacement, line, host } };
     });

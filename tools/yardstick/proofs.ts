@@ -1,31 +1,45 @@
-/** Proofs: short scenarios in which a bug breaks a guarantee, written on shared defaults. */
+/**
+ * Types, defaults and helpers for *proofs*: short scenarios in which a planted bug breaks a
+ * guarantee.
+ */
 import type { ClusterConfig } from "../../lib/dynamo/types/config.ts";
 import type { Fault } from "../../lib/faults/faults.ts";
 import type { ScenarioInput } from "../../lib/simulation/scenario/scenario.ts";
 import type { Act } from "../../lib/simulation/workload/workload_plan.ts";
 
-/** A client, by default the first of two, does this to every key at that node. */
+/**
+ * One step of a proof: from `atMs` on, a client sends the operation `act` for every key to `node`.
+ * The client is the first of two, unless `client` is 1.
+ */
 type Step = readonly [atMs: number, act: Act, node: string, client?: 1];
 
 interface Proof {
-  /** It must report the bug. Without the bug, no checker reports anything. */
+  /** The checker that must report the bug. Without the bug, no checker may report anything. */
   readonly checker: string;
-  /** Default: three. The spare `s1` can join. */
+  /**
+   * The number of founding nodes, by default three. There is also a spare, `s1`, which can join.
+   */
   readonly nodes?: number;
   readonly config?: Partial<ClusterConfig>;
-  /** The faults end after the last step. */
+  /** The clients' operations. All faults end after the last step. */
   readonly steps: readonly Step[];
   readonly faults: readonly Fault[];
 }
 
 export interface Mistake {
   readonly name: string;
-  /** Below `lib/dynamo`. */
+  /** The path of the file to change, below `lib/dynamo`. */
   readonly file: string;
-  /** A whole expression, or a statement with its semicolon. It stands in the file once. */
+  /**
+   * The code to replace: a whole expression, or a statement with its semicolon. It must occur
+   * exactly once in the file.
+   */
   readonly text: string;
   readonly replacement: string;
-  /** What a failing seed must pass with, to count. Default: the sound core. */
+  /**
+   * The variant of the core to compare with: a failing seed counts only if the same checker passes
+   * on this variant. By default it is the correct core.
+   */
   readonly baseline?: Mistake;
 }
 
@@ -35,7 +49,10 @@ export interface Bug extends Mistake, Proof {
 
 const KEYS = Array.from({ length: 24 }, (_, i) => `k${i}`);
 
-/** N = 3, R = W = 2, strict. No repair hides a missing copy before it is read. */
+/**
+ * The proofs' settings, on top of strict quorums with N = 3 and R = W = 2. Anti-entropy is rare, so
+ * that it does not repair a missing copy before the copy is read.
+ */
 const CONFIG: Partial<ClusterConfig> = {
   partitions: 16,
   timeoutMs: 200,
@@ -59,7 +76,7 @@ export function scenarioOf({ nodes = 3, config, steps, faults }: Proof): Scenari
   };
 }
 
-/** The node gets no copies of writes. */
+/** Returns a fault that drops all replicated writes to `node`, so that the node falls behind. */
 export function lags(node: string, atMs: number, forMs: number): Fault {
   return { kind: "loss", atMs, forMs, to: [node], legs: ["W"], probability: 1 };
 }

@@ -1,26 +1,30 @@
 /**
- * The process that simulates in a sandbox whose core has bugs behind switches. It answers each
- * `Order` with an `Outcome`, as lines. The sandbox may be of an older commit: this file is copied into
- * it, and so imports nothing else of `tools`.
+ * The process that runs simulations in a sandbox whose core has bugs behind switches. It reads one
+ * `Order` per line, and answers each with an `Outcome`. The sandbox may hold an older commit, into
+ * which this file is copied, so the file imports nothing else from `tools`.
  */
 import process from "node:process";
 import { createInterface } from "node:readline";
 
-/** What is simulated: a seed of the fuzzer, or a scenario. */
+/** The input of one simulation: a seed of the fuzzer, or a scenario. */
 export type Subject = { readonly seed: number } | { readonly scenario: unknown };
 
-/** `bug`: the switch that is on, or -1. */
+/** A request for one simulation. `bug` is the index of the bug to switch on, or -1 for none. */
 export type Order = Subject & { readonly bug: number };
 
 export interface Outcome {
-  /** Those that report a violation. An exception outside the run's steps counts as one. */
+  /**
+   * The names of the checkers that reported a violation. An exception outside the run's steps is
+   * listed too.
+   */
   readonly checkers: readonly string[];
   readonly cpuSeconds: number;
 }
 
 let active = -1;
 Object.assign(globalThis, { $mistake: (id: number): boolean => id === active });
-// Nothing of the core may be loaded before there are switches.
+// These imports are dynamic, because the core must not load before the switch function `$mistake`
+// exists.
 const { runScenario } = await import("../../lib/simulation/run.ts");
 const { fuzzSeed } = await import("../../lib/simulation/scenario/fuzz.ts");
 const { parseScenario } = await import("../../lib/simulation/scenario/scenario.ts");

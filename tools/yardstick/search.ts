@@ -1,19 +1,31 @@
-/** One measurement: consecutive seeds of the fuzzer, until one shows a bug or the budget is used. */
+/**
+ * Measures the fuzzer on one bug: runs consecutive seeds until one exposes the bug or the CPU
+ * budget is used up.
+ */
 import type { Mistake } from "./proofs.ts";
 import type { Simulate } from "./planting.ts";
 
-/** Room for a busy machine, beyond the budget. A run that takes longer hangs. */
+/**
+ * A run may take this many times the budget in wall-clock time, to allow for a busy machine. A run
+ * that takes longer counts as hanging.
+ */
 const SLOWDOWN_MAX = 4;
 const RUN_MS_MIN = 30_000;
 
 export interface Search {
   /** The last seed that was run. */
   readonly seed: number;
-  /** Of the runs with the bug. Loading, and the runs that they are compared with, do not count. */
+  /**
+   * The CPU time of the runs with the bug, in seconds. Start-up and the baseline runs are not
+   * counted.
+   */
   readonly cpuSeconds: number;
   /** The checker that found the bug within the budget; null if none did. */
   readonly checker: string | null;
-  /** The seed hung or ended the process. No checker has reported that, so the bug is missed. */
+  /**
+   * True if the last seed hung or crashed the process. No checker reported that, so the bug counts
+   * as missed.
+   */
   readonly hangs: boolean;
 }
 

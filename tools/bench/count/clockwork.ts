@@ -1,7 +1,8 @@
 /**
- * Is loaded into a node before its program. The node's clock stands still, except when a line on its
- * standard input names the milliseconds to pass. So gossip and deadlines take the same share of each
- * operation, however slowly valgrind runs it. The line `count` makes valgrind print its count so far.
+ * A manual clock, preloaded into a node whose instructions are counted. The clock stands still
+ * until a line on standard input gives a number of milliseconds to advance it by. So gossip and
+ * deadlines take the same share of each operation, however slowly valgrind runs the node. The line
+ * `count` makes valgrind print the number of instructions so far.
  */
 
 type Handle = ReturnType<typeof setTimeout>;
@@ -14,10 +15,16 @@ interface Timer {
 }
 
 const NEVER_MS = 2 ** 31 - 1;
-/** A pause this short waits for more work, and none comes while the other nodes stand still. */
+/**
+ * Timers up to this length fire without the clock advancing. The node uses them to wait for more
+ * work, and none can arrive while the other nodes are stopped.
+ */
 const PAUSE_MS_MAX = 1;
 const real = { setTimeout, clearTimeout };
-/** By the handle of a real timer that never rings, so that setting and clearing cost what they do. */
+/**
+ * The pending timers. Each is keyed by the handle of a real timer that never fires, so that setting
+ * and clearing a timer cost as many instructions as in production.
+ */
 const timers = new Map<Handle, Timer>();
 let nowMs = 0;
 
@@ -55,7 +62,10 @@ const { symbols: libc } = Deno.dlopen("libc.so.6", {
   _exit: { parameters: ["i32"], result: "void" },
 });
 
-/** Valgrind prints a count only when a process ends, and a copy of this process inherits its count. */
+/**
+ * Makes valgrind print the instruction count so far. Valgrind prints it only when a process ends,
+ * so this forks a child, which inherits the count and exits at once.
+ */
 function printCount(): void {
   if (libc.fork() === 0) libc._exit(0);
 }
@@ -82,5 +92,6 @@ Object.assign(globalThis, {
 });
 performance.now = () => nowMs;
 Date.now = () => Math.floor(performance.timeOrigin + nowMs);
-// Deno starts the program only when a preloaded module has nothing left to wait for.
+// Reading standard input begins only after `load`, because Deno does not start the program while a
+// preloaded module still waits for something.
 addEventListener("load", obey);

@@ -7,11 +7,12 @@ import { countedDeno, countsIn } from "./valgrind.ts";
 const CLOCKWORK = fileURLToPath(new URL("clockwork.ts", import.meta.url));
 const V8_FLAGS = [
   ...NODE_V8_FLAGS.replace("--v8-flags=", "").split(","),
-  // V8's last compiler is busy for the first 60,000 puts, and would be most of a shorter count.
+  // TurboFan keeps compiling during the first 60,000 puts, and would dominate a shorter count.
   "--no-turbofan",
-  // The other one takes a function after 40 calls in place of 400.
+  // Maglev, the mid-tier compiler, optimises a function after 40 calls instead of 400.
   "--invocation-count-for-maglev=40",
-  // A full collection is rare and long, and would fall into a count by chance.
+  // A large heap avoids full collections, which are rare and long and would distort a count at
+  // random.
   "--initial-old-space-size=1024",
 ];
 const SECRET = crypto.randomUUID();
@@ -22,7 +23,7 @@ export class CountedNode {
   private output = "";
   private hasEnded = false;
 
-  /** `args`: the node's program and its flags. */
+  /** Starts the node. `args` are the path of the node's program, followed by its flags. */
   constructor(checkout: string, args: readonly string[]) {
     const [program = "", ...deno] = countedDeno(V8_FLAGS);
     this.child = new Deno.Command(program, {
@@ -42,7 +43,7 @@ export class CountedNode {
     return this.output.includes('"ready":true');
   }
 
-  /** Lets the node do all that it has to do, and stops it again. */
+  /** Resumes the node's process, waits until it is idle, and stops it again. */
   async turn(): Promise<void> {
     sendSignal(this.child, "SIGCONT");
     let before: string | null = null;
@@ -53,12 +54,12 @@ export class CountedNode {
     sendSignal(this.child, "SIGSTOP");
   }
 
-  /** The time passes in the node's next turn. */
+  /** Advances the node's clock by `ms`. This takes effect in the node's next turn. */
   pass(ms: number): Promise<void> {
     return this.tell(`${ms}`);
   }
 
-  /** The node's instructions since its start. */
+  /** Returns the number of instructions that the node has executed since it started. */
   async count(): Promise<number> {
     const known = countsIn(this.output).length;
     await this.tell("count");
@@ -82,7 +83,10 @@ export class CountedNode {
     ) this.output += text;
   }
 
-  /** If all threads sleep, a text that changes whenever one of them runs; otherwise null. */
+  /**
+   * Returns null if a thread of the node is awake. Otherwise returns the threads' counts of context
+   * switches as text: two equal results mean that no thread ran in between.
+   */
   private rest(): string | null {
     if (this.hasEnded) throw new Error(`A node has ended:\n${this.output}`);
     const threads = `/proc/${this.child.pid}/task`;
@@ -94,7 +98,7 @@ export class CountedNode {
         switches += /^voluntary_ctxt_switches.*/m.exec(status)?.[0];
       }
     } catch {
-      // A thread has just ended.
+      // A thread ended while its status was being read, so the node is not idle.
       return null;
     }
     return switches;

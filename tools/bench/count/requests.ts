@@ -1,9 +1,10 @@
 /**
  * Counts the instructions of requests on three nodes, from the HTTP request to the store.
  *
- * What a request costs depends on how many others share its commit and its writes to peers. So requests
- * come in waves, and only one node runs at a time, until it has nothing left to do. That makes the same
- * batches in every run.
+ * The cost of a request depends on how many others share its commit and its writes to peers. So the
+ * requests are sent in *waves*, one request for each client, and only one node runs at a time,
+ * until it is idle. That forms the same batches in every run. In a *round*, each node runs once. A
+ * *step* advances the nodes' clocks and then runs a round.
  */
 import { join } from "node:path";
 import { HttpConnection, httpRequest } from "../../../cli/bench/http_connection.ts";
@@ -17,22 +18,31 @@ import { CountedNode } from "./counted_node.ts";
 
 interface Load {
   readonly clients: number;
-  /** So many waves give about the rate of real nodes on two cores. */
+  /**
+   * The number of waves per step of the clock, chosen to match the request rate of real nodes on
+   * two cores.
+   */
   readonly wavesInStep: number;
-  /** The length of a pass of one operation. */
+  /** The number of clock steps for which each operation runs in one pass. */
   readonly steps: number;
-  /** Whether each node gets its share of a wave in one request. */
+  /** True if each node gets its share of a wave as one batch request. */
   readonly isBatched?: true;
 }
 
 const HOST = "127.0.0.1";
 const IDS = ["n1", "n2", "n3"];
-/** These jobs are rare and long, and would fall into a count by chance. The trees are still kept. */
+/**
+ * Flags that turn off anti-entropy and the scrub, which are rare and long and would distort a count
+ * at random. The Merkle trees are still maintained.
+ */
 const RARE_JOBS_OFF = ["--anti-entropy-interval-ms", "600000", "--scrub-interval-ms", "0"];
 const VALUE = "v".repeat(100);
-/** The nodes' time passes in steps of this length. */
+/** The nodes' clocks advance in steps of this many milliseconds. */
 const STEP_MS = 16;
-/** A wave that takes more rounds waits for a timer, so time must pass. */
+/**
+ * A wave that is unanswered after this many rounds must be waiting for a timer, so the clocks
+ * advance.
+ */
 const ROUNDS_MAX = 20;
 const CLIENTS_MAX = 64;
 const LOADS: readonly Load[] = [
@@ -40,10 +50,16 @@ const LOADS: readonly Load[] = [
   { clients: 1, wavesInStep: 8, steps: 32 },
 ];
 const BATCHES: Load = { clients: CLIENTS_MAX, wavesInStep: 1, steps: 40, isBatched: true };
-/** Only the last pass over the operations is counted. In the others, V8 compiles them. */
+/**
+ * The number of passes over all operations. Only the last is counted; the others let V8 compile the
+ * code.
+ */
 const PASSES = 3;
 
-/** The instructions of all nodes for one operation, by a name such as "put, 64 at a time". */
+/**
+ * Returns the instructions per operation, summed over all nodes, keyed by a name such as "put, 64
+ * at a time".
+ */
 export async function countRequests(
   checkout: string,
   isBatched: boolean,
@@ -53,7 +69,8 @@ export async function countRequests(
   const directory = await Deno.makeTempDir({ prefix: "dynamo-count-" });
   cleanUp.defer(() => Deno.remove(directory, { recursive: true }));
   const cluster = cleanUp.adopt(new CountedCluster(), (cluster) => cluster.close());
-  // A node that stands still would outlive this process. Its end makes the count fail, and clean up.
+  // A stopped node would outlive this process, so a signal kills the nodes. The count then fails
+  // and cleans up.
   cleanUp.use(onStopSignal(() => cluster.endNodes()));
   await cluster.start(checkout, program, directory);
   const counts = new Map<string, number>();
@@ -76,7 +93,10 @@ export async function countRequests(
 
 class CountedCluster {
   private readonly nodes: CountedNode[] = [];
-  /** They take turns, so that each node coordinates a third of the requests. */
+  /**
+   * The clients' connections. They are used in turn, so that each node coordinates a third of the
+   * requests.
+   */
   private readonly clients: HttpConnection[] = [];
   private requests = 0;
   private readonly contexts = new Map<string, string>();
@@ -102,7 +122,10 @@ class CountedCluster {
     return status !== 404 && status !== 405;
   }
 
-  /** Returns the number of requests. Overwrites and gets use the keys of the puts with the same prefix. */
+  /**
+   * Runs one pass of `operation`, and returns the number of requests sent. Overwrites and gets use
+   * the keys that the puts with the same `prefix` wrote.
+   */
   async run(operation: BenchOperation, load: Load, prefix: string): Promise<number> {
     const data = operation === "get"
       ? { value: null, contexts: null }
@@ -135,16 +158,19 @@ class CountedCluster {
     await Promise.all(this.nodes.map((node) => node.close()));
   }
 
-  /** Lets the nodes answer the requests that were just sent, and finish all that follows from them. */
+  /**
+   * Runs the nodes until they have answered the requests that were just sent, and have finished the
+   * work that follows from them.
+   */
   private async wave<T>(answers: Promise<T>): Promise<T> {
     let isAnswered = false;
     answers.catch(() => {}).finally(() => isAnswered = true);
-    // The requests are written before a node runs.
+    // This pause lets the requests reach the sockets before any node runs.
     await new Promise((resolve) => setTimeout(resolve, 1));
     for (let rounds = 1; !isAnswered; rounds++) {
       await (rounds <= ROUNDS_MAX ? this.round() : this.step());
     }
-    // The third replica may not have answered yet.
+    // One more round is needed, because the third replica may not have answered yet.
     await this.round();
     return await answers;
   }

@@ -1,6 +1,11 @@
-/** Deno under valgrind, which counts the instructions of all threads, but not those of the kernel. */
+/**
+ * Runs Deno under valgrind, which counts the instructions of all threads, but not of the kernel.
+ */
 
-/** Without these, V8 compiles and collects on other threads and by the clock, and counts differ by a fifth. */
+/**
+ * Flags that make V8 deterministic. Without them it compiles and collects garbage on other threads
+ * and by the clock, and counts vary by a fifth.
+ */
 const PREDICTABLE = [
   "--predictable",
   "--predictable-gc-schedule",
@@ -8,7 +13,7 @@ const PREDICTABLE = [
   "--hash-seed=1",
 ];
 
-/** The command line of `deno run` under valgrind, up to the program. */
+/** Returns the command line of `deno run` under valgrind. The caller appends the program. */
 export function countedDeno(v8Flags: readonly string[]): string[] {
   return [
     "valgrind",
@@ -16,7 +21,7 @@ export function countedDeno(v8Flags: readonly string[]): string[] {
     "--cache-sim=no",
     "--cachegrind-out-file=/dev/null",
     "--vgdb=no",
-    // V8 writes code and runs it.
+    // Valgrind must check for self-modifying code, because V8 generates code at run time.
     "--smc-check=all-non-file",
     Deno.execPath(),
     "run",
@@ -27,7 +32,7 @@ export function countedDeno(v8Flags: readonly string[]): string[] {
   ];
 }
 
-/** The counts in valgrind's output: one for each process that has ended. */
+/** Returns the instruction counts in valgrind's output: one for each process that has ended. */
 export function countsIn(stderr: string): number[] {
   return [...stderr.matchAll(/^==\d+== I +refs: +([\d,]+)\n/gm)]
     .map(([, count = ""]) => Number(count.replaceAll(",", "")));
