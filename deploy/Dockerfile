@@ -8,7 +8,8 @@ RUN npm pack && npm install --global --prefix /opt/dynamo --no-audit ./dynamo-si
 FROM node:22-bookworm-slim
 COPY --from=build /opt/dynamo /opt/dynamo
 RUN install -d -o 1000 -g 1000 -m 700 /data
-# A node writes only beside its store, and Deno does without its cache. So the root can be read-only.
+# The root file system can be read-only: a node writes only beside its store, and Deno works without
+# its cache.
 ENV PATH=/opt/dynamo/bin:$PATH
 ENV DYNAMO_HOST=0.0.0.0
 ENV DYNAMO_KV=/data/node.sqlite3

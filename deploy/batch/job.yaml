@@ -8,7 +8,7 @@ kind: PersistentVolumeClaim
 metadata:
   name: dynamo-sweep
 spec:
-  # Pods on several machines write to it.
+  # Pods on several machines write to this volume.
   accessModes: [ReadWriteMany]
   resources:
     requests: { storage: 1Gi }
@@ -21,16 +21,19 @@ spec:
   completionMode: Indexed
   completions: 8 # must equal --shards
   parallelism: 4
-  # A pod that is evicted leaves its finished points to the next one, which must not overlap it.
+  # The replacement of an evicted pod reuses the points that it finished, so the two must not run at
+  # the same time.
   podReplacementPolicy: Failed
-  # A shard that is killed runs again, and one that fails does not stop the others. Needs Kubernetes 1.29.
+  # A killed shard is retried, and a failed shard does not stop the others. This needs Kubernetes
+  # 1.29.
   backoffLimitPerIndex: 3
   podFailurePolicy:
     rules:
       # An eviction does not count as an attempt.
       - action: Ignore
         onPodConditions: [{ type: DisruptionTarget, status: "True" }]
-      # A fault that was found (1) and a wrong argument (2) would only come again.
+      # Do not retry after exit code 1 (a fault was found) or 2 (a wrong argument): the result would
+      # be the same.
       - action: FailIndex
         onExitCodes: { containerName: sweep, operator: In, values: [1, 2] }
   template:

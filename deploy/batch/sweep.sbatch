@@ -28,7 +28,8 @@ refuse() {
   exit 2
 }
 
-# Slurm tells a task only of its own array, so the directory remembers the first one.
+# Slurm tells a task only about its own array, so the shape of the first array is saved in the
+# directory.
 if [ -e "$out/.array" ]; then
   grep -Eqx '([0-9]+ ){3}[0-9]+' "$out/.array" ||
     refuse "$out/.array is damaged. Delete it, and submit the whole array again"
@@ -44,7 +45,8 @@ else
     [ "$each" -ge "$first" ] && [ "$each" -le "$last" ] ||
       refuse "$path is of another array. Submit that whole array again, or use another directory"
   done
-  # dynamo refuses an array with gaps, and a single task that is not the first.
+  # Save only an array that dynamo accepts: it refuses one with gaps, and a single task that is not
+  # the first.
   if [ "$last" = $((first + (count - 1) * step)) ] && { [ "$count" -gt 1 ] || [ "$first" -le 1 ]; }; then
     mkdir -p "$out"
     echo "$first $last $step $count" >"$out/.array.$task"

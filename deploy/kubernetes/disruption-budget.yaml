@@ -1,4 +1,4 @@
-# With N=3, R=2 and W=2, every key can do without one of its owners.
+# With N=3, R=2 and W=2, every key stays available while one of its owners is down.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

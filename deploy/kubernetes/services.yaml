@@ -1,18 +1,19 @@
-# Gives each pod the name at which its peers reach it.
+# This headless service gives each pod the DNS name at which its peers reach it.
 apiVersion: v1
 kind: Service
 metadata:
   name: dynamo-peers
 spec:
   clusterIP: None
-  # No founder is ready before it has reached the others.
+  # Names must resolve before the pods are ready, because a founder becomes ready only after it has
+  # reached the others.
   publishNotReadyAddresses: true
   selector:
     app.kubernetes.io/name: dynamo
   ports:
     - { name: http, port: 9101 }
 ---
-# Leads clients to the nodes that are ready.
+# This service routes clients to the nodes that are ready.
 apiVersion: v1
 kind: Service
 metadata:

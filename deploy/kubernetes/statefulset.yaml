@@ -5,7 +5,8 @@ kind: StatefulSet
 metadata:
   name: dynamo
 spec:
-  # Further pods join by themselves. Run `dynamo admin leave` before you lower this number.
+  # Additional pods join the cluster by themselves. Run `dynamo admin leave` before you lower this
+  # number.
   replicas: 3
   serviceName: dynamo-peers
   # The founders wait for each other, so they must start together.
@@ -20,7 +21,8 @@ spec:
       labels:
         app.kubernetes.io/name: dynamo
     spec:
-      # The variables that Kubernetes makes for the service `dynamo` would look like settings.
+      # Kubernetes would set DYNAMO_* variables for the service `dynamo`, and the node would mistake
+      # them for settings.
       enableServiceLinks: false
       automountServiceAccountToken: false
       securityContext:
@@ -31,7 +33,8 @@ spec:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
           whenUnsatisfiable: DoNotSchedule
-          # Otherwise a tainted control plane counts as an empty machine, and no other gets two pods.
+          # Without this, a tainted control-plane machine counts as having no pods, so no other
+          # machine may get a second pod.
           nodeTaintsPolicy: Honor
           labelSelector:
             matchLabels:
@@ -47,7 +50,7 @@ spec:
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             - name: DYNAMO_URL
               value: http://$(DYNAMO_ID).dynamo-peers.$(NAMESPACE).svc:9101
-            # The founders. This list stays as it is when the cluster grows.
+            # The founding nodes. Do not change this list when the cluster grows.
             - name: DYNAMO_PEERS
               value: "dynamo-0=http://dynamo-0.dynamo-peers.$(NAMESPACE).svc:9101,\
                 dynamo-1=http://dynamo-1.dynamo-peers.$(NAMESPACE).svc:9101,\
@@ -56,7 +59,8 @@ spec:
             - { name: DYNAMO_KV_TOKEN_FILE, value: /etc/dynamo/token }
           ports:
             - { name: http, containerPort: 9101 }
-          # A start reads the whole store. No probe that restarts a pod depends on its peers.
+          # Starting can take long, because a node reads its whole store. The probes that restart a
+          # pod do not depend on its peers.
           startupProbe:
             httpGet: { path: /health, port: http }
             periodSeconds: 5
@@ -65,14 +69,15 @@ spec:
             httpGet: { path: /health, port: http }
             timeoutSeconds: 5
             failureThreshold: 6
-          # A rollout waits until the new pod has reached a quorum. Later outages of peers leave it ready.
+          # A rollout waits until the new pod has reached a quorum. The pod stays ready if peers
+          # fail later.
           readinessProbe:
             httpGet: { path: "/ready?started", port: http }
             periodSeconds: 5
             timeoutSeconds: 3
           resources:
             requests: { cpu: 500m, memory: 1Gi }
-            # A node derives its limit of keys from this.
+            # A node derives its maximum number of keys from this memory limit.
             limits: { memory: 1Gi }
           securityContext:
             readOnlyRootFilesystem: true

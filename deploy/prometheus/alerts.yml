@@ -1,5 +1,6 @@
 # Alert rules for Prometheus; see docs/monitoring.md. The nodes' scrape job must be named "dynamo".
-# A critical alert means that clients feel it. A warning means that they will, if nothing is done.
+# A critical alert means that clients are affected. A warning means that they will be, if nothing is
+# done.
 groups:
   - name: dynamo
     rules:
@@ -8,8 +9,9 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations: { summary: "Prometheus knows no node. Check its service discovery." }
-      # A node that is down has no metrics, so its cluster is taken from its last day. The second half
-      # is for nodes that have not answered in that time.
+      # A node that is down reports no metrics, so its cluster label is taken from its metrics of
+      # the last day. The second half of the expression covers nodes that have not answered for a
+      # day.
       - alert: DynamoClusterDown
         expr: >-
           group by (job, cluster) (
@@ -29,8 +31,9 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations: { summary: "The node is not ready. GET /ready says why." }
-      # A node that no peer has called yet, or can call, still serves its clients. DynamoWarning tells
-      # of the latter. "unless" keeps the rule working for nodes of 0.2.0, which lack that metric.
+      # A node that no peer has called yet, or that no peer can reach, still serves its clients, so
+      # it is excluded here. DynamoWarning reports a node that no peer can reach. "unless" keeps the
+      # rule working for nodes of 0.2.0, which lack that metric.
       - alert: DynamoNoQuorum
         expr: >-
           dynamo_quorum_ready == 0 and dynamo_ready == 1 and dynamo_recovering == 0
@@ -38,7 +41,8 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations: { summary: "The node reaches too few peers for R and W." }
-      # Stand-ins may meet the quorums, and then no request fails, but reads find no keys.
+      # This needs its own alert: if stand-ins meet the quorums, no request fails, but reads find no
+      # keys.
       - alert: DynamoRangesUnreachable
         expr: dynamo_unreachable_ranges > 0 and dynamo_ready == 1
         for: 1m
@@ -49,7 +53,8 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations: { summary: "No owner has the data of some ranges. Run admin status." }
-      # Every member names the same disks, so there is one alert for each disk.
+      # Every member reports the same missing disks, so the alerts are grouped into one for each
+      # disk.
       - alert: DynamoRangesInDoubt
         expr: group by (job, cluster, owner, directory) (dynamo_missing_disk)
         for: 1m
@@ -63,9 +68,10 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations: { summary: "The node cannot reach a peer. Its log says why." }
-      # By method, so that many reads do not hide failing writes. The second part is for a node that has
-      # just started, as rate() misses what came before the first scrape. The third is for rare requests:
-      # it wants failures in three different five minutes, so that one short outage does not count.
+      # Failures are counted per method, so that many reads do not hide failing writes. The second
+      # part covers a node that has just started, as rate() misses what came before the first
+      # scrape. The third covers rare requests: it requires failures in three different five-minute
+      # windows, so that one short outage does not count.
       - alert: DynamoRequestsFailing
         expr: >-
           sum without (outcome) (rate(dynamo_kv_requests_total{outcome="failed"}[5m]))
@@ -138,19 +144,20 @@ groups:
           summary: "The node will soon refuse connections. Raise its limit of open files.",
         }
       - alert: DynamoCertificateExpiring
-        # The node knows how long its certificates live, and so when it is time to warn.
+        # The node itself decides when to warn, because it knows the lifetime of its certificates.
         expr: >-
           dynamo_certificate_expiry_timestamp_seconds - time() < 30 * 86400
           and ignoring (file, code) dynamo_warnings{code="certificate-expiring"} > 0
         for: 5m
         labels: { severity: warning }
         annotations: { summary: "A certificate ends soon. Run admin status." }
-      # The last value counts, because Prometheus itself refuses a node whose certificate has expired.
+      # This uses the last scraped value, because Prometheus cannot scrape a node whose certificate
+      # has expired.
       - alert: DynamoCertificateExpired
         expr: last_over_time(dynamo_certificate_expiry_timestamp_seconds[1h]) < time()
         labels: { severity: critical }
         annotations: { summary: "A certificate has expired. Run admin status." }
-      # The codes that are left out have rules of their own.
+      # The warning codes that this rule excludes have their own rules.
       - alert: DynamoWarning
         expr: >-
           dynamo_warnings{code!~"storage-failing|store-gone|record-unreadable|ranges-lost|ranges-in-doubt|keys-.*-limit|certificate-expir.*"}

@@ -119,7 +119,7 @@ tests:
         exp_alerts:
           - exp_labels: { method: put, severity: critical }
             exp_annotations: { summary: "More than 5% of the requests fail." }
-  # A request in each quarter of an hour, and all fail.
+  # One request arrives every quarter of an hour, and all of them fail.
   - interval: 1m
     input_series:
       - {
@@ -133,7 +133,7 @@ tests:
         exp_alerts:
           - exp_labels: { method: put, severity: critical }
             exp_annotations: { summary: "More than 5% of the requests fail." }
-  # The time counts from the first scrape of a new node.
+  # On a new node, the time until the alert fires counts from the first scrape.
   - interval: 1m
     input_series:
       - { series: 'dynamo_kv_requests_total{method="put",outcome="failed"}', values: _x54 9+9x5 }
@@ -152,7 +152,7 @@ tests:
       - { series: 'dynamo_kv_requests_total{method="put",outcome="rejected"}', values: 0+99x60 }
     alert_rule_test:
       - { alertname: DynamoRequestsFailing, eval_time: 1h, exp_alerts: [] }
-  # A short outage, and no put since.
+  # Puts fail during one short outage, and no put arrives afterwards.
   - interval: 1m
     input_series:
       - {
@@ -162,7 +162,7 @@ tests:
       - { series: 'dynamo_kv_requests_total{method="put",outcome="served"}', values: 7x60 }
     alert_rule_test:
       - { alertname: DynamoRequestsFailing, eval_time: 1h, exp_alerts: [] }
-  # A single failure.
+  # Only a single request fails.
   - interval: 1m
     input_series:
       - { series: 'dynamo_kv_requests_total{method="put",outcome="failed"}', values: 0x54 1x5 }
@@ -363,7 +363,7 @@ tests:
             exp_annotations: {
               summary: "No node answers and has a quorum. GET /ready?quorum says why.",
             }
-  # Another cluster in the same job is well.
+  # One cluster is down, while another cluster in the same scrape job is healthy.
   - interval: 1m
     input_series:
       - { series: 'up{job="dynamo",instance="a"}', values: 1x9 0x50 }
@@ -386,7 +386,7 @@ tests:
       - { series: 'dynamo_quorum_ready{job="dynamo",instance="b",cluster="x"}', values: 1x60 }
     alert_rule_test:
       - { alertname: DynamoClusterDown, eval_time: 1h, exp_alerts: [] }
-  # A cluster was taken out of the targets.
+  # A cluster was removed from the scrape targets.
   - interval: 1m
     input_series:
       - { series: 'up{job="dynamo",instance="a"}', values: 1x9 stale }
@@ -430,7 +430,8 @@ tests:
     alert_rule_test:
       - { alertname: DynamoKeysAtLimit, eval_time: 1h, exp_alerts: [] }
 
-  # The tests begin in 1970. These certificates end after 29 days, which is early for the second.
+  # Test time begins in 1970. Both certificates expire after 29 days, but for the second it is too
+  # early to warn.
   - interval: 1m
     input_series:
       - { series: dynamo_certificate_expiry_timestamp_seconds, values: 2505600x60 }
@@ -450,7 +451,7 @@ tests:
     alert_rule_test:
       - { alertname: DynamoCertificateExpiring, eval_time: 1h, exp_alerts: [] }
 
-  # The node cannot be scraped any more.
+  # The certificate has expired, so the node cannot be scraped any more.
   - interval: 1m
     input_series:
       - { series: dynamo_certificate_expiry_timestamp_seconds, values: 1800x20 stale }
@@ -460,7 +461,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical }
             exp_annotations: { summary: "A certificate has expired. Run admin status." }
-  # It was renewed.
+  # The certificate was renewed.
   - interval: 1m
     input_series:
       - { series: dynamo_certificate_expiry_timestamp_seconds, values: 1800x40 9000000x20 }

@@ -1,15 +1,15 @@
 #!/bin/sh
-# Starts a Slurm of one machine in the current directory, and runs the arguments as a command beside
-# it. Must be the first process of new network, mount, UTS and PID namespaces: when it ends, the
-# kernel ends all that it started.
+# Starts a single-machine Slurm cluster in the current directory, and runs the arguments as a
+# command against it. This script must be the first process of new network, mount, UTS and PID
+# namespaces, so that the kernel kills everything it started when it exits.
 set -eu
 [ $$ = 1 ] || { echo "run this script in namespaces of its own" >&2; exit 2; }
 
 hostname batch
 ip link set lo up
-# Slurm resolves no address on a machine that has only 127.0.0.1.
+# Add a second address, because Slurm resolves no name on a machine that has only 127.0.0.1.
 ip address add 127.0.0.2/8 dev lo
-# This hides the sockets of the machine's own services.
+# An empty /run hides the sockets of the machine's own services.
 mount -t tmpfs tmpfs /run
 
 export SLURM_CONF="$PWD/slurm.conf"
@@ -29,7 +29,7 @@ SlurmdParameters=config_overrides
 NodeName=batch NodeAddr=127.0.0.1 CPUs=4
 PartitionName=all Nodes=batch Default=YES
 END
-# The plugin for version 2 would ask systemd for a control group.
+# Use the cgroup v1 plugin, because the v2 plugin would ask systemd for a control group.
 echo CgroupPlugin=cgroup/v1 >cgroup.conf
 
 mungekey --create --keyfile munge.key
