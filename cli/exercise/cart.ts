@@ -56,6 +56,10 @@ const holds = ({ items }: Cart, { item, by, count }: Addition) =>
   items.some((other) => other.item === item && other.by === by && other.count === count);
 const hasSeen = ({ seen }: Cart, { by, count }: Addition) => (seen[by] ?? 0) >= count;
 
+/**
+ * The correct merge of two observed-remove sets. An addition survives unless the other cart has
+ * seen it and does not hold it, which means that it was removed there.
+ */
 function rightMerge(a: Cart, b: Cart): Cart {
   const seen = { ...a.seen };
   for (const [by, count] of Object.entries(b.seen)) seen[by] = Math.max(seen[by] ?? 0, count);

@@ -106,6 +106,10 @@ export async function statusAt(
   return isNodeStatus(answer) ? answer : new ClusterError("refused", notNode);
 }
 
+/**
+ * Builds the list of members from the nodes' statuses. A node is a member if at least half of the
+ * lists that name it have it as a member or as leaving.
+ */
 function clusterOf(answers: StatusesByUrl): Members {
   const statuses = statusesIn(answers);
   const lists = new Map(statuses.map(([, { id, members }]) => [id, members]));

@@ -68,6 +68,7 @@ export class LiveRecovery {
     return NOT_TIMED.unasked;
   }
 
+  /** Polls the cluster once. Returns what still keeps it from counting as recovered, or null. */
   private async obstacle(): Promise<Obstacle | null> {
     const { timer, run: { view, faults } } = this;
     if (!faults.isAtRest) return "change";

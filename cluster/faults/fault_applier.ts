@@ -40,7 +40,7 @@ interface Outage {
   readonly isBrief?: true;
 }
 
-/** What the applier has done to a node, and what it still has to do. */
+/** The applier's record for one node: the actions that it has taken, and those still to take. */
 interface Progress {
   readonly outages: Outage[];
   mustStart: boolean;

@@ -405,6 +405,7 @@ export class MembershipChanges {
     }
   }
 
+  /** Runs `work` after all earlier operations have ended, unless the cluster has closed by then. */
   private enqueue<T>(work: () => Promise<T>): Promise<T> {
     const turn = this.last.then(() => {
       this.closing.signal.throwIfAborted();

@@ -310,6 +310,10 @@ export class RunningCluster {
     }
   }
 
+  /**
+   * Waits for all starts, and records the nodes that failed. Throws only if every node has failed,
+   * or one has failed for a cause that concerns them all.
+   */
   private async anyOf(begun: readonly Promise<void>[]): Promise<void> {
     const failures = (await Promise.allSettled(begun))
       .flatMap((start) => start.status === "rejected" ? [start.reason as unknown] : []);

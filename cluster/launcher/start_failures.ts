@@ -23,7 +23,7 @@ interface Explanation {
   readonly cause: FailureCause;
   /** The cause in words, as the rest of a sentence that ends in "could not start: ". */
   readonly why: string;
-  /** What the user can do about the failure, in whole sentences. */
+  /** Sentences that tell the user what to do about the failure. */
   readonly advice: string;
 }
 

@@ -50,7 +50,10 @@ export type Result =
   | { readonly outcome: "ok" }
   | { readonly outcome: string; readonly error: { readonly code: string } };
 
-/** What the attempts of one request have met so far: a node that was up, and a partition. */
+/**
+ * A client's request in flight. The fields record whether any of its attempts has reached a node
+ * that was up, and whether any ran during a partition.
+ */
 interface TrackedRequest {
   reachedUp: boolean;
   wasCut: boolean;

@@ -157,6 +157,7 @@ export class Operator {
     }
   }
 
+  /** Stops the node with SIGTERM under writes, and checks that no write is left indeterminate. */
   private stopAsPlanned(node: HandStartedNode): Promise<void> {
     const nodes = this.probes.members.map(({ url }) => url);
     const prefix = `stop-${++this.plannedStops}`;
@@ -172,6 +173,7 @@ export class Operator {
     });
   }
 
+  /** The act `no-flags`: the node must take all its settings from its disk, and change none. */
   private async restartWithoutFlags(node: HandStartedNode): Promise<void> {
     const { cluster } = this.options;
     const before = await cluster.client.ask(node, "GET /status");
@@ -184,6 +186,7 @@ export class Operator {
     if (changes.length > 0) throw new CheckFailure(`it changed ${changes.join(", ")}`);
   }
 
+  /** The act `move`: restarts the node on another port, which every member must then learn. */
   private async move(node: HandStartedNode): Promise<void> {
     const port = freePort();
     await this.stopAsPlanned(node);
@@ -219,6 +222,10 @@ export class Operator {
     if (why !== null) throw new CheckFailure(why);
   }
 
+  /**
+   * The act `stranger`: a node of another cluster listens on the founder's port. It must neither
+   * acknowledge nor store any put that the members send there.
+   */
   private async putStrangerAt(node: HandStartedNode): Promise<void> {
     const { cluster } = this.options;
     const theirs = await this.probes.newKeys(node.id, KEYS);
@@ -245,6 +252,10 @@ export class Operator {
     });
   }
 
+  /**
+   * The act `lone`: a node with the founder's id creates its own cluster and takes writes. Once the
+   * members call it, it must stop serving `/kv`, but its keys must still be exportable.
+   */
   private async startAlone(node: HandStartedNode): Promise<void> {
     const { cluster } = this.options;
     const theirs = await this.probes.newKeys(node.id, KEYS);
@@ -264,6 +275,10 @@ export class Operator {
     });
   }
 
+  /**
+   * The act `refound`: all nodes of `--peers` start on empty directories. They must find the
+   * running members again, and not create a second cluster.
+   */
   private async emptyFounders(nodes: readonly HandStartedNode[]): Promise<void> {
     const { cluster } = this.options;
     const idAt = async (node: HandStartedNode) =>
@@ -278,6 +293,10 @@ export class Operator {
     });
   }
 
+  /**
+   * The act `unmounted`: owners of a key start without their volumes. No strict read may call the
+   * key absent, and the cluster must report a loss or a doubt if enough disks are missing.
+   */
   private async unmount(nodes: readonly HandStartedNode[]): Promise<void> {
     const { cluster, view } = this.options;
     const through = clientOf(cluster.founder);
@@ -348,6 +367,11 @@ export class Operator {
     });
   }
 
+  /**
+   * The act `old-backup` checks that a rolled-back node brings no deleted key back. The node's disk
+   * is copied while it holds some keys. Those keys are then deleted and their tombstones reaped.
+   * After the node has started on the copy, no member may hold any of the keys.
+   */
   private async rollBackToOldBackup(node: HandStartedNode): Promise<void> {
     const { cluster } = this.options;
     const keys = await this.probes.newKeys(node.id, KEYS);
@@ -371,6 +395,10 @@ export class Operator {
     if (why !== null) throw new CheckFailure(why);
   }
 
+  /**
+   * The act `full-disk`: while the node's disk is full, puts of its keys must succeed through every
+   * member, with the quorum that the other owners can give.
+   */
   private async fillDisk(node: HandStartedNode): Promise<void> {
     const { cluster } = this.options;
     const { n, w, pw } = cluster.initialConfig.config;

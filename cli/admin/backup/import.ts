@@ -1,4 +1,4 @@
-/** `admin import`: checks a whole export, and then merges its keys into a cluster. */
+/** `admin import`: validates an export to its end, and then merges its keys into a cluster. */
 import { asFailure, ClusterError } from "../../../cluster/client/cluster_error.ts";
 import { survey } from "../../../cluster/client/loss.ts";
 import type { Members } from "../../../cluster/client/members.ts";

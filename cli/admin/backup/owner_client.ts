@@ -187,6 +187,10 @@ export class OwnerClient {
     }
   }
 
+  /**
+   * Makes one attempt for each record, with one call to each owner. Members that recently failed
+   * are skipped unless `asksAll` is set, as it is in a retry.
+   */
   private async send(
     records: readonly KeyVersions[],
     asksAll: boolean,

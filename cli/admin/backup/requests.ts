@@ -1,4 +1,4 @@
-/** Requests to a member's `/backup` routes. */
+/** The requests that export and import send to a member's `/backup` routes. */
 import { Buffer } from "node:buffer";
 import type { ClusterClient, NodeAddress } from "../../../cluster/client/cluster_client.ts";
 import { asFailure, ClusterError } from "../../../cluster/client/cluster_error.ts";

@@ -12,7 +12,7 @@ const RESTORE_SKIPS_MIN = 1_000_000;
 const RESTORED_ERA_MIN = 1e12;
 
 /**
- * What a member or a store reports about its cluster's past: the id, the era and the last restore.
+ * A cluster's past as a member or a store reports it: its id, its era and its last restore.
  */
 export interface MemberHistory extends Pick<NodeStatus, "clusterId" | "reapingEra"> {
   readonly restore?: RestoreReport | undefined;
