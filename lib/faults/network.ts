@@ -52,7 +52,7 @@ export class Network<T> {
     duplicated: 0,
   };
   /** The ids of the rules that have affected at least one message. */
-  readonly felt = new Set<number>();
+  readonly effectiveRules = new Set<number>();
   private readonly rules = new Map<number, LinkRule>();
   /**
    * The rule for the links' normal bandwidth; null if that is unlimited. It is not a fault, and is
@@ -71,7 +71,7 @@ export class Network<T> {
     const copy = new Network<T>(this.legs, this.clients, this.regions);
     Object.assign(copy.counters, this.counters);
     for (const [id, rule] of this.rules) copy.rules.set(id, rule.clone());
-    for (const id of this.felt) copy.felt.add(id);
+    for (const id of this.effectiveRules) copy.effectiveRules.add(id);
     copy.bandwidth = this.bandwidth?.clone() ?? null;
     copy.held = [...this.held];
     return copy;
@@ -111,7 +111,7 @@ export class Network<T> {
     for (const [id, rule] of this.rules) {
       const verdict = rule.judge(message, now);
       if (verdict.kind === "pass") continue;
-      this.felt.add(id);
+      this.effectiveRules.add(id);
       switch (verdict.kind) {
         case "deliver":
           laterUs += verdict.laterUs;

@@ -20,7 +20,7 @@ import { readFault } from "./read_fault.ts";
 import { US_PER_MS, usOf } from "./link_rules.ts";
 
 /** The part of a scenario that determines its faults. */
-interface Faulty {
+interface FaultSource {
   readonly seed: number;
   readonly nodes: readonly { readonly id: string }[];
   readonly faults: readonly Fault[];
@@ -46,7 +46,7 @@ export function recurs({ everyMs }: Fault): boolean {
   return everyMs !== undefined;
 }
 
-export function refuseRecurring({ faults }: Faulty, why: string): void {
+export function refuseRecurring({ faults }: FaultSource, why: string): void {
   const i = faults.findIndex(recurs);
   if (i === -1) return;
   throw new ScenarioError(`faults[${i}].everyMs`, `left out, as ${why}`, faults[i]?.everyMs);
@@ -118,13 +118,13 @@ export class Recurrence {
    * Crashing a node that is already down would do nothing, so the rate of faults would be too low.
    */
   private drawNode(atMs: number): string {
-    const struck = new Set(this.endingAfter(atMs).map((each) => "node" in each && each.node));
-    const spared = this.nodes.filter((node) => !struck.has(node));
-    return pick(this.random, spared.length > 0 ? spared : this.nodes);
+    const affected = new Set(this.endingAfter(atMs).map((each) => "node" in each && each.node));
+    const unaffected = this.nodes.filter((node) => !affected.has(node));
+    return pick(this.random, unaffected.length > 0 ? unaffected : this.nodes);
   }
 }
 
-export function recurrencesOf({ seed, nodes, faults }: Faulty): Recurrence[] {
+export function recurrencesOf({ seed, nodes, faults }: FaultSource): Recurrence[] {
   return faults.filter(recurs).map((fault, i) =>
     new Recurrence(
       fault,
@@ -134,12 +134,12 @@ export function recurrencesOf({ seed, nodes, faults }: Faulty): Recurrence[] {
   );
 }
 
-export function singleFaults({ faults }: Faulty): Fault[] {
+export function singleFaults({ faults }: FaultSource): Fault[] {
   return faults.filter((fault) => !recurs(fault));
 }
 
 /** Returns the scenario with each recurring fault replaced by its occurrences up to `untilMs`. */
-export function withOccurrences<S extends Faulty>(scenario: S, untilMs: number): S {
+export function withOccurrences<S extends FaultSource>(scenario: S, untilMs: number): S {
   if (!scenario.faults.some(recurs)) return scenario;
   const occurrences = recurrencesOf(scenario).flatMap((each) => each.begunBy(untilMs));
   return { ...scenario, faults: [...singleFaults(scenario), ...occurrences] };

@@ -385,12 +385,12 @@ function readPositive(
   reader: SpecReader,
   name: string,
   kind: "number" | "duration" = "number",
-  least = 1e-9,
+  min = 1e-9,
 ): number {
   const place = reader.place;
   const value = reader[kind](name);
-  if (value < least || value > 1e9) {
-    reader.fail(place, `${name} must be above 0, from ${least} to 1e9: it is ${value}`);
+  if (value < min || value > 1e9) {
+    reader.fail(place, `${name} must be above 0, from ${min} to 1e9: it is ${value}`);
   }
   return value;
 }

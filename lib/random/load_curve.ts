@@ -179,11 +179,11 @@ function argumentsOf(shape: string, takes: readonly Argument[], list: string): n
     }
     given.set(name, value.trim());
   }
-  return takes.map(([name, usual, least, most]) => {
+  return takes.map(([name, usual, min, max]) => {
     const value = numberOf(given.get(name) ?? `${usual}`);
-    if (value >= least && value <= most) return value;
+    if (value >= min && value <= max) return value;
     throw new RangeError(
-      `${name} of ${shape} must be a number from ${least} to ${most}: it is '${given.get(name)}'`,
+      `${name} of ${shape} must be a number from ${min} to ${max}: it is '${given.get(name)}'`,
     );
   });
 }

@@ -18,7 +18,9 @@ const idsIn = (text: string) => text.match(/\b[ns]\d\b/g) ?? [];
 const ACCIDENTS = {
   crash: (site, id) => site.stop(id),
   /** The node stays down, and can only start again on an empty disk. */
-  burn: (site, id) => void site.swap(id),
+  burn: (site, id) => {
+    site.swap(id);
+  },
   vanish(site, id) {
     site.stop(id);
     site.dead.add(id);
@@ -49,7 +51,7 @@ class Operator {
 
   constructor(private readonly site: SimulatedSite) {}
 
-  mend(): void {
+  repair(): void {
     const { site } = this;
     for (let looks = 0; looks < 60; looks++, site.pass(700)) {
       const { findings } = site;
@@ -61,7 +63,7 @@ class Operator {
         finding = findings.find(({ nodes, next }) =>
           !/^(First mend|As for)/.test(next) && first.some((id) => nodes.includes(id))
         );
-        assert.ok(finding, `no finding says how to mend ${first}: ${JSON.stringify(findings)}`);
+        assert.ok(finding, `no finding says how to repair ${first}: ${JSON.stringify(findings)}`);
       }
       this.follow(finding);
     }
@@ -148,10 +150,10 @@ function siteWithKeys(seed: number, nodes = 5, config = {}): SimulatedSite {
 /**
  * Lets the operator follow the advice, and then checks the cluster's data. Returns the operator.
  */
-function mended(site: SimulatedSite, operator = new Operator(site)): Operator {
+function repaired(site: SimulatedSite, operator = new Operator(site)): Operator {
   site.pass(2_000);
   const survivors = site.survivors();
-  operator.mend();
+  operator.repair();
   // Waits until hints are delivered and due tombstones are reaped.
   site.pass(8_000);
   const wrong = site.wrong(survivors);
@@ -161,7 +163,7 @@ function mended(site: SimulatedSite, operator = new Operator(site)): Operator {
 }
 
 /** Makes n1 and n2 miss some writes, so that only the other nodes have them. */
-function behindTheBackOfTwo(site: SimulatedSite): void {
+function writeWithoutTwoNodes(site: SimulatedSite): void {
   for (const id of ["n1", "n2"]) site.stop(id);
   site.pass(1_500);
   site.write("put", keysOf("late"), { sloppy: false });
@@ -172,12 +174,12 @@ const LOSERS = ["n3", "n4", "n5"];
 
 Deno.test("advice: volumes that were missing come back one by one, and nothing is given up", () => {
   const site = siteWithKeys(1);
-  behindTheBackOfTwo(site);
+  writeWithoutTwoNodes(site);
   for (const id of LOSERS) ACCIDENTS.unmount(site, id);
   for (const id of ["n1", "n2"]) site.start(id);
   site.pass(2_000);
   site.write("put", keysOf("interim"), { w: 1 });
-  const { met, hasAccepted, mayRevive } = mended(site);
+  const { met, hasAccepted, mayRevive } = repaired(site);
   assert.deepEqual([met.has("ranges-lost"), met.has("ranges-in-doubt")], [true, true]);
   assert.deepEqual([hasAccepted, mayRevive], [false, false]);
 });
@@ -189,7 +191,7 @@ Deno.test("advice: volumes that return at once do not make it circle", () => {
   site.write("put", keysOf("interim"));
   for (const id of LOSERS) site.shelf.set(id, site.swap(id, site.shelf.get(id)));
   for (const id of LOSERS) site.start(id);
-  assert.ok(mended(site).met.has("ranges-in-doubt"));
+  assert.ok(repaired(site).met.has("ranges-in-doubt"));
 });
 
 Deno.test("advice: with one copy, the directory that is moved aside is merged", () => {
@@ -197,12 +199,12 @@ Deno.test("advice: with one copy, the directory that is moved aside is merged", 
   ACCIDENTS.unmount(site, "n2");
   site.pass(2_000);
   site.write("put", keysOf("interim"));
-  assert.equal(mended(site).hasAccepted, false);
+  assert.equal(repaired(site).hasAccepted, false);
 });
 
 Deno.test("advice: removals say what they destroy, and no survivor is asked for a disk", () => {
   const site = siteWithKeys(1);
-  behindTheBackOfTwo(site);
+  writeWithoutTwoNodes(site);
   for (const id of LOSERS) site.stop(id);
   for (const id of ["n1", "n2"]) site.start(id);
   site.pass(2_000);
@@ -212,7 +214,7 @@ Deno.test("advice: removals say what they destroy, and no survivor is asked for 
   assert.deepEqual(kept, [...site.ledger.keys()], "the plans have had every disk saved");
   site.pass(2_000);
   assert.deepEqual(site.findings[0].nodes, LOSERS);
-  assert.ok(mended(site, operator).met.has("too-few-members"));
+  assert.ok(repaired(site, operator).met.has("too-few-members"));
 });
 
 Deno.test("advice: the removal of one node of a healthy cluster risks nothing", () => {
@@ -221,7 +223,7 @@ Deno.test("advice: the removal of one node of a healthy cluster risks nothing", 
   site.pass(2_000);
   const operator = new Operator(site);
   assert.equal(operator.remove("n3"), "");
-  mended(site, operator);
+  repaired(site, operator);
 });
 
 Deno.test("advice: a removal waits for another member that is down, and says so", () => {
@@ -231,7 +233,7 @@ Deno.test("advice: a removal waits for another member that is down, and says so"
   site.pass(2_000);
   const operator = new Operator(site);
   assert.match(operator.remove("n3"), /only on n3 and n2.*n2 is down, and transfers may wait/);
-  assert.ok(mended(site, operator).met.has("copying"));
+  assert.ok(repaired(site, operator).met.has("copying"));
 });
 
 Deno.test("advice: backups from both sides of a reaping are merged, not started on again", () => {
@@ -241,7 +243,7 @@ Deno.test("advice: backups from both sides of a reaping are merged, not started 
   site.pass(15_000);
   for (const [i, id] of LOSERS.entries()) site.swap(id, backups[i]);
   for (const id of LOSERS) site.start(id);
-  const { met, mayRevive } = mended(site);
+  const { met, mayRevive } = repaired(site);
   assert.deepEqual([met.has("ranges-lost"), met.has("outdated-store"), mayRevive], [
     true,
     true,
@@ -256,7 +258,7 @@ Deno.test("advice: outdated backups are not merged for a doubt, so no deleted ke
   site.pass(15_000);
   for (const [id, backup] of backups) site.swap(id, backup);
   for (const [id] of backups) site.start(id);
-  const { met, mayRevive } = mended(site);
+  const { met, mayRevive } = repaired(site);
   assert.deepEqual([met.has("ranges-in-doubt"), mayRevive], [true, false]);
 });
 
@@ -268,7 +270,7 @@ Deno.test("advice: an old backup waits for the owners that are down, and revives
   for (const id of ["n4", "n5"]) site.stop(id);
   site.swap("n3", backup);
   site.start("n3");
-  const { met, mayRevive } = mended(site);
+  const { met, mayRevive } = repaired(site);
   assert.deepEqual([met.has("not-ready"), mayRevive], [true, false]);
 });
 
@@ -302,7 +304,7 @@ Deno.test("advice: bad days of two faults end healthy, with all that has survive
   for (const seed of DAYS) {
     const { site, story } = badDay(seed);
     try {
-      for (const code of mended(site).met) met.add(code);
+      for (const code of repaired(site).met) met.add(code);
     } catch (cause) {
       throw new Error(story, { cause });
     }

@@ -200,7 +200,7 @@ Deno.test("doubt: a volume that remembers more starts of a lost disk raises no s
   assert.deepEqual([story.missing(5_900), story.isHealthy(9_000)], [["n2", "n3"], true]);
 });
 
-Deno.test("doubt: a lost range that has all new owners is whole when the volumes of its former ones are back", () => {
+Deno.test("doubt: a lost range that has all new owners is complete when the volumes of its former ones are back", () => {
   const volumes = ["n1", "n2", "n3"].map((node, i) => unmount(node, 2_000, 12_000 + 2_000 * i));
   const joins = ["s1", "s2", "s3", "s4"].map((node, i) => ({
     kind: "join",

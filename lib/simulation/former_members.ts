@@ -26,17 +26,17 @@ export function formerMembersIn(replica: Replica): FormerMemberEntry[] {
 export function collectionsWith(replica: Replica, peer: string): string[] {
   const found: string[] = [];
   const seen = new Set<object>();
-  const look = (value: unknown, where: string): void => {
+  const visit = (value: unknown, where: string): void => {
     if (typeof value !== "object" || value === null || seen.has(value)) return;
     seen.add(value);
     if (value instanceof Membership || value instanceof Ring || ArrayBuffer.isView(value)) return;
     if (value instanceof Map || value instanceof Set) {
       if (value.has(peer)) found.push(where);
-      for (const each of value.values()) look(each, where);
+      for (const each of value.values()) visit(each, where);
       return;
     }
-    for (const [name, each] of Object.entries(value)) look(each, `${where}.${name}`);
+    for (const [name, each] of Object.entries(value)) visit(each, `${where}.${name}`);
   };
-  look(replica, replica.self);
+  visit(replica, replica.self);
   return found;
 }

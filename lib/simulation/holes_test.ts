@@ -222,7 +222,7 @@ Deno.test("holes: copies that are destroyed in turn, each after a repair, excuse
       downMs: 0,
     }];
     const { copies, put } = recordOf(putAndGet({}, faults));
-    return [1, 2, 3].findLast((count) => copies.missingFrom(put, count) < Infinity);
+    return [1, 2, 3].findLast((count) => copies.copiesLostAt(put, count) < Infinity);
   };
   for (const first of [{ kind: "wipe", node: "n1", downMs: 0 }, { kind: "remove", node: "n1" }]) {
     assert.deepEqual([missing(first, 1_000), missing(first, 2_500)], [2, 1], first.kind);
@@ -253,7 +253,7 @@ Deno.test("holes: a sound disk that its node sets aside excuses no loss", () => 
 Deno.test("holes: a restore is noticed if the answer that ends the node's wait tells of it", () => {
   const faults = [{ kind: "restore", atMs: 1_500, node: "n3", agoMs: 1_200, downMs: 0 }];
   const { news } = recordOf(putAndGet({}, faults));
-  assert.deepEqual(news.restores.map((swap) => news.unnoticed(swap)), [[]]);
+  assert.deepEqual(news.rollbacks.map((swap) => news.unnoticedPeriods(swap)), [[]]);
 });
 
 Deno.test("holes: a fuzz run counts the seeds that meet each", () => {

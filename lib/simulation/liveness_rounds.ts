@@ -6,7 +6,7 @@ import { copyFields } from "../copy_fields.ts";
 import { acceptLoss } from "./cluster_view.ts";
 import { divergentKeys, hintsHeld, keysToRead, longPasts, tombstonesLeft } from "./healing.ts";
 import type { Scenario } from "./scenario/scenario.ts";
-import { mustReap, unrest, unsettled } from "./unfinished.ts";
+import { mustReap, stuckWork, unsettled } from "./unfinished.ts";
 import type { PlannedOperation } from "./workload/clients.ts";
 import { switchOffStranded } from "./world/membership_orders.ts";
 import type { World } from "./world/world.ts";
@@ -56,7 +56,7 @@ export class LivenessRounds {
 
   /** Describes the work that the members have yet to finish at the end of a round. */
   workLeft(world: World, scenario: Scenario): string[] {
-    return [...unsettled(world), ...unrest(world, scenario, this.workAtStart)];
+    return [...unsettled(world), ...stuckWork(world, scenario, this.workAtStart)];
   }
 
   /**

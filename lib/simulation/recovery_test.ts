@@ -199,7 +199,7 @@ Deno.test("an owner with a failing disk blocks only the recovery of the ranges t
   assert.deepEqual([recovery.ranges, recovery.waitingFor], [withN1.length, ["n1"]]);
 });
 
-Deno.test("without gossip a restored node learns the lives of its peers again, and confirms them", () => {
+Deno.test("without gossip a rolled-back node learns the lives of its peers again, and confirms them", () => {
   const faults: Fault[] = [
     { kind: "wipe", atMs: 2_000, node: "n2", downMs: 100 },
     { kind: "restart", atMs: 3_500, node: "n1" },
@@ -215,7 +215,7 @@ Deno.test("without gossip a restored node learns the lives of its peers again, a
   assert.deepEqual(tally(reads), { value: 24, absent: 0, failed: 0 });
 });
 
-Deno.test("a node with a restored disk recovers, and no dot is issued twice", () => {
+Deno.test("a node with a rolled-back disk recovers, and no dot is issued twice", () => {
   const faults: Fault[] = [
     { kind: "restore", atMs: 4_000, node: "n1", agoMs: 3_700, downMs: 300 },
   ];
@@ -270,7 +270,7 @@ Deno.test("a node that was restarted, wiped and restarted again is heard by all 
   assert.equal(n1?.remembers("n2")?.bootNumber, n2?.life.bootNumber);
 });
 
-Deno.test("a scrub mends what is damaged on the disk while a cache has it, without any other owner", () => {
+Deno.test("a scrub repairs what is damaged on the disk while a cache has it, without any other owner", () => {
   const values = (scrubIntervalMs: number) => {
     const { reads, run } = runPlan({
       nodes: 1,

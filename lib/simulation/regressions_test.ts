@@ -7,7 +7,7 @@ import { runScenario } from "./run.ts";
 import { parseScenario } from "./scenario/scenario.ts";
 
 /** The behaviour that each scenario tests, by the name of its file. */
-const MENDED = {
+const REGRESSIONS = {
   membership_not_taken:
     "a membership that could not be saved is saved again, even without other activity",
   late_answer_of_orphaned_replicas:
@@ -63,7 +63,7 @@ const MENDED = {
   removed_owner_without_successor:
     "a removed owner without a successor counts until the coordinator hears of it",
   restored_and_alone:
-    "where writes wait for all owners, a restored node answers no strict read alone",
+    "where writes wait for all owners, a rolled-back node answers no strict read alone",
   backup_of_a_replaced_directory:
     "a directory that no member knew at its node's removal counts as an ordinary backup",
   backup_of_the_first_moment:
@@ -213,7 +213,7 @@ function replay(name: string) {
   return runScenario(parseScenario(JSON.parse(Deno.readTextFileSync(file))));
 }
 
-for (const [name, claim] of Object.entries(MENDED)) {
+for (const [name, claim] of Object.entries(REGRESSIONS)) {
   Deno.test(`${claim} (${name})`, () => {
     const { ok, violations, holes } = replay(name);
     assert.deepEqual([ok, violations, holes], [!UNPROVEN.includes(name), [], []]);
@@ -221,7 +221,7 @@ for (const [name, claim] of Object.entries(MENDED)) {
 }
 
 Deno.test("these scenarios last until their faults have begun", () => {
-  const faults = (name: keyof typeof MENDED) => replay(name).faults;
+  const faults = (name: keyof typeof REGRESSIONS) => replay(name).faults;
   const notTaken = faults("membership_not_taken");
   assert.ok(notTaken.join && (notTaken["disk-failing"] ?? notTaken["disk-full"]));
   assert.ok(faults("late_answer_of_orphaned_replicas").remove);

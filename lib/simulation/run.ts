@@ -259,7 +259,7 @@ export class Run {
       virtualMs: simulation.now / 1_000,
       events: simulation.steps,
       messages: { ...simulation.messageCounters },
-      faults: simulation.faults.tally.counts(simulation.router.network.felt),
+      faults: simulation.faults.tally.counts(simulation.router.network.effectiveRules),
       sometimes: sometimesOf(this, checks),
       missingEvents: simulation.ordered?.order.missing ?? [],
       traceHash: simulation.traceHash,

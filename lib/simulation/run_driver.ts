@@ -9,7 +9,7 @@
 import { resolveOptions } from "../dynamo/requests/request_options.ts";
 import { Ring } from "../dynamo/ring/ring.ts";
 import { IdTable } from "../dynamo/util/id_table.ts";
-import { isRestless } from "./checkers/checker.ts";
+import { hasBackgroundWork } from "./checkers/checker.ts";
 import { US_PER_MS, usOf } from "../faults/link_rules.ts";
 import { type Holding, holdingsOf, KEYS_AT_ONCE } from "./healing.ts";
 import { writeStoredKeys } from "./initial_keys.ts";
@@ -381,7 +381,7 @@ export class RunDriver implements Driver {
     if (step === 0 && this.phase === "safety") this.heal(world);
     else if (this.phase === "healing" && world.now >= this.healedAt + this.settleUs) {
       const isIdle = this.pending.size === 0 && !this.holdsReads &&
-        (isRestless(this.scenario)
+        (hasBackgroundWork(this.scenario)
           ? !hasRequests(world) && !hasBacklog(world)
           : world.isQuiet && !isBusy(world));
       if (!isIdle && world.now < this.boundUs) world.wakeAt(world.now + this.settleUs, PHASE);

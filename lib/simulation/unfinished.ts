@@ -31,7 +31,7 @@ export function hasLostMember({ machines }: World): boolean {
 export function unsettled(world: World): string[] {
   const replicas = activeReplicasOf(world.machines);
   const version = replicas[0]?.membership.version;
-  const restless = replicas.flatMap(({ self: id, membership, ring, isAtRest, recovery }) => {
+  const unfinished = replicas.flatMap(({ self: id, membership, ring, isAtRest, recovery }) => {
     if (recovery.status !== "settled") {
       return [`${id} is ${recovery.status} and waits for ${recovery.waitingFor.join(", ")}`];
     }
@@ -43,7 +43,7 @@ export function unsettled(world: World): string[] {
     }
     return isAtRest ? [] : [`${id} has unfinished transfers or orphaned copies`];
   });
-  const all = [...restless, ...unknownLives(replicas)];
+  const all = [...unfinished, ...unknownLives(replicas)];
   return world.orders.isIdle ? all : ["a membership change is not committed or refused", ...all];
 }
 
@@ -81,7 +81,11 @@ export function mustReap(world: World, scenario: Scenario): boolean {
  * work is always in progress. Work is stuck only if it is also listed in `earlier`, which was
  * sampled several timeouts ago.
  */
-export function unrest(world: World, scenario: Scenario, earlier: readonly string[][]): string[] {
+export function stuckWork(
+  world: World,
+  scenario: Scenario,
+  earlier: readonly string[][],
+): string[] {
   const { antiEntropyIntervalMs: treesMs, reapIntervalMs, tombstoneGraceMs, timeoutMs } =
     scenario.config;
   const canReap = hasTimeFor(

@@ -11,7 +11,7 @@ import { US_PER_MS } from "../../faults/link_rules.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
 import { chance, drawFault, integer, plainDice } from "../scenario/swarm_faults.ts";
 import type { Act, ScriptedOperation } from "../workload/workload_plan.ts";
-import type { Harm } from "./plot.ts";
+import type { Disruption } from "./plot.ts";
 
 /** A period that begins at `atUs` and lasts for `forUs`, in virtual µs. */
 export interface Span {
@@ -20,16 +20,16 @@ export interface Span {
 }
 
 /** Describes how the clients of an aimed run behave. */
-export interface Habits {
+export interface ClientBehaviour {
   readonly clients: number;
   /**
    * The behaviour for each key. Keys differ, so that one run has both strict and sloppy keys, with
    * and without deletes.
    */
-  readonly keys: ReadonlyMap<string, KeyHabits>;
+  readonly keys: ReadonlyMap<string, KeyBehaviour>;
 }
 
-export interface KeyHabits {
+export interface KeyBehaviour {
   readonly options: RequestOptions;
   readonly writes: readonly Act[];
   /**
@@ -65,7 +65,7 @@ export function requestsAt(
   nodes: readonly string[],
   does: "reads" | "writes",
   { atUs, forUs }: Span,
-  { clients, keys }: Habits,
+  { clients, keys }: ClientBehaviour,
   random: SeededRandom,
 ): ScriptedOperation[] {
   const isRead = does === "reads";
@@ -92,7 +92,7 @@ export function requestsAt(
 export function listsAt(
   nodes: readonly string[],
   { atUs, forUs }: Span,
-  { keys }: Habits,
+  { keys }: ClientBehaviour,
   random: SeededRandom,
 ): ScriptedOperation[] {
   // The first listing starts at once, before the step's gets can repair anything. A listing itself
@@ -122,7 +122,7 @@ const DEAF_MS = 3_000;
  */
 export function faultsAt(
   node: string,
-  harm: Harm,
+  disruption: Disruption,
   { atUs, forUs }: Span,
   scenario: Record<"nodes" | "spares", readonly { readonly id: string }[]>,
   random: SeededRandom,
@@ -130,12 +130,14 @@ export function faultsAt(
   const atMs = atUs / US_PER_MS;
   const forMs = forUs / US_PER_MS;
   const copiesLost = { kind: "loss", atMs, forMs, legs: ["W"] } as const;
-  if (harm === "lag") return [{ ...copiesLost, to: [node], probability: 1 }];
-  if (harm === "thin") return [{ ...copiesLost, probability: 0.4 }];
+  if (disruption === "lag") return [{ ...copiesLost, to: [node], probability: 1 }];
+  if (disruption === "thin") return [{ ...copiesLost, probability: 0.4 }];
   const rare = { atMs, forMs, probability: pick(random, [0.03, 0.1, 0.2]) };
-  if (harm === "flaky-link") return [{ kind: "loss", ...rare, to: [node] }];
-  if (harm === "flaky-disk") return [{ kind: "disk-failing", ...rare, node, operations: "both" }];
-  if (harm === "crash-loop") {
+  if (disruption === "flaky-link") return [{ kind: "loss", ...rare, to: [node] }];
+  if (disruption === "flaky-disk") {
+    return [{ kind: "disk-failing", ...rare, node, operations: "both" }];
+  }
+  if (disruption === "crash-loop") {
     const restart = (): Fault => ({
       kind: "restart",
       atMs: atMs + integer(random, 0, Math.floor(forMs)),
@@ -143,14 +145,14 @@ export function faultsAt(
     });
     return Array.from({ length: forMs / pick(random, [400, 1_500]) }, restart);
   }
-  if (harm === "join") return [{ kind: harm, atMs, node }];
-  if (harm === "restore") {
+  if (disruption === "join") return [{ kind: disruption, atMs, node }];
+  if (disruption === "restore") {
     const downMs = pick(random, [0, 20, 300]);
-    return [{ kind: harm, atMs: (atUs + forUs) / US_PER_MS, node, agoMs: forMs, downMs }];
+    return [{ kind: disruption, atMs: (atUs + forUs) / US_PER_MS, node, agoMs: forMs, downMs }];
   }
   const spares = scenario.spares.map(({ id }) => id).filter((id) => id !== node);
   const others = [...scenario.nodes.map(({ id }) => id).filter((id) => id !== node), ...spares];
-  if (harm === "ousted") {
+  if (disruption === "ousted") {
     const deaf = { kind: "loss", atMs, forMs: DEAF_MS, legs: ["other"], probability: 1 } as const;
     return [
       // The partition is needed because only a node that is believed down can be removed.
@@ -171,7 +173,7 @@ export function faultsAt(
     cachesDamage: chance(random, 0.3),
   };
   const links = pick(random, [{ from: [node], to: others }, { from: others, to: [node] }]);
-  return drawFault(harm, dice, atMs).map((fault) => ({
+  return drawFault(disruption, dice, atMs).map((fault) => ({
     ...fault,
     ..."forMs" in fault && { forMs },
     ...!("forMs" in fault) && "downMs" in fault && { downMs: forMs },

@@ -18,7 +18,7 @@ import { parseScenario } from "../scenario/scenario.ts";
 import { chance, drawDisk, integer } from "../scenario/swarm_faults.ts";
 import { drawKnobs } from "../scenario/swarm_knobs.ts";
 import type { Act } from "../workload/workload_plan.ts";
-import type { Habits, KeyHabits } from "./acts.ts";
+import type { ClientBehaviour, KeyBehaviour } from "./acts.ts";
 import { Director } from "./director.ts";
 import { Grammar } from "./grammar.ts";
 import { LateGrammar } from "./late_grammar.ts";
@@ -109,8 +109,8 @@ export function aimedRun(seed: number, random: SeededRandom, aim: Aim, options?:
     plot.flat().some(({ does }) => does.startsWith("clock"));
   const isPatient = chance(random, isTimed ? 0.6 : 0.05) &&
     timeoutMsMax(scenario.config) >= LONG_TIMEOUT_MS;
-  const habits = drawHabits(random, scenario.config, { isCalm, isPatient, isLate });
-  const director = new Director(scenario, habits, random.child("cast"), options);
+  const behaviour = drawBehaviour(random, scenario.config, { isCalm, isPatient, isLate });
+  const director = new Director(scenario, behaviour, random.child("cast"), options);
   for (const round of plot) director.play(round);
   director.finish();
   return director.run;
@@ -143,11 +143,11 @@ export function drawSettings(random: SeededRandom, isCalm: boolean): Partial<Clu
   };
 }
 
-function drawHabits(
+function drawBehaviour(
   random: SeededRandom,
   config: ClusterConfig,
   { isCalm, isPatient, isLate }: Record<"isCalm" | "isPatient" | "isLate", boolean>,
-): Habits {
+): ClientBehaviour {
   const { n, sloppy, reapIntervalMs } = config;
   const drawOptions = (): RequestOptions => {
     const w = integer(random, 1, n);
@@ -179,6 +179,6 @@ function drawHabits(
   });
   return {
     clients: integer(random, 1, 3),
-    keys: new Map<string, KeyHabits>([...keys, ...archived]),
+    keys: new Map<string, KeyBehaviour>([...keys, ...archived]),
   };
 }

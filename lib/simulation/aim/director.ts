@@ -12,11 +12,11 @@ import { Run, type RunOptions } from "../run.ts";
 import { Fields } from "../../config/fields.ts";
 import type { Scenario } from "../scenario/scenario.ts";
 import type { Act, ScriptedOperation } from "../workload/workload_plan.ts";
-import { faultsAt, type Habits, listsAt, requestsAt, type Span } from "./acts.ts";
+import { type ClientBehaviour, faultsAt, listsAt, requestsAt, type Span } from "./acts.ts";
 import { FAMILIES } from "./grammar.ts";
 import { Holder } from "./holder.ts";
 import { signOf } from "./moments.ts";
-import type { Harm, Step } from "./plot.ts";
+import type { Disruption, Step } from "./plot.ts";
 import { nodesIn, type Scene } from "./roles.ts";
 import { chance, integer } from "../scenario/swarm_faults.ts";
 import type { Tracer } from "../world/tracer.ts";
@@ -44,7 +44,7 @@ export class Director {
    */
   constructor(
     given: Scenario,
-    private readonly habits: Habits,
+    private readonly behaviour: ClientBehaviour,
     private readonly random: SeededRandom,
     options?: RunOptions,
   ) {
@@ -52,32 +52,35 @@ export class Director {
     this.listing = chance(listing, LISTING_SHARE) ? listing : null;
     const { faults, operations } = this;
     const { valueBytes, graceMs } = given.workload;
-    const { clients } = habits;
+    const { clients } = behaviour;
     const workload = { kind: "script", clients, valueBytes, graceMs, operations } as const;
     this.run = Run.start({ ...given, workload, faults, endWhenIdle: false }, options);
     this.holder = new Holder(
       this.run.simulation,
-      [...habits.keys.keys()],
+      [...behaviour.keys.keys()],
       this,
       random.child("holds"),
     );
   }
 
   play(round: readonly Step[]): void {
-    const { run, habits, random } = this;
+    const { run, behaviour, random } = this;
     const { simulation: world, driver: { history } } = run;
-    const key = pick(random, [...habits.keys.keys()]);
+    const key = pick(random, [...behaviour.keys.keys()]);
     const hit: string[] = [];
     for (const step of round) {
       const moment = this.waitFor(step);
       if (run.isDone) return;
       const write = history.operations
         .findLast((each) => each.key === key && isWrite(each) && each.outcome === "ok");
-      const cast = shuffled(random, nodesIn(step.role, { world, key, write, hit, ...moment }));
+      const candidates = shuffled(
+        random,
+        nodesIn(step.role, { world, key, write, hit, ...moment }),
+      );
       const atUs = Math.max(world.now + 1, moment === null ? step.dueMs * US_PER_MS : 0);
       const forUs = Math.max(0, Math.min(step.forMs * US_PER_MS, step.endMs * US_PER_MS - atUs));
       if (step.does === "reads" || step.does === "writes") {
-        this.request(step.does, cast.slice(0, step.nodes), { atUs, forUs });
+        this.request(step.does, candidates.slice(0, step.nodes), { atUs, forUs });
       } else if (step.holds !== undefined) this.holder.open({ atUs, forUs }, step.holds);
       else {
         // Nodes that this round has not hit yet are preferred, because faults on one node mostly
@@ -89,11 +92,11 @@ export class Director {
           if (hit.includes(id)) return 2;
           return id === favourite ? 0 : 1;
         };
-        const nodes = cast.toSorted((a, b) => rank(a) - rank(b)).slice(0, step.nodes);
+        const nodes = candidates.toSorted((a, b) => rank(a) - rank(b)).slice(0, step.nodes);
         if (isLoss) this.lastLoser = nodes[0];
         for (const node of nodes) {
-          this.harm(step.does, node, { atUs, forUs });
-          for (const does of step.welcome ?? []) this.welcome(does, node, atUs + forUs);
+          this.disrupt(step.does, node, { atUs, forUs });
+          for (const does of step.onReturn ?? []) this.disruptOnReturn(does, node, atUs + forUs);
         }
         hit.push(...nodes);
       }
@@ -140,11 +143,11 @@ export class Director {
   }
 
   private request(does: "reads" | "writes", nodes: readonly string[], span: Span): void {
-    const { habits, random, listing } = this;
-    const lists = listing === null ? [] : listsAt(nodes, span, habits, listing);
-    for (const operation of [...lists, ...requestsAt(nodes, does, span, habits, random)]) {
+    const { behaviour, random, listing } = this;
+    const lists = listing === null ? [] : listsAt(nodes, span, behaviour, listing);
+    for (const operation of [...lists, ...requestsAt(nodes, does, span, behaviour, random)]) {
       const { key } = operation;
-      const isArchived = this.hasWritten && habits.keys.get(key)?.isArchived === true;
+      const isArchived = this.hasWritten && behaviour.keys.get(key)?.isArchived === true;
       if (does === "reads" || !(isArchived || this.holder.awaitsReaping(key))) {
         this.schedule(operation);
       }
@@ -156,14 +159,14 @@ export class Director {
    * Disrupts a node that has just come back on another disk, and sends it reads meanwhile. A kill
    * is delayed until the node has begun to recover.
    */
-  private welcome(does: Harm, node: string, atUs: number): void {
+  private disruptOnReturn(does: Disruption, node: string, atUs: number): void {
     const forUs = integer(this.random, 100, 700) * US_PER_MS;
     const span = { atUs: does === "kill" ? atUs + forUs : atUs, forUs };
-    this.harm(does, node, does === "kill" ? { ...span, forUs: 0 } : span);
+    this.disrupt(does, node, does === "kill" ? { ...span, forUs: 0 } : span);
     this.request("reads", [node], span);
   }
 
-  private harm(does: Harm, node: string, span: Span): void {
+  private disrupt(does: Disruption, node: string, span: Span): void {
     for (const drawn of faultsAt(node, does, span, this.run.scenario, this.random)) this.add(drawn);
   }
 
@@ -190,7 +193,7 @@ export class Director {
   /** Schedules one request for the key at a random member. */
   ask(act: Act, key: string, atUs: number): void {
     const node = pick(this.random, this.members);
-    const { options = {} } = this.habits.keys.get(key) ?? {};
+    const { options = {} } = this.behaviour.keys.get(key) ?? {};
     this.schedule({ atUs, client: 0, act, key, node, options });
   }
 
@@ -200,9 +203,9 @@ export class Director {
   }
 
   /** Schedules a brief fault of this kind on the node. A `join` is applied to a spare instead. */
-  provoke(harm: FaultKind, node: string, atUs: number): void {
+  provoke(disrupt: FaultKind, node: string, atUs: number): void {
     const { id: spare } = pick(this.random, this.run.scenario.spares);
-    this.harm(harm, harm === "join" ? spare : node, { atUs, forUs: 0 });
+    this.disrupt(disrupt, disrupt === "join" ? spare : node, { atUs, forUs: 0 });
   }
 
   private get members(): readonly string[] {

@@ -22,8 +22,8 @@ const on = (...signs) => ({ cue: { signs, nth: 1 } });
 function played(...round) {
   const config = { partitions: 8, sloppy: true, hintedHandoff: true, gossipIntervalMs: 100 };
   const scenario = parseScenario({ nodes: 4, spares: [{ id: "s1" }], config, durationMs: 6_000 });
-  const habits = { clients: 1, keys: new Map([["k", { options: {}, writes: ["put"] }]]) };
-  const director = new Director(scenario, habits, SeededRandom.from(1));
+  const behaviour = { clients: 1, keys: new Map([["k", { options: {}, writes: ["put"] }]]) };
+  const director = new Director(scenario, behaviour, SeededRandom.from(1));
   const { ring } = director.run.simulation;
   const [first, ...others] = ring.preferenceList(ring.rangeOfKey("k"));
   director.play(round);
@@ -75,9 +75,9 @@ Deno.test("aim: a step whose moment never comes is taken when it is due", () => 
 Deno.test("aim: a copy is held until its key is reaped, and is then refused for its era", () => {
   const config = { partitions: 8, timeoutMs: 200, reapIntervalMs: 100, tombstoneGraceMs: 200 };
   const scenario = parseScenario({ nodes: 3, config, durationMs: 6_000 });
-  const habits = { clients: 1, keys: new Map([["k", { options: {}, writes: ["put"] }]]) };
-  const holds = { favours: /^replica.put/, until: ["reaped"], kinds: [], harmsMax: 0 };
-  const director = new Director(scenario, habits, SeededRandom.from(1));
+  const behaviour = { clients: 1, keys: new Map([["k", { options: {}, writes: ["put"] }]]) };
+  const holds = { favours: /^replica.put/, until: ["reaped"], kinds: [], disruptionsMax: 0 };
+  const director = new Director(scenario, behaviour, SeededRandom.from(1));
   director.play([step("hold", "member", 50, 900, { holds }), ...[100, 150, 200].map(writes)]);
   director.finish();
   const { run } = director;

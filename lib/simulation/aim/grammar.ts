@@ -16,10 +16,10 @@ import type { FaultKind } from "../../faults/faults.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
 import { chance, integer } from "../scenario/swarm_faults.ts";
 import { MOMENTS, type Sign } from "./moments.ts";
-import { type Draft, FORMS, type Harm, type Plot, timed } from "./plot.ts";
+import { type Disruption, type Draft, FORMS, type Plot, timed } from "./plot.ts";
 import type { Role } from "./roles.ts";
 
-type Family = readonly Harm[];
+type Family = readonly Disruption[];
 
 /** Returns a list in which each entry appears as many times as its weight, for use with `pick`. */
 function weighted<T extends string>(weights: Partial<Record<T, number>>): T[] {
@@ -29,15 +29,20 @@ function weighted<T extends string>(weights: Partial<Record<T, number>>): T[] {
 }
 
 export const FAMILIES = {
-  lags: weighted<Harm>({ lag: 1, thin: 1 }),
-  stops: weighted<Harm>({ crash: 2, kill: 1, pause: 1, partition: 1, restart: 1 }),
-  ailments: weighted<Harm>({ "disk-failing": 2, "disk-full": 2, "key-limit": 1, "disk-slow": 1 }),
-  losses: weighted<Harm>({ wipe: 2, restore: 3, unmount: 2, "disk-corrupt": 2 }),
-  changes: weighted<Harm>({ join: 2, leave: 1, remove: 2, replace: 1 }),
+  lags: weighted<Disruption>({ lag: 1, thin: 1 }),
+  stops: weighted<Disruption>({ crash: 2, kill: 1, pause: 1, partition: 1, restart: 1 }),
+  diskFaults: weighted<Disruption>({
+    "disk-failing": 2,
+    "disk-full": 2,
+    "key-limit": 1,
+    "disk-slow": 1,
+  }),
+  losses: weighted<Disruption>({ wipe: 2, restore: 3, unmount: 2, "disk-corrupt": 2 }),
+  changes: weighted<Disruption>({ join: 2, leave: 1, remove: 2, replace: 1 }),
   noise: [
-    ...weighted<Harm>({ loss: 1, duplicate: 2, delay: 2, reorder: 1, clog: 2 }),
-    ...weighted<Harm>({ "partition-oneway": 1, flapping: 1, priorities: 1, bandwidth: 1 }),
-    ...weighted<Harm>({ "slow-node": 1, "clock-skew": 1, "clock-jump": 1 }),
+    ...weighted<Disruption>({ loss: 1, duplicate: 2, delay: 2, reorder: 1, clog: 2 }),
+    ...weighted<Disruption>({ "partition-oneway": 1, flapping: 1, priorities: 1, bandwidth: 1 }),
+    ...weighted<Disruption>({ "slow-node": 1, "clock-skew": 1, "clock-jump": 1 }),
   ],
 };
 
@@ -45,13 +50,13 @@ function families(weights: Partial<Record<keyof typeof FAMILIES, number>>): Fami
   return weighted(weights).map((name) => FAMILIES[name]);
 }
 
-const WEAKENINGS = families({ lags: 4, stops: 2, ailments: 2, noise: 1 });
-export const HARMS = families({ stops: 2, losses: 4, changes: 3, ailments: 1, noise: 1 });
+const WEAKENINGS = families({ lags: 4, stops: 2, diskFaults: 2, noise: 1 });
+export const DISRUPTIONS = families({ stops: 2, losses: 4, changes: 3, diskFaults: 1, noise: 1 });
 /**
  * The faults that may last for an entire run. Requests succeed in spite of them, even if they
  * affect all links.
  */
-export const WEATHER = weighted<Harm>({
+export const BACKGROUND_FAULTS = weighted<Disruption>({
   duplicate: 2,
   reorder: 2,
   priorities: 1,
@@ -60,7 +65,7 @@ export const WEATHER = weighted<Harm>({
 });
 
 /** For each disruption, the disruptions that may follow it on the same node. */
-const SEQUELS: Partial<Record<Harm, Family>> = {
+const FOLLOW_UPS: Partial<Record<Disruption, Family>> = {
   join: ["leave", "lag"],
   leave: ["join"],
   remove: ["return"],
@@ -72,7 +77,7 @@ const SEQUELS: Partial<Record<Harm, Family>> = {
 };
 
 /** The disruptions that may hit a node just as it comes back on another disk. */
-export const WELCOMES = weighted<Harm>({
+export const ON_RETURN = weighted<Disruption>({
   partition: 2,
   kill: 2,
   "flaky-disk": 1,
@@ -85,7 +90,7 @@ const TARGETS = [
 ];
 const GAPS = weighted<Draft["gap"]>({ short: 2, medium: 5, long: 1 });
 
-const { write: _, ...BACKGROUND } = MOMENTS;
+const { write: _, ...BACKGROUND_MOMENTS } = MOMENTS;
 
 export class Grammar {
   /**
@@ -107,37 +112,37 @@ export class Grammar {
   }
 
   plot(): Plot {
-    const weather = [
-      ...this.weather(0.45, WEATHER, "member", Infinity),
-      ...this.weather(0.22, ["flaky-disk"], "member", Infinity),
-      ...this.weather(
+    const background = [
+      ...this.background(0.45, BACKGROUND_FAULTS, "member", Infinity),
+      ...this.background(0.22, ["flaky-disk"], "member", Infinity),
+      ...this.background(
         0.55,
         ["lag", "lag", "thin"],
         pick(this.random, ["owner", "owner", "spare"]),
         1,
       ),
-      ...this.weather(0.2, FAMILIES.ailments, "owner", 1),
-      ...this.weather(0.12, ["unmount"], "owner", 1),
-      ...this.weather(0.15, ["crash-loop"], "member", pick(this.random, [1, 2])),
+      ...this.background(0.2, FAMILIES.diskFaults, "owner", 1),
+      ...this.background(0.12, ["unmount"], "owner", 1),
+      ...this.background(0.15, ["crash-loop"], "member", pick(this.random, [1, 2])),
     ];
     const rounds = this.some([1, 2, 3, 4, 5], () => [this.round()]);
-    return timed(this.random, [weather, ...rounds, this.ending()]);
+    return timed(this.random, [background, ...rounds, this.ending()]);
   }
 
   private ending(): Draft[] {
     if (!chance(this.random, 0.25)) {
       // This ending tests that the cluster remembers a loss across restarts, until the loss is
       // accepted.
-      return this.isWild ? [...this.restarts(), ...this.harm([["accept-loss"]])] : [];
+      return this.isWild ? [...this.restarts(), ...this.disruption([["accept-loss"]])] : [];
     }
     // This ending rolls a node back after a long pause, in which tombstones are reaped, so that its
     // backup is outdated.
     const writes = { ...this.requests("writes"), gap: "long" } as const;
-    return [writes, ...this.harm([["restore"]], "owner"), this.requests("reads")];
+    return [writes, ...this.disruption([["restore"]], "owner"), this.requests("reads")];
   }
 
   /** With this probability, draws a fault from `family` that lasts for the entire run. */
-  protected weather(probability: number, family: Family, role: Role, nodes: number): Draft[] {
+  protected background(probability: number, family: Family, role: Role, nodes: number): Draft[] {
     return (chance(this.random, probability) ? this.oneOf([family]) : [])
       .map((does) => ({ does, role, nodes, gap: "short", lasts: Infinity }));
   }
@@ -148,8 +153,11 @@ export class Grammar {
     const steps = [
       ...this.some([1, 1, 1, 2], () => [this.requests("writes")]),
       ...chance(random, 0.35) ? this.hiding() : [],
-      ...this.isChurn ? this.harm([FAMILIES.changes]) : [],
-      ...this.some(this.isWild ? [1, 2, 2, 3, 4] : [1, 1, 1, 2], () => this.harm(HARMS)),
+      ...this.isChurn ? this.disruption([FAMILIES.changes]) : [],
+      ...this.some(
+        this.isWild ? [1, 2, 2, 3, 4] : [1, 1, 1, 2],
+        () => this.disruption(DISRUPTIONS),
+      ),
       ...chance(random, 0.2) ? this.restarts() : [],
     ].flatMap((step, i, all) => {
       const before = all[i - 1];
@@ -162,7 +170,7 @@ export class Grammar {
       ];
     });
     const isRepaired = this.kinds.includes("repair") && chance(random, 0.12);
-    const repairs = isRepaired ? this.harm([["repair"]], "owner") : [];
+    const repairs = isRepaired ? this.disruption([["repair"]], "owner") : [];
     return [...weakenings, ...steps, ...repairs, { ...this.requests("reads"), lasts: 1 }];
   }
 
@@ -216,7 +224,7 @@ export class Grammar {
     }));
   }
 
-  protected harm(families: readonly Family[], role = pick(this.random, TARGETS)): Draft[] {
+  protected disruption(families: readonly Family[], role = pick(this.random, TARGETS)): Draft[] {
     const { random } = this;
     return this.oneOf(families).flatMap((does) => {
       const isBrief = chance(random, does === "wipe" ? 0.8 : 0.2);
@@ -224,17 +232,20 @@ export class Grammar {
         chance(random, does === "wipe" || does === "unmount" ? 0.5 : 0.2);
       const wideRole = pick<Role>(random, ["owner", "owner", "holder"]);
       const memberRole = isWide ? wideRole : role;
-      const harm: Draft = {
+      const disruption: Draft = {
         does,
         role: does === "join" && role !== "last hit" ? "spare" : memberRole,
         nodes: isWide ? pick(random, [2, Infinity]) : 1,
         gap: pick(random, FAMILIES.changes.includes(does) ? ["medium", "medium", "change"] : GAPS),
         lasts: isBrief ? 0 : pick(random, this.isWild ? [1, 2, 3, 4, 8, 16] : [1, 2, 3, 3, 4, 8]),
-        welcome: FAMILIES.losses.includes(does) && chance(random, 0.5)
-          ? this.oneOf([WELCOMES])
+        onReturn: FAMILIES.losses.includes(does) && chance(random, 0.5)
+          ? this.oneOf([ON_RETURN])
           : [],
       };
-      return [harm, ...chance(random, 0.3) ? this.harm([SEQUELS[does] ?? []], "last hit") : []];
+      return [
+        disruption,
+        ...chance(random, 0.3) ? this.disruption([FOLLOW_UPS[does] ?? []], "last hit") : [],
+      ];
     });
   }
 
@@ -247,7 +258,7 @@ export class Grammar {
     const likely = signsCausedBy(before);
     const signs = likely.length > 0 && chance(random, 0.65)
       ? [pick(random, likely)]
-      : Object.values(BACKGROUND).flat().filter(() => chance(random, 0.5));
+      : Object.values(BACKGROUND_MOMENTS).flat().filter(() => chance(random, 0.5));
     const isRecast = step.role !== "spare" && chance(random, 0.6);
     const role = isRecast ? pick<Role>(random, ["sender", "receiver"]) : step.role;
     return { ...step, role, cue: { signs, nth: pick(random, [1, 1, 2, 3, 8]) } };
@@ -257,9 +268,9 @@ export class Grammar {
    * Draws one of the families, and then one disruption from it. Returns nothing if the run allows
    * none of them.
    */
-  protected oneOf(families: readonly Family[]): Harm[] {
-    const isAllowed = (harm: Harm): boolean =>
-      this.kinds.includes(FORMS[harm as keyof typeof FORMS] ?? harm);
+  protected oneOf(families: readonly Family[]): Disruption[] {
+    const isAllowed = (disruption: Disruption): boolean =>
+      this.kinds.includes(FORMS[disruption as keyof typeof FORMS] ?? disruption);
     const allowed = families.map((family) => family.filter(isAllowed))
       .filter((family) => family.length > 0);
     return allowed.length === 0 ? [] : [pick(this.random, pick(this.random, allowed))];
@@ -280,5 +291,5 @@ function signsCausedBy(step: Draft): readonly Sign[] {
 }
 
 export function isIn(family: Family, { does }: Draft): boolean {
-  return family.some((harm) => harm === does);
+  return family.some((disruption) => disruption === does);
 }

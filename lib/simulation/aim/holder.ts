@@ -24,7 +24,7 @@ import type { World } from "../world/world.ts";
 import type { Span } from "./acts.ts";
 import { isOfReaping, type Milestone, MILESTONES, type Reached, reachedBy } from "./milestones.ts";
 import { signOf } from "./moments.ts";
-import type { Holding } from "./plot.ts";
+import type { HoldOptions } from "./plot.ts";
 
 /** The director's methods with which the holder adds faults and requests to the run's scenario. */
 interface Script {
@@ -32,7 +32,7 @@ interface Script {
   release(fault: HoldFault, atUs: number): void;
   ask(act: Act, key: string, atUs: number): void;
   burst(does: "reads" | "writes", span: Span): void;
-  provoke(harm: FaultKind, node: string, atUs: number): void;
+  provoke(kind: FaultKind, node: string, atUs: number): void;
 }
 
 /**
@@ -44,7 +44,7 @@ interface Quota {
   /**
    * The probability that a hold comes with a disruption, as long as the step has disruptions left.
    */
-  readonly harms: number;
+  readonly disruptionChance: number;
 }
 
 /**
@@ -87,8 +87,8 @@ export class Holder {
   private readonly plans = new Map<string, Plan>();
   private holds: Hold[] = [];
   private span: Span = { atUs: 0, forUs: 0 };
-  private holding: Holding = { harmsMax: 0, kinds: [], favours: /^$/, until: [] };
-  private harmsLeft = 0;
+  private options: HoldOptions = { disruptionsMax: 0, kinds: [], favours: /^$/, until: [] };
+  private disruptionsLeft = 0;
 
   constructor(
     private readonly world: World,
@@ -106,10 +106,10 @@ export class Holder {
    * Starts holding messages and disk accesses that begin during the span. A hold may outlast the
    * span.
    */
-  open(span: Span, holding: Holding): void {
+  open(span: Span, options: HoldOptions): void {
     this.span = span;
-    this.holding = holding;
-    this.harmsLeft = holding.harmsMax;
+    this.options = options;
+    this.disruptionsLeft = options.disruptionsMax;
     this.quotas.clear();
     this.plans.clear();
   }
@@ -149,7 +149,9 @@ export class Holder {
     const plan = earlier ?? this.drawPlan(kind);
     if (held.key !== undefined) this.plans.set(held.key, plan);
     const late: Held = plan.isAnswer ? { ...held, answer: true } : held;
-    if (this.harmsLeft > 0 && chance(this.random, quota.harms)) this.harm(late, plan.until);
+    if (this.disruptionsLeft > 0 && chance(this.random, quota.disruptionChance)) {
+      this.disrupt(late, plan.until);
+    }
     if (key !== undefined) this.write(key, plan.until);
     this.hold(late, key, plan.until);
   }
@@ -171,7 +173,7 @@ export class Holder {
     // For a replicated write the request itself is usually held, because a late copy is more
     // dangerous than a late acknowledgement.
     const isAnswer = chance(this.random, kind.startsWith("replica.put replicate") ? 0.15 : 0.5);
-    const until = pick(this.random, this.holding.until);
+    const until = pick(this.random, this.options.until);
     return {
       kind,
       others: isOfReaping(until) ? 0.05 : pick(this.random, [0.05, 0.6]),
@@ -194,14 +196,14 @@ export class Holder {
 
   private drawQuota(kind: string): Quota {
     const { random } = this;
-    if (this.holding.favours.test(kind)) {
+    if (this.options.favours.test(kind)) {
       return {
         left: 24,
-        harms: pick(random, [0.15, 0.6]),
+        disruptionChance: pick(random, [0.15, 0.6]),
         probability: pick(random, kind.endsWith("foreign") ? [0.5, 1] : [0.15, 0.4, 0.7]),
       };
     }
-    return { left: chance(random, 0.1) ? 1 : 0, probability: 0.3, harms: 0.03 };
+    return { left: chance(random, 0.1) ? 1 : 0, probability: 0.3, disruptionChance: 0.03 };
   }
 
   private hold(held: Held, key: string | undefined, until: Milestone): void {
@@ -227,13 +229,13 @@ export class Holder {
   }
 
   /** Disrupts a node, if the milestone is one that a fault brings about. */
-  private harm({ what, key, node, peer = node, answer }: Held, until: Milestone): void {
+  private disrupt({ what, key, node, peer = node, answer }: Held, until: Milestone): void {
     const { random, script, world: { machines, now, ring } } = this;
     const causes = MILESTONES[until];
     const atUs = this.soonAfter(now);
-    if ("harms" in causes) {
-      const kind = pick(random, causes.harms);
-      if (!this.holding.kinds.includes(kind)) return;
+    if ("faults" in causes) {
+      const kind = pick(random, causes.faults);
+      if (!this.options.kinds.includes(kind)) return;
       const sender = answer ? peer : node;
       const third = ring.steps[0]?.sender ?? pick(random, machines).id;
       script.provoke(kind, pick(random, [sender, sender, peer, third]), atUs);
@@ -242,9 +244,9 @@ export class Holder {
       const span = { atUs, forUs: this.soonAfter(0) };
       if (kind !== "disk-corrupt") script.burst("writes", span);
       else if (key !== undefined) script.burst("reads", span);
-      this.harmsLeft--;
+      this.disruptionsLeft--;
     } else if (
-      isOfReaping(until) && what === "replica.get" && this.holding.kinds.includes("clock-skew")
+      isOfReaping(until) && what === "replica.get" && this.options.kinds.includes("clock-skew")
     ) {
       // A read outlasts a reaping only if its node's clock is set back, which postpones its
       // timeout.
@@ -255,7 +257,7 @@ export class Holder {
         node,
         byMs: -REAPING_MS,
       });
-      this.harmsLeft--;
+      this.disruptionsLeft--;
     }
   }
 

@@ -10,15 +10,15 @@
 import { pick, shuffled } from "../../dynamo/types/random.ts";
 import { FAULTS } from "../../faults/faults.ts";
 import { chance, integer } from "../scenario/swarm_faults.ts";
-import { FAMILIES, Grammar, HARMS, isIn, WEATHER, WELCOMES } from "./grammar.ts";
+import { BACKGROUND_FAULTS, DISRUPTIONS, FAMILIES, Grammar, isIn, ON_RETURN } from "./grammar.ts";
 import { isOfReaping } from "./milestones.ts";
 import { MOMENTS } from "./moments.ts";
-import { type Draft, type Harm, type Plot, type Theme, timed } from "./plot.ts";
+import { type Disruption, type Draft, type Plot, type Theme, timed } from "./plot.ts";
 
 /**
  * The disruptions of a theme that differ from the default, which hits one owner for several steps.
  */
-const SHAPES: Partial<Record<Harm, Partial<Draft>>> = {
+const SHAPES: Partial<Record<Disruption, Partial<Draft>>> = {
   join: { role: "spare" },
   wipe: { lasts: 0 },
   // Two nodes are unmounted, because it takes two missing disks to raise a doubt.
@@ -31,11 +31,11 @@ export class LateGrammar extends Grammar {
   plotAbout(theme: Theme): Plot {
     const rounds = theme.until.some(isOfReaping)
       ? [
-        this.weather(0.2, WEATHER, "member", Infinity),
+        this.background(0.2, BACKGROUND_FAULTS, "member", Infinity),
         ...this.some([1, 1, 2], () => [this.reapingRound(theme)]),
       ]
       : [
-        this.weather(0.8, FAMILIES.lags, "owner", 1),
+        this.background(0.8, FAMILIES.lags, "owner", 1),
         ...this.some([1, 2, 2], () => [this.busyRound(theme)]),
       ];
     return timed(this.random, rounds);
@@ -43,14 +43,14 @@ export class LateGrammar extends Grammar {
 
   private busyRound(theme: Theme): Draft[] {
     const steps = [
-      ...this.trouble(theme, pick(this.random, [3, 3, 5])),
+      ...this.themeSteps(theme, pick(this.random, [3, 3, 5])),
       this.spread("writes", "change"),
       this.spread("reads", "medium"),
     ];
     // A rollback is noticed only if gossip has had time to spread the writes that the backup lacks,
     // so the pause is longer then.
     const gap = steps.some(({ does }) => does === "restore") ? "change" : "brief";
-    return [...this.opening(gap), ...this.watched(theme, steps)];
+    return [...this.opening(gap), ...this.withHolds(theme, steps)];
   }
 
   /**
@@ -60,14 +60,14 @@ export class LateGrammar extends Grammar {
   private reapingRound(theme: Theme): Draft[] {
     const { random } = this;
     const cue = { signs: [pick(random, MOMENTS.reaping)], nth: integer(random, 1, 8) };
-    const harms = this.some([0, 0, 1], () => this.harm(HARMS));
+    const disruptions = this.some([0, 0, 1], () => this.disruption(DISRUPTIONS));
     return [
       ...this.opening("brief"),
-      ...this.watched(theme, this.trouble(theme, 3)),
+      ...this.withHolds(theme, this.themeSteps(theme, 3)),
       this.spread("reads", "change"),
-      ...harms.map((harm): Draft => ({ ...harm, cue, gap: "brief", lasts: 1 })),
+      ...disruptions.map((disruption): Draft => ({ ...disruption, cue, gap: "brief", lasts: 1 })),
       this.spread("reads", "long"),
-      ...chance(random, 0.6) ? this.backup() : [],
+      ...chance(random, 0.6) ? this.rollbackSteps() : [],
     ];
   }
 
@@ -77,10 +77,10 @@ export class LateGrammar extends Grammar {
   }
 
   /** Draws the theme's disruptions, followed by reads and writes that run into them. */
-  private trouble({ harms, atOnce }: Theme, lasts: number): Draft[] {
+  private themeSteps({ disruptions: disruptions, atOnce }: Theme, lasts: number): Draft[] {
     const usual = { role: "owner", nodes: 1, gap: "short", lasts } as const;
     return [
-      ...this.some([atOnce ?? 1], () => this.oneOf([harms]))
+      ...this.some([atOnce ?? 1], () => this.oneOf([disruptions]))
         .map((does) => ({ ...usual, does, ...SHAPES[does], ...atOnce && ONE_HOLDER })),
       ...shuffled(this.random, [this.burst("writes"), this.burst("reads")]),
     ];
@@ -90,23 +90,23 @@ export class LateGrammar extends Grammar {
    * Draws steps in which peers ask a rolled-back node for its records, while the answers that would
    * reveal the rollback are held.
    */
-  private backup(): Draft[] {
+  private rollbackSteps(): Draft[] {
     const brief = { role: "member", gap: "short", lasts: 0 } as const;
-    const welcome = this.some([0, 1, 1], () => this.oneOf([WELCOMES, ["disk-failing"]]));
-    return this.watched({ favours: /^boot/, until: ["refilled"] }, [
-      ...this.oneOf([["restore"]]).map((does) => ({ ...brief, does, nodes: 1, welcome })),
+    const onReturn = this.some([0, 1, 1], () => this.oneOf([ON_RETURN, ["disk-failing"]]));
+    return this.withHolds({ favours: /^boot/, until: ["refilled"] }, [
+      ...this.oneOf([["restore"]]).map((does) => ({ ...brief, does, nodes: 1, onReturn })),
       ...this.oneOf([["repair"]]).map((does) => ({ ...brief, does, nodes: Infinity })),
       this.spread("reads", "medium"),
     ]);
   }
 
   /** Returns the steps, preceded by a `hold` step that lasts as long as they do. */
-  private watched({ favours, until }: Pick<Theme, "favours" | "until">, steps: Draft[]): Draft[] {
+  private withHolds({ favours, until }: Pick<Theme, "favours" | "until">, steps: Draft[]): Draft[] {
     // If the steps already destroy a disk, the holder usually may not destroy another. That would
     // overrun the fault budget, and leave little to check.
     const isMild = steps.some((step) => isIn(FAMILIES.losses, step)) && chance(this.random, 0.67);
     const kinds = this.kinds.filter((kind) => !isMild || !FAULTS[kind].destroys);
-    const holds = { favours, until, harmsMax: pick(this.random, [1, 1, 2]), kinds };
+    const holds = { favours, until, disruptionsMax: pick(this.random, [1, 1, 2]), kinds };
     const lasts = 1 + steps.length;
     return [{ does: "hold", role: "member", nodes: 1, gap: "short", lasts, holds }, ...steps];
   }

@@ -7,11 +7,11 @@ import type { FaultKind } from "../../faults/faults.ts";
 import type { Act } from "../workload/workload_plan.ts";
 
 /** The ways to bring a milestone about: by a write of the key, or by a fault on a node. */
-type Causes = { readonly acts: readonly Act[] } | { readonly harms: readonly FaultKind[] };
+type Causes = { readonly acts: readonly Act[] } | { readonly faults: readonly FaultKind[] };
 
 const DELETE = { acts: ["delete-blind"] } as const;
 const WRITE = { acts: ["put", "update"] } as const;
-const CHANGE = { harms: ["join", "join", "leave", "leave", "remove"] } as const;
+const CHANGE = { faults: ["join", "join", "leave", "leave", "remove"] } as const;
 
 export const MILESTONES = {
   "deleted": { acts: ["delete", "delete-blind"] },
@@ -23,10 +23,10 @@ export const MILESTONES = {
   "fenced": CHANGE,
   "moved": CHANGE,
   "dropped": CHANGE,
-  "removed": { harms: ["remove"] },
-  "rescued": { harms: ["disk-corrupt"] },
-  "refilled": { harms: ["wipe"] },
-  "restarted": { harms: ["restart", "restart", "wipe"] },
+  "removed": { faults: ["remove"] },
+  "rescued": { faults: ["disk-corrupt"] },
+  "refilled": { faults: ["wipe"] },
+  "restarted": { faults: ["restart", "restart", "wipe"] },
 } as const satisfies Record<string, Causes>;
 
 export type Milestone = keyof typeof MILESTONES;

@@ -33,12 +33,12 @@ export const FORMS = {
   "ousted": "remove",
 } as const;
 
-export type Harm = FaultKind | keyof typeof FORMS;
+export type Disruption = FaultKind | keyof typeof FORMS;
 
 /** The mechanism that a late plot tests, such as hints or reaping: see `themes.ts`. */
 export interface Theme {
   /** The disruptions that trigger the theme's mechanism. */
-  readonly harms: readonly Harm[];
+  readonly disruptions: readonly Disruption[];
   /**
    * If set, this many disruptions hit the nodes that acknowledged one write. By default, one
    * disruption hits any owner.
@@ -56,13 +56,13 @@ export interface Theme {
   readonly config: Partial<ClusterConfig>;
 }
 
-export interface Holding extends Pick<Theme, "favours" | "until"> {
+export interface HoldOptions extends Pick<Theme, "favours" | "until"> {
   readonly kinds: readonly FaultKind[];
-  readonly harmsMax: number;
+  readonly disruptionsMax: number;
 }
 
-interface Deed {
-  readonly does: Harm | "writes" | "reads";
+interface StepAction {
+  readonly does: Disruption | "writes" | "reads";
   readonly role: Role;
   /** The most nodes of the role that the step applies to. */
   readonly nodes: number;
@@ -72,23 +72,23 @@ interface Deed {
    * Further disruptions that hit the step's nodes as the step ends, such as a partition after a
    * wipe.
    */
-  readonly welcome?: readonly Harm[];
+  readonly onReturn?: readonly Disruption[];
   /**
    * For a `hold` step, which messages and accesses are held while it lasts, and which faults may
    * come with them.
    */
-  readonly holds?: Holding;
+  readonly holds?: HoldOptions;
 }
 
 /** A step whose times are not yet fixed. */
-export interface Draft extends Deed {
+export interface Draft extends StepAction {
   /** The length of the pause between this step and the next. */
   readonly gap: keyof typeof GAPS_MS;
   /** The number of steps for which this step lasts, itself included. 0 means only an instant. */
   readonly lasts: number;
 }
 
-export interface Step extends Deed {
+export interface Step extends StepAction {
   /**
    * The latest time at which the step begins. It begins then even without its cue, so a bug that
    * suppresses the cue cannot prevent it.
@@ -126,28 +126,28 @@ export function timed(random: SeededRandom, rounds: readonly (readonly Draft[])[
   const drafts = rounds.flat();
   const dues = [integer(random, 2, 400)];
   for (const { gap } of drafts) {
-    const [least, most] = GAPS_MS[gap];
-    dues.push(integer(random, least, most) + (dues.at(-1) as number));
+    const [minMs, maxMs] = GAPS_MS[gap];
+    dues.push(integer(random, minMs, maxMs) + (dues.at(-1) as number));
   }
   const dueOf = (index: number): number => dues[Math.min(index, drafts.length)] as number;
   const steps = rounds.flatMap((round, number) =>
     round.map((draft) => {
-      const { gap: _gap, lasts, ...deed } = draft;
+      const { gap: _gap, lasts, ...action } = draft;
       const index = drafts.indexOf(draft);
       const forMs = lasts === 0 ? integer(random, 0, pick(random, [10, 60])) : Infinity;
       const step = {
-        ...deed,
+        ...action,
         dueMs: dueOf(index),
         endMs: dueOf(index + Math.max(1, lasts)),
         forMs,
       };
-      if (deed.does !== "restore") return { number, step };
+      if (action.does !== "restore") return { number, step };
       // A rollback's node is chosen when its backup is made, so the step moves to that time. That
       // is usually in this round, and otherwise in an earlier one.
       const from = pick(random, [number, number, 1, integer(random, 1, number)]);
       const earlier = rounds[from]?.filter((each) => drafts.indexOf(each) <= index) ?? [];
       const dueMs = dueOf(drafts.indexOf(pick(random, earlier))) - 1;
-      const { cue: _cue, ...backup } = { ...deed, role: "owner", forMs: Infinity } as const;
+      const { cue: _cue, ...backup } = { ...action, role: "owner", forMs: Infinity } as const;
       return { number: from, step: { ...backup, dueMs, endMs: step.dueMs } };
     })
   ).toSorted((a, b) => a.step.dueMs - b.step.dueMs);

@@ -85,7 +85,7 @@ export class Budget {
       kind !== "list" && outcome === "ok" && !healing
     );
     // Only destroyed copies, swapped disks and removals can overrun the budget.
-    const mayOverrun = record.copiesDestroyed > 0 || news.all("swap").length > 0 ||
+    const mayOverrun = record.copiesDestroyed > 0 || news.entriesOf("swap").length > 0 ||
       news.removals.length > 0;
     const beyond = mayOverrun ? this.countBeyond(successful, excused) : 0;
     const excusedReads = [...excused].filter((each) => !isWrite(each)).length;

@@ -1,8 +1,8 @@
 /** The lines of the fault budget (`lines.ts`) for disks that are destroyed or get older contents. */
 import { type Evidence, ownersCount } from "../checkers/checker.ts";
 import { isRefillOverdue } from "../checkers/copies.ts";
-import { rollbacksIn } from "../checkers/snapshots_hold.ts";
-import type { Entry } from "../record/fault_log.ts";
+import { restoresIn } from "../checkers/snapshots_hold.ts";
+import type { LogEntry } from "../record/fault_log.ts";
 import type { Operation } from "../workload/history.ts";
 import { covers } from "./fact.ts";
 import type { News } from "./news.ts";
@@ -11,8 +11,8 @@ import {
   isShrink,
   NEVER,
   type Overrun,
-  type Point,
   QUORUM_RULES,
+  type RingPoint,
   SURVIVAL_RULES,
   VERDICT_RULES,
 } from "./overrun.ts";
@@ -22,9 +22,9 @@ import {
  * by design, so the usual rules are suspended for operations from before it. The checker
  * `snapshots-hold` judges those operations instead.
  */
-export function allRestored(_: Point, evidence: Evidence): Overrun[] {
+export function allRestored(_: RingPoint, evidence: Evidence): Overrun[] {
   const { causality, history } = evidence;
-  return rollbacksIn(evidence).flatMap(({ first: firstSnapshotAt, at: restoredAt }) => {
+  return restoresIn(evidence).flatMap(({ first: firstSnapshotAt, at: restoredAt }) => {
     const mayBeUndone = ({ startedAt, endedAt }: Operation): boolean =>
       endedAt >= firstSnapshotAt && startedAt <= restoredAt;
     // A later write is affected too if its context comes from a write that the restore has undone.
@@ -52,18 +52,18 @@ export function allRestored(_: Point, evidence: Evidence): Overrun[] {
  * write until the repair. But n3 still has a copy, so the write must be there at the end. A
  * permanent loss is excused only if a fault destroyed the last copy.
  */
-export function copiesLost({ key, writes, changes }: Point, evidence: Evidence): Overrun[] {
+export function copiesLost({ key, writes, changes }: RingPoint, evidence: Evidence): Overrun[] {
   const { copies } = evidence.record;
   const quorumLostAt = (write: Operation): number => {
     // A range that shrinks to fewer than W owners has fewer than W copies, so losing those is enough.
     const allOwnersLostAt = changes
       .filter((change) => isShrink(change) && change.at > write.startedAt)
-      .map(({ owners, at }) => Math.max(at, copies.missingFrom(write, owners.length, owners)));
-    return Math.min(copies.missingFrom(write, write.options.w), ...allOwnersLostAt);
+      .map(({ owners, at }) => Math.max(at, copies.copiesLostAt(write, owners.length, owners)));
+    return Math.min(copies.copiesLostAt(write, write.options.w), ...allOwnersLostAt);
   };
   return [...Map.groupBy(writes, quorumLostAt)].flatMap(([from, affected]) => {
     if (from < NEVER && isRefillOverdue(key, from, evidence)) return [];
-    const destructions = new Set(affected.flatMap((write) => copies.woundsOf(write)));
+    const destructions = new Set(affected.flatMap((write) => copies.destructionsOf(write)));
     const repairedAt = Math.max(...[...destructions].map(({ to }) => to));
     // If the range moved before the repair, its new owner may have copied from a node without the
     // write. The log shows no destroyed copy for the new owner, so the overrun has no known end.
@@ -91,9 +91,9 @@ export function copiesLost({ key, writes, changes }: Point, evidence: Evidence):
  * the range on, its successor lacks the same writes. The excuse then holds for any node, and never
  * ends.
  */
-export function backupUnnoticed(point: Point, evidence: Evidence): Overrun[] {
+export function backupUnnoticed(point: RingPoint, evidence: Evidence): Overrun[] {
   const { news } = evidence;
-  return news.restores.flatMap((rollback) => [
+  return news.rollbacks.flatMap((rollback) => [
     ...staleReadsAfter(rollback, point, evidence),
     ...missedDoubtsAfter(rollback, news),
     ...falseDoubtsAfter(rollback, news),
@@ -101,14 +101,20 @@ export function backupUnnoticed(point: Point, evidence: Evidence): Overrun[] {
 }
 
 /** Returns the overruns in which reads may miss the writes that an unnoticed rollback has undone. */
-function staleReadsAfter(rollback: Entry, { changes }: Point, evidence: Evidence): Overrun[] {
+function staleReadsAfter(
+  rollback: LogEntry,
+  { changes }: RingPoint,
+  evidence: Evidence,
+): Overrun[] {
   const { news, record, scenario } = evidence;
   const { n, w } = scenario.config;
   const { node } = rollback;
-  const hasUndone = (swap: Entry, write: Operation): boolean =>
-    record.copies.woundsOf(write).some((each) => each.node === swap.node && covers(each, swap.at));
+  const hasUndone = (swap: LogEntry, write: Operation): boolean =>
+    record.copies.destructionsOf(write).some((each) =>
+      each.node === swap.node && covers(each, swap.at)
+    );
   const copiesLeft = (write: Operation): number => {
-    const swaps = news.hidden.filter((swap) => hasUndone(swap, write));
+    const swaps = news.unnoticedRollbacks.filter((swap) => hasUndone(swap, write));
     return write.options.w - new Set(swaps.map((swap) => swap.node)).size;
   };
   const mayBeMissed = (write: Operation, r: number): boolean =>
@@ -116,23 +122,23 @@ function staleReadsAfter(rollback: Entry, { changes }: Point, evidence: Evidence
   const isHandedOn = changes.some(({ at, senders }) => at > rollback.at && senders.includes(node));
   // With W = N > 1, a node answers no strict read before a peer has answered its boot check.
   const servesAfter = n === 1 || w < n ? "wait" : "wait-and-answer";
-  return news.unnoticed(rollback, servesAfter).map(({ from, to }) => {
+  return news.unnoticedPeriods(rollback, servesAfter).map(({ from, to }) => {
     const overrun: Overrun = { from, appliesTo: mayBeMissed, suspends: FRESHNESS_RULES };
     return isHandedOn ? overrun : { ...overrun, to, node };
   });
 }
 
 /** Returns the overruns in which an unnoticed rollback may go without the doubt that it deserves. */
-function missedDoubtsAfter(rollback: Entry, news: News): Overrun[] {
+function missedDoubtsAfter(rollback: LogEntry, news: News): Overrun[] {
   const { node, at, diskAt: backupAt = at } = rollback;
-  const unnoticed = news.unnoticed(rollback);
+  const unnoticed = news.unnoticedPeriods(rollback);
   const suspends = ["doubt", "restored", "one-owner-list"];
   const overruns: Overrun[] = unnoticed.map((period) => ({ ...period, node, suspends }));
   // No doubt is ever raised if the backup is mistaken for a disk that went missing after the backup
   // was made, or if the rollback stays unnoticed for as long as the node has this disk.
-  const missingAt = news.next("swap", node, backupAt);
+  const missingAt = news.nextTimeOf("swap", node, backupAt);
   const passesForMissingDisk = missingAt > backupAt && missingAt < at;
-  const isNeverNoticed = unnoticed.at(-1)?.to === news.next("swap", node, at + 1);
+  const isNeverNoticed = unnoticed.at(-1)?.to === news.nextTimeOf("swap", node, at + 1);
   if (passesForMissingDisk || isNeverNoticed) {
     overruns.push({ from: at, to: NEVER, node, suspends: ["doubt"] });
   }
@@ -143,10 +149,10 @@ function missedDoubtsAfter(rollback: Entry, news: News): Overrun[] {
  * Returns the overruns in which a rolled-back node may raise a needless doubt. Its backup remembers
  * the old disk of a peer that has since left, and joined again with a new disk.
  */
-function falseDoubtsAfter({ at, diskAt: backupAt = at }: Entry, news: News): Overrun[] {
+function falseDoubtsAfter({ at, diskAt: backupAt = at }: LogEntry, news: News): Overrun[] {
   return news.absences
     .filter(({ hasLeft, to }) => hasLeft && to < NEVER)
-    .filter(({ node }) => news.next("swap", node, backupAt) < at)
+    .filter(({ node }) => news.nextTimeOf("swap", node, backupAt) < at)
     .map(({ node }) => ({ from: at, node, suspends: ["false-doubt"] }));
 }
 
@@ -158,27 +164,29 @@ function falseDoubtsAfter({ at, diskAt: backupAt = at }: Entry, news: News): Ove
  * 2. n2 is rolled back, and reaches no member whose era would show that the backup is outdated.
  * 3. n2 serves v, and no tombstone is left to supersede it.
  */
-export function reapingForgotten({ key }: Point, { news, record }: Evidence): Overrun[] {
+export function reapingForgotten({ key }: RingPoint, { news, record }: Evidence): Overrun[] {
   const reapings = record.copies.reapings.get(key) ?? [];
-  const afterRollbacks = news.restores.flatMap((rollback) => {
+  const afterRollbacks = news.rollbacks.flatMap((rollback) => {
     const { node, at, diskAt: backupAt = at } = rollback;
     // A backup of a disk that was itself rolled back has data as old as the earliest backup.
-    const earlier = news.restores.filter((each) => each.node === node && each.at <= backupAt);
+    const earlier = news.rollbacks.filter((each) => each.node === node && each.at <= backupAt);
     const dataFrom = Math.min(backupAt, ...earlier.map((each) => each.diskAt ?? at));
     const missed = reapings.filter((each) => each.at > dataFrom && each.at <= at);
     if (missed.length === 0) return [];
     // A backup without an era cannot be recognised as outdated, so its node never has to know.
-    const reaping = news.ofEra(news.isDated(node, backupAt) ? missed : []);
+    const reaping = news.eraFact(news.mustHaveSavedEra(node, backupAt) ? missed : []);
     // A peer that answers the node and has missed the reaping too may copy the deleted value. That
     // copy stays when the rollback is noticed, so these overruns never end.
-    const copied = news.unaware(rollback, reaping, "wait-and-answer").map(({ from }) => ({ from }));
-    return [...news.unaware(rollback, reaping), ...copied];
+    const copied = news.unawarePeriods(rollback, reaping, "wait-and-answer").map(({ from }) => ({
+      from,
+    }));
+    return [...news.unawarePeriods(rollback, reaping), ...copied];
   });
   // A node that has left may be admitted again by a member that has not heard of the leave. The other
   // members may still take the node for gone, and reap without asking what it holds.
   const afterRejoins = news.absences
     .filter(({ hasLeft, node, peer, from, to }) =>
-      hasLeft && !news.of([{ node, at: from }]).isKnownTo(peer, to)
+      hasLeft && !news.membershipFact([{ node, at: from }]).isKnownTo(peer, to)
     )
     .map(({ to }) => ({ from: reapings.find(({ at }) => at > to)?.at ?? NEVER }));
   return [...afterRollbacks, ...afterRejoins].map((period) => ({

@@ -4,7 +4,7 @@
  */
 import type { NodeId } from "../../dynamo/types/ids.ts";
 import { usOf } from "../../faults/link_rules.ts";
-import type { Entry } from "../record/fault_log.ts";
+import type { LogEntry } from "../record/fault_log.ts";
 
 /**
  * The number of gossip rounds after which a node must know what its peers know. One round is not
@@ -22,7 +22,7 @@ export interface Period {
 export type NodePeriod = Period & { readonly node: NodeId };
 
 /** A node at which a fact arises, and the time at which it does. */
-export type Source = Pick<Entry, "node" | "at">;
+export type Source = Pick<LogEntry, "node" | "at">;
 
 /** Says when nodes must know one fact, such as a move or a removal. */
 export class Fact {
@@ -63,7 +63,7 @@ export class FactReplay {
   ) {}
 
   /** Spreads the fact from its sources through these entries of the log. Call it only once. */
-  run(sources: readonly Source[], log: readonly Entry[]): Fact {
+  run(sources: readonly Source[], log: readonly LogEntry[]): Fact {
     // A node passes on only the membership that it has saved, but it answers about disks from memory.
     const entries = this.aboutDisk === undefined
       ? log.filter((entry) => !isSentDuring(this.saveOutages, entry))
@@ -76,7 +76,7 @@ export class FactReplay {
     return this.fact;
   }
 
-  private apply({ kind, node, at, peer = node, diskAt: backupAt = 0 }: Entry): void {
+  private apply({ kind, node, at, peer = node, diskAt: backupAt = 0 }: LogEntry): void {
     switch (kind) {
       case "round":
         this.gossip(node, peer, at);
@@ -153,7 +153,7 @@ export function isDuring(periods: readonly NodePeriod[], node: NodeId, at: numbe
  */
 export function isSentDuring(
   periods: readonly NodePeriod[],
-  { kind, node, peer, at }: Entry,
+  { kind, node, peer, at }: LogEntry,
 ): boolean {
   if (peer !== undefined && isDuring(periods, peer, at)) return true;
   return kind === "round" && isDuring(periods, node, at);

@@ -3,7 +3,7 @@ import { isWithin } from "../../dynamo/ring/ownership.ts";
 import type { NodeId } from "../../dynamo/types/ids.ts";
 import type { Evidence } from "../checkers/checker.ts";
 import { steadyOwners } from "../checkers/copies.ts";
-import type { Entry } from "../record/fault_log.ts";
+import type { LogEntry } from "../record/fault_log.ts";
 import type { OwnerChange } from "../record/register_log.ts";
 import type { Operation } from "../workload/history.ts";
 import { covers, Fact } from "./fact.ts";
@@ -13,8 +13,8 @@ import {
   isShrink,
   NEVER,
   type Overrun,
-  type Point,
   QUORUM_RULES,
+  type RingPoint,
   SETTLING_RULES,
   SURVIVAL_RULES,
   VERDICT_RULES,
@@ -25,11 +25,11 @@ import {
  * register writer, so two nodes may each take it under the same epoch. Only a forced removal can
  * remove the last owner, so a run without one has no such excuse.
  */
-export function rangeTakenTwice({ changes }: Point, { news, scenario }: Evidence): Overrun[] {
+export function rangeTakenTwice({ changes }: RingPoint, { news, scenario }: Evidence): Overrun[] {
   if (!scenario.faults.some((fault) => fault.kind === "remove" && fault.force)) return [];
   const ownerLists = changes.flatMap(({ before, owners }) => [before, owners]);
   return ownerLists.map((owners) => {
-    const allRemovedAt = Math.max(...owners.map((id) => news.next("removal", id, 0)));
+    const allRemovedAt = Math.max(...owners.map((id) => news.nextTimeOf("removal", id, 0)));
     return { from: allRemovedAt, suspends: ["one-owner-list"] };
   });
 }
@@ -45,17 +45,17 @@ export function rangeTakenTwice({ changes }: Point, { news, scenario }: Evidence
  * The overrun lasts until one of the wiped nodes must know of the move again. It never ends if the
  * range moves once more before that. For claims such as "Healthy" it never ends at all.
  */
-export function ownersForgotten({ changes }: Point, { news, scenario }: Evidence): Overrun[] {
+export function ownersForgotten({ changes }: RingPoint, { news, scenario }: Evidence): Overrun[] {
   const founders = scenario.nodes.map(({ id }) => id);
-  const diskLosses = [...news.all("swap"), ...news.all("removal")];
+  const diskLosses = [...news.entriesOf("swap"), ...news.entriesOf("removal")];
 
-  const overrunsAfter = (move: OwnerChange, nextMoveAt: number, loss: Entry): Overrun[] => {
+  const overrunsAfter = (move: OwnerChange, nextMoveAt: number, loss: LogEntry): Overrun[] => {
     const from = loss.at;
-    const fact = news.of([move]);
+    const fact = news.membershipFact([move]);
     const firstKnownAt = (ids: readonly NodeId[]): number =>
       Math.min(...ids.map((id) => fact.knownFrom(id, from)));
     // Founders mislead other nodes only if one of them still runs after the loss.
-    const founderRuns = founders.some((id) => news.lives(id).some(({ to }) => to > from));
+    const founderRuns = founders.some((id) => news.livesOf(id).some(({ to }) => to > from));
     const groups = founderRuns ? [move.owners, founders] : [move.owners];
     const lostDisk = diskLosses.filter(({ at }) => at <= from).map(({ node }) => node);
     const wipedGroups = groups.filter((ids) => ids.every((id) => lostDisk.includes(id)));
@@ -84,14 +84,14 @@ export function ownersForgotten({ changes }: Point, { news, scenario }: Evidence
  * need not. If the peers that answer that node know nothing of the move, the node refills its disk
  * from the earlier owners, and may miss writes.
  */
-function refillFromEarlierOwners(move: OwnerChange, loss: Entry, news: News): Overrun[] {
+function refillFromEarlierOwners(move: OwnerChange, loss: LogEntry, news: News): Overrun[] {
   if (loss.kind !== "swap") return [];
   const suspends = ["honest-absence", "unfilled"];
   // If an owner has left without a successor, the node may also still count that owner.
   const ownerHasLeft = isShrink(move) &&
-    move.senders.every((id) => news.next("removal", id, 0) > loss.at);
+    move.senders.every((id) => news.nextTimeOf("removal", id, 0) > loss.at);
   if (ownerHasLeft) suspends.push("miscounted");
-  const periods = news.unaware(loss, news.of([move]), "wait-and-answer");
+  const periods = news.unawarePeriods(loss, news.membershipFact([move]), "wait-and-answer");
   return periods.map((period) => ({ ...period, node: loss.node, suspends }));
 }
 
@@ -103,7 +103,7 @@ function refillFromEarlierOwners(move: OwnerChange, loss: Entry, news: News): Ov
  * A stale read is excused only if every owner that the read or the write counted had been removed.
  * One remaining owner in the quorum would have made the request safe.
  */
-export function removedUnaware({ key }: Point, evidence: Evidence): Overrun[] {
+export function removedUnaware({ key }: RingPoint, evidence: Evidence): Overrun[] {
   const { news } = evidence;
   return news.removals.flatMap(({ node, peer: remover = node, from, to }) => {
     /**
@@ -122,9 +122,9 @@ export function removedUnaware({ key }: Point, evidence: Evidence): Overrun[] {
       return acks.includes(node) ||
         steadyOwners(key, startedAt, startedAt, evidence).includes(node);
     };
-    const whileUnaware = news.lives(node).flatMap((life): Overrun[] => {
+    const whileUnaware = news.livesOf(node).flatMap((life): Overrun[] => {
       const since = Math.max(from, life.from);
-      const knownFrom = news.of([{ node: remover, at: from }]).knownFrom(node, since);
+      const knownFrom = news.membershipFact([{ node: remover, at: from }]).knownFrom(node, since);
       const period = { from: since, to: Math.min(to, life.to, knownFrom), node };
       return [
         {
@@ -158,24 +158,24 @@ export function removedUnaware({ key }: Point, evidence: Evidence): Overrun[] {
  * The same can happen if the range's first owner, which writes the register, has lost its own disk
  * and so has forgotten the move.
  */
-export function fenceLost({ position, changes }: Point, { news, record }: Evidence): Overrun[] {
+export function fenceLost({ position, changes }: RingPoint, { news, record }: Evidence): Overrun[] {
   const { registers } = record;
   const fences = registers.fences.filter(({ start, end }) => isWithin(position, start, end));
   const steps = [...fences, ...changes].sort((a, b) => a.at - b.at);
-  return news.all("swap").flatMap((swap) => {
+  return news.entriesOf("swap").flatMap((swap) => {
     const { node, diskAt: backupAt = 0 } = swap;
     const givenUp = steps.filter(({ at, senders }) => at <= swap.at && senders.includes(node));
     // The new disk lacks a step that came after its backup, or that an earlier swap had already erased.
     const forgotten = givenUp.find(({ at }) =>
-      at >= backupAt || news.next("swap", node, at) < backupAt
+      at >= backupAt || news.nextTimeOf("swap", node, at) < backupAt
     );
     if (forgotten === undefined) return [];
 
-    const fenceOrMove = news.of(steps.filter(({ at }) => at >= forgotten.at));
-    const move = news.of(changes.filter(({ at }) => at >= forgotten.at));
+    const fenceOrMove = news.membershipFact(steps.filter(({ at }) => at >= forgotten.at));
+    const move = news.membershipFact(changes.filter(({ at }) => at >= forgotten.at));
     const writersWithLostDisk = registers.ownersDuring(position, forgotten.at - 1, swap.at)
       .map((owners) => owners[0] ?? node)
-      .filter((id) => news.next("swap", id, forgotten.at) < NEVER);
+      .filter((id) => news.nextTimeOf("swap", id, forgotten.at) < NEVER);
     // News of the fence keeps the node from serving only if the node and those register writers all
     // have that news in time. Once the node serves, only the new owners' register is sure to stop it.
     const mustStop = new Fact((_, since) => {
@@ -185,7 +185,10 @@ export function fenceLost({ position, changes }: Point, { news, record }: Eviden
       return isInTime ? since : move.knownFrom(node, since);
     });
     // A node that has not noticed its rollback trusts its disk as soon as the first peer answers.
-    const periods = [...news.unaware(swap, mustStop), ...news.unnoticed(swap, "wait-or-answer")];
+    const periods = [
+      ...news.unawarePeriods(swap, mustStop),
+      ...news.unnoticedPeriods(swap, "wait-or-answer"),
+    ];
     return periods.map((period) => ({
       ...period,
       node,
@@ -204,7 +207,7 @@ export function fenceLost({ position, changes }: Point, { news, record }: Eviden
  *
  * A removed owner is skipped here, because `copiesLost` counts its copy as destroyed.
  */
-export function leftUnreplaced({ changes }: Point, { news, record }: Evidence): Overrun[] {
+export function leftUnreplaced({ changes }: RingPoint, { news, record }: Evidence): Overrun[] {
   const { copies } = record;
   return changes.filter(isShrink).flatMap(({ senders, owners, at: from }) => {
     const node = senders[0] ?? "";
@@ -215,8 +218,8 @@ export function leftUnreplaced({ changes }: Point, { news, record }: Evidence): 
       // The leaving owner held the writes that it acknowledged, and those that it took over with the range.
       const heldIfBefore = write.acks.includes(node) ? from : arrival?.at ?? 0;
       return write.startedAt < heldIfBefore &&
-        copies.woundsOf(write).some(({ isUniform, to }) => !isUniform && to > from) &&
-        copies.missingFrom(write, write.options.w - vacancies) < NEVER;
+        copies.destructionsOf(write).some(({ isUniform, to }) => !isUniform && to > from) &&
+        copies.copiesLostAt(write, write.options.w - vacancies) < NEVER;
     };
     const isEarlier = ({ startedAt }: Operation): boolean => startedAt < from;
     return [

@@ -21,7 +21,7 @@ import { KNOBS } from "../../dynamo/types/knobs.ts";
 import { endOf, isMembershipFault } from "../../faults/faults.ts";
 import { usOf } from "../../faults/link_rules.ts";
 import { parseDistribution } from "../../random/latency.ts";
-import type { Entry } from "../record/fault_log.ts";
+import type { LogEntry } from "../record/fault_log.ts";
 import type { Scenario } from "../scenario/scenario.ts";
 import { OPERATION_US_MAX } from "../world/disk_operations.ts";
 import {
@@ -35,7 +35,7 @@ import {
   type Source,
 } from "./fact.ts";
 
-type Kind = Entry["kind"];
+type Kind = LogEntry["kind"];
 
 interface Absence extends NodePeriod {
   readonly peer: NodeId;
@@ -51,9 +51,9 @@ type ServesAfter = "wait" | "wait-and-answer" | "wait-or-answer";
 /** Answers the checkers' questions about starts, swaps and removals, and about who must know of them. */
 export class News {
   /** The swaps that gave a node an older copy of its disk. */
-  readonly restores: readonly Entry[];
+  readonly rollbacks: readonly LogEntry[];
   /** The periods from each order to remove a node until that node joins again. */
-  readonly removals: readonly (Period & Entry)[];
+  readonly removals: readonly (Period & LogEntry)[];
   /**
    * The periods in which a node was out of the cluster: from the fault that made it leave or
    * removed it, until `peer` admitted it again. `hasLeft` is true for a leave.
@@ -62,22 +62,22 @@ export class News {
   /**
    * The periods in which a rolled-back node need not have noticed the rollback, each with its swap.
    */
-  readonly hidden: readonly (Period & Entry)[];
+  readonly unnoticedRollbacks: readonly (Period & LogEntry)[];
   private readonly saveOutages: readonly NodePeriod[];
   /** Caches facts about the membership by their sources, and facts about disks by their rollback. */
-  private readonly facts = new Map<Entry | string, Fact>();
-  private readonly byKind: Map<Kind, Entry[]>;
+  private readonly facts = new Map<LogEntry | string, Fact>();
+  private readonly byKind: Map<Kind, LogEntry[]>;
 
-  constructor(private readonly log: readonly Entry[], private readonly scenario: Scenario) {
+  constructor(private readonly log: readonly LogEntry[], private readonly scenario: Scenario) {
     this.saveOutages = saveOutagesOf(scenario);
     this.byKind = Map.groupBy(log, ({ kind }) => kind);
-    this.restores = this.all("swap").filter(({ diskAt }) => diskAt !== undefined);
-    this.removals = this.all("removal")
-      .map((each) => ({ ...each, from: each.at, to: this.next("join", each.node, each.at) }));
+    this.rollbacks = this.entriesOf("swap").filter(({ diskAt }) => diskAt !== undefined);
+    this.removals = this.entriesOf("removal")
+      .map((each) => ({ ...each, from: each.at, to: this.nextTimeOf("join", each.node, each.at) }));
     this.absences = scenario.faults.filter(isMembershipFault).flatMap(({ kind, node, atMs }) => {
       if (kind === "join" || kind === "return") return [];
       const from = usOf(atMs);
-      const rejoin = this.all("join", node, from)[0];
+      const rejoin = this.entriesOf("join", node, from)[0];
       return [{
         node,
         peer: rejoin?.peer ?? node,
@@ -86,12 +86,12 @@ export class News {
         hasLeft: kind === "leave",
       }];
     });
-    this.hidden = this.restores
-      .flatMap((swap) => this.unnoticed(swap).map((period) => ({ ...swap, ...period })));
+    this.unnoticedRollbacks = this.rollbacks
+      .flatMap((swap) => this.unnoticedPeriods(swap).map((period) => ({ ...swap, ...period })));
   }
 
   /** Returns the log entries of this kind from `since` on, for one node or for all nodes. */
-  all(kind: Kind, node?: NodeId, since = 0): Entry[] {
+  entriesOf(kind: Kind, node?: NodeId, since = 0): LogEntry[] {
     const entries = this.byKind.get(kind) ?? [];
     return entries.filter((each) => each.at >= since && (node === undefined || each.node === node));
   }
@@ -100,18 +100,18 @@ export class News {
    * Returns the time of the node's first log entry of this kind from `since` on, or infinity if
    * there is none.
    */
-  next(kind: Kind, node: NodeId, since: number): number {
-    return this.all(kind, node, since)[0]?.at ?? Infinity;
+  nextTimeOf(kind: Kind, node: NodeId, since: number): number {
+    return this.entriesOf(kind, node, since)[0]?.at ?? Infinity;
   }
 
   /**
    * Returns the node's lives that begin from `since` on. A life lasts from one start of the node
    * until its next start or disk swap.
    */
-  lives(node: NodeId, since = 0): Period[] {
-    return this.all("start", node, since).map(({ at }) => ({
+  livesOf(node: NodeId, since = 0): Period[] {
+    return this.entriesOf("start", node, since).map(({ at }) => ({
       from: at,
-      to: Math.min(this.next("start", node, at + 1), this.next("swap", node, at + 1)),
+      to: Math.min(this.nextTimeOf("start", node, at + 1), this.nextTimeOf("swap", node, at + 1)),
     }));
   }
 
@@ -119,12 +119,13 @@ export class News {
    * Works out who must know a fact about the membership, such as a move, that arose at these
    * sources. The result is cached, because all keys of a range need the same facts.
    */
-  of(sources: readonly Source[]): Fact {
+  membershipFact(sources: readonly Source[]): Fact {
     const name = sources.map(({ node, at }) => `${node} ${at}`).join();
     // A membership notice may carry only the latest change. So it need not bring the fact to a node
     // whose disk was swapped after the fact arose.
-    const mayLackFact = ({ kind, node, at }: Entry): boolean =>
-      kind === "notice" && sources.every((source) => this.next("swap", node, source.at) <= at);
+    const mayLackFact = ({ kind, node, at }: LogEntry): boolean =>
+      kind === "notice" &&
+      sources.every((source) => this.nextTimeOf("swap", node, source.at) <= at);
     const fact = this.facts.get(name) ?? this.spread(sources, mayLackFact);
     this.facts.set(name, fact);
     return fact;
@@ -135,7 +136,7 @@ export class News {
    * Membership notices do not spread such a fact, because they need not carry the era. Nor do the
    * messages of former members, which adopt no eras.
    */
-  ofEra(sources: readonly Source[], skipped: readonly Kind[] = ["notice"]): Fact {
+  eraFact(sources: readonly Source[], skipped: readonly Kind[] = ["notice"]): Fact {
     return this.spread(
       sources,
       (entry) => skipped.includes(entry.kind) || isSentDuring(this.absences, entry),
@@ -145,7 +146,7 @@ export class News {
   /** Spreads a fact from its sources through the log. `skips` selects the messages that do not carry it. */
   private spread(
     sources: readonly Source[],
-    skips: (entry: Entry) => boolean,
+    skips: (entry: LogEntry) => boolean,
     aboutDisk?: AboutDisk,
   ): Fact {
     const entries = this.log.filter((entry) => !skips(entry));
@@ -159,10 +160,10 @@ export class News {
    * After each start the node has to wait for its peers, and nothing is excused during that wait.
    * `servesAfter` says what ends the wait.
    */
-  unaware(swap: Entry, fact: Fact, servesAfter: ServesAfter = "wait"): Period[] {
+  unawarePeriods(swap: LogEntry, fact: Fact, servesAfter: ServesAfter = "wait"): Period[] {
     const { node } = swap;
-    const nextSwapAt = this.next("swap", node, swap.at + 1);
-    const periods = this.lives(node, swap.at).map((life) => {
+    const nextSwapAt = this.nextTimeOf("swap", node, swap.at + 1);
+    const periods = this.livesOf(node, swap.at).map((life) => {
       const from = this.servesFrom(swap, life.from, servesAfter);
       return { from, to: Math.min(fact.knownFrom(node, from), life.to, nextSwapAt) };
     });
@@ -173,16 +174,16 @@ export class News {
    * Returns the time from which the node of `swap` may serve after its start at `startedAt`. Returns
    * infinity if the node has failed to ask a peer that it must know.
    */
-  private servesFrom(swap: Entry, startedAt: number, servesAfter: ServesAfter): number {
+  private servesFrom(swap: LogEntry, startedAt: number, servesAfter: ServesAfter): number {
     const { node } = swap;
     const { config, nodes } = this.scenario;
     const waitEndsAt = Math.min(
       startedAt + usOf(config.patienceMs),
-      this.next("quiet", node, startedAt),
+      this.nextTimeOf("quiet", node, startedAt),
     );
     const gone = this.absences.filter(({ from }) => from <= waitEndsAt).map((each) => each.node);
     const founders = nodes.map(({ id }) => id).filter((id) => !gone.includes(id));
-    const asked = this.all("ask", node, startedAt).filter(({ at }) => at <= waitEndsAt).map((
+    const asked = this.entriesOf("ask", node, startedAt).filter(({ at }) => at <= waitEndsAt).map((
       { peer },
     ) => peer);
     // A founder knows the other founders even on an empty disk. If it has not asked them all, its
@@ -193,7 +194,7 @@ export class News {
     const isOnlyMember = swap.diskAt !== undefined && asked.length === 0 &&
       founders.length === 1 && founders[0] === node;
     const waitedAt = isOnlyMember ? startedAt : waitEndsAt;
-    const answeredAt = this.next("answer", node, startedAt);
+    const answeredAt = this.nextTimeOf("answer", node, startedAt);
     switch (servesAfter) {
       case "wait":
         return waitedAt;
@@ -208,36 +209,37 @@ export class News {
    * Returns the periods in which the node of `swap` need not know that it was rolled back. There
    * are none if the swap gave it an empty disk.
    */
-  unnoticed(swap: Entry, servesAfter: ServesAfter = "wait"): Period[] {
+  unnoticedPeriods(swap: LogEntry, servesAfter: ServesAfter = "wait"): Period[] {
     if (swap.diskAt === undefined) return [];
     const fact = this.facts.get(swap) ?? this.laterDiskFact(swap, swap.diskAt);
     this.facts.set(swap, fact);
-    return this.unaware(swap, fact, servesAfter);
+    return this.unawarePeriods(swap, fact, servesAfter);
   }
 
   /**
    * Works out who must know that a node started or wrote again after its backup was made at
    * `copiedAt`. Peers learn that from the node's gossip, and can tell the node after the rollback.
    */
-  private laterDiskFact({ node, at: swappedAt }: Entry, copiedAt: number): Fact {
+  private laterDiskFact({ node, at: swappedAt }: LogEntry, copiedAt: number): Fact {
     const { config, knobs } = this.scenario;
-    const restartedAt = this.next("start", node, copiedAt);
+    const restartedAt = this.nextTimeOf("start", node, copiedAt);
     if (config.gossipIntervalMs === 0) return this.restartFact(node, restartedAt, swappedAt);
 
     // The node may have run on another directory between the backup and the rollback. That life is
     // known to be later than the backup's only once the node has heard of the backup's life.
-    const backupStartedAt = this.all("start", node).findLast(({ at }) => at < copiedAt)?.at ?? 0;
+    const backupStartedAt = this.entriesOf("start", node).findLast(({ at }) => at < copiedAt)?.at ??
+      0;
     const backupLife = this.spread(
       [{ node, at: backupStartedAt + 1 }],
       ({ kind }) => kind === "notice",
     );
-    const firstRestartAt = this.next("start", node, 1);
-    const gossipCalls = this.all("round", node).filter(({ at }) =>
+    const firstRestartAt = this.nextTimeOf("start", node, 1);
+    const gossipCalls = this.entriesOf("round", node).filter(({ at }) =>
       at < swappedAt && backupLife.isKnownTo(node, at) &&
       (at < firstRestartAt || !isDuring(this.saveOutages, node, at))
     );
     const unconfirmed = this.unconfirmedPeriods(node);
-    const skips = (entry: Entry): boolean => {
+    const skips = (entry: LogEntry): boolean => {
       if (entry.kind === "notice") return true;
       if (entry.kind === "answer") return entry.node !== node;
       if (entry.kind !== "round") return false;
@@ -256,7 +258,7 @@ export class News {
 
     // Peers compare counts, and the backup's own counts rise with each start. So missing writes are sure
     // to show only in the node's first life after the rollback, and a missing start only in its first two.
-    const [firstLife, secondLife] = this.lives(node, swappedAt);
+    const [firstLife, secondLife] = this.livesOf(node, swappedAt);
     const isHeardByEndOf = (fact: Fact, life: Period | undefined): boolean =>
       fact.knownFrom(node, swappedAt) < (life?.to ?? Infinity);
     const facts: Fact[] = [];
@@ -270,7 +272,7 @@ export class News {
    * of the node's writes, and learns of a new start only from the node's second boot check.
    */
   private restartFact(node: NodeId, restartedAt: number, swappedAt: number): Fact {
-    const answers = this.all("answer", node, restartedAt).filter(({ at }) => at < swappedAt);
+    const answers = this.entriesOf("answer", node, restartedAt).filter(({ at }) => at < swappedAt);
     const byPeer = Map.groupBy(answers, ({ peer = node }) => peer);
     const sources = [...byPeer].map(([peer, own]) => ({ node: peer, at: own[1]?.at ?? Infinity }));
     return this.spread(sources, (entry) => entry.peer !== undefined && entry.node !== node);
@@ -282,12 +284,12 @@ export class News {
    * remember nothing of an unconfirmed life.
    */
   private unconfirmedPeriods(node: NodeId): NodePeriod[] {
-    const starts = this.all("start", node);
+    const starts = this.entriesOf("start", node);
     const nodeExists = this.spread(starts, ({ kind }) => kind === "answer" || kind === "notice");
-    return this.lives(node).map(({ from, to }) => {
-      const answers = this.all("answer", node, from);
+    return this.livesOf(node).map(({ from, to }) => {
+      const answers = this.entriesOf("answer", node, from);
       const confirmation = answers.find(({ peer = node }) => nodeExists.isKnownTo(peer, from));
-      const checks = this.all("ask", node, from).filter(({ at }) => at < to);
+      const checks = this.entriesOf("ask", node, from).filter(({ at }) => at < to);
       const answerTimes = checks.map(({ peer }) =>
         answers.find((each) => each.peer === peer)?.at ?? to
       );
@@ -300,10 +302,10 @@ export class News {
    * True if the node's disk must have saved an era by the time `at`. A new disk gets its era with
    * the answer to a boot check, and is given `patienceMs` to save it.
    */
-  isDated(node: NodeId, at: number): boolean {
+  mustHaveSavedEra(node: NodeId, at: number): boolean {
     const { nodes, config } = this.scenario;
     const founders = nodes.map(({ id }) => ({ node: id, at: 0 }));
-    const era = this.ofEra(founders, ["notice", "round"]);
+    const era = this.eraFact(founders, ["notice", "round"]);
     const canSaveEra = (time: number): boolean =>
       era.isKnownTo(node, time) && !isDuring(this.saveOutages, node, time);
     return canSaveEra(Math.max(0, at - usOf(config.patienceMs))) && canSaveEra(at - 1);

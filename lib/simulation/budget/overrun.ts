@@ -30,7 +30,7 @@ export interface Overrun {
  * A position on the ring, with its changes of owners, the key that lies there, and that key's
  * writes.
  */
-export interface Point {
+export interface RingPoint {
   readonly position: Position;
   readonly changes: readonly OwnerChange[];
   readonly key: string;

@@ -129,7 +129,7 @@ function shouldSucceed(
   const stopped = faults.filter((fault) => "downMs" in fault || fault.kind === "restart");
   if (stopped.some((fault) => changesDuring(fault, startedAt, endedAt))) return false;
   const slow = nodesOf(faults.filter((fault) => isSilentDuring(fault, startedAt, endedAt)));
-  const down = nodesOf(stopped.filter((fault) => isOn(fault, startedAt)));
+  const down = nodesOf(stopped.filter((fault) => isActiveAt(fault, startedAt)));
   if (slow.has(node) || down.has(node)) return false;
   if (cutsBetween(CLIENTS, node, put, faults).length > 0) return false;
   // A restarted owner takes no write before a peer has confirmed its disk, so a strict put may fail
@@ -142,11 +142,13 @@ function shouldSucceed(
   // partition can cut different links for each of them, so success is demanded only if all of them
   // reach W nodes.
   const reached = owners.filter((owner) =>
-    !cutsBetween(node, owner, put, faults).some((cut) => isOn(cut, startedAt) && isOn(cut, endedAt))
+    !cutsBetween(node, owner, put, faults).some((cut) =>
+      isActiveAt(cut, startedAt) && isActiveAt(cut, endedAt)
+    )
   );
   // After a partition has ended, the nodes behind it are believed down until they are heard from.
   // So a partition of the last few gossip rounds still counts.
-  const lately = {
+  const recentPast = {
     startedAt: startedAt - usOf(RECOVERY_ROUNDS * config.gossipIntervalMs),
     endedAt,
   };
@@ -155,11 +157,13 @@ function shouldSucceed(
   const wiped = nodesOf(
     faults.filter(({ kind, atMs }) => kind === "wipe" && usOf(atMs) <= endedAt),
   );
-  const filled = nodesOf(faults.filter((fault) => isFullDuring(fault, lately.startedAt, endedAt)));
+  const filled = nodesOf(
+    faults.filter((fault) => isFullDuring(fault, recentPast.startedAt, endedAt)),
+  );
   const unheard = new Set([...wiped].filter((id) => filled.has(id)));
   return [node, ...reached].every((from) => {
     const able = replicas.filter((id) =>
-      !unable.has(id) && !unheard.has(id) && cutsBetween(from, id, lately, faults).length === 0
+      !unable.has(id) && !unheard.has(id) && cutsBetween(from, id, recentPast, faults).length === 0
     );
     const silent = replicas.filter((id) => slow.has(id) || isSilentlyCut(from, id, put, faults));
     return able.length >= options.w && silent.length <= silentMax(put, scenario);
@@ -229,7 +233,7 @@ function cuts(fault: Fault, from: string, to: string): boolean {
  */
 function isSilentlyCut(from: string, to: string, put: Period, faults: readonly Fault[]): boolean {
   return cutsBetween(from, to, put, faults).some((cut) =>
-    !("how" in cut && cut.how === "refuse" && cuts(cut, from, to) && isOn(cut, put.startedAt))
+    !("how" in cut && cut.how === "refuse" && cuts(cut, from, to) && isActiveAt(cut, put.startedAt))
   );
 }
 
@@ -266,7 +270,7 @@ function changesDuring(fault: Fault, from: number, to: number): boolean {
 
 const DETECTION_US = 100_000;
 
-function isOn(fault: Fault, at: number): boolean {
+function isActiveAt(fault: Fault, at: number): boolean {
   return usOf(fault.atMs) <= at && usOf(endOf(fault)) >= at;
 }
 

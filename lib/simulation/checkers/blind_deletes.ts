@@ -43,13 +43,13 @@ export const blindDeletes: Checker = {
     for (const read of evidence.history.operations) {
       const { kind, key, outcome, options } = read;
       if (kind !== "get" || outcome !== "ok" || options.sloppy) continue;
-      const before = (deletes.get(key) ?? []).filter((each) => meets(each, read, evidence));
+      const before = (deletes.get(key) ?? []).filter((each) => mustOverlap(each, read, evidence));
       if (before.length === 0) continue;
       examined++;
       for (const id of read.returned) {
         const put = evidence.history.get(id);
         if (put.outcome !== "ok" || put.options.sloppy) continue;
-        for (const deletion of before.filter((each) => meets(put, each, evidence))) {
+        for (const deletion of before.filter((each) => mustOverlap(put, each, evidence))) {
           const message = `${labelOf(read)} returned write #${id}, although ${labelOf(deletion)}` +
             ", which began after the write was acknowledged, ended before the read began";
           findings.push({ message, key, operations: [read.id, id, deletion.id] });
@@ -65,9 +65,9 @@ export const blindDeletes: Checker = {
  */
 function deletesInDoubt({ history, news, record }: Evidence): Finding[] {
   // Every doubt stays open at least until an operator accepts a loss, or an older disk comes back.
-  const openUntil = Math.min(...record.acceptances, ...news.restores.map(({ at }) => at));
+  const openUntil = Math.min(...record.acceptances, ...news.rollbacks.map(({ at }) => at));
   return [...record.doubts.values()].flatMap(({ node, at, ranges }) => {
-    const knownUntil = Math.min(openUntil, news.next("swap", node, at));
+    const knownUntil = Math.min(openUntil, news.nextTimeOf("swap", node, at));
     return history.operations.filter((each) =>
       each.kind === "delete" && each.blind && each.outcome === "ok" &&
       each.node === node && each.startedAt > at && each.endedAt < knownUntil &&
@@ -85,6 +85,6 @@ function deletesInDoubt({ history, news, record }: Evidence): Finding[] {
  * True if the write had ended when the read began, and their quorums overlap. `read` may be a
  * delete without a context, which reads first.
  */
-export function meets(write: Operation, read: Operation, evidence: Evidence): boolean {
+export function mustOverlap(write: Operation, read: Operation, evidence: Evidence): boolean {
   return precedes(write, read) && write.options.w + read.options.r > ownersCount(evidence);
 }

@@ -7,7 +7,7 @@
  * if gossip or repair is on, because such background work never stops.
  */
 import { CLOCK_ENTRIES_MAX } from "../../dynamo/versions/versions.ts";
-import { always, type Checker, type Evidence, type Finding, isRestless } from "./checker.ts";
+import { always, type Checker, type Evidence, type Finding, hasBackgroundWork } from "./checker.ts";
 
 export const bounds: Checker = {
   name: "bounds",
@@ -16,7 +16,7 @@ export const bounds: Checker = {
   check(evidence) {
     const findings: Finding[] = [];
     for (const { node, stats } of evidence.stats) {
-      for (const name of isRestless(evidence.scenario) ? CLIENT_WORK : ALL_WORK) {
+      for (const name of hasBackgroundWork(evidence.scenario) ? CLIENT_WORK : ALL_WORK) {
         if (stats[name] !== 0) {
           findings.push({
             message: `${node} still has ${stats[name]} ${name} at the end`,

@@ -47,7 +47,7 @@ export const calmSuspicions: Checker = {
 
 /** True if a process was down or a disk was slow at the time `at`, or shortly before. */
 function wasDisturbed(scenario: Scenario, at: number): boolean {
-  return scenario.faults.some((fault) => isFelt(scenario, fault, at));
+  return scenario.faults.some((fault) => hasEffectAt(scenario, fault, at));
 }
 
 /**
@@ -59,7 +59,7 @@ function isDueToDisk(scenario: Scenario, { peer, cause, at }: Suspicion): boolea
   const wasReplaced = own.some(({ kind, atMs }) => kind === "wipe" && usOf(atMs) <= at);
   return (cause === "unanswered" || wasReplaced) &&
     own.some((fault) =>
-      fault.kind === "disk-slow" && isFelt(scenario, fault, at, OPERATION_US_MAX)
+      fault.kind === "disk-slow" && hasEffectAt(scenario, fault, at, OPERATION_US_MAX)
     );
 }
 
@@ -67,7 +67,7 @@ function isDueToDisk(scenario: Scenario, { peer, cause, at }: Suspicion): boolea
  * True if the fault began by the time `at`, and its effects may still last. They last for some
  * gossip rounds and a timeout after its end, plus `longerUs`.
  */
-function isFelt({ config }: Scenario, fault: Fault, at: number, longerUs = 0): boolean {
+function hasEffectAt({ config }: Scenario, fault: Fault, at: number, longerUs = 0): boolean {
   const afterMs = RECOVERY_ROUNDS * config.gossipIntervalMs + config.timeoutMs;
   return usOf(fault.atMs) <= at && usOf(endOf(fault) + afterMs) + longerUs >= at;
 }

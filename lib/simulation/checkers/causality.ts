@@ -15,7 +15,7 @@ export class Causality {
   readonly byKey: ReadonlyMap<string, KeyWrites>;
   private readonly pasts = new Map<string, KeyPasts | null>();
   private wordsKept = 0;
-  private vain = { earlier: 0, visited: new Set<number>() };
+  private lastFailedSearch = { earlier: 0, visited: new Set<number>() };
 
   /** `history` must be finished: operations that are added later are not taken into account. */
   constructor(private readonly history: History) {
@@ -65,9 +65,12 @@ export class Causality {
    * remembered, and the next search skips them.
    */
   private searchFar(later: number, earlier: number): boolean {
-    if (this.vain.earlier !== earlier) this.vain = { earlier, visited: new Set() };
-    const found = searchPast(this.history, later, earlier, Infinity, this.vain.visited) === true;
-    if (found) this.vain.visited.clear();
+    if (this.lastFailedSearch.earlier !== earlier) {
+      this.lastFailedSearch = { earlier, visited: new Set() };
+    }
+    const found =
+      searchPast(this.history, later, earlier, Infinity, this.lastFailedSearch.visited) === true;
+    if (found) this.lastFailedSearch.visited.clear();
     return found;
   }
 
@@ -179,7 +182,7 @@ function searchPast(
   history: History,
   later: number,
   earlier: number,
-  most: number,
+  visitsMax: number,
   visited?: Set<number>,
 ): boolean | null {
   const { parents } = history.get(later);
@@ -191,7 +194,7 @@ function searchPast(
       if (parent === earlier) return true;
       if (parent > earlier && !seen.has(parent)) {
         seen.add(parent);
-        if (seen.size > most) return null;
+        if (seen.size > visitsMax) return null;
         open.push(parent);
       }
     }
@@ -232,7 +235,7 @@ export class Deleted {
   constructor(causality: Causality, deletes: readonly Operation[]) {
     this.seen = causality.pastOf(deletes.filter((each) => !each.blind).map((each) => each.id));
     this.lastBlindlyDeleted = deletes.filter((each) => each.blind)
-      .reduce((latest, each) => Math.max(latest, lastInReach(each)), 0);
+      .reduce((latest, each) => Math.max(latest, lastRemovableBy(each)), 0);
   }
 
   has(write: Operation): boolean {
@@ -244,7 +247,7 @@ export class Deleted {
  * Returns the id of the last write that a delete without a context may have removed. A delete that
  * did not succeed may still take effect at any later time, so its result is infinite.
  */
-export function lastInReach(deletion: Operation): number {
+export function lastRemovableBy(deletion: Operation): number {
   return deletion.outcome === "ok" ? deletion.begunByEnd : Infinity;
 }
 

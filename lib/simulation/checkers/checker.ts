@@ -189,7 +189,7 @@ export function isExact({ config }: Scenario): boolean {
  * True if the nodes exchange messages even without client requests, for gossip, anti-entropy or
  * hints.
  */
-export function isRestless({ config }: Scenario): boolean {
+export function hasBackgroundWork({ config }: Scenario): boolean {
   return config.gossipIntervalMs > 0 || config.antiEntropyIntervalMs > 0 ||
     (config.sloppy && config.hintedHandoff);
 }

@@ -35,13 +35,13 @@ export const convergence: Checker = {
         key,
       };
     });
-    const restless = converged ? [] : unsettled.map((what) => ({
+    const unfinished = converged ? [] : unsettled.map((what) => ({
       message: `${what}, ${scenario.convergeWithinMs} ms after healing`,
     }));
     const missed = evidence.record.repairs.flatMap((repair) => missedBy(repair, evidence));
     return {
       examined: final.size,
-      findings: [...findings, ...undelivered, ...restless, ...missed],
+      findings: [...findings, ...undelivered, ...unfinished, ...missed],
     };
   },
 };
@@ -59,7 +59,9 @@ function missedBy({ node, from, to, report }: OrderedRepair, evidence: Evidence)
     // Nothing is demanded if the range has moved, because nodes hear of a move at different times,
     // or if a fault destroyed a copy, because the repair may then have had no source.
     const owners = steadyOwners(key, 0, Infinity, evidence);
-    const isDestroyed = record.copies.woundsOf(put).some((wound) => wound.from <= to);
+    const isDestroyed = record.copies.destructionsOf(put).some((destruction) =>
+      destruction.from <= to
+    );
     if (isDestroyed || !pair.every((each) => owners.includes(each))) return [];
     const message = `${node} reported a complete repair with ${report.peer} at ${to} µs, ` +
       `although ${lacking} still lacked ${labelOf(put)}`;

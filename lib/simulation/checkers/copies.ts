@@ -60,14 +60,16 @@ export function lostRanges(evidence: Evidence): CopyLog["losses"] {
   const { history, news, record, scenario: { config } } = evidence;
   const timeoutUs = usOf(config.timeoutMs);
   return record.copies.losses.filter(({ write, from }) => {
-    const wasBeingCopied = news.all("listing", undefined, from - timeoutUs)
-      .some(({ node, peer = node, at }) => at <= from && news.next("swap", peer, at) === from);
+    const wasBeingCopied = news.entriesOf("listing", undefined, from - timeoutUs)
+      .some(({ node, peer = node, at }) =>
+        at <= from && news.nextTimeOf("swap", peer, at) === from
+      );
     return !wasBeingCopied || !mayBeDeleted(history.get(write), from + timeoutUs, evidence);
   });
 }
 
 export function wasRemoved(node: NodeId, { news }: Evidence): boolean {
-  return news.all("removal", node).length > 0;
+  return news.entriesOf("removal", node).length > 0;
 }
 
 /** Returns the nodes that owned the key during the entire time from `from` to `until`. */
@@ -102,7 +104,9 @@ export function gapsDuring(key: string, from: number, until: number, evidence: E
     // A node that has not heard of a move repairs a damaged record from the earlier owners.
     const moves = evidence.record.registers.changesAfter(positionOf(key), 0);
     const move = gap.how === "damaged" ? moves.findLast(({ at }) => at <= gap.from) : undefined;
-    if (move !== undefined && !evidence.news.of([move]).isKnownTo(gap.node, gap.from)) return false;
+    if (move !== undefined && !evidence.news.membershipFact([move]).isKnownTo(gap.node, gap.from)) {
+      return false;
+    }
     // The gap needs a keeper that was never removed, because no refill copies from a removed node.
     const owners = steadyOwners(key, gap.from, until, evidence);
     const keepers = owners.filter((id) => (gap.keepers.get(id) ?? 0) > until);
@@ -128,22 +132,24 @@ export function isRefillOverdue(key: string, at: number, evidence: Evidence): bo
   const { R, S, other, remoteMs, far } = parseLegs(network.latency);
   const diskMs = parseDistribution(disk.load).mean() + parseDistribution(disk.store).mean();
   const queueMs = capacity ? 1_000 * capacity.queueMax / capacity.stepsPerSecond : 0;
-  const trifles = faults.filter((fault) => delayMsOf(fault, diskMs) < config.patienceMs / 4);
-  const obstacles = faults.filter((fault) => !trifles.includes(fault));
+  const minorFaults = faults.filter((fault) => delayMsOf(fault, diskMs) < config.patienceMs / 4);
+  const obstacles = faults.filter((fault) => !minorFaults.includes(fault));
   const callMs = [R, S, other, far?.other ?? other].map((leg) => leg.mean())
-    .concat(trifles.map((fault) => delayMsOf(fault, diskMs)))
+    .concat(minorFaults.map((fault) => delayMsOf(fault, diskMs)))
     .reduce(
       (sum, ms) => sum + ms,
       diskMs + 2 * (remoteMs + new ZoneLatency(network.zones).farthestMs) + queueMs,
     );
   const calls = writes.size + (rings[0]?.rangeCount ?? 0);
   const calmMs = 10 * (config.timeoutMs + config.gossipIntervalMs + calls * callMs) +
-    clocksMs(faults.filter((each) => "node" in each && news.next("swap", each.node, 0) < at));
+    clocksMs(faults.filter((each) => "node" in each && news.nextTimeOf("swap", each.node, 0) < at));
   return obstacles.map(endOf).some((fromMs) =>
     usOf(fromMs + calmMs) < at &&
     obstacles.every((fault) => endOf(fault) <= fromMs || fault.atMs > fromMs + calmMs) &&
     gapsDuring(key, usOf(fromMs) + 1, at - 1, evidence)
-      .some(({ how }) => how === "wiped" || (how === "restored" && news.hidden.length === 0))
+      .some(({ how }) =>
+        how === "wiped" || (how === "restored" && news.unnoticedRollbacks.length === 0)
+      )
   );
 }
 

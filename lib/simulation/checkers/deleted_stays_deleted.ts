@@ -76,7 +76,7 @@ export const deletedStaysDeleted: Checker = {
 function earlyReapings({ history, news, record }: Evidence): Finding[] {
   // Reapings are judged only until the first rollback. An older disk brings back its own era, and
   // values that the reaping node could not ask about.
-  const until = news.restores[0]?.at ?? Infinity;
+  const until = news.rollbacks[0]?.at ?? Infinity;
   return record.endings.earlyReapings.filter(({ at }) => at < until).map(({ node, write, at }) => ({
     message: `${node} reaped what had replaced ${labelOf(history.get(write))} at ${at} µs, ` +
       "although it would still have accepted a late copy of that put",

@@ -70,7 +70,7 @@ function supersededPair(
  * node.
  */
 function hasReachedCluster(write: number, { record, notRemoved }: Evidence): boolean {
-  return record.surfaced(write) &&
+  return record.wasEverDurable(write) &&
     notRemoved.some((node) => record.committedAt(write, node) !== undefined);
 }
 

@@ -29,7 +29,7 @@ export const honestAbsence: Checker = {
     const reads = evidence.history.operations
       .filter(({ kind, outcome }) => kind === "get" && outcome === "ok");
     const findings = reads.flatMap((read) => {
-      const problem = unearnedAnswer(read, evidence);
+      const problem = unjustifiedAnswer(read, evidence);
       if (problem === null) return [];
       const message = `${labelOf(read)} ${problem.message}`;
       return [{ ...problem, message, key: read.key, operations: [read.id] }];
@@ -51,10 +51,10 @@ function hasAnyOwner({ key, acks }: Operation, { record: { registers } }: Eviden
  * Returns the reason why the read should not have succeeded, or null if its answer was justified.
  * `isDueToFullOwner` is set if the read relied on an owner that had no room for the key.
  */
-export function unearnedAnswer(
+export function unjustifiedAnswer(
   read: Operation,
   evidence: Evidence,
-): (Finding & { readonly isForRoom?: true }) | null {
+): (Finding & { readonly isDueToFullOwner?: true }) | null {
   const { key, acks, startedAt, endedAt, returned, options: { r } } = read;
   const { registers, tombstones } = evidence.record;
   // A node that became an owner through a move forgets that move with its disk. Until it hears of
@@ -65,23 +65,23 @@ export function unearnedAnswer(
     );
     return read.options.sloppy &&
       registers.initialRing?.primariesOfKey(key).includes(id) === false &&
-      !evidence.news.of(changes).isKnownTo(id, startedAt);
+      !evidence.news.membershipFact(changes).isKnownTo(id, startedAt);
   };
-  const unfit = gapsDuring(key, startedAt, endedAt, evidence)
+  const incomplete = gapsDuring(key, startedAt, endedAt, evidence)
     .find(({ node }) => acks.includes(node) && !standsIn(node));
-  if (unfit !== undefined) {
-    const message = `counted ${unfit.node}, which had not got its lost data back`;
+  if (incomplete !== undefined) {
+    const message = `counted ${incomplete.node}, which had not got its lost data back`;
     return {
       message,
-      about: [read.id, unfit.write],
-      ...unfit.how === "restored" && { rule: "restored" },
+      about: [read.id, incomplete.write],
+      ...incomplete.how === "restored" && { rule: "restored" },
     };
   }
   if (returned.length + read.foreign.length > 0) return null;
   const full = acks.filter((id) => wasRefusing(id, read, evidence));
   if (acks.length - full.length < r) {
     const word = `the word of ${full.join(", ")}, which had no room for it`;
-    return { message: `was absent at R=${r} by ${word}`, isForRoom: true };
+    return { message: `was absent at R=${r} by ${word}`, isDueToFullOwner: true };
   }
   const damaged = acks.filter((id) => hasLostRecord(id, read, evidence));
   if (acks.length - damaged.length < r) {
@@ -146,7 +146,7 @@ function wasRefusing(node: string, read: Operation, evidence: Evidence): boolean
   // A sole owner may be the only member, and then no peer has sent it a copy that it could have
   // refused.
   const isSole = owners.every((id) =>
-    id === node || evidence.news.next("removal", id, 0) < endedAt
+    id === node || evidence.news.nextTimeOf("removal", id, 0) < endedAt
   );
   return !isSole && owners.includes(node) && !writes.get(key)?.puts.some(hasStored);
 }
@@ -161,9 +161,9 @@ function hasLostRecord(node: string, read: Operation, evidence: Evidence): boole
   const { puts = [], deletes = [] } = writes.get(key) ?? {};
   if (deletes.some((each) => each.outcome !== "failed" && !precedes(read, each))) return false;
   if (puts.some((put) => hasInheritedDamage(node, put, read, evidence))) return true;
-  const isDamaged = puts.flatMap((put) => copies.woundsOf(put)).some((wound) =>
-    wound.node === node && wound.how === "damaged" && wound.from < startedAt &&
-    news.next("swap", node, wound.from) > endedAt
+  const isDamaged = puts.flatMap((put) => copies.destructionsOf(put)).some((destruction) =>
+    destruction.node === node && destruction.how === "damaged" && destruction.from < startedAt &&
+    news.nextTimeOf("swap", node, destruction.from) > endedAt
   );
   // Only a node that has always owned the key is judged, because a coordinator with an older ring
   // asks a new owner as a stand-in.
@@ -184,7 +184,7 @@ function hasInheritedDamage(
 ): boolean {
   const { record: { copies, registers, swaps } } = evidence;
   if (read.options.sloppy || put.options.sloppy || swaps.length > 0) return false;
-  return copies.woundsOf(put).some(({ node: sender, how, from }) =>
+  return copies.destructionsOf(put).some(({ node: sender, how, from }) =>
     how === "damaged" && put.acks.includes(sender) && !isLostWithRecord(put.key) &&
     registers.changesAfter(positionOf(put.key), from)
       .some(({ senders, receiver, at }) =>

@@ -45,7 +45,7 @@ export function dueDoubts(evidence: Evidence): Shortage[] {
     const succeeded = registers.changesAfter(positionOf(key), put.startedAt)
       .filter(({ at, receiver }) =>
         at < from && receiver !== undefined && !nodes.includes(receiver) &&
-        copies.woundsOf(put).some(({ node, how }) => node === receiver && how === "damaged")
+        copies.destructionsOf(put).some(({ node, how }) => node === receiver && how === "damaged")
       ).flatMap(({ senders }) => senders);
     if (isLast && nodes.filter((id) => !succeeded.includes(id)).length < w) return [];
     // No doubt is due if the write had vanished once before, with fewer than W disks. No doubt held
@@ -54,11 +54,11 @@ export function dueDoubts(evidence: Evidence): Shortage[] {
     if (isLast && first !== undefined && first.nodes.length < w) return [];
     // No doubt is due if a refilling node had already asked the last disk for its keys. The records
     // may have been in the network when that disk was wiped, so the refill may still be complete.
-    const listings = isLast ? [] : nodes.flatMap((id) => news.all("listing", id, since));
+    const listings = isLast ? [] : nodes.flatMap((id) => news.entriesOf("listing", id, since));
     if (listings.some(({ peer, at }) => peer === nodes.at(-1) && at <= from)) return [];
     // A doubt may end when the operator accepts the loss, or when any older disk returns, since
     // that may be the missing one. With `isLast`, only a disk that brings the write back ends it.
-    const returns = isLast ? [] : news.restores.map(({ at }) => at);
+    const returns = isLast ? [] : news.rollbacks.map(({ at }) => at);
     const to = Math.min(shortage.to, ...[...acceptances, ...returns].filter((at) => at >= since));
     return to > from ? [{ ...shortage, to }] : [];
   });
@@ -111,22 +111,22 @@ export function falseDoubts(evidence: Evidence): Finding[] {
   // "Healthy" does not prove a repair while a node runs on a rolled-back disk that may be
   // unnoticed.
   const healthyAt = verdicts.filter(({ isHealthy }) => isHealthy).map(({ at }) => at)
-    .filter((at) => !news.hidden.some((period) => covers(period, at)));
-  const expelled = evidence.scenario.faults
+    .filter((at) => !news.unnoticedRollbacks.some((period) => covers(period, at)));
+  const removedRunning = evidence.scenario.faults
     .flatMap((fault) => "alive" in fault && fault.alive === true ? [fault.node] : []);
-  const hasty = swaps.find((swap, i) =>
+  const firstOverlapping = swaps.find((swap, i) =>
     swaps.slice(0, i).some((earlier) =>
       earlier.node !== swap.node && !healthyAt.some((at) => at > earlier.at && at < swap.at)
     )
   );
-  return [...doubts.values()].filter(({ at }) => at < (hasty?.at ?? Infinity))
+  return [...doubts.values()].filter(({ at }) => at < (firstOverlapping?.at ?? Infinity))
     // If a running node is removed, its disk is missing from the moment the removal is committed.
     // The log notes a later time, so the order of the losses is unknown, and the doubt passes.
-    .filter(({ missing }) => !missing.some((id) => expelled.includes(id)))
+    .filter(({ missing }) => !missing.some((id) => removedRunning.includes(id)))
     // A removed founder that starts on an empty disk looks like one more replaced disk, so a doubt
     // that names it passes unless the doubting node must have saved an era.
     .filter(({ missing, node, at }) =>
-      news.isDated(node, at) || !missing.some((id) => wasRemoved(id, evidence))
+      news.mustHaveSavedEra(node, at) || !missing.some((id) => wasRemoved(id, evidence))
     )
     .map(({ missing: nodes, at }) => {
       const message = `at ${at} µs a range was in doubt for the disks of ${nodes.join(", ")}, ` +
@@ -145,9 +145,9 @@ export function doubtsEndedEarly(evidence: Evidence): Finding[] {
   const { history, news, record: { acceptances, copies, doubts, endings } } = evidence;
   return [...doubts].flatMap(([id, { at: raisedAt, missing, ranges }]) => {
     const at = endings.doubts.get(id) ?? Infinity;
-    const lostAt = missing.map((node) => news.next("swap", node, 0));
+    const lostAt = missing.map((node) => news.nextTimeOf("swap", node, 0));
     const hasOtherDisks = missing.some((node, i) =>
-      news.all("swap", node).slice(1).some((swap) =>
+      news.entriesOf("swap", node).slice(1).some((swap) =>
         swap.at <= raisedAt || (swap.at <= at && swap.diskAt !== lostAt[i])
       )
     );
@@ -156,7 +156,7 @@ export function doubtsEndedEarly(evidence: Evidence): Finding[] {
       const { kind, key, outcome, acks, endedAt } = put;
       const wasOnAll = kind === "put" && outcome === "ok" && endedAt < Math.min(...lostAt) &&
         missing.every((node) => acks.includes(node)) &&
-        copies.woundsOf(put).every(({ how }) => how === "wiped");
+        copies.destructionsOf(put).every(({ how }) => how === "wiped");
       if (!wasOnAll || !ranges.some(({ start, end }) => isWithin(positionOf(key), start, end))) {
         return [];
       }

@@ -42,12 +42,12 @@ export const honestHealth: Checker = {
       ...lostRanges(evidence),
       ...due.filter((each) => !each.isLast && hasSteadyOwners(each, each.to, evidence)),
     ];
-    const thin = evidence.history.operations.flatMap((each) => notMadeUpFor(each, evidence));
+    const premature = evidence.history.operations.flatMap((each) => healthyTooSoon(each, evidence));
     return {
       examined: verdicts.length,
       findings: [
         ...findings,
-        ...thin,
+        ...premature,
         ...falseDoubts(evidence),
         ...doubtsEndedEarly(evidence),
         ...erasBegun(awaited, evidence),
@@ -61,25 +61,25 @@ function contradictions(verdict: Verdict, evidence: Evidence): Finding[] {
   const { at, isHealthy, safeToStop, running } = verdict;
   if (!isHealthy && safeToStop === null) return [];
   const { record: { copies }, scenario: { config: { r, w } } } = evidence;
-  const said = `at ${at} µs ${
+  const claim = `at ${at} µs ${
     isHealthy ? "the cluster was healthy" : `it was safe to stop ${safeToStop}`
   }`;
   const rule = "lost-range" as const;
   const lost = lostRanges(evidence).filter(({ from, to }) => from < at && to > at)
-    .map(({ key }) => ({ message: `${said}, but the range of ${key} was lost`, key, rule }));
+    .map(({ key }) => ({ message: `${claim}, but the range of ${key} was lost`, key, rule }));
   const lacking = [...copies.gaps.keys()].flatMap((key): Finding[] => {
-    const unfit = gapsDuring(key, at, at, evidence)
+    const incomplete = gapsDuring(key, at, at, evidence)
       .filter(({ node, how }) => how !== "restored" && running.includes(node))
       .map(({ node }) => node);
     const left = steadyOwners(key, at, at, evidence)
-      .filter((id) => id !== safeToStop && running.includes(id) && !unfit.includes(id));
-    if (unfit.length === 0 || (!isHealthy && left.length >= Math.max(r, w))) return [];
-    const message = `${said}, but ${unfit[0]} had not got its data of ${key} back`;
+      .filter((id) => id !== safeToStop && running.includes(id) && !incomplete.includes(id));
+    if (incomplete.length === 0 || (!isHealthy && left.length >= Math.max(r, w))) return [];
+    const message = `${claim}, but ${incomplete[0]} had not got its data of ${key} back`;
     // A wrong "safe to stop" can have two causes. The members may have counted an owner that is
     // gone, if one more owner would explain the verdict. Or they counted the node with the
     // incomplete disk, which is also the cause of a wrong "Healthy".
     const mayBeMiscounted = !isHealthy && left.length + 1 >= Math.max(r, w);
-    const unfilled = { rule: "unfilled", nodes: unfit } as const;
+    const unfilled = { rule: "unfilled", nodes: incomplete } as const;
     return mayBeMiscounted
       ? [{ message, key, rule: "miscounted", otherwise: unfilled }]
       : [{ message, key, ...unfilled }];
@@ -95,7 +95,7 @@ function contradictions(verdict: Verdict, evidence: Evidence): Finding[] {
  * 2. n3 is removed, and no node can take its place. Only n1 has the put.
  * 3. The cluster must not be healthy until n2 has copied the put from n1.
  */
-function notMadeUpFor(put: Operation, evidence: Evidence): Finding[] {
+function healthyTooSoon(put: Operation, evidence: Evidence): Finding[] {
   const { copies, registers, verdicts } = evidence.record;
   const { key, kind, acks, startedAt, endedAt } = put;
   if (kind !== "put" || verdicts.length === 0) return [];
@@ -103,9 +103,9 @@ function notMadeUpFor(put: Operation, evidence: Evidence): Finding[] {
   if (change === undefined || change.owners.length >= change.before.length) return [];
   if (endedAt >= change.at || !change.senders.some((id) => acks.includes(id))) return [];
   const at = verdicts.find((each) => each.isHealthy && each.at > change.at)?.at ?? Infinity;
-  const wounds = copies.woundsOf(put).filter(({ from }) => from < at);
+  const destructions = copies.destructionsOf(put).filter(({ from }) => from < at);
   const hasSource = change.owners
-    .some((id) => acks.includes(id) && wounds.every(({ node }) => node !== id));
+    .some((id) => acks.includes(id) && destructions.every(({ node }) => node !== id));
   const lacking = change.owners.find((id) => !hasCommitted(put, id, at, evidence));
   if (!hasSource || lacking === undefined || at >= (next?.at ?? Infinity)) return [];
   const message = `at ${at} µs the cluster was healthy, but ${lacking} lacked ${labelOf(put)}, ` +

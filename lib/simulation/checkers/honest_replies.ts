@@ -85,7 +85,7 @@ function problemWith(operation: Operation, evidence: Evidence): string | null {
 }
 
 function validateFailure(operation: Operation, { record }: Evidence): string | null {
-  return operation.kind === "put" && record.surfaced(operation.id)
+  return operation.kind === "put" && record.wasEverDurable(operation.id)
     ? `failed definitely (${operation.reason}), but was stored`
     : null;
 }

@@ -37,7 +37,7 @@ export const keptCopies: Checker = {
       ...undeliveredHints(evidence),
       // Other checkers count a disk that is set aside as destroyed by a fault. So a node that sets
       // a good disk aside would excuse its own loss, unless that is reported here.
-      ...record.setAsideInVain.map(({ node, at }) => ({
+      ...record.needlessSetAsides.map(({ node, at }) => ({
         message: `${node} set its disk aside at ${at} µs, although it cannot be outdated`,
       })),
       ...handedOver.flatMap((put) => leftBehind(put, evidence)),
@@ -47,13 +47,13 @@ export const keptCopies: Checker = {
 };
 
 function earlyDrops(evidence: Evidence): Finding[] {
-  return evidence.record.copies.earlyDrops.flatMap(({ write, node, at, left, isThin }) => {
+  return evidence.record.copies.earlyDrops.flatMap(({ write, node, at, left, isBelowW }) => {
     const put = evidence.history.get(write);
     if (put.outcome !== "ok" || mayBeDeleted(put, at, evidence)) return [];
     // After a move, the dropping node may have asked the earlier owners. The drop then passes if W
     // copies remain.
     const hasMoved = evidence.record.registers.during(positionOf(put.key), 0, at).length > 0;
-    if (hasMoved && !isThin) return [];
+    if (hasMoved && !isBelowW) return [];
     const message = `${node} dropped its copy of ${labelOf(put)} at ${at} µs, although an owner ` +
       `lacked it, which left ${plural(left, "copy", "copies")}`;
     return [{ message, key: put.key, operations: [write], about: [], at }];

@@ -13,10 +13,10 @@ import { positionOf } from "../../dynamo/ring/position.ts";
 import { isBelow, ZERO } from "../../dynamo/ring/span.ts";
 import type { ListReply } from "../../dynamo/types/listing.ts";
 import { asGetOf, type Operation, precedes } from "../workload/history.ts";
-import { meets } from "./blind_deletes.ts";
+import { mustOverlap } from "./blind_deletes.ts";
 import type { KeyWrites } from "./causality.ts";
 import { type Checker, type Evidence, type Finding, isExact, labelOf } from "./checker.ts";
-import { unearnedAnswer } from "./honest_absence.ts";
+import { unjustifiedAnswer } from "./honest_absence.ts";
 import { checkReads } from "./quorum_reads.ts";
 
 export const listedKeys: Checker = {
@@ -60,13 +60,13 @@ function checkLeftOut(
   const seen = [...puts, ...deletes].filter((write) => mustSee(read, write, evidence));
   const missed = checkReads([read], seen, deletes, evidence.causality).flat()
     .map((finding): Finding => ({ ...finding, rule: "quorum-reads" }));
-  const unearned = unearnedAnswer(read, evidence);
+  const unjustified = unjustifiedAnswer(read, evidence);
   // Unlike a get, a page of keys may count owners with full disks, if it says that their range is
   // in doubt.
   const slice = listed?.slices.findLast(({ start }) => start <= positionOf(key));
-  if (unearned === null || (unearned.isForRoom && slice?.isInDoubt)) return missed;
-  const message = `in ${labelOf(read)}, the read of ${key} ${unearned.message}`;
-  return [...missed, { rule: "honest-absence", ...unearned, message, key, operations: [id] }];
+  if (unjustified === null || (unjustified.isDueToFullOwner && slice?.isInDoubt)) return missed;
+  const message = `in ${labelOf(read)}, the read of ${key} ${unjustified.message}`;
+  return [...missed, { rule: "honest-absence", ...unjustified, message, key, operations: [id] }];
 }
 
 /**
@@ -92,5 +92,5 @@ function checkNamed(read: Operation, { puts, deletes }: KeyWrites, evidence: Evi
 
 function mustSee(read: Operation, write: Operation, evidence: Evidence): boolean {
   return write.outcome === "ok" && !write.options.sloppy && !read.options.sloppy &&
-    meets(write, read, evidence);
+    mustOverlap(write, read, evidence);
 }

@@ -45,11 +45,13 @@ export const noLostWrite: Checker = {
       }
     }
     const stored = storedKeysOf(evidence.scenario.stored);
-    const owed = new Set(stored.filter((key) => isOwed(key, evidence)));
+    const required = new Set(stored.filter((key) => mustSurvive(key, evidence)));
     return {
       examined: examined + stored.length,
-      findings: findings.concat([...owed].flatMap((key) => withoutStored(key, evidence))),
-      storedLosses: stored.filter((key) => !owed.has(key) && isGone(key, evidence)).map((key) => ({
+      findings: findings.concat([...required].flatMap((key) => withoutStored(key, evidence))),
+      storedLosses: stored.filter((key) => !required.has(key) && isGone(key, evidence)).map((
+        key,
+      ) => ({
         message:
           `${key}, stored at the start, is lost, which W=${evidence.scenario.config.w} allows`,
         key,
@@ -64,7 +66,7 @@ export const noLostWrite: Checker = {
  * log does not follow its repairs, so all copies destroyed during the run are added up, plus one
  * for each removed node.
  */
-function isOwed(key: string, { record, news, scenario }: Evidence): boolean {
+function mustSurvive(key: string, { record, news, scenario }: Evidence): boolean {
   const owners = record.registers.ownersDuring(positionOf(key), 0, Infinity);
   const destroyed = (record.unwrittenDestroyed.get(key) ?? 0) + news.removals.length;
   return destroyed < Math.min(scenario.config.w, ...owners.map((list) => list.length));

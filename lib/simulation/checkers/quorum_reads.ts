@@ -13,7 +13,7 @@
  */
 import { firstWhere } from "../../dynamo/util/search.ts";
 import { type History, type Operation, precedes } from "../workload/history.ts";
-import { type Causality, lastInReach } from "./causality.ts";
+import { type Causality, lastRemovableBy } from "./causality.ts";
 import {
   type Checker,
   type Evidence,
@@ -126,7 +126,7 @@ export function checkReads(
   deletes: readonly Operation[],
   causality: Causality,
   startOf: StartOf = (read) => read,
-  most: number = Infinity,
+  missesMax: number = Infinity,
 ): Finding[][] {
   const findings: Finding[][] = [];
   const byEnd = acknowledged.toSorted((a, b) => a.begunByEnd - b.begunByEnd);
@@ -158,7 +158,7 @@ export function checkReads(
       }
       const miss = missOf(write, read, deletions, causality);
       if (miss !== null) misses.push(miss);
-      if (misses.length === most) break;
+      if (misses.length === missesMax) break;
     }
     if (misses.length > 0) findings.push(misses);
   }
@@ -227,7 +227,7 @@ class Deletions {
     let reach = 0;
     this.blindReach = this.deletes
       .map((each) => {
-        if (each.blind) reach = Math.max(reach, lastInReach(each));
+        if (each.blind) reach = Math.max(reach, lastRemovableBy(each));
         return reach;
       });
   }

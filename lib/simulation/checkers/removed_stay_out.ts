@@ -17,11 +17,11 @@ export const removedStayOut: Checker = {
     // A removal is committed on one disk, and is forgotten if all disks that have heard of it are
     // lost. So some other member must still know of it at the end.
     const isRemembered = (id: string): boolean => {
-      const sources = news.all("removal", id).slice(-1).map(({ peer = id, at }) => ({
+      const sources = news.entriesOf("removal", id).slice(-1).map(({ peer = id, at }) => ({
         node: peer,
         at,
       }));
-      const fact = news.of(sources);
+      const fact = news.membershipFact(sources);
       return memberData.some(({ node }) => node !== id && fact.isKnownTo(node, Number.MAX_VALUE));
     };
     const findings = memberData

@@ -27,7 +27,7 @@ import { readable, writesIn } from "./checker.ts";
 import { steadyOwners } from "./copies.ts";
 
 /** A restore of all nodes. The times are in µs. */
-interface Rollback {
+interface Restore {
   readonly snapshots: readonly Snapshot[];
   /** The time at which the earliest snapshot was taken. */
   readonly first: number;
@@ -45,7 +45,7 @@ interface Rollback {
  * The values of a key that were seen after a restore: in the result of a strict read, or on an
  * owner at the end.
  */
-interface Sight {
+interface SeenValues {
   readonly key: string;
   readonly where: string;
   readonly writes: readonly number[];
@@ -57,20 +57,20 @@ export const snapshotsHold: Checker = {
     "after a restore of all nodes, what came before the snapshots holds, and nothing after them",
   asserted: isExact,
   check(evidence) {
-    const rollbacks = rollbacksIn(evidence);
-    const harmed = harmedNodes(rollbacks, evidence);
+    const restores = restoresIn(evidence);
+    const unreliable = unreliableNodes(restores, evidence);
     let examined = 0;
-    const findings = rollbacks.flatMap((rollback) => {
-      const sound = rollback.snapshots.map(({ fault }) => fault.node)
-        .filter((id) => !harmed.has(id));
-      if (sound.length === 0) return [];
+    const findings = restores.flatMap((restore) => {
+      const intact = restore.snapshots.map(({ fault }) => fault.node)
+        .filter((id) => !unreliable.has(id));
+      if (intact.length === 0) return [];
       // A key is skipped if all its final owners lost data in other ways, since it may have moved
       // to them and been lost there.
-      const sights = sightsAfter(rollback, sound, evidence)
-        .filter(({ key }) => evidence.final.get(key)?.some(({ node }) => !harmed.has(node)));
-      examined += sights.length;
-      return sights.flatMap((sight) => wrongValues(sight, rollback, sound, evidence))
-        .concat(wrongCourse(rollback, harmed, evidence));
+      const seenValues = valuesSeenAfter(restore, intact, evidence)
+        .filter(({ key }) => evidence.final.get(key)?.some(({ node }) => !unreliable.has(node)));
+      examined += seenValues.length;
+      return seenValues.flatMap((values) => wrongValues(values, restore, intact, evidence))
+        .concat(faultsOfRestore(restore, unreliable, evidence));
     });
     return { examined, findings };
   },
@@ -80,7 +80,7 @@ export const snapshotsHold: Checker = {
  * Returns the restores of all nodes in the run. A restore is a moment at which named snapshots are
  * put in place, and every founder gets one or loses data.
  */
-export function rollbacksIn({ record, scenario: { faults, nodes } }: Evidence): Rollback[] {
+export function restoresIn({ record, scenario: { faults, nodes } }: Evidence): Restore[] {
   const isHit = (id: NodeId, atMs: number): boolean =>
     faults.some((each) => each.atMs === atMs && destroys(each) && each.node === id);
   const groups = [...Map.groupBy(record.snapshots, ({ fault }) => fault.atMs)]
@@ -102,9 +102,9 @@ function destroys(fault: Fault): fault is Fault & { node: NodeId } {
  * Returns the nodes whose data cannot be relied on: they lose copies through other faults, or have
  * no snapshot from their time as members.
  */
-function harmedNodes(rollbacks: readonly Rollback[], { scenario }: Evidence): Set<NodeId> {
+function unreliableNodes(restores: readonly Restore[], { scenario }: Evidence): Set<NodeId> {
   const own = new Set<Fault>(
-    rollbacks.flatMap(({ snapshots }) => snapshots)
+    restores.flatMap(({ snapshots }) => snapshots)
       .flatMap(({ fault, disk }) => disk.state === null ? [] : fault),
   );
   return new Set(
@@ -112,7 +112,7 @@ function harmedNodes(rollbacks: readonly Rollback[], { scenario }: Evidence): Se
   );
 }
 
-function operationsAfter({ at, until }: Rollback, { history }: Evidence): Operation[] {
+function operationsAfter({ at, until }: Restore, { history }: Evidence): Operation[] {
   return history.operations
     .filter(({ outcome, startedAt, endedAt }) =>
       outcome === "ok" && startedAt > at && endedAt < until
@@ -124,10 +124,14 @@ function operationsAfter({ at, until }: Rollback, { history }: Evidence): Operat
  * with an intact snapshot answered it, because other disks may answer among themselves until they
  * reach a member (hole 6).
  */
-function sightsAfter(rollback: Rollback, sound: readonly NodeId[], evidence: Evidence): Sight[] {
-  const reads = operationsAfter(rollback, evidence)
+function valuesSeenAfter(
+  restore: Restore,
+  intact: readonly NodeId[],
+  evidence: Evidence,
+): SeenValues[] {
+  const reads = operationsAfter(restore, evidence)
     .filter(({ kind, options, acks }) =>
-      kind === "get" && !options.sloppy && acks.some((id) => sound.includes(id))
+      kind === "get" && !options.sloppy && acks.some((id) => intact.includes(id))
     )
     .map((get) => ({ key: get.key, where: `in get #${get.id}`, writes: get.returned }));
   const ends = [...evidence.final].flatMap(([key, holdings]) =>
@@ -135,18 +139,18 @@ function sightsAfter(rollback: Rollback, sound: readonly NodeId[], evidence: Evi
       { key, where: `on ${each.node} at the end`, writes: writesIn(each, evidence.history) }
     ))
   );
-  return rollback.until === Infinity ? [...reads, ...ends] : reads;
+  return restore.until === Infinity ? [...reads, ...ends] : reads;
 }
 
 function wrongValues(
-  { key, where, writes: seen }: Sight,
-  { snapshots, since, first, last, at }: Rollback,
-  sound: readonly NodeId[],
+  { key, where, writes: seen }: SeenValues,
+  { snapshots, since, first, last, at }: Restore,
+  intact: readonly NodeId[],
   evidence: Evidence,
 ): Finding[] {
   const { causality, history, record, writes } = evidence;
   const { puts = [], deletes = [] } = writes.get(key) ?? {};
-  const keepers = steadyOwners(key, first, last, evidence).filter((id) => sound.includes(id));
+  const keepers = steadyOwners(key, first, last, evidence).filter((id) => intact.includes(id));
   const writesOf = ({ fault: { node }, disk }: Snapshot): number[] =>
     writesIn({ node, siblings: disk.peek(key)?.siblings }, history);
   const saved = snapshots.flatMap(writesOf);
@@ -163,10 +167,10 @@ function wrongValues(
   const hasOldContext = [...puts, ...deletes].some((each) =>
     endOfEffects(each) > at && each.contextFrom > 0 && history.get(each.contextFrom).startedAt < at
   );
-  const counts = (each: Operation): boolean =>
+  const mayApply = (each: Operation): boolean =>
     each.outcome !== "failed" &&
     (each.startedAt < last || endOfEffects(each) > at || hasOldContext);
-  const deleted = new Deleted(causality, deletes.filter(counts));
+  const deleted = new Deleted(causality, deletes.filter(mayApply));
   const replaced = causality.pastOf(seen);
   // If the key was reaped between the snapshots, an early snapshot may have the old value while no
   // later snapshot has the tombstone. The value may then return.
@@ -204,19 +208,19 @@ function areMixed(snapshots: readonly Snapshot[]): boolean {
 /**
  * Judges the restore itself: service that began early, snapshots set aside, and needless doubts.
  */
-function wrongCourse(rollback: Rollback, harmed: Set<NodeId>, evidence: Evidence): Finding[] {
+function faultsOfRestore(restore: Restore, unreliable: Set<NodeId>, evidence: Evidence): Finding[] {
   const { news, record: { doubts, swaps }, scenario: { nodes } } = evidence;
-  const isAfter = ({ at }: { at: number }): boolean => at > rollback.at && at < rollback.until;
+  const isAfter = ({ at }: { at: number }): boolean => at > restore.at && at < restore.until;
   const staying = nodes.map(({ id }) => id)
-    .filter((id) => !harmed.has(id) && !news.absences.some(({ node }) => node === id));
+    .filter((id) => !unreliable.has(id) && !news.absences.some(({ node }) => node === id));
   // A node that left before the last snapshot has taken its copies with it, so its disk is missing
   // too.
-  const left = news.absences.filter(({ from }) => from < rollback.last).map(({ node }) => node);
-  const missing = new Set([...harmed, ...left]);
-  const allCameAt = Math.max(...staying.map((id) => news.next("start", id, rollback.at)));
-  const served = operationsAfter(rollback, evidence)
+  const left = news.absences.filter(({ from }) => from < restore.last).map(({ node }) => node);
+  const missing = new Set([...unreliable, ...left]);
+  const allCameAt = Math.max(...staying.map((id) => news.nextTimeOf("start", id, restore.at)));
+  const served = operationsAfter(restore, evidence)
     .filter(({ acks }) => acks.some((id) => staying.includes(id)));
-  const isMixed = areMixed(rollback.snapshots.filter(({ fault }) => staying.includes(fault.node)));
+  const isMixed = areMixed(restore.snapshots.filter(({ fault }) => staying.includes(fault.node)));
   return [
     ...served.filter(({ endedAt }) => endedAt < allCameAt)
       .map((each) => `${labelOf(each)} succeeded before every member had come`),

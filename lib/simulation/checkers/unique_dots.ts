@@ -98,7 +98,7 @@ function brokenMerges(holdings: readonly Holding[], { rules, news }: Evidence): 
   // - Reaping has shortened a version's clock, and an outdated disk brings the longer one back
   //   (hole 6).
   const all = [...a, ...b, ...c];
-  const hasOutdated = news.restores.length > 0 &&
+  const hasOutdated = news.rollbacks.length > 0 &&
     all.some((one) =>
       all.some((other) => sameDot(one.dot, other.dot) && pastOf(one) < pastOf(other))
     );

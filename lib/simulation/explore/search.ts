@@ -190,9 +190,9 @@ export class Search {
   private hasViolation(path: Path, endedBefore: number): boolean {
     const { run } = path;
     const { record } = run.driver;
-    const isWorthALook = endedIn(run) !== endedBefore || record.sentBeforeDurable.length > 0 ||
+    const mayHaveViolation = endedIn(run) !== endedBefore || record.sentBeforeDurable.length > 0 ||
       record.servedBehindFence.length > 0 || record.clashes.length > 0 || run.isDone;
-    if (!isWorthALook) return false;
+    if (!mayHaveViolation) return false;
     const [violation] = run.isDone ? run.result().violations : run.findingsSoFar(EARLY_CHECKERS);
     if (violation === undefined) return false;
     this.finding = { violation, scenario: { ...this.scenario, order: path.deviations } };
@@ -206,8 +206,8 @@ export class Search {
     // reaching an explored state.
     if (hash === path.hash) return false;
     path.hash = hash;
-    const most = this.explored.get(hash);
-    if (most !== undefined && most >= left) return true;
+    const leftWhenExplored = this.explored.get(hash);
+    if (leftWhenExplored !== undefined && leftWhenExplored >= left) return true;
     this.explored.set(hash, left);
     return false;
   }

@@ -8,7 +8,7 @@ import type { SeededRandom } from "../../random/seeded.ts";
 import { acceptLoss, orderRepair } from "../cluster_view.ts";
 import { CLOCK_START_US, type Machine } from "../world/machine.ts";
 import { isKnownAsRemoved, isKnownDirectory } from "../world/membership_orders.ts";
-import type { Requested, World } from "../world/world.ts";
+import type { MembershipOrder, World } from "../world/world.ts";
 import type { Task } from "../world/tasks.ts";
 import { Holds } from "./holds.ts";
 import { applyFaults, type Backup, putBack, restartAround } from "./machine_changes.ts";
@@ -75,23 +75,26 @@ export class FaultDriver {
   begin(world: World, fault: Fault): void {
     if (this.closed) return;
     world.unshare();
-    const act = this.tally.begin(fault.kind);
+    const faultNumber = this.tally.begin(fault.kind);
     world.tracer?.acted?.(world.now, describeFault(fault), fault);
     if (isLinkFault(fault)) {
-      this.faults.set(act, fault);
-      world.router.network.addRule(act, ruleOf(fault, world.now, this.random.child(`act ${act}`)));
+      this.faults.set(faultNumber, fault);
+      world.router.network.addRule(
+        faultNumber,
+        ruleOf(fault, world.now, this.random.child(`act ${faultNumber}`)),
+      );
     } else if (fault.kind === "hold") {
-      this.faults.set(act, fault);
-      this.holds.begin(act, fault);
-      return world.releaseAt(world.now + usOf(fault.forMs), act);
+      this.faults.set(faultNumber, fault);
+      this.holds.begin(faultNumber, fault);
+      return world.releaseAt(world.now + usOf(fault.forMs), faultNumber);
     } else if (fault.kind === "repair") {
-      if (orderRepair(world, fault.node)) this.tally.tookEffect(act);
+      if (orderRepair(world, fault.node)) this.tally.tookEffect(faultNumber);
     } else if (fault.kind === "accept-loss") {
-      if (acceptLoss(world)) this.tally.tookEffect(act);
-    } else if (isMembershipFault(fault)) this.changeMembership(world, act, fault);
-    else if (this.beginOnMachine(world, act, fault)) this.tally.tookEffect(act);
-    if ("forMs" in fault) liftAfter(world, fault.forMs, act);
-    else if ("downMs" in fault) liftAfter(world, fault.downMs, act);
+      if (acceptLoss(world)) this.tally.tookEffect(faultNumber);
+    } else if (isMembershipFault(fault)) this.changeMembership(world, faultNumber, fault);
+    else if (this.beginOnMachine(world, faultNumber, fault)) this.tally.tookEffect(faultNumber);
+    if ("forMs" in fault) liftAfter(world, fault.forMs, faultNumber);
+    else if ("downMs" in fault) liftAfter(world, fault.downMs, faultNumber);
   }
 
   /** Takes the backup of the disk that this `restore` fault will put in place later. */
@@ -101,27 +104,27 @@ export class FaultDriver {
   }
 
   /** Records that the machine's active faults of these kinds have taken effect. */
-  onFelt({ id }: Machine, kinds: readonly FaultKind[]): void {
-    for (const [act, fault] of this.faults) {
+  markEffective({ id }: Machine, kinds: readonly FaultKind[]): void {
+    for (const [faultNumber, fault] of this.faults) {
       if (kinds.includes(fault.kind) && "node" in fault && fault.node === id) {
-        this.tally.tookEffect(act);
+        this.tally.tookEffect(faultNumber);
       }
     }
   }
 
   holdsBack(task: Task, arrived: Held): boolean {
-    const act = this.holds.take(task, arrived);
-    if (act !== null) this.tally.tookEffect(act);
-    return act !== null;
+    const faultNumber = this.holds.take(task, arrived);
+    if (faultNumber !== null) this.tally.tookEffect(faultNumber);
+    return faultNumber !== null;
   }
 
   /** Ends the fault with this number. Does nothing if healing has already ended it. */
-  lift(world: World, act: number): void {
-    const fault = this.faults.get(act);
+  lift(world: World, faultNumber: number): void {
+    const fault = this.faults.get(faultNumber);
     if (fault === undefined || fault.kind === "accept-loss") return;
-    this.faults.delete(act);
+    this.faults.delete(faultNumber);
     if (isLinkFault(fault)) {
-      world.router.liftRule(act);
+      world.router.liftRule(faultNumber);
       world.tracer?.acted?.(world.now, `${fault.kind} ends`, fault);
       return;
     }
@@ -133,17 +136,17 @@ export class FaultDriver {
       case "wipe":
       case "restore":
         if (machine.isUp || this.isDown(machine)) return;
-        if (machine.boot > 0 && !machine.isGone) this.tally.keptDown(act);
+        if (machine.boot > 0 && !machine.isGone) this.tally.keptDown(faultNumber);
         world.processes.start(machine);
         return;
       case "leave":
-        this.endIfLeft(world, act, fault, machine);
+        this.endIfLeft(world, faultNumber, fault, machine);
         return;
       case "unmount":
-        this.mount(world, act, machine);
+        this.mount(world, faultNumber, machine);
         break;
       case "hold": {
-        const task = this.holds.end(act);
+        const task = this.holds.end(faultNumber);
         if (task !== undefined) world.schedule(world.now, task);
         break;
       }
@@ -167,7 +170,7 @@ export class FaultDriver {
   heal(world: World): void {
     this.closed = true;
     world.unshare();
-    for (const act of [...this.faults.keys()]) this.lift(world, act);
+    for (const faultNumber of [...this.faults.keys()]) this.lift(world, faultNumber);
     for (const machine of world.machines) {
       if (!machine.isUp && machine.boot > 0) world.processes.start(machine);
     }
@@ -178,16 +181,16 @@ export class FaultDriver {
    * Begins a fault on one machine. Returns true if the fault has taken effect at once. A lasting
    * fault may take effect later: see {@link markEffective}.
    */
-  private beginOnMachine(world: World, act: number, fault: MachineFault): boolean {
+  private beginOnMachine(world: World, faultNumber: number, fault: MachineFault): boolean {
     const machine = world.machine(world.indexOf(fault.node));
     const { isUp, disk } = machine;
     // Replacing a disk that no process has used changes nothing, so such a fault has no effect.
     const isUsed = disk.lastBoot !== null;
     const watcher = world.processes.diskWatcher(machine);
-    if ("forMs" in fault || "downMs" in fault) this.faults.set(act, fault);
+    if ("forMs" in fault || "downMs" in fault) this.faults.set(faultNumber, fault);
     if ("downMs" in fault && isUp) {
       world.processes.stop(machine, "torn" in fault ? fault.torn : 0);
-      this.tally.keptDown(act);
+      this.tally.keptDown(faultNumber);
     }
     switch (fault.kind) {
       case "crash":
@@ -201,7 +204,7 @@ export class FaultDriver {
       case "unmount":
         restartAround(world, machine, () => {
           if (!isUsed) return;
-          this.unmounted.set(act, { disk: disk.clone(), at: world.now });
+          this.unmounted.set(faultNumber, { disk: disk.clone(), at: world.now });
           machine.wipe(watcher);
         });
         return isUsed;
@@ -235,11 +238,11 @@ export class FaultDriver {
    * Orders the membership change of this fault. The fault takes effect only when a member commits
    * the change.
    */
-  private changeMembership(world: World, number: number, fault: MembershipFault): void {
+  private changeMembership(world: World, faultNumber: number, fault: MembershipFault): void {
     const { node } = fault;
     const machine = world.machine(world.indexOf(node));
-    const request = (order: Omit<Requested, "fault">): void =>
-      world.orders.request(world, { ...order, fault: number });
+    const request = (order: Omit<MembershipOrder, "fault">): void =>
+      world.orders.request(world, { ...order, fault: faultNumber });
     switch (fault.kind) {
       case "return":
       case "join":
@@ -249,7 +252,7 @@ export class FaultDriver {
       case "leave":
         request({ act: { kind: "leave", node } });
         if (fault.ends === true && !world.orders.isJoining(node)) {
-          this.endLater(world, number, fault);
+          this.endLater(world, faultNumber, fault);
         }
         break;
       case "remove": {
@@ -257,12 +260,12 @@ export class FaultDriver {
         const force = fault.force === true ? { force: true } as const : {};
         const act = { kind: "remove", node, ...force } as const;
         if (fault.alive === true) request({ act, isAlive: true });
-        else request({ act, removedDataId: this.destroy(world, machine, number) });
+        else request({ act, removedDataId: this.destroy(world, machine, faultNumber) });
         break;
       }
       case "replace": {
         if (this.rejoined.has(machine.index)) break;
-        const removedDataId = this.destroy(world, machine, number);
+        const removedDataId = this.destroy(world, machine, faultNumber);
         const successor = this.startForJoin(world, world.machine(world.indexOf(fault.by)));
         request({ act: { kind: "replace", node, ...successor }, removedDataId });
         break;
@@ -270,9 +273,9 @@ export class FaultDriver {
     }
   }
 
-  private endLater(world: World, act: number, fault: MembershipFault): void {
-    this.faults.set(act, fault);
-    liftAfter(world, LEFT_CHECK_MS, act);
+  private endLater(world: World, faultNumber: number, fault: MembershipFault): void {
+    this.faults.set(faultNumber, fault);
+    liftAfter(world, LEFT_CHECK_MS, faultNumber);
   }
 
   /**
@@ -280,26 +283,31 @@ export class FaultDriver {
    * has left. Otherwise polls again later. A finished leave promises that no data is lost, so the
    * budget excuses nothing for this disk.
    */
-  private endIfLeft(world: World, act: number, fault: MembershipFault, machine: Machine): void {
+  private endIfLeft(
+    world: World,
+    faultNumber: number,
+    fault: MembershipFault,
+    machine: Machine,
+  ): void {
     const running = world.machines.flatMap(({ replica }) => replica ?? []);
     const hasLeft = running.length > 1 &&
       running.every(({ membership }) => membership.memberStatus(machine.id) === "left");
     if (!hasLeft || !machine.isUp) {
-      this.endLater(world, act, fault);
+      this.endLater(world, faultNumber, fault);
       return;
     }
     world.processes.stop(machine, 0);
     const watcher = world.processes.diskWatcher(machine);
     machine.wipe({ ...watcher, destroyed: watcher.removed });
     machine.isGone = true;
-    world.orders.onSwitchedOff(machine.id, act);
+    world.orders.onSwitchedOff(machine.id, faultNumber);
     world.tracer?.acted?.(world.now, `${machine.id} is switched off`, fault);
   }
 
   /** Puts an unmounted disk back, in place of the directory that the node has used meanwhile. */
-  private mount(world: World, act: number, machine: Machine): void {
-    const backup = this.unmounted.get(act);
-    this.unmounted.delete(act);
+  private mount(world: World, faultNumber: number, machine: Machine): void {
+    const backup = this.unmounted.get(faultNumber);
+    this.unmounted.delete(faultNumber);
     if (backup === undefined || machine.isGone) return;
     const isHalfFilled = backup.disk.state?.condition === "recovering";
     this.reached[isHalfFilled ? "halfFilledReturned" : "diskReturned"]++;
@@ -326,8 +334,8 @@ export class FaultDriver {
   }
 
   /** Destroys the machine with its disk. Returns the disk's data id if the members know it. */
-  private destroy(world: World, machine: Machine, act: number): string | undefined {
-    if (machine.disk.lastBoot !== null) this.tally.tookEffect(act, "wipe");
+  private destroy(world: World, machine: Machine, faultNumber: number): string | undefined {
+    if (machine.disk.lastBoot !== null) this.tally.tookEffect(faultNumber, "wipe");
     const backup = { disk: machine.disk.clone(), at: world.now };
     if (!machine.isGone) this.removedDisks.set(machine.index, backup);
     const removed = this.removedDisks.get(machine.index)?.disk;
@@ -370,8 +378,8 @@ export class FaultDriver {
    * switched off stays on: otherwise the cluster could admit a node that never runs.
    */
   private startForJoin(world: World, machine: Machine): Newcomer {
-    for (const [act, fault] of this.faults) {
-      if (fault.kind === "leave" && fault.node === machine.id) this.faults.delete(act);
+    for (const [faultNumber, fault] of this.faults) {
+      if (fault.kind === "leave" && fault.node === machine.id) this.faults.delete(faultNumber);
     }
     if (machine.isGone && !isKnownAsRemoved(world, machine.id)) {
       world.orders.onRebuilt(world, machine.id);
@@ -390,8 +398,8 @@ export class FaultDriver {
   }
 }
 
-function liftAfter(world: World, ms: number, act: number): void {
-  world.schedule(world.now + usOf(ms), { kind: "lift", act });
+function liftAfter(world: World, ms: number, faultNumber: number): void {
+  world.schedule(world.now + usOf(ms), { kind: "lift", act: faultNumber });
 }
 
 /** Describes the fault and its settings in one line of text. */

@@ -11,7 +11,7 @@ export class FaultTally {
    */
   private kinds: FaultKind[] = [];
   /** For each fault that took effect, by its number, the kind under which it is counted. */
-  private felt = new Map<number, FaultKind>();
+  private effective = new Map<number, FaultKind>();
 
   clone(): FaultTally {
     return copyFields<FaultTally>(this, new FaultTally());
@@ -27,17 +27,17 @@ export class FaultTally {
    * Records that the fault took effect. `as` is the kind under which it is counted, if that differs
    * from its own: a removal that has so far only destroyed a disk is a `wipe`.
    */
-  tookEffect(act: number, as = this.kinds[act - 1] as FaultKind): void {
-    this.felt.set(act, as);
+  tookEffect(faultNumber: number, as = this.kinds[faultNumber - 1] as FaultKind): void {
+    this.effective.set(faultNumber, as);
   }
 
   /**
    * Records that the fault has kept a process down. Unless it has had another effect, it is counted
    * as a crash or a kill.
    */
-  keptDown(act: number): void {
-    const kind = this.kinds[act - 1] === "kill" ? "kill" : "crash";
-    if (!this.felt.has(act)) this.felt.set(act, kind);
+  keptDown(faultNumber: number): void {
+    const kind = this.kinds[faultNumber - 1] === "kill" ? "kill" : "crash";
+    if (!this.effective.has(faultNumber)) this.effective.set(faultNumber, kind);
   }
 
   /**
@@ -47,7 +47,7 @@ export class FaultTally {
   counts(rules: ReadonlySet<number>): Partial<Record<FaultKind, number>> {
     const counts: Partial<Record<FaultKind, number>> = {};
     for (const [i, begun] of this.kinds.entries()) {
-      const kind = rules.has(i + 1) ? begun : this.felt.get(i + 1);
+      const kind = rules.has(i + 1) ? begun : this.effective.get(i + 1);
       if (kind !== undefined) counts[kind] = (counts[kind] ?? 0) + 1;
     }
     return counts;

@@ -44,7 +44,7 @@ for (const [fault, felt, idle] of CASES) {
   });
 }
 
-Deno.test("faults: what the operator tries in vain is not counted", () => {
+Deno.test("faults: an order that has no effect is not counted", () => {
   const join = { kind: "join", atMs: 400, node: "s1" };
   assert.deepEqual(counted(join, { ...join, atMs: 900 }), { join: 1 });
   assert.deepEqual(counted({ kind: "return", atMs: 400, node: "n2" }), {});

@@ -29,8 +29,8 @@ export class Holds {
     return this.open.size > 0;
   }
 
-  begin(act: number, fault: HoldFault): void {
-    this.open.set(act, fault);
+  begin(faultNumber: number, fault: HoldFault): void {
+    this.open.set(faultNumber, fault);
   }
 
   /**
@@ -38,23 +38,23 @@ export class Holds {
    * null if none does.
    */
   take(task: Task, arrived: Held): number | null {
-    for (const [act, fault] of this.open) {
+    for (const [faultNumber, fault] of this.open) {
       const { node, what, answer, peer = arrived.peer, key = arrived.key } = fault;
       const isKind = node === arrived.node && what === arrived.what && answer === arrived.answer;
       if (!isKind || peer !== arrived.peer || key !== arrived.key) continue;
-      this.open.delete(act);
-      this.taken.set(act, task);
+      this.open.delete(faultNumber);
+      this.taken.set(faultNumber, task);
       this.felt.push(fault);
-      return act;
+      return faultNumber;
     }
     return null;
   }
 
   /** Ends the hold with this number, and returns the task that it kept back, if any. */
-  end(act: number): Task | undefined {
-    const task = this.taken.get(act);
-    this.open.delete(act);
-    this.taken.delete(act);
+  end(faultNumber: number): Task | undefined {
+    const task = this.taken.get(faultNumber);
+    this.open.delete(faultNumber);
+    this.taken.delete(faultNumber);
     return task;
   }
 }

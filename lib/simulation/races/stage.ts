@@ -53,8 +53,8 @@ export class Stage {
     this.keys = Array.from({ length: KEYS }, (_, i) => `k${first + i}`);
   }
 
-  between(least: number, most: number): number {
-    return integer(this.random, least, most);
+  between(min: number, max: number): number {
+    return integer(this.random, min, max);
   }
 
   /**

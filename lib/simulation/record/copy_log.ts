@@ -40,7 +40,7 @@ interface EarlyDrop {
   readonly at: number;
   readonly left: number;
   /** True if the drop left fewer than W copies. */
-  readonly isThin: boolean;
+  readonly isBelowW: boolean;
 }
 
 interface Period {
@@ -91,7 +91,7 @@ export interface Versions {
  * The period from a fault's destruction of a node's record until the writes in that record are
  * repaired.
  */
-interface Wound extends Pick<Period, "from" | "to"> {
+interface Destruction extends Pick<Period, "from" | "to"> {
   readonly node: NodeId;
   readonly how: Destroyed;
   readonly writes: CopyChange["writes"];
@@ -99,7 +99,7 @@ interface Wound extends Pick<Period, "from" | "to"> {
   readonly isUniform: boolean;
 }
 
-type Repair = (wound: Wound, write: number, w: number) => boolean;
+type Repair = (destruction: Destruction, write: number, w: number) => boolean;
 
 export class CopyLog {
   /** The writes whose last copy a fault has destroyed. */
@@ -131,18 +131,20 @@ export class CopyLog {
    * to wiped disks.
    */
   private readonly everywhere = new Map<string, Set<number>>();
-  private readonly wounds = new Map<string, Wound[]>();
+  private readonly destructions = new Map<string, Destruction[]>();
 
   /**
    * Returns the first time at which `count` nodes had lost their copy of the write with no full
    * repair in between, or infinity if that never happened. If `nodes` is given, only their copies
    * are counted.
    */
-  missingFrom(write: Operation, count: number, nodes?: readonly NodeId[]): number {
-    const wounds = this.woundsOf(write).filter(({ node }) => nodes?.includes(node) ?? true);
-    return wounds.find(({ from: at }) => {
-      const since = wounds.find(({ to }) => to > at)?.from ?? at;
-      const open = wounds.filter(({ from, to }) => from <= at && to > since);
+  copiesLostAt(write: Operation, count: number, nodes?: readonly NodeId[]): number {
+    const destructions = this.destructionsOf(write).filter(({ node }) =>
+      nodes?.includes(node) ?? true
+    );
+    return destructions.find(({ from: at }) => {
+      const since = destructions.find(({ to }) => to > at)?.from ?? at;
+      const open = destructions.filter(({ from, to }) => from <= at && to > since);
       return new Set(open.map(({ node }) => node)).size >= count;
     })?.from ?? Infinity;
   }
@@ -152,8 +154,8 @@ export class CopyLog {
    * tombstone belongs to, so for a delete it returns every destruction of the key since the delete
    * began.
    */
-  woundsOf({ id, kind, key, startedAt }: Operation): readonly Wound[] {
-    return (this.wounds.get(key) ?? []).filter(({ from, writes }) =>
+  destructionsOf({ id, kind, key, startedAt }: Operation): readonly Destruction[] {
+    return (this.destructions.get(key) ?? []).filter(({ from, writes }) =>
       from >= startedAt && (kind === "delete" || writes.has(id))
     );
   }
@@ -164,16 +166,17 @@ export class CopyLog {
       owners.filter((id) => (id === node ? writes : others.get(id))?.has(write)).length;
     // A former owner never gets its copy back, so its destroyed copy is repaired once W owners have
     // the write.
-    const isRepaired: Repair = (wound, write, w) =>
-      copiesOf(write) >= (owners.includes(wound.node) ? owners.length : Math.min(w, owners.length));
-    this.mend(key, null, isRepaired, isUniform ? tombstones : [], at);
-    const wound = { node, how, from: at, to: Infinity, writes, tombstones, isUniform };
+    const isRepaired: Repair = (destruction, write, w) =>
+      copiesOf(write) >=
+        (owners.includes(destruction.node) ? owners.length : Math.min(w, owners.length));
+    this.endRepaired(key, null, isRepaired, isUniform ? tombstones : [], at);
+    const destruction = { node, how, from: at, to: Infinity, writes, tombstones, isUniform };
     // Writes and tombstones are logged as separate destructions. A tombstone that is superseded
     // meanwhile never returns, and must not keep the writes marked as missing.
-    const parts: Wound[] = [{ ...wound, tombstones: [] }];
-    if (tombstones.length > 0) parts.push({ ...wound, writes: new Map() });
-    this.wounds.set(key, [...this.wounds.get(key) ?? [], ...parts]);
-    if (how === "wiped") this.noteUncopied(node, key, at);
+    const parts: Destruction[] = [{ ...destruction, tombstones: [] }];
+    if (tombstones.length > 0) parts.push({ ...destruction, writes: new Map() });
+    this.destructions.set(key, [...this.destructions.get(key) ?? [], ...parts]);
+    if (how === "wiped") this.noteShortage(node, key, at);
     this.endKeeping(node, key, at);
     for (const [write, w] of writes) {
       if (holdersOf(write, change).length === 0) this.onVanished(write, w, change);
@@ -193,10 +196,10 @@ export class CopyLog {
       tombstones: [],
       isUniform: false,
     };
-    const wounds = copies.map(({ node, how, at }) => ({ ...lasting, node, how, from: at }));
-    this.wounds.set(
+    const destructions = copies.map(({ node, how, at }) => ({ ...lasting, node, how, from: at }));
+    this.destructions.set(
       key,
-      [...this.wounds.get(key) ?? [], ...wounds].sort((a, b) => a.from - b.from),
+      [...this.destructions.get(key) ?? [], ...destructions].sort((a, b) => a.from - b.from),
     );
   }
 
@@ -214,7 +217,7 @@ export class CopyLog {
    * Logs a shortage if the node loses its disk before other wiped owners have copied the key from
    * it.
    */
-  private noteUncopied(node: NodeId, key: string, at: number): void {
+  private noteShortage(node: NodeId, key: string, at: number): void {
     const open = (this.gaps.get(key) ?? [])
       .filter(({ how, to, touchedAt = to, keepers }) =>
         how === "wiped" && touchedAt > at && keepers.get(node) === Infinity
@@ -231,13 +234,15 @@ export class CopyLog {
    * each node.
    */
   private missing(write: number, { key, at, others, owners }: CopyChange): DestroyedCopy[] {
-    const open = (this.wounds.get(key) ?? []).filter(({ node, writes, to }) =>
+    const open = (this.destructions.get(key) ?? []).filter(({ node, writes, to }) =>
       // An owner's destruction counts even if it has ended: the receiver of a range may lose its
       // copy while all owners have theirs, and then become an owner.
       (to > at || owners.includes(node)) && writes.has(write) &&
       others.get(node)?.has(write) !== true
     );
-    return open.filter((wound) => wound === open.findLast(({ node }) => node === wound.node))
+    return open.filter((destruction) =>
+      destruction === open.findLast(({ node }) => node === destruction.node)
+    )
       .map(({ node, how, from }) => ({ node, how, at: from }));
   }
 
@@ -274,7 +279,13 @@ export class CopyLog {
       // owners lack the write than faults can explain.
       const lacking = change.owners.filter((id) => !holders.includes(id)).length;
       if (lacking > this.missing(write, change).length) {
-        this.earlyDrops.push({ write, node, at, left: holders.length, isThin: holders.length < w });
+        this.earlyDrops.push({
+          write,
+          node,
+          at,
+          left: holders.length,
+          isBelowW: holders.length < w,
+        });
       } else if (holders.length === 0) this.onVanished(write, w, change);
     }
   }
@@ -288,7 +299,7 @@ export class CopyLog {
    * onCommitted}.
    */
   isWatched(key: string): boolean {
-    return [this.wounds, this.gaps].some((each) =>
+    return [this.destructions, this.gaps].some((each) =>
       each.get(key)?.some(({ to }) => to === Infinity)
     );
   }
@@ -304,7 +315,7 @@ export class CopyLog {
     { tombstones }: Versions,
     at: number,
   ): void {
-    this.mend(key, node, (_, write) => writes.has(write), tombstones, at);
+    this.endRepaired(key, node, (_, write) => writes.has(write), tombstones, at);
     for (const write of writes) {
       this.vanished.delete(write);
       this.excused.delete(write);
@@ -333,19 +344,19 @@ export class CopyLog {
    * destruction is repaired if `isRepaired` accepts each of its writes, and all its tombstones are
    * among `tombstones`.
    */
-  private mend(
+  private endRepaired(
     key: string,
     node: NodeId | null,
     isRepaired: Repair,
     tombstones: readonly string[],
     at: number,
   ): void {
-    const mended = this.wounds.get(key)?.filter((wound) =>
-      (node === null || wound.node === node) && wound.to > at &&
-      [...wound.writes].every(([write, w]) => isRepaired(wound, write, w)) &&
-      wound.tombstones.every((each) => tombstones.includes(each))
+    const repaired = this.destructions.get(key)?.filter((destruction) =>
+      (node === null || destruction.node === node) && destruction.to > at &&
+      [...destruction.writes].every(([write, w]) => isRepaired(destruction, write, w)) &&
+      destruction.tombstones.every((each) => tombstones.includes(each))
     );
-    end(mended ?? [], at);
+    end(repaired ?? [], at);
   }
 
   private touch(node: NodeId, key: string, writes: ReadonlySet<number>, at: number): void {

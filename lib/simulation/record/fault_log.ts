@@ -9,7 +9,7 @@ import { usOf } from "../../faults/link_rules.ts";
 
 type Message = "ask" | "answer" | "round" | "notice" | "listing";
 
-export interface Entry {
+export interface LogEntry {
   /**
    * What happened to `node`:
    *
@@ -42,7 +42,7 @@ const KINDS: Partial<Record<string, Message>> = {
 };
 
 export class FaultLog {
-  readonly entries: Entry[] = [];
+  readonly entries: LogEntry[] = [];
   /** For each node, the time at which its disk last committed a record. */
   readonly committedAt = new Map<NodeId, number>();
   /**
@@ -53,7 +53,7 @@ export class FaultLog {
   /**
    * Each node's unanswered calls. In these entries, `at` is the time at which the call times out.
    */
-  private readonly calls = new Map<NodeId, readonly (Entry & { id: number })[]>();
+  private readonly calls = new Map<NodeId, readonly (LogEntry & { id: number })[]>();
 
   clone(): FaultLog {
     return copyFields<FaultLog>(this, new FaultLog());
@@ -99,7 +99,7 @@ export class FaultLog {
    * True if the call is a boot check to a peer that has answered no boot check since the node's
    * start.
    */
-  private isAwaited({ kind, node, peer }: Entry): boolean {
+  private isAwaited({ kind, node, peer }: LogEntry): boolean {
     if (kind !== "answer") return false;
     const startOrAnswer = this.entries.findLast((each) =>
       each.node === node &&

@@ -65,7 +65,7 @@ export function versionsOf({ descent: { writes }, siblings }: Holding): Versions
   };
 }
 
-export function meaningOf({ value, stampUs }: Version): string {
+export function contentOf({ value, stampUs }: Version): string {
   return value ?? `a tombstone of ${stampUs} µs`;
 }
 

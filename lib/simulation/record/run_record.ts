@@ -19,7 +19,7 @@ import { type CopyChange, CopyLog } from "./copy_log.ts";
 import { DotMap } from "./dot_map.ts";
 import { EndingLog } from "./ending_log.ts";
 import type { Descent, Holding } from "./holding.ts";
-import { effectsOf, hasLostPast, haveSameDots, meaningOf, textOf, versionsOf } from "./holding.ts";
+import { contentOf, effectsOf, hasLostPast, haveSameDots, textOf, versionsOf } from "./holding.ts";
 import { type Fence, RegisterLog, type Served } from "./register_log.ts";
 import { FaultLog } from "./fault_log.ts";
 import { STORED_VALUE } from "../scenario/stored_keys.ts";
@@ -46,7 +46,7 @@ interface KnownDot {
   /** The version's content while its coordinator is still storing it. */
   readonly stored?: string;
   /** The version's value, or a description of its tombstone; null while no disk has the version. */
-  readonly meaning: string | null;
+  readonly content: string | null;
   /**
    * The put that wrote the version. Undefined for a tombstone, for a value that no client wrote,
    * and while no disk has the version.
@@ -97,7 +97,7 @@ export class RunRecord implements Witness {
    * The cases in which a node set its disk aside as outdated, although no fault can have made it
    * so.
    */
-  readonly setAsideInVain: { readonly node: NodeId; readonly at: number }[] = [];
+  readonly needlessSetAsides: { readonly node: NodeId; readonly at: number }[] = [];
   readonly suspicions: Suspicion[] = [];
   readonly forwardings: Forwarding[] = [];
   registers = new RegisterLog();
@@ -129,9 +129,9 @@ export class RunRecord implements Witness {
    * The last time at which an older copy of a disk was put in place, or -1. That copy's records are
    * reported as committed at this time.
    */
-  private restoredAt = -1;
+  private diskReturnedAt = -1;
   /** The indexes of the nodes that were removed but keep running. */
-  private readonly expelled = new Set<number>();
+  private readonly removedRunning = new Set<number>();
   private commits = new CommitLog();
   private dots = new DotMap<KnownDot>();
   readonly dotOf = new Map<number, Dot>();
@@ -154,17 +154,17 @@ export class RunRecord implements Witness {
     let first: Descent | undefined;
     for (const version of siblings) {
       const { dot } = version;
-      if (dot[0] !== actor || typeof this.dots.get(key, dot)?.meaning === "string") continue;
+      if (dot[0] !== actor || typeof this.dots.get(key, dot)?.content === "string") continue;
       // After a failed store, its dot is used again for an unrelated version. What was known about
       // the dot is then ignored.
       const known = this.knownOf(key, siblings).map((each, i) =>
-        each?.meaning === null && each.stored !== meaningOf(siblings[i] as Version)
+        each?.content === null && each.stored !== contentOf(siblings[i] as Version)
           ? undefined
           : each
       );
       first ??= this.descentOf(node, key, siblings, known);
-      const stored = meaningOf(version);
-      this.dots.set(key, dot, { meaning: null, stored, writer: undefined, first });
+      const stored = contentOf(version);
+      this.dots.set(key, dot, { content: null, stored, writer: undefined, first });
     }
   }
 
@@ -189,7 +189,7 @@ export class RunRecord implements Witness {
       } else if (writer === undefined) this.foreign.push({ key, value: version.value, node });
       else this.noteCommit(writer, node, at, descent);
       // If this dot is already known with this value, its writer and content are recorded too.
-      if (version.value !== null && known[i]?.meaning === version.value) continue;
+      if (version.value !== null && known[i]?.content === version.value) continue;
       if (writer !== undefined) this.noteWriter(writer, version);
       this.noteDot(node, key, version, descent, writer);
     }
@@ -214,11 +214,11 @@ export class RunRecord implements Witness {
         at,
       );
     }
-    if (this.expelled.has(node)) this.destroyed(node, key, "disowned", at);
+    if (this.removedRunning.has(node)) this.destroyed(node, key, "disowned", at);
   }
 
   disowned(node: number, at: number): void {
-    this.expelled.add(node);
+    this.removedRunning.add(node);
     this.swaps.push({ node: this.idOf(node), at });
     for (const [key, nodes] of this.holdings) {
       if (nodes.has(node)) this.destroyed(node, key, "disowned", at);
@@ -227,7 +227,7 @@ export class RunRecord implements Witness {
 
   joined(node: number, by: number, at: number): void {
     this.faults.entries.push({ kind: "join", node: this.idOf(node), peer: this.idOf(by), at });
-    this.expelled.delete(node);
+    this.removedRunning.delete(node);
   }
 
   destroyed(node: number, key: string, how: Destroyed, at: number): void {
@@ -314,7 +314,7 @@ export class RunRecord implements Witness {
 
   diskReplaced(node: NodeId, diskAt: number | undefined, at: number): void {
     if (diskAt !== undefined) {
-      this.restoredAt = at;
+      this.diskReturnedAt = at;
       this.copies.onDiskReturned(node, at);
     }
     this.swaps.push({ node, at });
@@ -328,7 +328,9 @@ export class RunRecord implements Witness {
     // this node has a new disk.
     const joins = this.faults.entries.filter(({ kind }) => kind === "join");
     const wasSwapped = [...this.swaps, ...joins].some((each) => each.node === node);
-    if (hasRecords && (this.restoredAt < 0 || !wasSwapped)) this.setAsideInVain.push({ node, at });
+    if (hasRecords && (this.diskReturnedAt < 0 || !wasSwapped)) {
+      this.needlessSetAsides.push({ node, at });
+    }
   }
 
   fenced(sender: NodeId, { start, end, epoch }: Fence, node: NodeId, at: number): void {
@@ -377,14 +379,14 @@ export class RunRecord implements Witness {
   }
 
   /** True if the write ever became durable on any node. */
-  surfaced(write: number): boolean {
+  wasEverDurable(write: number): boolean {
     return this.commits.has(write);
   }
 
   private noteCommit(write: number, node: number, at: number, { before }: Descent): void {
     const { reaped, revived } = this.copies;
-    const isNew = at !== this.restoredAt && !before?.writes.includes(write);
-    if (isNew && reaped.has(write) && !revived.has(write) && !this.expelled.has(node)) {
+    const isNew = at !== this.diskReturnedAt && !before?.writes.includes(write);
+    if (isNew && reaped.has(write) && !revived.has(write) && !this.removedRunning.has(node)) {
       revived.set(write, this.idOf(node));
     }
     this.commits.add(write, node, at);
@@ -411,7 +413,7 @@ export class RunRecord implements Witness {
       writes: siblings.map(({ value }, i) => {
         if (value === null) return undefined;
         const dot = known[i];
-        return dot?.meaning === value ? dot.writer : this.history.writerOf(value);
+        return dot?.content === value ? dot.writer : this.history.writerOf(value);
       }),
       firsts: known.map((each) => each?.first),
       before: this.holdings.get(key)?.get(node)?.descent,
@@ -430,12 +432,12 @@ export class RunRecord implements Witness {
     writer: number | undefined,
   ): void {
     const { dot } = version;
-    const meaning = meaningOf(version);
+    const content = contentOf(version);
     const known = this.dots.get(key, dot);
-    if (known === undefined || known.meaning === null) {
-      this.dots.set(key, dot, { meaning, writer, first: known?.first ?? descent });
-    } else if (known.meaning !== meaning && this.clashes.length < CLASHES_MAX) {
-      this.clashes.push({ key, dot: textOf(dot), node, first: known.meaning, second: meaning });
+    if (known === undefined || known.content === null) {
+      this.dots.set(key, dot, { content, writer, first: known?.first ?? descent });
+    } else if (known.content !== content && this.clashes.length < CLASHES_MAX) {
+      this.clashes.push({ key, dot: textOf(dot), node, first: known.content, second: content });
     }
   }
 }

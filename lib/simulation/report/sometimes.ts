@@ -102,10 +102,10 @@ export function sometimesOf(
     "call failed": seen("call-failed"),
     "quorum not met": count((each) => each.reason === "quorum-not-met"),
     "indeterminate write surfaced": count((each) =>
-      each.kind === "put" && each.outcome === "indeterminate" && record.surfaced(each.id)
+      each.kind === "put" && each.outcome === "indeterminate" && record.wasEverDurable(each.id)
     ),
     "indeterminate write vanished": count((each) =>
-      each.kind === "put" && each.outcome === "indeterminate" && !record.surfaced(each.id)
+      each.kind === "put" && each.outcome === "indeterminate" && !record.wasEverDurable(each.id)
     ),
     "certain failure": count((each) => isWrite(each) && each.outcome === "failed"),
     "storage failure": seen("storage-failed"),

@@ -237,8 +237,8 @@ function readKnobs(fields: Fields): Partial<Knobs> {
     fields.fail("treeFanOut", `one of ${FAN_OUTS.join(", ")}`);
   }
   const knobs = Object.entries(KNOBS).filter(([name]) => fields.has(name)).map(([name, usual]) => {
-    const most = name.endsWith("Ms") ? 10 * usual : usual;
-    return [name, fields.integer(name, KNOBS_MIN[name] ?? 1, most)];
+    const max = name.endsWith("Ms") ? 10 * usual : usual;
+    return [name, fields.integer(name, KNOBS_MIN[name] ?? 1, max)];
   });
   fields.refuseOthers();
   return Object.fromEntries(knobs);

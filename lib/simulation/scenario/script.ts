@@ -9,11 +9,11 @@ import type { Scenario } from "./scenario.ts";
 /** Returns the scenario with its workload replaced by a script of these operations from its run. */
 export function withScript(scenario: Scenario, operations: readonly Operation[]): Scenario {
   // A script with any of these fields is kept as it is, because the history does not record them.
-  const saysMore = (each: ScriptedOperation) =>
+  const hasUnrecordedFields = (each: ScriptedOperation) =>
     [each.waitMs, each.value, each.valueBase64, each.putsAnyway].some((field) =>
       field !== undefined
     );
-  if (operationsOf(scenario).some(saysMore)) return scenario;
+  if (operationsOf(scenario).some(hasUnrecordedFields)) return scenario;
   const { clients, valueBytes, graceMs, zone, sharedContexts } = scenario.workload;
   const optional = { ...zone !== undefined && { zone }, ...sharedContexts && { sharedContexts } };
   // If an update's get has failed over, only its last attempt is followed by the put.

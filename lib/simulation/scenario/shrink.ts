@@ -130,8 +130,8 @@ function shrinkOrder(search: Search): void {
 }
 
 function shrinkKnobs(search: Search): void {
-  const turned = (): [string, number][] => Object.entries(search.best.knobs ?? {});
-  ddmin(search, turned, (some) => ({ ...search.best, knobs: Object.fromEntries(some) }));
+  const knobEntries = (): [string, number][] => Object.entries(search.best.knobs ?? {});
+  ddmin(search, knobEntries, (some) => ({ ...search.best, knobs: Object.fromEntries(some) }));
 }
 
 function shrinkOperations(search: Search): void {

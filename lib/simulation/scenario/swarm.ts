@@ -421,9 +421,9 @@ function drawFaults(
       .filter((kind) => !FAULTS[kind].destroys)
       .filter((kind) => chance(random, FAULTS[kind].group === "membership" ? share : share / 2));
     const mild = { ...dice, fragile: [], horizonMs: load.horizonMs / 3 };
-    const told = drawStory(story, dice);
-    const atMs = () => pick(random, told).atMs + integer(random, 0, 1_000);
-    return [...told, ...others.flatMap((kind) => drawFault(kind, mild, atMs()))];
+    const storyFaults = drawStory(story, dice);
+    const atMs = () => pick(random, storyFaults).atMs + integer(random, 0, 1_000);
+    return [...storyFaults, ...others.flatMap((kind) => drawFault(kind, mild, atMs()))];
   }
   if (limits.churn === true) return drawChurn(limits.kinds ?? SCATTERED_KINDS, dice);
   return (limits.kinds ?? SCATTERED_KINDS)

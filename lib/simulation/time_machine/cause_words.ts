@@ -14,7 +14,7 @@ const SIDE_MAX = 6;
  * The phrase that follows the node names for each simple kind of fault. Other kinds are described
  * with their details.
  */
-const DEEDS: Partial<Readonly<Record<Fault["kind"], string>>> = {
+const PHRASES: Partial<Readonly<Record<Fault["kind"], string>>> = {
   crash: "had crashed",
   kill: "had lost power",
   restart: "had restarted",
@@ -38,14 +38,14 @@ export function faultReasons(faults: readonly Fault[]): string[] {
   const reasons = faults.map((fault) => {
     if (fault.kind === "partition") return splitReason(fault.groups);
     if (fault.kind === "accept-loss") return "an operator had accepted the loss";
-    const deed = DEEDS[fault.kind];
-    if (deed === undefined) return `there was a fault (${faultClause(fault)})`;
+    const phrase = PHRASES[fault.kind];
+    if (phrase === undefined) return `there was a fault (${faultClause(fault)})`;
     const nodes = new Set(
       faults.flatMap((each) => each.kind === fault.kind && "node" in each ? each.node : []),
     );
     const isOfDisks = fault.kind === "wipe" && nodes.size > 1;
     const inOrder = [...nodes].toSorted((a, b) => a.length - b.length || (a < b ? -1 : 1));
-    return `${listed(inOrder)} ${isOfDisks ? "lost their disks" : deed}`;
+    return `${listed(inOrder)} ${isOfDisks ? "lost their disks" : phrase}`;
   });
   const distinct = [...new Set(reasons)];
   return distinct.length > REASONS_MAX ? [`${faults.length} faults came together`] : distinct;
@@ -56,7 +56,7 @@ export function faultReasons(faults: readonly Fault[]): string[] {
  * named.
  */
 function splitReason(groups: readonly (readonly string[])[]): string {
-  const side = groups.reduce((least, each) => each.length <= least.length ? each : least);
+  const side = groups.reduce((smallest, each) => each.length <= smallest.length ? each : smallest);
   const nodes = side.length > SIDE_MAX ? `${side.length} nodes` : listed(side);
   return `the network was split (${nodes} on one side)`;
 }

@@ -21,7 +21,7 @@ interface Descent {
 }
 
 /** A record that one of the two comparing nodes sends to the other as a repair. */
-interface Crossing
+interface RepairMessage
   extends
     Pick<RecordedMessage, "to" | "sentAt" | "endedAt" | "lost">,
     Pick<CopyFrame, "values" | "writes"> {
@@ -44,7 +44,7 @@ export interface Comparison {
   readonly grid: string;
   readonly range: Range;
   readonly descents: Descent[];
-  readonly crossings: Crossing[];
+  readonly crossings: RepairMessage[];
 }
 
 const COMPARISONS_MAX = 5_000;

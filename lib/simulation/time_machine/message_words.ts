@@ -44,24 +44,24 @@ export function messageSentence(message: RecordedMessage, things: Things): strin
 /** Describes the event that a node handled in this step. */
 export function stepSentence({ event, cause }: RecordedStep, things: Things): string {
   const carrier = cause !== null && "sentBy" in cause ? cause : null;
-  const said = (content: unknown) =>
+  const sentenceFor = (content: unknown) =>
     wordsOf(content, carrier === null ? null : requestBehind(carrier), things)?.[1];
-  return eventSentence(event, said, things) ?? describeEvent(event);
+  return eventSentence(event, sentenceFor, things) ?? describeEvent(event);
 }
 
 function eventSentence(
   event: Event,
-  said: (content: unknown) => string | undefined,
+  sentenceFor: (content: unknown) => string | undefined,
   things: Things,
 ): string | undefined {
-  const told = (lead: string, text: string | undefined) => text && `${lead}: ${text}`;
+  const withLead = (lead: string, text: string | undefined) => text && `${lead}: ${text}`;
   switch (event.kind) {
     case "client":
-      return told("a client asks", said(event.request));
+      return withLead("a client asks", sentenceFor(event.request));
     case "peer":
-      return told(`${event.from} asks`, said(event.request));
+      return withLead(`${event.from} asks`, sentenceFor(event.request));
     case "reply":
-      return told("gets the answer", said(event.reply));
+      return withLead("gets the answer", sentenceFor(event.reply));
     case "loaded":
       return `loaded ${things.inWords(event.record?.siblings ?? [])} from its disk`;
     default:

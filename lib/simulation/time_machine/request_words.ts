@@ -42,7 +42,7 @@ export class RequestWords {
   }
 
   /** Describes how the request ended, and what each replica that was asked did. */
-  told(operation: Operation): Sentence[] {
+  account(operation: Operation): Sentence[] {
     const { kind, node, options, outcome, endedAt: at } = operation;
     const record = this.timeline.requests.of(operation.id);
     const label = this.label(operation);
@@ -83,7 +83,7 @@ export class RequestWords {
    */
   failedRead(write: Operation): Sentence[] {
     const read = firstHalfOf(write, this.timeline);
-    return read === write || read.outcome === "ok" ? [] : this.told(read);
+    return read === write || read.outcome === "ok" ? [] : this.account(read);
   }
 
   /**
@@ -91,7 +91,7 @@ export class RequestWords {
    * answered in time come first.
    */
   private answers({ replicas }: RequestRecord): string[] {
-    const deed = ({ outcome, writes }: AskedReplica) => {
+    const phraseFor = ({ outcome, writes }: AskedReplica) => {
       if (outcome === "silent") return "did not answer";
       if (outcome === "failed") return "could not serve it";
       if (outcome === "late") return "answered later";
@@ -100,7 +100,7 @@ export class RequestWords {
     const inOrder = replicas.toSorted((a, b) =>
       Number(b.outcome === "answered") - Number(a.outcome === "answered")
     );
-    return [...Map.groupBy(inOrder, deed)].map(([did, nodes]) =>
+    return [...Map.groupBy(inOrder, phraseFor)].map(([did, nodes]) =>
       `${listed(nodes.map(({ node, isOwner }) => isOwner ? node : `stand-in ${node}`))} ${did}`
     );
   }

@@ -20,12 +20,12 @@ const ROUND_TRIPS = 4;
  * opens the same run.
  */
 export function withRoomFor(scenario: Scenario, added: Fault | ScriptedOperation): Scenario {
-  const endMs = "atUs" in added ? added.atUs / 1_000 : feltUntilMs(added);
+  const endMs = "atUs" in added ? added.atUs / 1_000 : effectEndMs(added);
   const durationMs = Math.min(DURATION_MS_MAX, Math.ceil(endMs + roomMs(scenario)));
   return durationMs > scenario.durationMs ? { ...scenario, durationMs } : scenario;
 }
 
-function feltUntilMs(fault: Fault): number {
+function effectEndMs(fault: Fault): number {
   // A fault that lasts until it is undone needs room only for its beginning.
   if (endOf(fault) >= DURATION_MS_MAX) return fault.atMs;
   return endOf(fault) + (fault.kind === "delay" ? Number(fault.latency) || 0 : 0);

@@ -83,14 +83,14 @@ export class Why {
     const [first, ...others] = mark.operations.map((id) => this.operation(id));
     if (mark.kind === "suspicion") return this.suspected(mark);
     if (first === undefined) return null;
-    const told = (found: Explanation) => followedBy(found, this.surprises.of(first));
+    const withSurprises = (found: Explanation) => followedBy(found, this.surprises.of(first));
     switch (mark.kind) {
       case "stale":
-        return told(this.stale(first, others.at(-1) as Operation));
+        return withSurprises(this.stale(first, others.at(-1) as Operation));
       case "siblings":
-        return told(this.siblings(first, others));
+        return withSurprises(this.siblings(first, others));
       case "refused":
-        return told(this.refused(first));
+        return withSurprises(this.refused(first));
       default:
         return this.lost(mark, first);
     }
@@ -102,7 +102,7 @@ export class Why {
     const operation = this.operation(id);
     const sentences = [
       ...words.failedRead(operation),
-      ...words.told(operation),
+      ...words.account(operation),
       ...words.timing(operation),
     ];
     const found = { cause: words.success(operation), sentences, operations: [id], remedy: null };
@@ -137,7 +137,10 @@ export class Why {
       what: `${words.label(read)} missed ${words.label(write)}`,
       sequel: shared.length === 0 ? ", so the two quorums shared no node" : "",
     });
-    const facts = [...words.told(write), ...words.told(read), { text: overlap, at: read.endedAt }];
+    const facts = [...words.account(write), ...words.account(read), {
+      text: overlap,
+      at: read.endedAt,
+    }];
     return {
       ...found,
       sentences: [...facts, ...strict, ...found.sentences],
@@ -168,8 +171,8 @@ export class Why {
     const had = hadSeenEarlier ? "had" : "had not";
     const facts: Sentence[] = [
       { text: `${words.label(read)} returned ${words.values(read.returned)}.`, at: read.endedAt },
-      ...words.told(earlier),
-      ...source?.kind === "get" ? words.told(source) : [],
+      ...words.account(earlier),
+      ...source?.kind === "get" ? words.account(source) : [],
       ...words.failedRead(later),
       {
         text: `${words.label(later)} ${had} seen ${words.values([earlier.id])}.`,
@@ -234,7 +237,7 @@ export class Why {
     const guesses = ["faults", ...longerTimeout(timeline, operation)] as const;
     const what = `${words.label(operation)} failed`;
     const { cause, sentences, remedy } = this.cause(experiments, guesses, { what });
-    const facts = [...words.told(operation), ...words.failure(operation)];
+    const facts = [...words.account(operation), ...words.failure(operation)];
     return { cause, sentences: [...facts, ...sentences], operations: [operation.id], remedy };
   }
 
@@ -257,7 +260,7 @@ export class Why {
     const text = kind === "returned"
       ? "It was deleted, and came back."
       : `It was stored by ${listed(holders) || "no node"}, and is gone in the end.`;
-    const facts = [...words.told(write), { text, at }];
+    const facts = [...words.account(write), { text, at }];
     return { cause, sentences: [...facts, ...sentences], operations: [write.id], remedy };
   }
 

@@ -274,6 +274,6 @@ function nameOf(key: string, startedAt: number): string {
 function nearestNodes({ nodes, network, workload }: Scenario): Scenario["nodes"] {
   const zones = new ZoneLatency(network.zones);
   const distances = nodes.map(({ zone }) => zones.between(workload.zone, zone)?.mean() ?? 0);
-  const least = Math.min(...distances);
-  return nodes.filter((_, i) => distances[i] === least);
+  const nearestMs = Math.min(...distances);
+  return nodes.filter((_, i) => distances[i] === nearestMs);
 }

@@ -31,7 +31,7 @@ export class Dice {
    * Counts one draw, and returns the number that the step gets for it: `drawn`, unless this draw is
    * to be changed.
    */
-  turn(drawn: number): number {
+  countDraw(drawn: number): number {
     const index = this.drawn++;
     return this.changed?.index === index ? (drawn + this.changed.by) >>> 0 : drawn;
   }
@@ -43,7 +43,7 @@ export class CountedRandom implements Random {
 
   uint32(): number {
     this.draws++;
-    return this.dice.turn(this.random.uint32());
+    return this.dice.countDraw(this.random.uint32());
   }
 
   clone(): CountedRandom {

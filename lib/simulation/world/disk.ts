@@ -356,7 +356,7 @@ export class SimulatedDisk {
       this.revision++;
       this.records.delete(key);
       this.places.delete({ key, position });
-      this.damaged.mend(key);
+      this.damaged.forget(key);
       this.changeHints({ key, position }, { remove: this.hints.get(key) ?? [] });
       watcher.removed(key);
       return;
@@ -376,7 +376,7 @@ export class SimulatedDisk {
     const { size } = this.records;
     this.revision++;
     this.records.set(key, record);
-    this.damaged.mend(key);
+    this.damaged.forget(key);
     if (this.records.size > size) this.places.add({ key, position });
   }
 

@@ -32,7 +32,7 @@ export class DiskDamage {
   }
 
   /** Forgets the damage of a record that has been rewritten or removed. */
-  mend(key: string): void {
+  forget(key: string): void {
     if (this.size === 0) return;
     this.unreadable.delete(key);
     this.cached.delete(key);

@@ -14,7 +14,7 @@ import { US_PER_MS } from "../../faults/link_rules.ts";
 import type { SimulatedDisk } from "./disk.ts";
 import type { Machine } from "./machine.ts";
 import { runningOf } from "./running.ts";
-import type { Requested, World } from "./world.ts";
+import type { MembershipOrder, World } from "./world.ts";
 import { copyFields } from "../../copy_fields.ts";
 
 /** The pause between two attempts at a change. `TRIES_MAX` is the most attempts for one change. */
@@ -23,7 +23,7 @@ const TRIES_MAX = 400;
 /** How long to wait for a member's answer. */
 const ANSWER_TIMEOUT_MS = 5_000;
 
-interface Order extends Requested {
+interface Order extends MembershipOrder {
   readonly tries: number;
   /** The id of the current attempt. Answers to earlier attempts are ignored. */
   readonly attempt: number;
@@ -39,7 +39,7 @@ export class MembershipOrders {
    * For each destroyed machine, the finished order to remove its node. It is kept in case the
    * removal is lost and must be repeated.
    */
-  private readonly removals = new Map<NodeId, Requested>();
+  private readonly removals = new Map<NodeId, MembershipOrder>();
   private orders = 0;
   private attempts = 0;
 
@@ -55,7 +55,7 @@ export class MembershipOrders {
   }
 
   /** Orders a change, and keeps asking members until it is committed or given up. */
-  request(world: World, order: Requested): void {
+  request(world: World, order: MembershipOrder): void {
     const id = ++this.orders;
     this.open.set(id, { ...order, tries: 0, attempt: 0, asked: 0 });
     this.ask(world, id);

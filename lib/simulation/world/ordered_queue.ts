@@ -41,7 +41,7 @@ export class OrderedQueue {
    * before, even within a moment.
    */
   private lastAt = 0;
-  private moving: Task[] = [];
+  private inFlight: Task[] = [];
   /**
    * The tasks that are planned for a certain time, other than timers, in the order in which they
    * will happen.
@@ -53,7 +53,7 @@ export class OrderedQueue {
   private late: Task[] = [];
 
   get size(): number {
-    return this.moving.length + this.planned.length + this.late.length;
+    return this.inFlight.length + this.planned.length + this.late.length;
   }
 
   /**
@@ -61,22 +61,22 @@ export class OrderedQueue {
    * on next.
    */
   get isQuiet(): boolean {
-    return this.moving.length === 0;
+    return this.inFlight.length === 0;
   }
 
   get nextAt(): number | undefined {
-    const at = this.moving.length > 0 ? this.moment : this.earliest()?.at;
+    const at = this.inFlight.length > 0 ? this.moment : this.earliest()?.at;
     return at === undefined ? undefined : Math.max(at, this.lastAt + 1);
   }
 
   /** The task that happens next; undefined if there is none. */
   get next(): Task | undefined {
-    return this.moving[0] ?? this.earliest()?.task;
+    return this.inFlight[0] ?? this.earliest()?.task;
   }
 
   /** The messages and disk accesses in progress, in the order in which they will arrive. */
   get inProgress(): readonly Task[] {
-    return this.moving;
+    return this.inFlight;
   }
 
   get delayed(): readonly Task[] {
@@ -89,7 +89,7 @@ export class OrderedQueue {
   }
 
   push(at: number, task: Task): void {
-    if (isMoving(task)) this.moving.push(task);
+    if (isMoving(task)) this.inFlight.push(task);
     else if (task.kind === "timer") {
       this.timers[task.node] = { at: this.momentFor(at), order: AS_PLANNED, task };
     } else this.pushEarly(at, AS_PLANNED, task);
@@ -120,8 +120,8 @@ export class OrderedQueue {
     const { nextAt } = this;
     if (nextAt === undefined) return undefined;
     this.lastAt = nextAt;
-    const moving = this.moving.shift();
-    if (moving !== undefined) return moving;
+    const inFlight = this.inFlight.shift();
+    if (inFlight !== undefined) return inFlight;
     const { at, task } = this.earliest() as Planned;
     this.moment = Math.max(this.moment, at);
     if (task.kind === "timer") this.timers[task.node] = undefined;
@@ -131,7 +131,7 @@ export class OrderedQueue {
 
   waiting(): Task[] {
     const timers = this.timers.flatMap((timer) => timer?.task ?? []);
-    return [...this.moving, ...this.late, ...timers, ...this.planned.map(({ task }) => task)];
+    return [...this.inFlight, ...this.late, ...timers, ...this.planned.map(({ task }) => task)];
   }
 
   clone(): OrderedQueue {
@@ -142,7 +142,7 @@ export class OrderedQueue {
 
   /** Delays the next message or disk access until it is released, and returns it. */
   delay(): Task {
-    const task = this.moving.shift();
+    const task = this.inFlight.shift();
     if (task === undefined) throw new Error("Only a message or a disk access can be delayed");
     this.late.push(task);
     return task;
@@ -151,18 +151,18 @@ export class OrderedQueue {
   /** Releases a delayed task, so that it happens next. */
   release(task: Task): void {
     this.late.splice(this.late.indexOf(task), 1);
-    this.moving.unshift(task);
+    this.inFlight.unshift(task);
   }
 
   /** Makes a planned task happen next, ahead of its time. */
   bringForward(task: Task): void {
     this.planned = this.planned.filter((plan) => plan.task !== task);
-    this.moving.unshift(task);
+    this.inFlight.unshift(task);
   }
 
   /** Replaces the next message or disk access by `task`, or drops it if `task` is null. */
   replaceNext(task: Task | null): void {
-    this.moving.splice(0, 1, ...(task === null ? [] : [task]));
+    this.inFlight.splice(0, 1, ...(task === null ? [] : [task]));
   }
 
   /**

@@ -60,7 +60,7 @@ export class Processes {
     );
     hook?.replica?.(replica);
     world.tracer?.acted?.(world.now, `${machine.id} starts, boot ${machine.boot}`, null);
-    world.faults.onFelt(machine, ["clock-skew"]);
+    world.faults.markEffective(machine, ["clock-skew"]);
     this.stepLater(machine, { kind: "start" });
   }
 
@@ -136,7 +136,7 @@ export class Processes {
     const event = ready && arrived.kind === "timer" ? machine.takeQueuedTimer(arrived.id) : arrived;
     if (event.kind === "start") machine.listeningBoot = boot;
     if (machine.isPaused) {
-      world.faults.onFelt(machine, ["pause"]);
+      world.faults.markEffective(machine, ["pause"]);
       if (machine.backlog.length < BACKLOG_MAX) machine.backlog.push({ event, route });
       return;
     }
@@ -162,7 +162,7 @@ export class Processes {
   private enqueue(machine: Machine, event: Event, route: Route | null): void {
     const { world } = this;
     const stepUs = machine.stepUs + stepUsOf(world.capacity);
-    if (machine.stepUs > 0) world.faults.onFelt(machine, ["slow-node"]);
+    if (machine.stepUs > 0) world.faults.markEffective(machine, ["slow-node"]);
     const turn = Math.max(world.now, machine.freeAt);
     if (event.kind === "client" && route !== null) {
       // An event that left the queue in this very microsecond is not counted as waiting.
@@ -275,7 +275,10 @@ export class Processes {
           world.driver.witness?.storing?.(node, effect.record);
         }
         if (machine.disk.condition !== HEALTHY) {
-          world.faults.onFelt(machine, faultsShownBy(operation, machine.disk.condition.full));
+          world.faults.markEffective(
+            machine,
+            faultsShownBy(operation, machine.disk.condition.full),
+          );
         }
         const at = world.now + machine.disk.delayUs(operation);
         world.schedule(at, { kind: "disk", node, boot, operation });
@@ -302,8 +305,8 @@ export class Processes {
     const what = notYetDurable(id, message, asked, disk);
     if (what !== undefined) witness.stateSent?.(index, what, now);
     const fence = fencePromised(id, message, asked);
-    const told = route?.kind === "node" ? this.world.machine(route.node).id : id;
-    if (fence !== null) witness.fenced?.(id, fence, told, now);
+    const peer = route?.kind === "node" ? this.world.machine(route.node).id : id;
+    if (fence !== null) witness.fenced?.(id, fence, peer, now);
     const served = servedAsOwner(id, message, asked);
     if (served !== null && machine.replica !== null) {
       witness.served?.(id, served, machine.replica.ring, now);

@@ -30,7 +30,7 @@ import { MessageRouter } from "./message_router.ts";
 import { Network, type NetworkCounters, type Regions } from "../../faults/network.ts";
 import { OrderedQueue } from "./ordered_queue.ts";
 import { Processes } from "./processes.ts";
-import { type Answer, isAct, isMoving, type Packet, type Task } from "./tasks.ts";
+import { type ClientAnswer, isAct, isMoving, type Packet, type Task } from "./tasks.ts";
 import { TraceHash } from "./trace_hash.ts";
 import type { Tracer } from "./tracer.ts";
 import { DIRECT_WIRE, JSON_WIRE, type Wire } from "./wire_copy.ts";
@@ -392,7 +392,7 @@ export class Simulation implements World {
     this.faults.begin(this, fault);
   }
 
-  private answer({ token, outcome, message }: Answer): void {
+  private answer({ token, outcome, message }: ClientAnswer): void {
     this.tracer?.arrived?.(message, this.now);
     this.hash?.answer(this.now, token, outcome);
     this.driver.answered(this, token, outcome);

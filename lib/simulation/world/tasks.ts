@@ -35,7 +35,7 @@ export interface Delivery {
 }
 
 /** A node's answer on its way to a client. */
-export interface Answer {
+export interface ClientAnswer {
   readonly kind: "answer";
   readonly token: number;
   readonly outcome: ClientOutcome;
@@ -43,7 +43,7 @@ export interface Answer {
 }
 
 /** A message in the network. */
-export type Packet = Delivery | Answer;
+export type Packet = Delivery | ClientAnswer;
 
 /** An event that has reached a machine and waits for its process. */
 interface Waiting extends Arrival {

@@ -187,7 +187,7 @@ export interface Witness {
   suspected?(suspicion: Suspicion): void;
   forwarded?(forwarding: Forwarding): void;
   /** Called when a node promises `peer` that it has stopped serving a range. */
-  fenced?(node: NodeId, fence: Fence, told: NodeId, at: number): void;
+  fenced?(node: NodeId, fence: Fence, peer: NodeId, at: number): void;
   /**
    * Called when a node has served a peer's write or listing as an owner. `ring` is the ring as that
    * node knows it.
@@ -241,7 +241,7 @@ interface ProcessControl {
 }
 
 /** A change of the membership that a fault asks for. */
-export interface Requested {
+export interface MembershipOrder {
   readonly act: MembershipAct;
   /** The number of the fault that asks for the change. */
   readonly fault: number;
@@ -258,7 +258,7 @@ export interface Requested {
 /** The part of `membership_orders.ts` that the other parts of the simulation use. */
 interface MembershipOrdering {
   readonly isIdle: boolean;
-  request(world: World, order: Requested): void;
+  request(world: World, order: MembershipOrder): void;
   isBeingRemoved(node: string): boolean;
   onRebuilt(world: World, node: NodeId): void;
   isJoining(node: string): boolean;
@@ -278,6 +278,6 @@ interface FaultControl {
    */
   holdsBack(task: Task, arrived: Held): boolean;
   /** Records that the machine's active faults of these kinds have taken effect. */
-  onFelt(machine: Machine, kinds: readonly FaultKind[]): void;
+  markEffective(machine: Machine, kinds: readonly FaultKind[]): void;
   heal(world: World): void;
 }
