@@ -18,10 +18,10 @@ interface ActFormProps {
   readonly children: ComponentChildren;
 }
 
-export function ActForm({ action, fields = {}, onAct, class: look, children }: ActFormProps) {
+export function ActForm({ action, fields = {}, onAct, class: className, children }: ActFormProps) {
   return (
     <form
-      class={look}
+      class={className}
       method="post"
       action={action}
       onSubmit={(event) => {

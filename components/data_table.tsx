@@ -10,13 +10,13 @@ interface DataTableProps {
   readonly columns: readonly string[];
   readonly rows: readonly (readonly TableCell[])[];
   /** A description of each column, shown as the tooltip of its header. */
-  readonly abouts?: readonly (string | undefined)[];
+  readonly descriptions?: readonly (string | undefined)[];
 }
 
-export function DataTable({ label, columns, rows, abouts = [] }: DataTableProps) {
+export function DataTable({ label, columns, rows, descriptions = [] }: DataTableProps) {
   const isNumeric = columns.map((_, i) => rows.every((row) => typeof (row[i] ?? 0) === "number"));
   const kind = (i: number) => isNumeric[i] === true ? "number" : undefined;
-  const heads = columns.map((title, i) => ({ title, class: kind(i), about: abouts[i] }));
+  const heads = columns.map((title, i) => ({ title, class: kind(i), about: descriptions[i] }));
   return (
     <div class="table-scroll data-table" tabIndex={0} role="region" aria-label={label}>
       <table>

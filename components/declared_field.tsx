@@ -56,12 +56,12 @@ function DeclaredField(props: DeclaredFieldProps & { readonly isRow?: boolean })
   const isWide = input.kind === "text" || input.kind === "choices";
   const isLong = input.kind === "text" &&
     Math.max(value.length, props.field.default.length) > ROW_CHARACTERS_MAX;
-  const look = isRow
+  const className = isRow
     ? `control ${isLong ? "control-long" : ""}`
     : `field ${isWide ? "field-wide" : ""}`;
   if (input.kind === "choices") {
     return (
-      <fieldset class={look} aria-describedby={describedBy(props)}>
+      <fieldset class={className} aria-describedby={describedBy(props)}>
         <legend>{title}</legend>
         <input type="hidden" name={name} value="" />
         <CheckBoxes {...props} options={input.options} />
@@ -70,7 +70,7 @@ function DeclaredField(props: DeclaredFieldProps & { readonly isRow?: boolean })
     );
   }
   return (
-    <div class={look}>
+    <div class={className}>
       <label for={`${name}-input`}>{title}</label>
       <Control {...props} />
       {notes}
@@ -171,7 +171,10 @@ interface FieldsProps {
   readonly onValue: (name: string, value: string) => void;
 }
 
-function drawn({ fields, values, errors, onValue }: FieldsProps, isRow: boolean): JSX.Element[] {
+function renderFields(
+  { fields, values, errors, onValue }: FieldsProps,
+  isRow: boolean,
+): JSX.Element[] {
   return fields.map((field) => (
     <DeclaredField
       key={field.name}
@@ -185,7 +188,7 @@ function drawn({ fields, values, errors, onValue }: FieldsProps, isRow: boolean)
 }
 
 export function DeclaredFields(props: FieldsProps): JSX.Element {
-  return <div class="fields">{drawn(props, false)}</div>;
+  return <div class="fields">{renderFields(props, false)}</div>;
 }
 
 /**
@@ -195,7 +198,7 @@ export function FieldRows(props: FieldsProps & { readonly title: string }): JSX.
   return (
     <fieldset>
       <legend>{props.title}</legend>
-      {drawn(props, true)}
+      {renderFields(props, true)}
     </fieldset>
   );
 }

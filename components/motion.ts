@@ -14,6 +14,6 @@ export function everyFrame(tick: (ms: number) => void): () => void {
   return () => cancelAnimationFrame(id);
 }
 
-export function prefersStillness(): boolean {
+export function prefersReducedMotion(): boolean {
   return matchMedia("(prefers-reduced-motion: reduce)").matches;
 }

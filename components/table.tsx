@@ -28,10 +28,10 @@ interface TableProps {
 }
 
 /** A table that scrolls in its own frame. */
-export function Table({ label, class: look, caption, columns, children }: TableProps) {
+export function Table({ label, class: className, caption, columns, children }: TableProps) {
   return (
     <div class="table-scroll" tabIndex={0} role="region" aria-label={label}>
-      <table class={look}>
+      <table class={className}>
         {caption !== undefined && <caption class="small">{caption}</caption>}
         <TableHead columns={columns} />
         <tbody>{children}</tbody>

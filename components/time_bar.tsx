@@ -69,23 +69,23 @@ interface TimeBarProps {
 
 export function TimeBar(props: TimeBarProps) {
   const { steps, marks, events = steps, at, now, isPlaying, onToggle, onSeek } = props;
-  const onMove = (by: TimeMove, way: 1 | -1) => {
+  const onMove = (by: TimeMove, direction: 1 | -1) => {
     const instants = { step: steps, mark: marks.map((mark) => mark.at), event: events }[by];
-    onSeek(neighbourOf(instants, at, way) ?? at);
+    onSeek(neighbourOf(instants, at, direction) ?? at);
   };
   useTimeKeys({ onToggle, onMove, isForPage: props.isForPage ?? false });
   const [requests, happenings] = useMemo(
     () => ROWS.map((kinds) => <Marks key={`${kinds}`} kinds={kinds} steps={steps} marks={marks} />),
     [steps, marks],
   );
-  const step = (way: 1 | -1, name: string, key: string) => (
+  const step = (direction: 1 | -1, name: string, key: string) => (
     <SecondaryButton
       aria-label={name}
       title={`${name}: ${key}. With Shift, to a mark.`}
-      onClick={({ shiftKey }) => onMove(shiftKey ? "mark" : "step", way)}
+      onClick={({ shiftKey }) => onMove(shiftKey ? "mark" : "step", direction)}
     >
       <svg viewBox="-8 -8 16 16" width="14" height="14" aria-hidden="true">
-        <path d="M-6 -6L3 0L-6 6ZM4 -6h2.5v12h-2.5Z" transform={`scale(${way} 1)`} />
+        <path d="M-6 -6L3 0L-6 6ZM4 -6h2.5v12h-2.5Z" transform={`scale(${direction} 1)`} />
       </svg>
     </SecondaryButton>
   );

@@ -5,7 +5,7 @@ export type TimeMove = "step" | "mark" | "event";
 
 interface TimeKeys {
   readonly onToggle: () => void;
-  readonly onMove: (by: TimeMove, way: 1 | -1) => void;
+  readonly onMove: (by: TimeMove, direction: 1 | -1) => void;
   /**
    * True if the shortcuts work anywhere on the page. If false, they work only while the focus is in
    * the bar.

@@ -40,9 +40,9 @@ export function instantAt(steps: Steps, place: number): number {
 export function neighbourOf(
   instants: ArrayLike<number>,
   at: number,
-  way: 1 | -1,
+  direction: 1 | -1,
 ): number | undefined {
-  const isPassed = (instant: number) => way === 1 ? instant <= at : instant < at;
+  const isPassed = (instant: number) => direction === 1 ? instant <= at : instant < at;
   const last = lastIndexWhere(instants.length, (i) => isPassed(instants[i] as number));
-  return instants[way === 1 ? last + 1 : last];
+  return instants[direction === 1 ? last + 1 : last];
 }

@@ -9,7 +9,7 @@ import { useEffect, useMemo } from "preact/hooks";
 import { FailureText } from "../components/failure_text.tsx";
 import { Tabs } from "../components/tabs.tsx";
 import { whileVisible } from "../components/while_visible.ts";
-import { Acting } from "./cluster/acting.tsx";
+import { ServerControls } from "./cluster/server_controls.tsx";
 import { AutoscalePanel } from "./cluster/autoscale_panel.tsx";
 import { ChangePanel } from "./cluster/change_panel.tsx";
 import { ClusterHead } from "./cluster/cluster_head.tsx";
@@ -127,21 +127,21 @@ function ClusterTabs({ model }: ModelProps) {
       id: "keys",
       title: "Keys",
       content: (
-        <Acting model={model}>
+        <ServerControls model={model}>
           <KeysPanel model={model} />
           <KeyList model={model} />
-        </Acting>
+        </ServerControls>
       ),
     },
     {
       id: "load",
       title: "Load",
       content: (
-        <Acting model={model}>
+        <ServerControls model={model}>
           <PresetLoadNote cluster={model.cluster.value} />
           <LoadPanel model={model} />
           <OtherLoads model={model} />
-        </Acting>
+        </ServerControls>
       ),
     },
     { id: "gossip", title: "Gossip", content: <GossipTab model={model} /> },
@@ -150,10 +150,10 @@ function ClusterTabs({ model }: ModelProps) {
       title: "Membership",
       content: (
         <>
-          <Acting model={model}>
+          <ServerControls model={model}>
             <ChangePanel model={model} />
             <AutoscalePanel model={model} />
-          </Acting>
+          </ServerControls>
           <NodeTable model={model} />
         </>
       ),
@@ -162,9 +162,9 @@ function ClusterTabs({ model }: ModelProps) {
       id: "faults",
       title: "Faults",
       content: (
-        <Acting model={model}>
+        <ServerControls model={model}>
           <FaultsTab model={model} />
-        </Acting>
+        </ServerControls>
       ),
     },
   ];

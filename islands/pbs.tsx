@@ -102,7 +102,7 @@ export default function PbsPage(
             </>
           )}
         </p>
-        {shown && <Answer {...shown} />}
+        {shown && <Results {...shown} />}
       </div>
     </Frame>
   );
@@ -114,12 +114,12 @@ function keepAddress({ values, chosen }: PbsSession): void {
   history.replaceState(null, "", address);
 }
 
-interface AnswerProps extends PbsView {
+interface ResultsProps extends PbsView {
   readonly session: PbsSession;
   readonly question: PbsQuestion;
 }
 
-function Actions({ session, values, answer, question }: AnswerProps): JSX.Element {
+function Actions({ session, values, answer, question }: ResultsProps): JSX.Element {
   const { n, latency } = question;
   const { r, w } = answer.detail;
   const isCurrent = Object.keys(values).every((name) =>
@@ -149,7 +149,7 @@ function Actions({ session, values, answer, question }: AnswerProps): JSX.Elemen
   );
 }
 
-function Answer({ session, answer, question, plots }: AnswerProps): JSX.Element {
+function Results({ session, answer, question, plots }: ResultsProps): JSX.Element {
   const { n, legs, coordinator, target } = question;
   const [staleness, latency] = plots.map((plot) => <PlotFigure key={plot.name} plot={plot} />);
   const notes = caveats(coordinator, legs, n, Math.min(answer.suggested.w, answer.detail.w));

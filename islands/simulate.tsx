@@ -5,7 +5,7 @@
  */
 import { useEffect, useMemo } from "preact/hooks";
 import { QuietButton, SecondaryButton } from "../components/buttons.tsx";
-import { prefersStillness } from "../components/motion.ts";
+import { prefersReducedMotion } from "../components/motion.ts";
 import { FailureText } from "../components/failure_text.tsx";
 import { EmptyState, LoadingState } from "../components/states.tsx";
 import { commandLine } from "../lib/text/command.ts";
@@ -35,18 +35,18 @@ export interface SimulatePageProps {
 export default function SimulatePage({ script, isDrawerOpen, cluster }: SimulatePageProps) {
   const address = useMemo(() => {
     const machine = createMachine(script);
-    return machine && new Address(new CartStage(machine, prefersStillness()), isDrawerOpen);
+    return machine && new Address(new CartStage(machine, prefersReducedMotion()), isDrawerOpen);
   }, []);
   useEffect(() => address?.follow(), []);
   useTicks(address?.stage.machine);
   const run = address?.stage.machine.main.value ?? null;
-  const onward = cluster && <RealCluster {...cluster} />;
+  const clusterLink = cluster && <RealCluster {...cluster} />;
   if (address === null || run === null) {
     return (
       <div class="cart">
         <Head />
         <Waiting address={address} />
-        <div class="cart-knobs">{onward}</div>
+        <div class="cart-knobs">{clusterLink}</div>
       </div>
     );
   }
@@ -77,7 +77,7 @@ export default function SimulatePage({ script, isDrawerOpen, cluster }: Simulate
         isOpen={address.isDrawerOpen.value}
         onToggle={() => address.toggleDrawer()}
         head={<Head stage={stage} />}
-        onward={onward}
+        clusterLink={clusterLink}
         examples={examples}
       />
     );

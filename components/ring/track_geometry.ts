@@ -11,7 +11,7 @@ import { turnOf } from "./ring_geometry.ts";
  * The most segments that a track is divided into. A ring with more ranges is sampled, because
  * thinner arcs would be invisible.
  */
-const PLACES_MAX = 1_024;
+const SEGMENTS_MAX = 1_024;
 
 /**
  * A part of the circle, in turns. `toTurn` is always the larger: it exceeds 1 if the span crosses
@@ -25,7 +25,7 @@ export interface Span {
 /**
  * A segment of the circle with its owners: one range, or one sample of a ring with too many ranges.
  */
-interface Place extends Span {
+interface Segment extends Span {
   readonly owners: readonly NodeId[];
 }
 
@@ -40,9 +40,9 @@ interface TrackArc extends Span {
 export function tracksOf(ring: Ring): TrackArc[] {
   const arcs: TrackArc[] = [];
   let open: (TrackArc | null)[] = Array.from({ length: ring.n }, () => null);
-  for (const { fromTurn, toTurn, owners } of placesOf(ring)) {
-    const seated = seat(owners, open.map((arc) => arc?.owner ?? null));
-    open = seated.map((owner, track) => {
+  for (const { fromTurn, toTurn, owners } of segmentsOf(ring)) {
+    const assigned = assignTracks(owners, open.map((arc) => arc?.owner ?? null));
+    open = assigned.map((owner, track) => {
       const before = open[track] ?? null;
       if (before !== null && before.owner === owner) return { ...before, toTurn };
       if (before !== null) arcs.push(before);
@@ -57,7 +57,7 @@ export function tracksOf(ring: Ring): TrackArc[] {
  * Assigns a range's owners to tracks. Owners of the previous range keep their tracks, and the
  * others fill the free tracks in order.
  */
-function seat(
+function assignTracks(
   owners: readonly NodeId[],
   before: readonly (NodeId | null)[],
 ): (NodeId | null)[] {
@@ -67,13 +67,13 @@ function seat(
   );
 }
 
-function placesOf(ring: Ring): Place[] {
-  if (ring.rangeCount > PLACES_MAX) {
-    return Array.from({ length: PLACES_MAX }, (_, slot) => {
-      const range = ring.rangeAt(positionAt((slot + 0.5) / PLACES_MAX));
+function segmentsOf(ring: Ring): Segment[] {
+  if (ring.rangeCount > SEGMENTS_MAX) {
+    return Array.from({ length: SEGMENTS_MAX }, (_, slot) => {
+      const range = ring.rangeAt(positionAt((slot + 0.5) / SEGMENTS_MAX));
       return {
-        fromTurn: slot / PLACES_MAX,
-        toTurn: (slot + 1) / PLACES_MAX,
+        fromTurn: slot / SEGMENTS_MAX,
+        toTurn: (slot + 1) / SEGMENTS_MAX,
         owners: ring.primaries(range),
       };
     });

@@ -78,7 +78,7 @@ export function Report({ report, files, command, isOwn }: ReportProps) {
       )}
       <Fold id="data" title="Data">
         {tables.map((table) => (
-          <DataSection key={table.name} table={table} files={files} abouts={report.columns} />
+          <DataSection key={table.name} table={table} files={files} descriptions={report.columns} />
         ))}
         <h2 class="sub">Columns of rows</h2>
         <DataTable
@@ -130,10 +130,10 @@ export function Report({ report, files, command, isOwn }: ReportProps) {
 interface DataSectionProps {
   readonly table: TableView;
   readonly files: string;
-  readonly abouts: Readonly<Record<string, string>>;
+  readonly descriptions: Readonly<Record<string, string>>;
 }
 
-function DataSection({ table, files, abouts }: DataSectionProps) {
+function DataSection({ table, files, descriptions }: DataSectionProps) {
   const { name, columns, heads, rows } = table;
   return (
     <section>
@@ -149,7 +149,7 @@ function DataSection({ table, files, abouts }: DataSectionProps) {
         label={name}
         columns={heads}
         rows={rows}
-        abouts={columns.map((column) => abouts[column])}
+        descriptions={columns.map((column) => descriptions[column])}
       />
     </section>
   );

@@ -66,7 +66,7 @@ export class Layout {
   /**
    * Returns the quadratic Bézier curve from the edge of one node or client to the edge of another.
    */
-  way(from: string | number, to: string | number): Way {
+  curve(from: string | number, to: string | number): Curve {
     const a = this.pointOf(from);
     const b = this.pointOf(to);
     const middle = {
@@ -79,7 +79,7 @@ export class Layout {
   }
 }
 
-export type Way = readonly [Point, Point, Point];
+export type Curve = readonly [Point, Point, Point];
 
 export function at(turn: number, radius: number): Point {
   return pointAt(turn, radius, CENTRE);
@@ -93,12 +93,12 @@ export function arcPath(fromTurn: number, toTurn: number, radius: number): strin
   return `M${a.x} ${a.y}A${radius} ${radius} 0 ${largeArc} 1 ${b.x} ${b.y}`;
 }
 
-export function wayPath([a, b, c]: Way): string {
+export function curvePath([a, b, c]: Curve): string {
   return `M${a.x} ${a.y}Q${b.x} ${b.y} ${c.x} ${c.y}`;
 }
 
 /** Returns the point on the curve at `share`, which is 0 at the curve's start and 1 at its end. */
-export function along([from, middle, to]: Way, share: number): Point {
+export function along([from, middle, to]: Curve, share: number): Point {
   const rest = 1 - share;
   const mix = (a: number, b: number, c: number) =>
     rest * rest * a + 2 * rest * share * b + share * share * c;

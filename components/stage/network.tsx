@@ -4,7 +4,7 @@
  */
 import { Arrowhead } from "./arrowhead.tsx";
 import { ChipShape } from "./chips.tsx";
-import { along, arcPath, at, CENTRE, CLIENT_RADIUS, type Layout, wayPath } from "./layout.ts";
+import { along, arcPath, at, CENTRE, CLIENT_RADIUS, curvePath, type Layout } from "./layout.ts";
 import { reaches, TRAYS_END } from "./quorums.tsx";
 import type { Flight, Scene } from "./scene.ts";
 
@@ -57,7 +57,7 @@ export function Walls({ scene: { sides, quorums }, layout }: NetworkProps) {
   );
 }
 
-interface WayArrowProps {
+interface CurvedArrowProps {
   readonly from: string;
   readonly to: string;
   readonly layout: Layout;
@@ -66,13 +66,13 @@ interface WayArrowProps {
   readonly words: string;
 }
 
-export function WayArrow({ from, to, layout, kind, words }: WayArrowProps) {
+export function CurvedArrow({ from, to, layout, kind, words }: CurvedArrowProps) {
   if (from === to || !layout.ids.includes(to)) return null;
-  const way = layout.way(from, to);
+  const curve = layout.curve(from, to);
   return (
     <g class={kind} role="img" aria-label={words}>
-      <path d={wayPath(way)} />
-      <Arrowhead from={way[1]} to={way[2]} size={17} />
+      <path d={curvePath(curve)} />
+      <Arrowhead from={curve[1]} to={curve[2]} size={17} />
     </g>
   );
 }
@@ -81,9 +81,9 @@ export function WayArrow({ from, to, layout, kind, words }: WayArrowProps) {
  * Draws an arrow from each stand-in to the owner that it keeps a hint for, and an arrow for each
  * read repair.
  */
-export function RepairWays({ scene: { nodes }, layout }: NetworkProps) {
+export function RepairArrows({ scene: { nodes }, layout }: NetworkProps) {
   const arrow = (from: string, to: string, kind: string, words: string) => (
-    <WayArrow key={words} from={from} to={to} layout={layout} kind={kind} words={words} />
+    <CurvedArrow key={words} from={from} to={to} layout={layout} kind={kind} words={words} />
   );
   return nodes.flatMap(({ id, hintsFor, repairedBy = id }) => [
     ...hintsFor.map((owner) => arrow(id, owner, "hint-way", `${id} keeps a hint for ${owner}.`)),
@@ -105,12 +105,12 @@ export function Flights({ scene: { flights }, layout }: NetworkProps) {
  */
 function FlightShape({ flight, layout }: { readonly flight: Flight; readonly layout: Layout }) {
   const { from, to, share, isReply, isLost, chips, isFaint } = flight;
-  const way = layout.way(from, to);
-  const { x, y } = along(way, share);
+  const curve = layout.curve(from, to);
+  const { x, y } = along(curve, share);
   const shown = chips.slice(-3);
   return (
     <g class={`flight ${isReply ? "is-reply" : ""} ${isFaint ? "is-faint" : ""}`}>
-      {!isFaint && <path class="flight-way" d={wayPath(way)} />}
+      {!isFaint && <path class="flight-way" d={curvePath(curve)} />}
       {shown.length === 0 && <circle cx={x} cy={y} r={isFaint ? 4 : 8} />}
       {shown.map((chip, i) => (
         <ChipShape

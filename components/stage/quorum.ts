@@ -2,16 +2,16 @@
  * Works out which of a request's R or W slots are filled at a given time, from its coordinator's
  * record of the request. Times may be in any unit, as long as all use the same.
  */
-import type { Answer, Quorum } from "./scene.ts";
+import type { Quorum, ReplicaAnswer } from "./scene.ts";
 
-interface Arrival extends Answer {
+interface Arrival extends ReplicaAnswer {
   readonly isOwner: boolean;
   readonly at: number;
   /** True if this answer arrived after the coordinator had answered the client. */
   readonly isLate: boolean;
 }
 
-interface Account extends Pick<Quorum, "kind" | "coordinator" | "client"> {
+interface RequestProgress extends Pick<Quorum, "kind" | "coordinator" | "client"> {
   readonly needed: number;
   readonly isServed: boolean;
   /** The time at which the request was served or failed. */
@@ -24,9 +24,9 @@ interface Account extends Pick<Quorum, "kind" | "coordinator" | "client"> {
  * request is served, and never if it fails. That may be later than the Rth or Wth answer: a
  * coordinator may still wait for its own disk, or for an owner if a stand-in has nothing.
  */
-export function quorumAt(account: Account, at: number): Quorum {
-  const { kind, coordinator, client, needed, isServed, endedAt } = account;
-  const arrivals = account.arrivals.toSorted((a, b) => a.at - b.at);
+export function quorumAt(progress: RequestProgress, at: number): Quorum {
+  const { kind, coordinator, client, needed, isServed, endedAt } = progress;
+  const arrivals = progress.arrivals.toSorted((a, b) => a.at - b.at);
   // The answers that a coordinator insists on get their slots first.
   const weightOf = ({ node, isOwner, chips }: Arrival): number => {
     const isPreferred = kind === "W" ? node === coordinator : isOwner || chips.length > 0;

@@ -5,7 +5,7 @@
 import type { Point } from "../ring/ring_geometry.ts";
 import { chipClass } from "./chips.tsx";
 import { arcPath, at, type Layout, rowAround } from "./layout.ts";
-import { type Answer, describeQuorum, type Quorum } from "./scene.ts";
+import { describeQuorum, type Quorum, type ReplicaAnswer } from "./scene.ts";
 
 /**
  * The radius at which trays are drawn, and a smaller one for a second tray that would overlap the
@@ -86,7 +86,7 @@ function Tray({ quorum, layout, radius }: { quorum: Quorum; layout: Layout; radi
   );
 }
 
-function Slot({ answer, word, x, y }: Point & { answer: Answer | null; word?: string }) {
+function Slot({ answer, word, x, y }: Point & { answer: ReplicaAnswer | null; word?: string }) {
   if (answer === null) return <circle class="slot-empty" cx={x} cy={y} r={SLOT_RADIUS - 1} />;
   const first = answer.chips[0];
   const last = answer.chips.at(-1);

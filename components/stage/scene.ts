@@ -58,7 +58,7 @@ export interface SceneNode {
 }
 
 /** One replica's answer to the coordinator of a request. */
-export interface Answer {
+export interface ReplicaAnswer {
   readonly node: string;
   /** The versions that the replica stored for a write, or returned for a read. */
   readonly chips: readonly Chip[];
@@ -74,9 +74,9 @@ export interface Quorum {
    */
   readonly client: number | null;
   /** One slot for each of the R or W answers needed. A slot is null until its answer arrives. */
-  readonly slots: readonly (Answer | null)[];
+  readonly slots: readonly (ReplicaAnswer | null)[];
   /** The answers that arrived but did not count towards the quorum. */
-  readonly others: readonly (Answer & { readonly isLate: boolean })[];
+  readonly others: readonly (ReplicaAnswer & { readonly isLate: boolean })[];
   readonly state: "waiting" | "served" | "failed";
 }
 
@@ -97,7 +97,7 @@ export interface Flight {
 
 export interface Scene {
   readonly key: string | null;
-  /** The key's preference list. */
+  /** The ids of the nodes in the key's preference list, in order. */
   readonly walk: readonly string[];
   /**
    * The key's position among the nodes' seats, in turns. Null unless each node has exactly one

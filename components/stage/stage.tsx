@@ -17,7 +17,7 @@ import { useRef } from "preact/hooks";
 import { plural } from "../../lib/text/format.ts";
 import { ChipList, CopyChips } from "./chips.tsx";
 import { CENTRE, CLIENT_RADIUS, Layout, NODE_RADIUS_MAX, RING_RADIUS, SIZE } from "./layout.ts";
-import { Flights, RepairWays, Walls } from "./network.tsx";
+import { Flights, RepairArrows, Walls } from "./network.tsx";
 import type { NodeActs } from "./node_acts.ts";
 import { NodeMenu } from "./node_menu.tsx";
 import { Trays } from "./quorums.tsx";
@@ -85,7 +85,7 @@ export function Stage(
           <Walls scene={scene} layout={layout} />
           <circle class="stage-ring" cx={CENTRE} cy={CENTRE} r={RING_RADIUS} />
           <Walk scene={scene} layout={layout} />
-          <RepairWays scene={scene} layout={layout} />
+          <RepairArrows scene={scene} layout={layout} />
           <Trays quorums={quorums} layout={layout} />
           {clients.map((name, i) => <Client key={name} name={name} {...layout.pointOf(i)} />)}
           {nodes.map((node) => (

@@ -38,12 +38,14 @@ export function Walk({ scene, layout }: WalkProps) {
  * skip a node or a joining node still waits for its data.
  */
 function Arc({ scene: { nodes }, layout, from }: WalkProps & { readonly from: number }) {
-  const wayTo = ({ id }: SceneNode) => (layout.turnOf(id) - from + 1) % 1;
+  const distanceTo = ({ id }: SceneNode) => (layout.turnOf(id) - from + 1) % 1;
   const upTo = (role: SceneNode["role"]) =>
-    Math.max(0, ...nodes.filter((node) => node.role === role).map(wayTo));
+    Math.max(0, ...nodes.filter((node) => node.role === role).map(distanceTo));
   const owners = upTo("owner");
   const standIns = upTo("stand-in");
-  if (nodes.some((node) => node.role !== "owner" && node.state === "up" && wayTo(node) < owners)) {
+  if (
+    nodes.some((node) => node.role !== "owner" && node.state === "up" && distanceTo(node) < owners)
+  ) {
     return null;
   }
   return (

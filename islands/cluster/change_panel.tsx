@@ -20,7 +20,7 @@ import {
   rangesTouched,
 } from "./change_model.ts";
 import type { ModelProps } from "./cluster_model.ts";
-import { Worded } from "./findings.tsx";
+import { TextWithCode } from "./findings.tsx";
 
 export function ChangePanel({ model }: ModelProps) {
   const { planned, problem, busy, requested } = model.change;
@@ -123,7 +123,7 @@ function Plan({ model, plan }: ModelProps & { readonly plan: ChangePlan }) {
       </p>
       {plan.warnings?.map((text) => (
         <p class="problem" key={text}>
-          <strong>Warning:</strong> <Worded text={text} />.
+          <strong>Warning:</strong> <TextWithCode text={text} />.
         </p>
       ))}
       <div class="plan-ways">

@@ -4,7 +4,7 @@
 import { ClusterActs } from "../../components/cluster_acts.tsx";
 import { ConfigFacts } from "../../components/config_facts.tsx";
 import { plural } from "../../lib/text/format.ts";
-import { Acting } from "./acting.tsx";
+import { ServerControls } from "./server_controls.tsx";
 import type { ModelProps } from "./cluster_model.ts";
 import { FindingsFold } from "./findings.tsx";
 
@@ -29,9 +29,9 @@ export function ClusterHead({ model }: ModelProps) {
         </div>
       </details>
       <FindingsFold model={model} />
-      <Acting model={model}>
+      <ServerControls model={model}>
         <ClusterActs cluster={cluster} onAct={(act) => void model.actOnAll(act)} />
-      </Acting>
+      </ServerControls>
     </header>
   );
 }

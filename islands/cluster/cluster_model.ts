@@ -28,7 +28,7 @@ import { KeysModel } from "./keys/keys_model.ts";
 import { LoadModel } from "./load/load_model.ts";
 import { type HintQueue, hintQueues } from "../../contract/cluster/repairs.ts";
 import { type Replay, RequestsInMotion } from "./requests/request_motion.ts";
-import type { Waterfall } from "../../components/plots/waterfall.ts";
+import type { RequestTiming } from "../../components/plots/request_timing.ts";
 import { nodesOnRing, type RingNode } from "../../components/ring/ring_geometry.ts";
 import { evenSeats, type Seats, seatsAnywhere, seatsOnlyOf } from "../../components/stage/seats.ts";
 import type { View } from "../../components/stage/views.ts";
@@ -65,7 +65,7 @@ export type Selection =
   | { readonly kind: "node"; readonly id: NodeId }
   | { readonly kind: "key"; readonly key: string }
   | { readonly kind: "range"; readonly range: number }
-  | { readonly kind: "request"; readonly waterfall: Waterfall };
+  | { readonly kind: "request"; readonly timing: RequestTiming };
 
 /** The props of most components of the cluster's page. */
 export interface ModelProps {

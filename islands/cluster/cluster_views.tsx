@@ -4,7 +4,7 @@
  */
 import type { ComponentChildren } from "preact";
 import { useEffect, useMemo, useRef } from "preact/hooks";
-import type { Waterfall } from "../../components/plots/waterfall.ts";
+import type { RequestTiming } from "../../components/plots/request_timing.ts";
 import { type KeyOnRing, placeOf } from "../../components/ring/ring_geometry.ts";
 import { describeHolders, describeOwners } from "../../components/ring/ring_words.ts";
 import { VIEW_TITLES } from "../../components/stage/views.ts";
@@ -20,11 +20,11 @@ export function ClusterViews({ model }: ModelProps) {
   const ring = model.ring.value;
   const view = model.view.value;
   if (ring === null) return null;
-  const waterfall = waterfallOf(model);
-  const key = waterfall?.key ?? model.keys.key.value;
+  const timing = timingOf(model);
+  const key = timing?.key ?? model.keys.key.value;
   const place = key === "" ? null : placeOf(ring, key);
   const views: Record<ClusterView, ComponentChildren> = {
-    quorums: <QuorumsView model={model} place={place} waterfall={waterfall} />,
+    quorums: <QuorumsView model={model} place={place} timing={timing} />,
     hashing: <PartitionsView model={model} ring={ring} place={place} />,
     clocks: <ClocksView key={key} model={model} name={key} />,
   };
@@ -47,34 +47,34 @@ export function ClusterViews({ model }: ModelProps) {
  * Returns the request to draw: the one selected in the feed, or else the page's last request for
  * the typed key.
  */
-function waterfallOf({ selection: { value: selection }, keys }: ClusterModel): Waterfall | null {
-  if (selection?.kind === "request") return selection.waterfall;
-  const own = keys.busy.value === null ? keys.waterfall.value : null;
+function timingOf({ selection: { value: selection }, keys }: ClusterModel): RequestTiming | null {
+  if (selection?.kind === "request") return selection.timing;
+  const own = keys.busy.value === null ? keys.timing.value : null;
   return own?.key === keys.key.value ? own : null;
 }
 
 interface QuorumsViewProps extends ModelProps {
   readonly place: KeyOnRing | null;
-  readonly waterfall: Waterfall | null;
+  readonly timing: RequestTiming | null;
 }
 
-function QuorumsView({ model, place, waterfall }: QuorumsViewProps) {
+function QuorumsView({ model, place, timing }: QuorumsViewProps) {
   const { keys, replay: { value: replay } } = model;
   const known = keys.history.of(place?.key ?? "");
   const versions = useMemo(() => drawnVersions(model.cluster.value.config.mode, known), [known]);
-  const isOwn = waterfall === keys.waterfall.value;
+  const isOwn = timing === keys.timing.value;
   const written = versions.find(({ write }) => isOwn && write === keys.written.value);
   // If copies may have moved since the page's own request, that request is drawn only during its
   // replay.
-  const isShown = waterfall !== null && (replay !== null || !isOwn || !keys.isOutdated.value);
-  const request = isShown ? { waterfall, atMs: replay?.atMs ?? Infinity, versions, written } : null;
+  const isShown = timing !== null && (replay !== null || !isOwn || !keys.isOutdated.value);
+  const request = isShown ? { timing, atMs: replay?.atMs ?? Infinity, versions, written } : null;
   const frame = useRef<HTMLDivElement>(null);
   // The picture is scrolled into view, because in a narrow window the drawer with the request may
   // cover it.
   useEffect(() => {
-    if (waterfall !== null && !isOwn) frame.current?.scrollIntoView({ block: "start" });
-  }, [waterfall]);
-  const method = request?.waterfall.method;
+    if (timing !== null && !isOwn) frame.current?.scrollIntoView({ block: "start" });
+  }, [timing]);
+  const method = request?.timing.method;
   const found = method === undefined
     ? "A get shows its copies."
     : `The chips are what ${isOwn ? "your last" : "this"} ${method} ${
@@ -88,9 +88,7 @@ function QuorumsView({ model, place, waterfall }: QuorumsViewProps) {
         <LiveStage model={model} place={place} request={request} />
       </div>
       <p class="stage-sentence">{caption || "Type a key to see its owners."}</p>
-      {waterfall !== null && (
-        <ReplayBar model={model} waterfall={waterfall} version={written?.chip.mark} />
-      )}
+      {timing !== null && <ReplayBar model={model} timing={timing} version={written?.chip.mark} />}
     </>
   );
 }

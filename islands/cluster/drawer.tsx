@@ -89,8 +89,8 @@ function view(
       };
     case "request":
       return {
-        title: `${selection.waterfall.method} ${selection.waterfall.key}`,
-        content: <RequestTimes waterfall={selection.waterfall} />,
+        title: `${selection.timing.method} ${selection.timing.key}`,
+        content: <RequestTimes timing={selection.timing} />,
       };
   }
 }

@@ -7,7 +7,7 @@ import { plural } from "../../lib/text/format.ts";
 import type { ModelProps } from "./cluster_model.ts";
 
 /** Renders a text, and formats the parts between backticks as code. */
-export function Worded({ text }: { readonly text: string }) {
+export function TextWithCode({ text }: { readonly text: string }) {
   return <>{text.split("`").map((part, i) => i % 2 === 0 ? part : <code key={i}>{part}</code>)}</>;
 }
 
@@ -34,7 +34,7 @@ function FindingText({ finding: { text, next, grave } }: { readonly finding: Fin
     <p>
       <strong>{grave ? "Not healthy" : "Warning"}:</strong> {text}
       <br />
-      <strong>Next:</strong> <Worded text={next} />
+      <strong>Next:</strong> <TextWithCode text={next} />
     </p>
   );
 }

@@ -2,7 +2,7 @@
  * Builds the stage's scene for a real cluster. The page cannot look inside the nodes, so it draws
  * only the copies that one request has found or stored.
  */
-import type { Waterfall, WaterfallBar } from "../../components/plots/waterfall.ts";
+import type { ReplicaTiming, RequestTiming } from "../../components/plots/request_timing.ts";
 import type { KeyOnRing, RingNode } from "../../components/ring/ring_geometry.ts";
 import { type HeldHints, hintLabel, isDown } from "../../components/ring/ring_words.ts";
 import { includedIn } from "../../components/stage/clocks.ts";
@@ -20,7 +20,7 @@ import type { DrawnVersion } from "../pictures/version_graph.tsx";
 const UNKNOWN = { ...UNKNOWN_CHIP, text: "not read here", clock: "" };
 
 export interface ShownRequest {
-  readonly waterfall: Waterfall;
+  readonly timing: RequestTiming;
   readonly atMs: number;
   /**
    * The versions of the request's key that the page knows. For a write, `written` is the one that
@@ -42,7 +42,7 @@ interface LiveState {
 /** Returns the scene without messages in flight, which the caller adds for each frame. */
 export function liveScene({ nodes, seats, place, hints, faults, request }: LiveState): Scene {
   const list = place?.preferenceList ?? [];
-  const bars = request?.waterfall.bars ?? [];
+  const replicaTimings = request?.timing.replicaTimings ?? [];
   return {
     key: place?.key ?? null,
     walk: list.map(({ id }) => id),
@@ -50,9 +50,9 @@ export function liveScene({ nodes, seats, place, hints, faults, request }: LiveS
     seats,
     nodes: nodes.map((node) => {
       const { id, state } = node;
-      const bar = bars.find((each) => each.node === id);
+      const replica = replicaTimings.find((each) => each.node === id);
       const isOwner = list.some((each) => each.id === id && each.primary);
-      const otherRole = bar === undefined ? null : "stand-in";
+      const otherRole = replica === undefined ? null : "stand-in";
       const label = hintLabel(hints, id);
       const injected = faults.filter((each) => each.node === id && !isSplit(each)).map(shortFault);
       return {
@@ -60,7 +60,7 @@ export function liveScene({ nodes, seats, place, hints, faults, request }: LiveS
         state: state === "elsewhere" ? state : stateWord(state),
         isRunning: !isDown(node),
         role: isOwner ? "owner" : otherRole,
-        copy: request !== null && bar !== undefined ? copyOf(bar, request) : null,
+        copy: request !== null && replica !== undefined ? copyOf(replica, request) : null,
         hintsFor: hints.filter(({ holder }) => holder === id).map(({ target }) => target),
         faults: injected,
         notes: [...label === null ? [] : [`keeps ${label}`], ...injected],
@@ -75,42 +75,44 @@ export function liveScene({ nodes, seats, place, hints, faults, request }: LiveS
 }
 
 function quorumOf(request: ShownRequest) {
-  const { method, coordinator, needed, outcome, servedMs, bars } = request.waterfall;
-  const arrivals = bars.filter((bar) => bar.outcome === "answered").map((bar) => ({
-    node: bar.node,
-    isOwner: bar.primary,
-    at: bar.toMs ?? Infinity,
-    isLate: (bar.toMs ?? Infinity) > servedMs,
-    chips: chipsOf(bar, request),
+  const { method, coordinator, needed, outcome, servedMs, replicaTimings } = request.timing;
+  const arrivals = replicaTimings.filter((replica) => replica.outcome === "answered").map((
+    replica,
+  ) => ({
+    node: replica.node,
+    isOwner: replica.primary,
+    at: replica.toMs ?? Infinity,
+    isLate: (replica.toMs ?? Infinity) > servedMs,
+    chips: chipsOf(replica, request),
   }));
   const kind = method === "get" ? "R" : "W";
   const isServed = outcome === "ok" || outcome === "absent";
-  const account = { coordinator, client: 0, needed, isServed, endedAt: servedMs, arrivals };
-  return quorumAt({ kind, ...account }, request.atMs);
+  const progress = { coordinator, client: 0, needed, isServed, endedAt: servedMs, arrivals };
+  return quorumAt({ kind, ...progress }, request.atMs);
 }
 
-function copyOf(bar: WaterfallBar, request: ShownRequest): Copy | null {
-  const { waterfall: { bars }, atMs, versions } = request;
-  const hasAnswered = ({ outcome, toMs }: WaterfallBar) =>
+function copyOf(replica: ReplicaTiming, request: ShownRequest): Copy | null {
+  const { timing: { replicaTimings }, atMs, versions } = request;
+  const hasAnswered = ({ outcome, toMs }: ReplicaTiming) =>
     outcome === "answered" && (toMs ?? Infinity) <= atMs;
-  const own = bar.dots ?? [];
-  if (!hasAnswered(bar) || (!bar.primary && bar.dots?.length === 0)) return null;
+  const own = replica.dots ?? [];
+  if (!hasAnswered(replica) || (!replica.primary && replica.dots?.length === 0)) return null;
   const includes = (dots: readonly Dot[], dot: Dot) =>
     dots.some((each) => sameDot(each, dot)) ||
     versions.some(({ version }) =>
       dots.some((one) => sameDot(one, version.dot)) && hasSeen(includedIn(version), dot)
     );
-  const isAhead = ({ dots = [] }: WaterfallBar) =>
+  const isAhead = ({ dots = [] }: ReplicaTiming) =>
     own.every((dot) => includes(dots, dot)) && dots.some((dot) => !includes(own, dot));
   return {
-    versions: chipsOf(bar, request),
-    isStale: bar.primary && bars.filter(hasAnswered).some(isAhead),
+    versions: chipsOf(replica, request),
+    isStale: replica.primary && replicaTimings.filter(hasAnswered).some(isAhead),
     isUnreadable: false,
     hintFor: [],
   };
 }
 
-function chipsOf({ dots }: WaterfallBar, request: ShownRequest): Copy["versions"] {
+function chipsOf({ dots }: ReplicaTiming, request: ShownRequest): Copy["versions"] {
   const { versions, written } = request;
   const known = dots?.map((dot) => versions.find(({ version }) => sameDot(version.dot, dot)));
   return (known ?? [written]).map((each) => each ? { ...each.chip, clock: each.clock } : UNKNOWN);

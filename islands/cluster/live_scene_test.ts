@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { waterfallOf } from "../../components/plots/waterfall.ts";
+import { timingOf } from "../../components/plots/request_timing.ts";
 import { describeNode, describeQuorum } from "../../components/stage/scene.ts";
 import { drawnVersions } from "./keys/drawn_versions.ts";
 import { liveScene } from "./live_scene.ts";
@@ -30,7 +30,7 @@ function afterGet(dots: unknown[], atMs = Infinity) {
     dots: each,
   }));
   const event = { method: "get", key: "k", node: "n3", needed: 2, outcome: "ok", tookUs: 2_000 };
-  const request = { waterfall: waterfallOf({ ...event, replicas }), atMs, versions };
+  const request = { timing: timingOf({ ...event, replicas }), atMs, versions };
   return liveScene({ nodes, place: { key: "k", preferenceList }, hints: [], faults: [], request });
 }
 

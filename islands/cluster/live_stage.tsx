@@ -2,7 +2,7 @@
 import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import { useEffect, useMemo } from "preact/hooks";
-import { prefersStillness } from "../../components/motion.ts";
+import { prefersReducedMotion } from "../../components/motion.ts";
 import type { KeyOnRing } from "../../components/ring/ring_geometry.ts";
 import type { Layout } from "../../components/stage/layout.ts";
 import { Stage } from "../../components/stage/stage.tsx";
@@ -39,7 +39,7 @@ export function LiveStage(props: LiveStageProps) {
   ]);
   const replay = model.replay.value;
   const now = useMotion(model.requests.isMoving.value && replay === null);
-  // During a replay `now` may still be set for one render, but the live requests are not drawn.
+  // A replay hides the live requests.
   const live = replay !== null || now === null ? [] : model.requests.at(now);
   const moving = replay === null ? live : movingAt(replay.motion, replay.atMs);
   const written = replay === null ? undefined : request?.written;
@@ -72,7 +72,7 @@ export function LiveStage(props: LiveStageProps) {
 function useMotion(isMoving: boolean): number | null {
   const now = useSignal<number | null>(null);
   useEffect(() => {
-    if (!isMoving || prefersStillness()) return undefined;
+    if (!isMoving || prefersReducedMotion()) return undefined;
     const drawing = setInterval(() => now.value = performance.now(), FRAME_MS);
     return () => {
       clearInterval(drawing);

@@ -4,9 +4,9 @@
  */
 import { ActForm } from "../../components/act_form.tsx";
 import { formatRanges } from "../../lib/text/format.ts";
-import { Acting } from "./acting.tsx";
+import { ServerControls } from "./server_controls.tsx";
 import type { ModelProps } from "./cluster_model.ts";
-import { Worded } from "./findings.tsx";
+import { TextWithCode } from "./findings.tsx";
 
 export function LostNote({ model }: ModelProps) {
   const { id, lost, doubtful, findings, isAttached } = model.cluster.value;
@@ -24,7 +24,7 @@ export function LostNote({ model }: ModelProps) {
       <details class="confirm">
         <summary>Next step</summary>
         <p>
-          <Worded text={losses[0]?.next ?? ""} />
+          <TextWithCode text={losses[0]?.next ?? ""} />
         </p>
       </details>
       {!isAttached && (
@@ -32,7 +32,7 @@ export function LostNote({ model }: ModelProps) {
         // read it again.
         <details class="confirm" key={planId}>
           <summary>Accept the loss …</summary>
-          <Acting model={model}>
+          <ServerControls model={model}>
             <ActForm
               action={`/clusters/${id}/accept-loss`}
               fields={{ planId }}
@@ -54,7 +54,7 @@ export function LostNote({ model }: ModelProps) {
                 Give up the missing keys
               </button>
             </ActForm>
-          </Acting>
+          </ServerControls>
         </details>
       )}
     </div>

@@ -6,7 +6,7 @@ import { useEffect, useMemo, useState } from "preact/hooks";
 import { QuietButton } from "../../components/buttons.tsx";
 import { ownerClass } from "../../components/owner.tsx";
 import { PlotFrame } from "../../components/plots/plot_frame.tsx";
-import { NearRanges } from "../../components/ring/near_ranges.tsx";
+import { ZoomedRanges } from "../../components/ring/zoomed_ranges.tsx";
 import { bandPath, type KeyOnRing, sharesOf, turnOf } from "../../components/ring/ring_geometry.ts";
 import { describeTracks } from "../../components/ring/ring_words.ts";
 import {
@@ -84,7 +84,7 @@ export function PartitionsView({ model, ring, place }: PartitionsViewProps) {
     >
       <div class="ring-stage">
         {isNear
-          ? <NearRanges {...tracks} zoom={zoom} />
+          ? <ZoomedRanges {...tracks} zoom={zoom} />
           : <LiveStage model={model} place={place} request={null} band={band} />}
       </div>
       <ZoomButtons

@@ -31,8 +31,8 @@ export interface Control {
 }
 
 /**
- * How many of a scenario's faults and operations come from the lesson. Those after them are the
- * student's.
+ * The number of faults and of operations in the lesson's own scenario. Any later entries of those
+ * lists are the student's changes.
  */
 export type Given = Readonly<Record<"faults" | "operations", number>>;
 

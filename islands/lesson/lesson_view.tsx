@@ -3,7 +3,7 @@ import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import { useEffect, useMemo, useRef } from "preact/hooks";
 import { QuietButton } from "../../components/buttons.tsx";
-import { prefersStillness } from "../../components/motion.ts";
+import { prefersReducedMotion } from "../../components/motion.ts";
 import type { Lesson } from "./lesson.ts";
 import { LessonPlayer } from "./player.ts";
 import { BROWSER, keepAnswer, type Origin } from "./progress.ts";
@@ -12,7 +12,7 @@ import { Verdict } from "./verdict.tsx";
 import { LessonRun } from "./lesson_run.tsx";
 import { Narration } from "./narration.tsx";
 import { usePresenterKeys, useStepInAddress } from "./navigation.ts";
-import { NowYou, Onward } from "./now_you.tsx";
+import { NowYou, WhatNext } from "./now_you.tsx";
 import { isStillPicture } from "./picture.tsx";
 import { Question } from "./question.tsx";
 
@@ -64,7 +64,7 @@ export function LessonView({ lesson, isOwn, list, next, script, children }: Less
   const isOpen = stage === "ask" || (isBug && !isRight);
   const isInBugs = list.endsWith("/bugs");
   const nextLink = next === null
-    ? <Onward isInBugs={isInBugs} />
+    ? <WhatNext isInBugs={isInBugs} />
     : <a href={next.href}>Next: {next.title}</a>;
   const renderStep = (): ComponentChildren => {
     if (player !== null && stage === "watch") {
@@ -136,7 +136,7 @@ const TRY_AGAIN = { met: false, text: "Not quite. Look at the run, and try anoth
 function usePlayer(lesson: Lesson, script: string | null): LessonPlayer | null {
   const player = useMemo(() => {
     const machine = createMachine(script);
-    const isStill = () => isStillPicture(lesson.picture) || prefersStillness();
+    const isStill = () => isStillPicture(lesson.picture) || prefersReducedMotion();
     return machine === null ? null : new LessonPlayer(machine, lesson, isStill);
   }, []);
   useTicks(player?.machine);

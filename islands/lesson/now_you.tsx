@@ -65,7 +65,7 @@ export function NowYou({ task, origin, player, nextLink }: NowYouProps) {
 /**
  * The links to further activities, which replace the link to the next lesson after the last one.
  */
-export function Onward({ isInBugs }: { readonly isInBugs: boolean }) {
+export function WhatNext({ isInBugs }: { readonly isInBugs: boolean }) {
   return (
     <nav class="lesson-onward" aria-label="What comes next">
       <a href="/">Explore a cluster of your own</a>

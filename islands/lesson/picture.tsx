@@ -39,7 +39,7 @@ export function isStillPicture(name: Name): boolean {
  * Returns the requirement of the picture that the run does not meet, or null if the picture can be
  * drawn.
  */
-function lackOf(
+function missingRequirementOf(
   name: Name,
   { processes, scenario: { config }, operations }: RunView,
 ): string | null {
@@ -68,7 +68,7 @@ export function Picture({ lesson, machine, run, acts }: PictureProps) {
   const wanted = lesson.picture;
   const hasPaperNames = useMemo(() => /\bD[1-9]\b/.test(JSON.stringify(lesson)), [lesson]);
   const frame = machine.frames.main.value;
-  const lack = lackOf(wanted, run);
+  const lack = missingRequirementOf(wanted, run);
   const name = lack === null ? wanted : null;
   const first = useMemo(() => picturedKey(name, run), [name, run]);
   const instant = frame && { run, frame, item: machine.key.value ?? first ?? "cart" };

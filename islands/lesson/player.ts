@@ -68,7 +68,7 @@ export class LessonPlayer {
     // chose.
     this.step.subscribe(() => machine.node.value = null);
     this.open();
-    this.standAt(-1);
+    this.jumpToStop(-1);
   }
 
   /** Plays the lesson's run from its start, without the student's changes. */
@@ -78,11 +78,11 @@ export class LessonPlayer {
 
   /** Goes to the given {@link step}. An unknown value changes nothing. */
   show(step: string | null): void {
-    if (/^[1-9]\d*$/.test(step ?? "")) this.standAt(Number(step) - 1);
+    if (/^[1-9]\d*$/.test(step ?? "")) this.jumpToStop(Number(step) - 1);
     if (step !== "explanation" && step !== "task") return;
     const stage = step === "task" && this.lesson.task !== null ? "task" : "review";
     this.withOwnRun(stage, () => {
-      this.standAt(Infinity);
+      this.jumpToStop(Infinity);
       this.enter(stage);
     });
   }
@@ -101,7 +101,7 @@ export class LessonPlayer {
     // explanation.
     else if (this.machine.refusal.value !== null && this.stops.value.length === 0) {
       this.enter("review");
-    } else if (!this.isAtStop.value) this.standAt(index);
+    } else if (!this.isAtStop.value) this.jumpToStop(index);
     else if (index + 1 < this.stops.value.length) this.playTo(index + 1);
     else this.enter("review");
     return true;
@@ -111,8 +111,8 @@ export class LessonPlayer {
   back(): boolean {
     const stage = this.stage.value;
     if (stage === "task") this.enter("review");
-    else if (stage === "review") this.standAt(Infinity);
-    else if (stage === "watch") this.standAt(this.index.value - 1);
+    else if (stage === "review") this.jumpToStop(Infinity);
+    else if (stage === "watch") this.jumpToStop(this.index.value - 1);
     return stage !== "ask";
   }
 
@@ -153,7 +153,7 @@ export class LessonPlayer {
   }
 
   /** Jumps to the stop at `index` without playing. A negative index means the question. */
-  private standAt(index: number): void {
+  private jumpToStop(index: number): void {
     this.withOwnRun(index < 0 ? "ask" : "watch", (run) => {
       const stops = this.stops.value;
       this.index.value = Math.max(0, Math.min(index, stops.length - 1));

@@ -26,19 +26,19 @@ export function MeasuredLatencies(
   const why = useId();
   const text = useSignal("");
   const fields = useSignal<FieldValues>({});
-  const told = useSignal(summary);
+  const summaryText = useSignal(summary);
   const problem = useSignal(error);
   const read = () => {
     const found = latencyFromSamples(text.value, fields.value);
-    told.value = "summary" in found ? found.summary : null;
+    summaryText.value = "summary" in found ? found.summary : null;
     problem.value = "error" in found ? found.error : null;
     if ("latency" in found) onSpec(found.latency);
   };
-  const take = async (file: File | undefined) => {
+  const readFile = async (file: File | undefined) => {
     if (file === undefined) return;
     const chosen = await readChosenFile(file, "table");
     if ("error" in chosen) {
-      [told.value, problem.value] = [null, chosen.error];
+      [summaryText.value, problem.value] = [null, chosen.error];
       return;
     }
     text.value = chosen.text;
@@ -67,7 +67,10 @@ export function MeasuredLatencies(
     </label>
   );
   return (
-    <details class="more measured" open={(problem.value ?? told.value) !== null || undefined}>
+    <details
+      class="more measured"
+      open={(problem.value ?? summaryText.value) !== null || undefined}
+    >
       <summary>{title}</summary>
       <form
         method="post"
@@ -79,7 +82,7 @@ export function MeasuredLatencies(
         onDragOver={(event) => event.preventDefault()}
         onDrop={(event) => {
           event.preventDefault();
-          void take(event.dataTransfer?.files[0]);
+          void readFile(event.dataTransfer?.files[0]);
         }}
       >
         <label>
@@ -96,7 +99,8 @@ export function MeasuredLatencies(
           />
         </label>
         {problem.value !== null && <p class="field-error" role="alert">{problem.value}</p>}
-        {told.value !== null && <p class="samples-read" role="status">{told.value}</p>}
+        {summaryText.value !== null && <p class="samples-read" role="status">{summaryText.value}
+        </p>}
         <small id={why}>
           One column for all messages, or four: W (write request), A (its acknowledgement), R (read
           request), S (its response). The output of ping, wrk, k6, JMeter, nodetool and YCSB works
@@ -114,7 +118,7 @@ export function MeasuredLatencies(
             File
             <input
               type="file"
-              onChange={(event) => void take(event.currentTarget.files?.[0])}
+              onChange={(event) => void readFile(event.currentTarget.files?.[0])}
             />
           </label>
           <button type="submit" class="secondary">Use these latencies</button>

@@ -8,7 +8,7 @@ import type { FieldValues } from "../../contract/forms/fields.ts";
 /** What the samples are called in error messages. */
 const NAME = "your measurements";
 
-const WAYS_OUT = {
+const ADVICE_BY_OPTION = {
   unit: "Choose the unit under “Unit”",
   column: "Enter one under “Column”",
   decimal: "Choose under “Decimal mark”",
@@ -33,6 +33,6 @@ export function latencyFromSamples(
   } catch (error) {
     if (!(error instanceof SamplesError)) throw error;
     const { message, option } = error;
-    return { error: option === undefined ? message : `${message}. ${WAYS_OUT[option]}.` };
+    return { error: option === undefined ? message : `${message}. ${ADVICE_BY_OPTION[option]}.` };
   }
 }

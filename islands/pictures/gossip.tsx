@@ -10,7 +10,7 @@ import {
   NODE_RADIUS_MAX,
   RING_RADIUS,
 } from "../../components/stage/layout.ts";
-import { WayArrow } from "../../components/stage/network.tsx";
+import { CurvedArrow } from "../../components/stage/network.tsx";
 import type { NodeActs } from "../../components/stage/node_acts.ts";
 import type { SceneNode } from "../../components/stage/scene.ts";
 import { Stage } from "../../components/stage/stage.tsx";
@@ -105,7 +105,7 @@ export function Gossip({ run, frame, subject, onSubject, acts }: GossipProps) {
   const layer = (layout: Layout) => (
     <>
       {heard.map(({ from, node }) => (
-        <WayArrow
+        <CurvedArrow
           key={node}
           from={from}
           to={node}
@@ -117,7 +117,7 @@ export function Gossip({ run, frame, subject, onSubject, acts }: GossipProps) {
       <text class="belief-question" x={CENTRE} y={CENTRE}>
         {isJoin ? `Has ${subject} joined?` : `Is ${subject} up?`}
       </text>
-      {(isJoin ? beliefs.map(ofMembership) : beliefs).map((belief) => (
+      {(isJoin ? beliefs.map(asMembershipBelief) : beliefs).map((belief) => (
         <Opinion key={belief.id} {...belief} layout={layout} limit={phiThreshold} />
       ))}
     </>
@@ -140,7 +140,7 @@ export function Gossip({ run, frame, subject, onSubject, acts }: GossipProps) {
  * Converts a belief about liveness to one about a join. A node with any belief about the subject
  * knows of its join.
  */
-function ofMembership({ id, verdict }: Belief): Belief {
+function asMembershipBelief({ id, verdict }: Belief): Belief {
   const isLatest = verdict !== "unknown";
   return { id, verdict: verdict === "down" ? "up" : verdict, heartbeat: 0, isLatest, phi: NaN };
 }

@@ -79,7 +79,7 @@ export function Hashing(instant: Instant) {
         listed(keys.filter((key) => key[rule][1] === id).map(({ hash }) => `${hash}`)) || "no key"
       }.`
     ).join(" ");
-  const look = (hash: number, [was, is = ""]: readonly string[]) => (
+  const keyProps = (hash: number, [was, is = ""]: readonly string[]) => (
     { name: `${hash}`, mark: ids.indexOf(is), fill: was === is ? "plain" : "filled" } as const
   );
   return (
@@ -106,7 +106,7 @@ export function Hashing(instant: Instant) {
                   <text class="is-note" x={x} y="32">{i}</text>
                   <Disc x={x} y={60} id={id} mark={i} />
                   {columns[i]?.map(({ hash, mod }, row) => (
-                    <Key key={hash} x={x} y={98 + row * ROW_HEIGHT} {...look(hash, mod)} />
+                    <Key key={hash} x={x} y={98 + row * ROW_HEIGHT} {...keyProps(hash, mod)} />
                   ))}
                 </g>
               );
@@ -121,7 +121,7 @@ export function Hashing(instant: Instant) {
           <Drawing words={words("ring")}>
             <TokenRing ring={ring} ids={ids} radius={146} />
             {keys.map(({ hash, turn, ring }) => (
-              <Key key={hash} {...pointAt(turn, 180, CENTRE)} {...look(hash, ring)} />
+              <Key key={hash} {...pointAt(turn, 180, CENTRE)} {...keyProps(hash, ring)} />
             ))}
             <text class="is-note" x={CENTRE} y={CENTRE - 10}>A key belongs to the</text>
             <text class="is-note" x={CENTRE} y={CENTRE + 10}>next node clockwise.</text>

@@ -6,7 +6,7 @@ import type { Token } from "../../lib/dynamo/ring/ring_state.ts";
 import { storedIndexOf, storedKeysOf } from "../../lib/simulation/scenario/stored_keys.ts";
 import { holdersOf } from "../../lib/simulation/time_machine/frame.ts";
 import type { RingChange } from "../../lib/simulation/time_machine/replication.ts";
-import type { Cargo, RunView } from "../time_machine/protocol.ts";
+import type { Payload, RunView } from "../time_machine/protocol.ts";
 import type { Instant } from "./parts.tsx";
 import { ringOfTokens } from "./token_ring.tsx";
 
@@ -92,8 +92,8 @@ function movesOf(key: string, was: readonly string[], is: readonly string[]): Ke
 /**
  * True if a message carries a copy that no client has asked for, as a transfer or a repair does.
  */
-export function isTransfer(cargo: Cargo | null | undefined): boolean {
-  return cargo?.operation === 0 && cargo.writes.length > 0;
+export function isTransfer(payload: Payload | null | undefined): boolean {
+  return payload?.operation === 0 && payload.writes.length > 0;
 }
 
 /**

@@ -5,7 +5,7 @@
 import { useMemo } from "preact/hooks";
 import { ownerClass } from "../../components/owner.tsx";
 import { bandPath, type Point, pointAt, turnOf } from "../../components/ring/ring_geometry.ts";
-import { along, type Way, wayPath } from "../../components/stage/layout.ts";
+import { along, type Curve, curvePath } from "../../components/stage/layout.ts";
 import { positionOf } from "../../lib/dynamo/ring/position.ts";
 import { plural } from "../../lib/text/format.ts";
 import { messagesWithin, progressOf } from "../time_machine/messages.ts";
@@ -68,11 +68,11 @@ export function KeyRing(props: KeyRingProps) {
     const position = own.find((each) => each > positionOf(key)) ?? own[0] ?? positionOf(key);
     return discs.get(position) ?? pointAt(turnOf(position) - top, RADIUS.ring, CENTRE);
   };
-  const wayOf = (key: string, from: string, to: string) =>
+  const curveOf = (key: string, from: string, to: string) =>
     bentInwards(placeOf(from, key), placeOf(to, key));
   const arrows = new Map(
-    (isNamed ? moves : []).map(({ key, from, to }) => wayOf(key, from, to))
-      .map((way) => [wayPath(way), way]),
+    (isNamed ? moves : []).map(({ key, from, to }) => curveOf(key, from, to))
+      .map((way) => [curvePath(way), way]),
   );
   const stored = named.filter((key) => isHeld(key, props));
   const dots = useMemo(() =>
@@ -121,14 +121,14 @@ export function KeyRing(props: KeyRingProps) {
       })}
       {messagesWithin(run.messages, frame.at, frame.at, MESSAGES_MAX).map((message) => {
         const [from = "", to = ""] = [message.from, message.to].map((i) => run.processes[i]);
-        const cargo = run.cargo[message.index];
+        const payload = run.payloads[message.index];
         const [move, copy] = [first, all].map(({ moves }) =>
-          moves.find((each) => each.key === cargo?.key && each.to === to)
+          moves.find((each) => each.key === payload?.key && each.to === to)
         );
-        return copy && named.includes(copy.key) && isTransfer(cargo) && (
+        return copy && named.includes(copy.key) && isTransfer(payload) && (
           <Key
             key={message.index}
-            {...along(wayOf(copy.key, from, to), progressOf(message, frame.at))}
+            {...along(curveOf(copy.key, from, to), progressOf(message, frame.at))}
             name={copy.key}
             mark={ids.indexOf(to)}
             fill={move ? "filled" : "tinted"}
@@ -143,7 +143,7 @@ export function KeyRing(props: KeyRingProps) {
  * Returns a curve that loops towards the centre, because neighbours are too close for a straight
  * arrow.
  */
-function bentInwards(from: Point, to: Point): Way {
+function bentInwards(from: Point, to: Point): Curve {
   const nearer = ({ x, y }: Point, share: number) => (
     { x: CENTRE + (x - CENTRE) * share, y: CENTRE + (y - CENTRE) * share }
   );

@@ -8,7 +8,7 @@ import { endOf } from "../../lib/faults/faults.ts";
 import type { MarkKind } from "../../lib/simulation/time_machine/marks.ts";
 import { clientName } from "../time_machine/client_names.ts";
 import { drawnMessages } from "../time_machine/pace.ts";
-import type { Cargo, OperationView, RunView } from "../time_machine/protocol.ts";
+import type { OperationView, Payload, RunView } from "../time_machine/protocol.ts";
 import type { MessageView } from "../time_machine/messages.ts";
 import { Scenes } from "../time_machine/scene.ts";
 import { isTransfer } from "./key_moves.ts";
@@ -25,13 +25,13 @@ const GOOD_NEWS: readonly MarkKind[] = ["handoff", "repair", "change"];
  * messages but gossip count.
  */
 export function instantsIn(view: View | null, run: RunView, key: string): number[] {
-  const messages = (isShown: (message: MessageView, cargo: Cargo | null) => boolean) =>
+  const messages = (isShown: (message: MessageView, payload: Payload | null) => boolean) =>
     drawnMessages(run, isShown).flatMap(({ sentAt, endedAt }) => [sentAt, endedAt]);
   switch (view) {
     case null:
       return messages(({ kind }) => kind !== "gossip");
     case "quorums":
-      return messages((_, cargo) => cargo !== null && (cargo.key ?? key) === key);
+      return messages((_, payload) => payload !== null && (payload.key ?? key) === key);
     case "hashing":
       return [...answersOf(run, key), ...transfersIn(run)];
     case "clocks":
@@ -82,8 +82,8 @@ export function answersOf(run: RunView, key: string): number[] {
 }
 
 /** Returns three times for each join or leave: when its transfers start, are half done, and end. */
-function transfersIn({ replication, cargo, messages: { sentAt, endedAt } }: RunView): number[] {
-  const transfers = [...cargo.keys()].filter((i) => isTransfer(cargo[i]));
+function transfersIn({ replication, payloads, messages: { sentAt, endedAt } }: RunView): number[] {
+  const transfers = [...payloads.keys()].filter((i) => isTransfer(payloads[i]));
   return replication.changes.flatMap(({ at }) => {
     const times = transfers.flatMap((i) => [sentAt[i] ?? 0, endedAt[i] ?? 0])
       .filter((each) => at <= each && each < at + TRANSFER_US).toSorted((a, b) => a - b);

@@ -102,17 +102,17 @@ function leadsTo(key: string, { range, descents }: Comparison, { scenario }: Run
 
 /** Returns the times at which the picture of this key's trees changes, in order, in virtual µs. */
 export function treeStepsOf(run: RunView, key: string): number[] {
-  const { operations, marks, replication, cargo, messages } = run;
+  const { operations, marks, replication, payloads, messages } = run;
   const writes = replication.versions.filter((each) => each.key === key).map(({ write, at }) => {
     const stored = (operations[write - 1]?.record?.replicas ?? [])
       .filter(({ outcome }) => outcome === "answered" || outcome === "late");
     return Math.max(at, ...stored.map(({ endedAt }) => endedAt));
   });
   const readRepairs = replication.readRepairs.filter((each) => each.key === key).map(({ at }) => {
-    const sent = cargo.findIndex((each, i) => each?.key === key && messages.sentAt[i] === at);
+    const sent = payloads.findIndex((each, i) => each?.key === key && messages.sentAt[i] === at);
     return (messages.endedAt[sent] ?? at) + STORE_US;
   });
-  const told = marks.filter((mark) =>
+  const markTimes = marks.filter((mark) =>
     mark.kind === "fault" || mark.kind === "change" || (mark.kind === "handoff" && mark.key === key)
   ).map(({ at }) => at);
   const walks = comparisonsFor(run, key).flatMap(({ at, descents, crossings, endedAt }) => [
@@ -121,7 +121,7 @@ export function treeStepsOf(run: RunView, key: string): number[] {
     ...crossings.filter((each) => each.key === key).map(({ sentAt }) => sentAt),
     endedAt + STORE_US,
   ]);
-  return [...new Set([...writes, ...readRepairs, ...told, ...walks])]
+  return [...new Set([...writes, ...readRepairs, ...markTimes, ...walks])]
     .filter((at) => at <= run.shownUntil).toSorted((a, b) => a - b);
 }
 
@@ -157,7 +157,7 @@ function settledAt({ replication }: RunView, key: string, { at, endedAt }: Compa
 /** Returns the trees at the time of a frame. `path` must be that frame's path to the key. */
 export function treesOf(run: RunView, { at }: Frame, path: KeyPath): Trees {
   const { key, owners } = path;
-  const { comparison, two } = inSight(run, path, at);
+  const { comparison, two } = comparisonToShow(run, path, at);
   const pair = run.processes.filter((id) => two.includes(id));
   const crossings = (comparison?.crossings ?? []).filter(({ sentAt }) => sentAt <= at);
   const rows = path.rows.map(({ branches, place }, level): Row => {
@@ -192,7 +192,7 @@ export function treesOf(run: RunView, { at }: Frame, path: KeyPath): Trees {
  * change again, or its outcome is out of date. If there is none, the two owners are those that will
  * be compared next.
  */
-function inSight(
+function comparisonToShow(
   run: RunView,
   path: KeyPath,
   at: number,

@@ -23,7 +23,7 @@ export interface DrawnVersion {
   /** The version's current status: "replaced", "lost", or other words, such as "on n1, n2". */
   readonly fate: string;
   /** The chip of the first version that replaces this one, if any does. */
-  readonly heir: Chip | undefined;
+  readonly replacedBy: Chip | undefined;
   /**
    * The list indexes of the versions that this version's writer had read. They are all lower than
    * its own index.
@@ -115,12 +115,14 @@ export function VersionGraph({ item, versions, picked, onPick }: GraphProps) {
 }
 
 function Box(box: ReturnType<typeof boxesOf>[number]) {
-  const { chip, coordinator, clock, fate, heir, x, y, width } = box;
+  const { chip, coordinator, clock, fate, replacedBy, x, y, width } = box;
   const left = x - width / 2;
   const middle = x + CHIP_ROOM / 2;
   const fitted = (text: string, letter: number) =>
     shorten(text, Math.floor((width - CHIP_ROOM) / letter));
-  const end = fate === "replaced" && heir !== undefined ? `replaced by ${heir.mark || "✕"}` : fate;
+  const end = fate === "replaced" && replacedBy !== undefined
+    ? `replaced by ${replacedBy.mark || "✕"}`
+    : fate;
   return (
     <>
       <rect x={left} y={y} width={width} height={BOX_HEIGHT} rx="6" />

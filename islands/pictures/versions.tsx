@@ -54,16 +54,16 @@ export function versionsOf(instant: Instant, most: number = VERSIONS_MAX): Drawn
       kind === "lost" && at <= frame.at && operations[0] === write
     );
     const isOpen = (operation?.endedAt ?? 0) > frame.at;
-    const heir = all.find((other) => replaces(run.scenario.config.mode, other.version, made));
+    const replacedBy = all.find((other) => replaces(run.scenario.config.mode, other.version, made));
     const fateOf = (): string => {
       if (holders.length > 0) return `on ${holders.map(({ node }) => node).toSorted().join(", ")}`;
       if (isLost) return "lost";
-      return isOpen || heir === undefined ? "on no node" : "replaced";
+      return isOpen || replacedBy === undefined ? "on no node" : "replaced";
     };
     return {
       write,
       chip: scenes.chipOf(write),
-      heir: heir && scenes.chipOf(heir.write),
+      replacedBy: replacedBy && scenes.chipOf(replacedBy.write),
       version,
       coordinator,
       clock: scenes.clocks.of(version),

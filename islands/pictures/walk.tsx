@@ -27,9 +27,9 @@ export function walkOf(state: RingState, key: string, n: number, down: readonly 
   const start = turnOf(positionOf(key));
   const met = state.tokens.map(({ owner, position }) => ({
     id: owner,
-    way: (turnOf(position) - start + 1) % 1,
+    distance: (turnOf(position) - start + 1) % 1,
   }))
-    .toSorted((a, b) => a.way - b.way);
+    .toSorted((a, b) => a.distance - b.distance);
   const firstOf = (id: string) => met.findIndex((token) => token.id === id);
   const roleOf = (id: string, i: number) => {
     if (firstOf(id) < i) return "skipped: met before";
@@ -40,7 +40,7 @@ export function walkOf(state: RingState, key: string, n: number, down: readonly 
     return down.includes(id) ? "skipped: down" : "skipped";
   };
   return met.slice(0, Math.max(...[...owners, ...standIns].map(firstOf)) + 1)
-    .map(({ id, way }, i) => ({ id, turn: start + way, role: roleOf(id, i) }));
+    .map(({ id, distance }, i) => ({ id, turn: start + distance, role: roleOf(id, i) }));
 }
 
 interface WalkArrowProps {

@@ -1,6 +1,6 @@
 /**
- * Keeps the front page and its URL in step. The URL holds a script, the id of an example, or a
- * linked run.
+ * Keeps the front page and its URL in step. The URL holds a plot (the user's knobs and actions),
+ * the id of an example, or a linked run.
  */
 import { signal } from "@preact/signals";
 import { EXAMPLES } from "../time_machine/examples.ts";
@@ -53,8 +53,7 @@ export class Address {
   }
 
   /**
-   * The query for the current script, view and drawer state. Values that a fresh page has are left
-   * out.
+   * The URL query for the current knobs, actions, view and drawer state, without default values.
    */
   private get query(): string {
     const view = this.stage.view.peek();

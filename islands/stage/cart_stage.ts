@@ -1,7 +1,8 @@
 /**
- * The front page's state: a script (`script.ts`), and the time machine that runs it. Each action of
- * the user is appended to the script, which is then simulated again and played until its effects
- * have settled. The same machine also shows other runs, such as examples and files.
+ * The front page's state: a *plot*, which is the user's knobs and actions (`plot.ts`), and the time
+ * machine that runs it. Each new action is appended to the plot, which is then simulated again and
+ * played until its effects have settled. The same machine also shows other runs, such as examples
+ * and files.
  */
 import { batch, computed, signal } from "@preact/signals";
 import type { NodeActs } from "../../components/stage/node_acts.ts";
@@ -23,12 +24,12 @@ import {
   readPlot,
   turned,
 } from "./plot.ts";
-import { actOf, REST_MS, Staging } from "./scenario.ts";
+import { actOf, SETTLE_MS, Staging } from "./scenario.ts";
 import { EXAMPLE_US, FIRST_VIEW, paceIn, VIEWS } from "./views.ts";
 
 /**
- * The most real time for playing a run that is not the script's: its first faults and anomalies,
- * and its end.
+ * The most real time for playing an example's or a file's run, through its first faults and
+ * anomalies to its end.
  */
 const OTHER_RUN_MS = 40_000;
 const ROUND_US = 100_000;
@@ -42,8 +43,8 @@ export class CartStage {
   /** The writes whose clocks the user has picked to compare. They survive a change of view. */
   readonly picked = signal<readonly number[]>([]);
   /**
-   * True if the machine shows the script's run. False for any other run, or after changes in the
-   * debugger.
+   * True if the machine shows the run of the front page's own knobs and actions. False for any
+   * other run, or after changes in the debugger.
    */
   readonly isOwn = computed(() => this.machine.isOf(this.staging.value.scenario));
   /**
@@ -53,7 +54,7 @@ export class CartStage {
   readonly previous = signal<{ readonly run: RunView; readonly knobs: Knobs } | null>(null);
   /** A message that says why the last action was refused, or null. */
   readonly notice = signal<string | null>(null);
-  /** Is called whenever the user has changed the script. */
+  /** Is called whenever the user has changed the plot, by a knob or an action. */
   onPlot: ((plot: Plot) => void) | null = null;
   /**
    * Is called when a run comes from a file, or was changed by the debugger or by an explanation's
@@ -65,7 +66,7 @@ export class CartStage {
   /**
    * The time to return to when the open explanation is closed, in virtual µs. Null if none is open.
    */
-  private left: number | null = null;
+  private returnAt: number | null = null;
   /** The user's actions that wait for the current simulation to finish. */
   private readonly waiting: (() => void)[] = [];
 
@@ -84,11 +85,13 @@ export class CartStage {
     });
   }
 
-  /** Shows a script's run at its end. The initial script instead plays its first write. */
+  /**
+   * Simulates a plot's actions and shows the end state. A fresh page instead plays its first write.
+   */
   show(plot: Plot): void {
     this.previous.value = null;
     const isFresh = plot.acts === FIRST_PLOT.acts;
-    this.open(plot, isFresh ? lastActAt(plot) : restOf(plot));
+    this.open(plot, isFresh ? lastActAt(plot) : settledAtOf(plot));
   }
 
   /**
@@ -105,8 +108,8 @@ export class CartStage {
   }
 
   /**
-   * Replaces the script with the current view's example, and plays everything after the first
-   * write.
+   * Replaces the user's knobs and actions with the current view's example, and plays everything
+   * after the first write.
    */
   playExample(): void {
     const plot = readPlot(VIEWS[this.view.value].plot);
@@ -118,7 +121,7 @@ export class CartStage {
     this.onPlot?.(plot);
   }
 
-  /** Resets the script to its first write, and keeps the knobs. */
+  /** Drops all actions except the initial write, and keeps the knobs. */
   startAgain(): void {
     this.show({ ...this.plot.value, acts: FIRST_PLOT.acts });
     this.onPlot?.(this.plot.value);
@@ -140,7 +143,7 @@ export class CartStage {
     });
   }
 
-  /** Adds an action at the current time. Any later actions of the script are dropped. */
+  /** Adds an action at the current time. Any later actions of the plot are dropped. */
   act(kind: Act["kind"], of = ""): void {
     this.whenReady((run) => {
       const atMs = Math.floor(this.timeFor(of, run) / 1_000) + 1;
@@ -175,9 +178,8 @@ export class CartStage {
    */
   get beforeComparison(): string {
     const { knobs: { n, sloppy }, acts } = this.plot.value;
-    const { members, running } = this.staging.value.at((acts.at(-1)?.atMs ?? 0) + REST_MS);
-    // Starting again also solves Sloppy: a fresh script has no faults, so its split turns Sloppy
-    // off.
+    const { members, running } = this.staging.value.at((acts.at(-1)?.atMs ?? 0) + SETTLE_MS);
+    // After "Start again" there are no faults, so the split itself turns Sloppy off.
     let first = "";
     if (running.length < members.length) first = "Start again. ";
     else if (sloppy && !this.mayTurnSloppyOff) first = "Turn Sloppy off. ";
@@ -185,8 +187,8 @@ export class CartStage {
   }
 
   /**
-   * Returns the actions of a node's menu. They add to the script or, for any other run, edit its
-   * scenario.
+   * Returns the actions of a node's menu. They are appended to the plot's actions or, for any other
+   * run, edit its scenario.
    */
   actsOn(run: RunView): NodeActs {
     if (!this.isOwn.value) return lastingActs(this.machine, run);
@@ -202,7 +204,7 @@ export class CartStage {
   }
 
   /**
-   * The captions of the script's actions. Undefined for any other run, whose marks supply its
+   * The captions of the plot's actions. Undefined for any other run, whose marks supply its
    * captions.
    */
   get happenings(): readonly Happening[] | undefined {
@@ -215,14 +217,14 @@ export class CartStage {
    */
   get now(): number {
     const { why, at } = this.machine;
-    return why.value === null ? at.value : Math.max(this.left ?? 0, at.value);
+    return why.value === null ? at.value : Math.max(this.returnAt ?? 0, at.value);
   }
 
   ask(example: Mark | OperationView): void {
     const { machine } = this;
     this.showView("quorums");
-    this.left = machine.playing.value && machine.why.value === null && !this.hasTraffic
-      ? this.rest
+    this.returnAt = machine.playing.value && machine.why.value === null && !this.hasTraffic
+      ? this.settledAt
       : this.now;
     if ("outcome" in example) machine.askWhyServed(example);
     else machine.askWhy(example);
@@ -233,20 +235,20 @@ export class CartStage {
     machine.askWhy(null);
     machine.playing.value = false;
     machine.goTo(now);
-    this.left = null;
+    this.returnAt = null;
     if (this.isOwn.value) machine.key.value = CART;
     this.onRun(machine.main.value as RunView);
   }
 
   /**
-   * The time at which the script's effects have settled, in virtual µs. A request to a paused node
-   * can outlast {@link SETTLE_MS}.
+   * The time at which the effects of all actions have settled, in virtual µs. A request to a paused
+   * node can outlast {@link SETTLE_MS}.
    */
-  private get rest(): number {
+  private get settledAt(): number {
     const ends = (this.machine.main.value?.operations ?? [])
       .filter(({ key, client }) => key === CART && client >= 0)
       .map(({ endedAt }) => (Math.floor(endedAt / ROUND_US) + 1) * ROUND_US - 1);
-    return Math.max(restOf(this.plot.value), ...ends.filter(Number.isFinite));
+    return Math.max(settledAtOf(this.plot.value), ...ends.filter(Number.isFinite));
   }
 
   private get hasTraffic(): boolean {
@@ -267,7 +269,7 @@ export class CartStage {
     const isSkipping = machine.playing.value && machine.why.value === null && !this.hasTraffic;
     // The anti-entropy view shows no requests, so a click there is not meant to overlap with one.
     const mayMeet = open.length > 0 && this.view.value !== "anti-entropy";
-    return isBusy || (isSkipping && !mayMeet) ? Math.max(now, this.rest) : now;
+    return isBusy || (isSkipping && !mayMeet) ? Math.max(now, this.settledAt) : now;
   }
 
   private whenReady(act: (run: RunView) => void): void {
@@ -281,7 +283,7 @@ export class CartStage {
     batch(() => {
       this.plot.value = plot;
       this.picked.value = [];
-      this.left = null;
+      this.returnAt = null;
       this.notice.value = null;
       machine.playing.value = false;
       machine.open(this.staging.value.scenario, { ...UNCHANGED, at });
@@ -294,7 +296,7 @@ export class CartStage {
     if (this.isOwn.value) {
       const ends = this.staging.value.traffic.map(({ toMs }) => toMs * 1_000);
       this.setPace(run);
-      this.playTo(this.isStill ? this.rest : Math.max(this.rest, ...ends));
+      this.playTo(this.isStill ? this.settledAt : Math.max(this.settledAt, ...ends));
     } else {
       const marksByKind = [...Map.groupBy(run.marks, ({ kind }) => kind).values()];
       const firsts = marksByKind.flatMap(([first]) => first?.at ?? []);
@@ -305,7 +307,7 @@ export class CartStage {
   }
 
   private setPace(run: RunView): void {
-    this.machine.pace.value = paceIn(this.view.value, run, this.staging.value, this.rest);
+    this.machine.pace.value = paceIn(this.view.value, run, this.staging.value, this.settledAt);
   }
 
   /** Replays only the requests that the open explanation mentions. */
@@ -339,6 +341,6 @@ function lastActAt({ acts }: Plot): number {
  * Returns when the last action has settled, in virtual µs. It is 1 µs early, so the next action
  * gets a round time.
  */
-function restOf(plot: Plot): number {
-  return lastActAt(plot) + REST_MS * 1_000 - 1;
+function settledAtOf(plot: Plot): number {
+  return lastActAt(plot) + SETTLE_MS * 1_000 - 1;
 }

@@ -24,11 +24,13 @@ interface CartViewProps {
   readonly onToggle: () => void;
   readonly head: ComponentChildren;
   /** The link to a real cluster, which is shown in the first view. */
-  readonly onward: ComponentChildren;
+  readonly clusterLink: ComponentChildren;
   readonly examples: ComponentChildren;
 }
 
-export function CartView({ stage, run, isOpen, onToggle, head, onward, examples }: CartViewProps) {
+export function CartView(
+  { stage, run, isOpen, onToggle, head, clusterLink, examples }: CartViewProps,
+) {
   const { machine } = stage;
   const staging = stage.staging.value;
   const view = stage.view.value;
@@ -76,7 +78,7 @@ export function CartView({ stage, run, isOpen, onToggle, head, onward, examples 
           {isChanged && <QuietButton onClick={() => stage.startAgain()}>Start again</QuietButton>}
         </p>
         {isChanged && <p class="small cart-undo">The browser’s Back undoes a step.</p>}
-        {isOpen ? <MoreKnobs stage={stage} /> : view === "quorums" && onward}
+        {isOpen ? <MoreKnobs stage={stage} /> : view === "quorums" && clusterLink}
       </div>
       {isOpen && (
         <section class="cart-drawer" aria-label="The drawer">

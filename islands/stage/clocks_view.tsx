@@ -6,7 +6,7 @@ import { type DrawnVersion, VersionGraph } from "../pictures/version_graph.tsx";
 import { describeGraph, versionsOf } from "../pictures/versions.tsx";
 import { clientName } from "../time_machine/client_names.ts";
 import { Scenes } from "../time_machine/scene.ts";
-import { faultsTold } from "../time_machine/story.ts";
+import { faultCaptions } from "../time_machine/story.ts";
 import { Caption, type ViewProps } from "./view_parts.tsx";
 
 /** The most versions that are drawn. More would be too small to read on a laptop. */
@@ -22,7 +22,7 @@ function describeWrite(props: ViewProps, versions: readonly DrawnVersion[]): str
   const write = run.operations.find(({ id }) => id === newest?.write);
   if (newest === undefined || write?.outcome !== "ok") return null;
   const isSince = (at: number) => write.startedAt < at && at <= frame.at;
-  if (faultsTold(run, stage.happenings).some(({ at }) => isSince(at))) return null;
+  if (faultCaptions(run, stage.happenings).some(({ at }) => isSince(at))) return null;
   if (run.operations.some(({ key, startedAt }) => key === item && isSince(startedAt))) return null;
   const parents = newest.parents.flatMap((i) => versions[i]?.chip ?? []);
   const read = parents.length === 0 ? "" : `had read ${listed(parents.map(chipName))}, and `;

@@ -4,7 +4,7 @@
  */
 import { listed } from "../../lib/text/format.ts";
 import { beliefsOf, Gossip, isNewcomer } from "../pictures/gossip.tsx";
-import { faultsTold } from "../time_machine/story.ts";
+import { faultCaptions } from "../time_machine/story.ts";
 import { Caption, type ViewProps } from "./view_parts.tsx";
 
 /**
@@ -55,7 +55,7 @@ export function GossipPicture(props: ViewProps) {
   const { stage, run, frame } = props;
   const subject = subjectOf(props);
   const firstFaultAt = 1_000 * Math.min(...run.scenario.faults.map(({ atMs }) => atMs));
-  const fault = faultsTold(run, stage.happenings)
+  const fault = faultCaptions(run, stage.happenings)
     .findLast(({ at }) => firstFaultAt <= at && at <= frame.at);
   return (
     <>

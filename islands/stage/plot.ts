@@ -1,7 +1,7 @@
 /**
- * A *script* records what the user has done on the front page: the *knobs*, which are the cluster's
- * settings, and the actions in order of time. The page's URL holds the script, and `scenario.ts`
- * turns it into a scenario.
+ * A *plot*, in the sense of a story, records what the user has done on the front page: the *knobs*,
+ * which are the cluster's settings, and the actions in order of time. The page's URL holds the
+ * plot, and `scenario.ts` turns it into a scenario.
  */
 import { plural } from "../../lib/text/format.ts";
 import { SHOPPERS } from "../time_machine/client_names.ts";
@@ -26,14 +26,23 @@ export interface Knobs {
   readonly stored: boolean;
 }
 
-const OF_SHOPPERS = ["add", "read"] as const;
-const OF_NODES = ["crash", "restart", "pause", "resume", "move", "wipe", "remove", "join"] as const;
-const OTHERS = ["split", "heal", "join", "traffic", "quiet", "accept"] as const;
+const SHOPPER_KINDS = ["add", "read"] as const;
+const NODE_KINDS = [
+  "crash",
+  "restart",
+  "pause",
+  "resume",
+  "move",
+  "wipe",
+  "remove",
+  "join",
+] as const;
+const OTHER_KINDS = ["split", "heal", "join", "traffic", "quiet", "accept"] as const;
 
 export interface Act {
   /** The time of the action, in whole virtual milliseconds. */
   readonly atMs: number;
-  readonly kind: (typeof OF_SHOPPERS | typeof OF_NODES | typeof OTHERS)[number];
+  readonly kind: (typeof SHOPPER_KINDS | typeof NODE_KINDS | typeof OTHER_KINDS)[number];
   /** The shopper's name or the node's id that the action applies to. Empty for other actions. */
   readonly of: string;
 }
@@ -44,8 +53,8 @@ export interface Plot {
 }
 
 /**
- * The script of a fresh page. Its one write comes late enough for the nodes to have found each
- * other.
+ * The knobs and actions of a fresh page. The one write comes late enough for the nodes to have
+ * found each other.
  */
 export const FIRST_PLOT: Plot = {
   knobs: {
@@ -63,7 +72,7 @@ export const FIRST_PLOT: Plot = {
 };
 export const KNOBS_MAX = { nodes: 9, n: 9, r: 9, w: 9, latency: 50, tokens: 16 } as const;
 /**
- * The most actions in a script. Each new action simulates all earlier ones again, while the user
+ * The most actions in a plot. Each new action simulates all earlier ones again, while the user
  * waits.
  */
 export const ACTS_MAX = 100;
@@ -95,8 +104,8 @@ export function describeKnobs({ nodes, n, r, w, sloppy, latency, tokens }: Knobs
 }
 
 /**
- * Returns a script's query, such as `?w=3&acts=200.add.Ann_2200.split`, without the defaults of
- * {@link readScript}.
+ * Returns a plot's query, such as `?w=3&acts=200.add.Ann_2200.split`, without the defaults of
+ * {@link readPlot}.
  */
 export function queryOf(plot: Plot): string {
   const entriesOf = ({ knobs, acts }: Plot) => ({
@@ -112,12 +121,15 @@ export function queryOf(plot: Plot): string {
     Object.entries(entries).filter(([name, value]) => value !== usual[name]);
   if (differingFrom(fresh).length === 0) return "";
   const changed = differingFrom({ ...fresh, stock: stored || !hasActs, stored: false });
-  // The query must not be empty here, because that would mean the fresh script, which has
+  // The query must not be empty here, because that would mean a fresh page, which has
   // `stored=true`.
   return `?${changed.map((entry) => entry.join("=")).join("&") || "stock=true"}`;
 }
 
-/** Parses the script in a URL's query. Throws a {@link ScriptError} that names the invalid part. */
+/**
+ * Parses the knobs and actions in a URL's query. Throws a {@link PlotError} that names the invalid
+ * part.
+ */
 export function readPlot(query: string): Plot {
   const given = new URLSearchParams(query);
   const turn: Record<string, number | boolean> = {};
@@ -125,7 +137,7 @@ export function readPlot(query: string): Plot {
     const text = given.get(name);
     if (text === null) continue;
     if (!/^[1-9]\d?$/.test(text) || Number(text) > max) {
-      throw wrong(name, `a whole number from 1 to ${max}`, text);
+      throw invalidParameter(name, `a whole number from 1 to ${max}`, text);
     }
     turn[name] = Number(text);
   }
@@ -135,12 +147,12 @@ export function readPlot(query: string): Plot {
   const switches = { sloppy: true, stock: !given.has("acts"), stored: isFresh };
   for (const [name, assumed] of Object.entries(switches)) {
     const text = given.get(name) ?? `${assumed}`;
-    if (text !== "true" && text !== "false") throw wrong(name, "true or false", text);
+    if (text !== "true" && text !== "false") throw invalidParameter(name, "true or false", text);
     turn[name] = text === "true";
   }
   const acts = given.get("acts")?.split("_").filter((text) => text !== "").map(readAct);
   if (acts !== undefined && acts.length > ACTS_MAX) {
-    throw wrong("acts", `at most ${ACTS_MAX}`, `${acts.length}`);
+    throw invalidParameter("acts", `at most ${ACTS_MAX}`, `${acts.length}`);
   }
   return {
     knobs: turned(FIRST_PLOT.knobs, turn),
@@ -151,18 +163,22 @@ export function readPlot(query: string): Plot {
 function readAct(text: string): Act {
   const [, atMs = "", kind = "", of = ""] = /^(\d+)\.(\w+)(?:\.(\w+))?$/.exec(text) ?? [];
   if (!isKnownAct(kind, of) || Number(atMs) > AT_MS_MAX) {
-    throw wrong("each act", `like 200.add.Ann or 900.crash.n2, by ${AT_MS_MAX} ms`, text);
+    throw invalidParameter(
+      "each act",
+      `like 200.add.Ann or 900.crash.n2, by ${AT_MS_MAX} ms`,
+      text,
+    );
   }
   return { atMs: Number(atMs), kind: kind as Act["kind"], of };
 }
 
 function isKnownAct(kind: string, of: string): boolean {
   const isIn = (list: readonly string[], word: string): boolean => list.includes(word);
-  if (isIn(OF_SHOPPERS, kind)) return isIn(SHOPPERS, of);
-  if (of === "") return isIn(OTHERS, kind);
-  return isIn(OF_NODES, kind) && /^[ns]\d\d?$/.test(of);
+  if (isIn(SHOPPER_KINDS, kind)) return isIn(SHOPPERS, of);
+  if (of === "") return isIn(OTHER_KINDS, kind);
+  return isIn(NODE_KINDS, kind) && /^[ns]\d\d?$/.test(of);
 }
 
-export function wrong(name: string, allowed: string, text: string): PlotError {
+export function invalidParameter(name: string, allowed: string, text: string): PlotError {
   return new PlotError(`In this page’s address, ${name} must be ${allowed}: it is '${text}'.`);
 }

@@ -1,6 +1,6 @@
 /**
- * Turns the front page's script into a scenario for the simulator. The same script always gives the
- * same run.
+ * Turns a plot, which is the front page's knobs and actions, into a scenario for the simulator. The
+ * same plot always gives the same run.
  */
 import type { NodeAct } from "../../components/stage/node_acts.ts";
 import type { Fault } from "../../lib/faults/faults.ts";
@@ -21,7 +21,7 @@ export const MACHINES_MAX = 12;
  * Within this time after an action, its requests have timed out and its failures have been
  * detected.
  */
-export const REST_MS = 2_000;
+export const SETTLE_MS = 2_000;
 /**
  * With this seed and one token each, n1 to n9 follow the cart on the ring in that order, as in the
  * paper's Figure 2.
@@ -35,7 +35,7 @@ const TRAFFIC = { forMs: 8_000, clients: 6, keys: 4, perSecond: 75, updates: 0.2
 /** Merkle trees get four children for each node, so that they are narrow enough to draw. */
 const STORED_KNOBS = { treeFanOut: 4 };
 
-const TOLD: Partial<Readonly<Record<Act["kind"], string>>> = {
+const ACTION_TEXTS: Partial<Readonly<Record<Act["kind"], string>>> = {
   crash: "has crashed; its disk stays",
   restart: "starts again",
   pause: "is paused: it answers nobody, and forgets nothing",
@@ -51,7 +51,7 @@ export class Staging {
    * that join.
    */
   readonly ids: string[];
-  /** A caption for each action of the script, except the shoppers' requests. */
+  /** A caption for each action of the plot, except the shoppers' requests. */
   readonly happenings: Happening[] = [];
   /** The periods in which background traffic is on. */
   readonly traffic: { fromMs: number; toMs: number }[] = [];
@@ -77,7 +77,7 @@ export class Staging {
     if (this.writesStock) this.stock(STOCK_AT_MS);
     for (const act of acts) this.apply(act);
     const lastMs = Math.max(acts.at(-1)?.atMs ?? 0, ...this.traffic.map(({ toMs }) => toMs));
-    this.scenario = this.scenarioUntil(lastMs + 2 * REST_MS, this.ids.slice(knobs.nodes));
+    this.scenario = this.scenarioUntil(lastMs + 2 * SETTLE_MS, this.ids.slice(knobs.nodes));
   }
 
   /** An unused name for the next node that joins. */
@@ -113,29 +113,29 @@ export class Staging {
   private apply({ atMs, kind, of }: Act): void {
     const now = this.at(atMs);
     for (const id of now.members) this.walk.join(id);
-    const tell = (text: string) => this.happenings.push({ at: atMs * 1_000, text });
+    const addCaption = (text: string) => this.happenings.push({ at: atMs * 1_000, text });
     if (kind === "add" || kind === "read") return this.request(kind, of, atMs);
     if (kind === "traffic" || kind === "quiet") {
       const last = this.traffic.at(-1);
       if (last !== undefined) last.toMs = Math.min(last.toMs, atMs);
       if (kind === "traffic") this.traffic.push({ fromMs: atMs, toMs: atMs + TRAFFIC.forMs });
-      tell(`Other clients ${kind === "traffic" ? "use" : "stop using"} four other keys.`);
+      addCaption(`Other clients ${kind === "traffic" ? "use" : "stop using"} four other keys.`);
     } else if (kind === "join") {
       const join = this.faults.find((fault) => fault.kind === "join" && fault.atMs === atMs);
-      if (join?.kind === "join") tell(`${join.node} ${TOLD.join}.`);
+      if (join?.kind === "join") addCaption(`${join.node} ${ACTION_TEXTS.join}.`);
     } else if (kind === "accept") {
       this.faults = [...this.faults, { kind: "accept-loss", atMs }];
-      tell("An operator gives up what only the missing disks have.");
+      addCaption("An operator gives up what only the missing disks have.");
     } else if (kind === "split" || kind === "heal") {
       const members = this.order.filter((id) => now.members.includes(id));
       this.faults = now.splitOff(kind === "split" ? this.smallerHalf(members) : []);
-      tell(this.networkAt(atMs));
+      addCaption(this.networkAt(atMs));
     } else if (now.offered(of, this.knobs.n).map(actOf).includes(kind)) {
       this.faults = now.after(kind, of);
       if (kind === "remove") this.walk.leave(of);
       const isGivenUp = kind === "remove" && !now.running.includes(of);
-      const what = isGivenUp ? "is given up, with its disk" : TOLD[kind];
-      tell(kind === "move" ? this.networkAt(atMs) : `${of} ${what}.`);
+      const what = isGivenUp ? "is given up, with its disk" : ACTION_TEXTS[kind];
+      addCaption(kind === "move" ? this.networkAt(atMs) : `${of} ${what}.`);
     }
   }
 
@@ -250,7 +250,7 @@ export class Staging {
 }
 
 /**
- * Converts a menu action to a script's action. "cut" is a "move" across a split that does not exist
+ * Converts a menu action to a plot's action. "cut" is a "move" across a split that does not exist
  * yet.
  */
 export function actOf(act: NodeAct): Act["kind"] {

@@ -10,7 +10,7 @@ import { Run } from "../../lib/simulation/run.ts";
 import { treesOf, treeStepsOf } from "../pictures/trees.ts";
 import { TimelineServer } from "../time_machine/server.ts";
 import { readPlot } from "./plot.ts";
-import { REST_MS, Staging } from "./scenario.ts";
+import { SETTLE_MS, Staging } from "./scenario.ts";
 import { TreesPicture } from "./trees_view.tsx";
 
 const SPLIT = "acts=300.add.Ann_2300.split";
@@ -18,7 +18,7 @@ const STRICT = "sloppy=false&stored=true";
 const EXAMPLE = `${STRICT}&${SPLIT}_4300.add.Ann_6300.heal`;
 
 /**
- * Runs a script, with the scenario fields that `change` returns replaced. Times are in virtual µs.
+ * Runs a plot, with the scenario fields that `change` returns replaced. Times are in virtual µs.
  */
 async function viewed(query: string, change = (_scenario) => ({}), item = "cart") {
   const staged = new Staging(readPlot(query)).scenario;
@@ -58,7 +58,7 @@ Deno.test("trees: each step of the example opens one level, and then one key cro
 Deno.test("trees: whenever the network heals, the saving is large and comes before the rest", async () => {
   for (const [nodes, healMs] of [[3, 6_001], [4, 6_250], [5, 6_990], [7, 6_500], [9, 6_750]]) {
     const query = `nodes=${nodes}&${STRICT}&${SPLIT}_4300.add.Ann_${healMs}.heal`;
-    const { hashCount, root } = (await viewed(query)).trees((healMs + REST_MS) * 1_000 - 1);
+    const { hashCount, root } = (await viewed(query)).trees((healMs + SETTLE_MS) * 1_000 - 1);
     assert.equal(root.verdict, "repaired", query);
     assert.ok(5 * hashCount < root.keyCount, `${query}: ${hashCount} of ${root.keyCount}`);
   }

@@ -8,8 +8,8 @@ import { answersOf, instantsIn } from "../pictures/steps.ts";
 import { CART } from "../time_machine/client_names.ts";
 import { type Pace, paceFollowing, paceThrough } from "../time_machine/pace.ts";
 import type { RunView } from "../time_machine/protocol.ts";
-import { wrong } from "./plot.ts";
-import { REST_MS, type Staging } from "./scenario.ts";
+import { invalidParameter } from "./plot.ts";
+import { SETTLE_MS, type Staging } from "./scenario.ts";
 
 const OPENING = "stored=true&acts=300.add.Ann";
 
@@ -20,7 +20,10 @@ const OPENING = "stored=true&acts=300.add.Ann";
  */
 export const EXAMPLE_US = 2_299_998;
 
-/** Each view's prompt and example. An example is an ordinary script, written as a URL query. */
+/**
+ * Each view's prompt and example. An example is a list of knobs and actions, written as a URL
+ * query.
+ */
 export const VIEWS = {
   "quorums": {
     invitation: "Click a node.",
@@ -51,31 +54,31 @@ export const VIEWS = {
 
 export const FIRST_VIEW: View = "quorums";
 
-/** Returns the view that a URL's query names. Throws `ScriptError` if there is no such view. */
+/** Returns the view that a URL's query names. Throws `PlotError` if there is no such view. */
 export function readView(query: string): View {
   const name = new URLSearchParams(query).get("view") ?? FIRST_VIEW;
   if (Object.hasOwn(VIEWS, name)) return name as View;
-  throw wrong("view", `one of ${Object.keys(VIEWS).join(", ")}`, name);
+  throw invalidParameter("view", `one of ${Object.keys(VIEWS).join(", ")}`, name);
 }
 
 /**
  * The real time for which one step is shown. `READ_MS` is that of a step with a sentence to read.
  */
-const LOOK_MS = 1_500;
+const STEP_MS = 1_500;
 const READ_MS = 2_200;
 /** The virtual µs of gossip that are played in one {@link STEP_MS}. */
 const GOSSIP_US = 150_000;
 /** The number of steps of gossip after which all nodes have noticed a fault. */
-const GOSSIP_LOOKS = 6;
+const GOSSIP_STEPS = 6;
 
 /**
- * Returns a pace that is slow where the view has something to show. `rest` is when the script has
- * settled (virtual µs).
+ * Returns a pace that is slow where the view has something to show. `settledAt` is when the last
+ * action's effects have settled, in virtual µs.
  */
-export function paceIn(view: View, run: RunView, staging: Staging, rest: number): Pace {
+export function paceIn(view: View, run: RunView, staging: Staging, settledAt: number): Pace {
   const acts = staging.happenings.map(({ at }) => at);
   const requests = run.operations.filter(({ key, client }) => key === CART && client >= 0);
-  const stops = [EXAMPLE_US, EXAMPLE_US + 1, ...acts, rest, run.shownUntil];
+  const stops = [EXAMPLE_US, EXAMPLE_US + 1, ...acts, settledAt, run.shownUntil];
   const answers = answersOf(run, CART);
   switch (view) {
     case "quorums": {
@@ -94,24 +97,30 @@ export function paceIn(view: View, run: RunView, staging: Staging, rest: number)
         all,
         (at) => staging.hasTraffic(at / 1_000),
       )
-        .map((each) => halts.includes(each.to) ? { ...each, ms: LOOK_MS } : each);
+        .map((each) => halts.includes(each.to) ? { ...each, ms: STEP_MS } : each);
     }
     case "hashing":
-      return paceThrough([...stops, ...instantsIn(view, run, CART)], LOOK_MS);
+      return paceThrough([...stops, ...instantsIn(view, run, CART)], STEP_MS);
     case "clocks":
       return paceThrough([...stops, ...answers, ...acts.map((at) => at + 1)], READ_MS);
     case "anti-entropy":
       return paceThrough([...stops, ...instantsIn(view, run, CART)], READ_MS);
     case "gossip": {
-      const looks = (from: number, count: number) =>
+      const steps = (from: number, count: number) =>
         span(1, count).map((i) => from + i * GOSSIP_US);
       const faults = acts.flatMap((at, i) =>
-        looks(at, GOSSIP_LOOKS).filter((each) => each < (acts[i + 1] ?? rest))
+        steps(at, GOSSIP_STEPS).filter((each) => each < (acts[i + 1] ?? settledAt))
       );
       const news = run.replication.changes.flatMap(({ heard }) => heard.map(({ at }) => at));
       return paceThrough(
-        [...stops, ...answers, ...news, ...faults, ...looks(rest, REST_MS * 1_000 / GOSSIP_US)],
-        LOOK_MS,
+        [
+          ...stops,
+          ...answers,
+          ...news,
+          ...faults,
+          ...steps(settledAt, SETTLE_MS * 1_000 / GOSSIP_US),
+        ],
+        STEP_MS,
       );
     }
   }

@@ -68,9 +68,10 @@ Deno.test("views: few keys move to n6, and virtual nodes even the shares out", a
   await at(2_310);
   assert.match(text(), /not arrived: 47 of 47/);
   assert.doesNotMatch(html(), /picture-item o5/);
-  const { cargo, messages } = machine.main.value;
+  const { payloads, messages } = machine.main.value;
   await at(
-    messages.sentAt[cargo.findIndex((each) => isTransfer(each) && each.key === "k50")] / 1_000 + 1,
+    messages.sentAt[payloads.findIndex((each) => isTransfer(each) && each.key === "k50")] / 1_000 +
+      1,
   );
   assert.match(html(), /picture-item o5/, "they are seen on their way");
   const spread = () => {

@@ -9,19 +9,19 @@ import type { RunView, Side } from "./protocol.ts";
 import type { TimelineServer } from "./server.ts";
 
 /** The latest request for a frame. `isOpen` is true until that frame is shown. */
-interface Question {
+interface FrameRequest {
   readonly at: number;
   readonly key: string | null;
   readonly isOpen: boolean;
 }
 
-const NOT_ASKED: Question = { at: -1, key: null, isOpen: false };
+const NOT_ASKED: FrameRequest = { at: -1, key: null, isOpen: false };
 
 /**
  * The time machine's signals that the loader reads, and those that it sets (`frames` and
  * `happened`).
  */
-interface Shown extends Readonly<Record<Side, Signal<RunView | null>>> {
+interface MachineSignals extends Readonly<Record<Side, Signal<RunView | null>>> {
   readonly at: Signal<number>;
   readonly shownKey: ReadonlySignal<string | null>;
   readonly playing: Signal<boolean>;
@@ -33,7 +33,10 @@ export class FrameLoader {
   private asked = { main: NOT_ASKED, other: NOT_ASKED };
   private readonly arrived: (() => void)[] = [];
 
-  constructor(private readonly shown: Shown, private readonly worker: Calls<TimelineServer>) {}
+  constructor(
+    private readonly shown: MachineSignals,
+    private readonly worker: Calls<TimelineServer>,
+  ) {}
 
   /** Discards the pending requests, because their frames belong to a run that has been replaced. */
   reset(): void {
@@ -44,7 +47,7 @@ export class FrameLoader {
    * Requests the frame for the current time and key, unless it is shown or another request is still
    * pending.
    */
-  look(): void {
+  refresh(): void {
     for (const side of ["main", "other"] as const) {
       const asked = this.asked[side];
       const hasRun = this.shown[side].value !== null;
@@ -60,7 +63,7 @@ export class FrameLoader {
   }
 
   private async load(side: Side, at: number, key: string | null): Promise<void> {
-    const asked: Question = { at, key, isOpen: true };
+    const asked: FrameRequest = { at, key, isOpen: true };
     this.asked[side] = asked;
     const view = await this.worker.frame(side, at, key);
     const show = (): void => {
@@ -68,7 +71,7 @@ export class FrameLoader {
       this.asked[side] = { at, key, isOpen: false };
       this.shown.frames[side].value = view.frame;
       if (side === "main") this.shown.happened.value = view.happened;
-      this.look();
+      this.refresh();
     };
     // While the run plays, a frame waits for the next tick, so that the page is rendered once
     // instead of twice.

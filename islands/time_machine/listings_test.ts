@@ -75,11 +75,11 @@ Deno.test("listings: the calls to replicas have words, and are drawn with their 
     at >= 200_000 && run.messages.from[i] === 1
   );
   const { kind, sentAt } = messageAt(run.messages, index);
-  assert.deepEqual([run.labels[index], run.cargo[index]?.operation], ["list cart*", 4]);
+  assert.deepEqual([run.labels[index], run.payloads[index]?.operation], ["list cart*", 4]);
   assert.notEqual(kind, "repair");
   const frame = machine.frames.main.value;
   assert.ok(frame !== null);
-  for (const options of [{ requests: [4], areAlone: true }, { isQuiet: true }]) {
+  for (const options of [{ requests: [4], onlyRequests: true }, { isQuiet: true }]) {
     assert.equal(new Scenes(run, "cart").sceneOf(frame, sentAt, options).flights.length, 2);
   }
 });

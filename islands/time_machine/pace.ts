@@ -5,7 +5,7 @@
  * before the stop that ends it.
  */
 import { asDrawn, messageAt, type MessageView } from "./messages.ts";
-import type { Cargo, RunView } from "./protocol.ts";
+import type { Payload, RunView } from "./protocol.ts";
 
 /**
  * The real time that a typical message between nodes takes on screen. `WAIT_MS` is the most that a
@@ -21,7 +21,7 @@ const LIVELY_SPEED = 0.2;
  * The most real time from one stop to the next. `FORWARD_SHARE` of that time goes to
  * fast-forwarding.
  */
-const STRETCH_MS_MAX = 12_000;
+const SEGMENT_MS_MAX = 12_000;
 const FORWARD_SHARE = 0.2;
 
 /** A part of the run that is played at one speed. Each span begins where the previous one ends. */
@@ -44,7 +44,7 @@ export function paceOf(run: RunView, stops: readonly number[], totalMs: number):
   const messages = drawnMessages(run, () => true);
   const msOf: Tempo = (us, isBusy) =>
     Math.min(us * MESSAGE_MS / run.typicalUs, isBusy ? MESSAGE_MS : WAIT_MS);
-  const budgetMs = Math.min(STRETCH_MS_MAX, totalMs / stops.length);
+  const budgetMs = Math.min(SEGMENT_MS_MAX, totalMs / stops.length);
   return stops.flatMap((to, i) =>
     shortened(spansOf(messages, stops[i - 1] ?? 0, to, msOf), budgetMs)
   );
@@ -56,11 +56,11 @@ export function paceOf(run: RunView, stops: readonly number[], totalMs: number):
  */
 export function paceFollowing(
   run: RunView,
-  isFollowed: (cargo: Cargo) => boolean,
+  isFollowed: (payload: Payload) => boolean,
   stops: readonly number[],
   isLively: (at: number) => boolean = () => false,
 ): Pace {
-  const messages = drawnMessages(run, (_, cargo) => cargo !== null && isFollowed(cargo));
+  const messages = drawnMessages(run, (_, payload) => payload !== null && isFollowed(payload));
   return stops.flatMap((to, i) => {
     const from = stops[i - 1] ?? 0;
     return spansOf(
@@ -88,11 +88,11 @@ export function paceThrough(instants: readonly number[], ms: number): Pace {
  * are left out.
  */
 export function drawnMessages(
-  { messages, cargo, typicalUs }: RunView,
-  isChosen: (message: MessageView, cargo: Cargo | null) => boolean,
+  { messages, payloads, typicalUs }: RunView,
+  isChosen: (message: MessageView, payload: Payload | null) => boolean,
 ): MessageView[] {
   return Array.from(messages.sentAt, (_, i) => messageAt(messages, i))
-    .filter((message) => isChosen(message, cargo[message.index] ?? null))
+    .filter((message) => isChosen(message, payloads[message.index] ?? null))
     .map((message) => asDrawn(message, typicalUs))
     .filter(({ endedAt }) => Number.isFinite(endedAt));
 }

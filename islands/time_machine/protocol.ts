@@ -45,7 +45,7 @@ export interface RunView {
    * The payload of each message that has a label, by its index. Null if it concerns no key and no
    * listing.
    */
-  readonly cargo: readonly (Cargo | null)[];
+  readonly payloads: readonly (Payload | null)[];
   /** The median latency of a message between two nodes, in virtual µs. */
   readonly typicalUs: number;
   readonly instants: Instants;
@@ -68,7 +68,7 @@ export interface RunView {
  * What a message is about: its key, the client request that it serves, and the versions that it
  * carries.
  */
-export interface Cargo {
+export interface Payload {
   /** The key that the message concerns. Null for the messages of a listing. */
   readonly key: string | null;
   /** The id of the client request that the message serves, or 0 for repairs and handoffs. */

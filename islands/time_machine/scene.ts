@@ -37,7 +37,7 @@ interface SceneOptions {
   /** The ids of the requests whose quorums are drawn. By default, the latest requests are drawn. */
   readonly requests?: readonly number[] | undefined;
   /** If true, only the messages of `requests` are drawn. */
-  readonly areAlone?: boolean;
+  readonly onlyRequests?: boolean;
   /** If true, messages that concern no key and no request, such as gossip, are not drawn. */
   readonly isQuiet?: boolean;
   /** The nodes to highlight because they differ from the same nodes in another run. */
@@ -224,12 +224,14 @@ export class Scenes {
    */
   private stateOf(node: NodeFrame, at: number, list: readonly string[]): string {
     if (node.state !== "up") return node.state;
-    const told = this.run.scenario.faults.findLast((fault) =>
+    const lastChange = this.run.scenario.faults.findLast((fault) =>
       (fault.kind === "leave" || fault.kind === "join") && fault.node === node.id &&
       fault.atMs * 1_000 <= at
     );
-    if (told?.kind === "leave") return node.memberStatus === "left" ? "left" : "leaving";
-    return told !== undefined && this.key !== null && !list.includes(node.id) ? "joining" : "up";
+    if (lastChange?.kind === "leave") return node.memberStatus === "left" ? "left" : "leaving";
+    return lastChange !== undefined && this.key !== null && !list.includes(node.id)
+      ? "joining"
+      : "up";
   }
 
   /** Returns the siblings in a node's copy of the key, as chips with their clocks. */
@@ -259,18 +261,18 @@ export class Scenes {
     };
   }
 
-  private flightsAt(at: number, { requests, areAlone, isQuiet }: SceneOptions): Flight[] {
-    const { messages, cargo, typicalUs, processes, operations } = this.run;
+  private flightsAt(at: number, { requests, onlyRequests, isQuiet }: SceneOptions): Flight[] {
+    const { messages, payloads, typicalUs, processes, operations } = this.run;
     return messagesWithin(messages, at - typicalUs, at, 4 * FLIGHTS_MAX)
       .map((message) => asDrawn(message, typicalUs)).filter(({ endedAt }) => endedAt > at)
       .flatMap((message): Flight[] => {
         const { index, from, to, kind, isReply, isLost } = message;
-        const { key = null, operation = 0, writes = [] } = cargo[index] ?? {};
+        const { key = null, operation = 0, writes = [] } = payloads[index] ?? {};
         const client = this.clientOf(operations[operation - 1] ?? { client: 0 });
         const endOf = (process: number) => process === 0 ? client : processes[process] as string;
         const sender = endOf(from);
         const receiver = endOf(to);
-        const isShown = areAlone
+        const isShown = onlyRequests
           ? requests?.includes(operation)
           : key !== null || operation > 0 || !isQuiet;
         if (!isShown || sender === null || receiver === null) return [];

@@ -67,8 +67,10 @@ function startsOf({ scenario }: RunView): string[] {
 
 /** Returns the nodes in the order in which a clockwise walk from `turn` meets their tokens. */
 function ownersFrom(turn: number, tokens: readonly Token[]): string[] {
-  const wayTo = ({ position }: Token) => (turnOf(position) - turn + 1) % 1;
-  return [...new Set(tokens.toSorted((a, b) => wayTo(a) - wayTo(b)).map(({ owner }) => owner))];
+  const distanceTo = ({ position }: Token) => (turnOf(position) - turn + 1) % 1;
+  return [
+    ...new Set(tokens.toSorted((a, b) => distanceTo(a) - distanceTo(b)).map(({ owner }) => owner)),
+  ];
 }
 
 /**

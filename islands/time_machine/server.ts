@@ -28,7 +28,7 @@ import { type Explanation, Why } from "../../lib/simulation/time_machine/why.ts"
 import type { FaultHook } from "../../lib/simulation/world/fault_hook.ts";
 import { isWrite, type Operation } from "../../lib/simulation/workload/history.ts";
 import { transfer } from "../../lib/worker_calls.ts";
-import { cargoOf } from "./cargo.ts";
+import { payloadOf } from "./payload.ts";
 import { shoppersOf } from "./client_names.ts";
 import type { LinkedRun } from "./link.ts";
 import { buffersOf, columnsOf, typicalUsOf } from "./messages.ts";
@@ -202,7 +202,7 @@ function viewOf(timeline: Timeline): RunView {
     marks,
     messages,
     labels: labelled.map((each) => messageLabel(each, things)),
-    cargo: labelled.map((each) => cargoOf(each, timeline)),
+    payloads: labelled.map((each) => payloadOf(each, timeline)),
     typicalUs: typicalUsOf(messages),
     instants: instantsOf(recorder),
     replication: replicationOf(timeline),

@@ -20,7 +20,10 @@ const LOSSES = ["lost", "returned"];
  * Returns captions for the run's faults, joins and leaves. If `acts` is given, it is returned
  * instead.
  */
-export function faultsTold({ marks }: RunView, acts?: readonly Happening[]): readonly Happening[] {
+export function faultCaptions(
+  { marks }: RunView,
+  acts?: readonly Happening[],
+): readonly Happening[] {
   return acts ??
     marks.filter(({ kind }) => FAULTS.includes(kind)).map(({ at, text }) => ({
       at,
@@ -37,8 +40,7 @@ export function storyOf(
   key: string | null,
   acts?: readonly Happening[],
 ): Happening[] {
-  // Repairs that name no key are included, unless clients update other keys, which they might
-  // concern.
+  // A repair that names no key gets a caption only if no other key is updated in this run.
   const isAlone = run.operations.every((each) => each.key === key || each.act !== "update");
   const marks = run.marks.filter((mark) =>
     [...ROUTINE, ...LOSSES].includes(mark.kind) &&
@@ -55,7 +57,11 @@ export function storyOf(
       )
     );
   const news = marks.filter(({ kind, at }) => !ROUTINE.includes(kind) || !isAfterLoss(at));
-  return [...faultsTold(run, acts), ...news, ...requests.flatMap((each) => toldOf(each, run))]
+  return [
+    ...faultCaptions(run, acts),
+    ...news,
+    ...requests.flatMap((each) => requestCaptions(each, run)),
+  ]
     .toSorted((a, b) => a.at - b.at);
 }
 
@@ -82,7 +88,7 @@ export function troubleOf(
   return markOf("lost") ?? markOf("stale") ?? markOf(kind) ?? null;
 }
 
-function toldOf(operation: OperationView, run: RunView): Happening[] {
+function requestCaptions(operation: OperationView, run: RunView): Happening[] {
   const { act, kind, key, client, startedAt, endedAt, record } = operation;
   const name = clientName(run.scenario, client);
   const start = describeStart(operation, name);

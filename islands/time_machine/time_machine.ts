@@ -66,13 +66,13 @@ const QUESTIONS: Partial<Record<Mark["kind"], string>> = {
  */
 const TICK_MS_MAX = 100;
 
-interface Selected {
+interface SelectedMessage {
   readonly message: number;
   /** The message's description. Null until the worker has sent it. */
   readonly story: MessageStory | null;
 }
 
-interface Asked {
+interface WhyQuestion {
   readonly request: number;
   readonly title: string;
   /** When the event in question happened, in virtual µs. */
@@ -124,8 +124,8 @@ export class TimeMachine {
   readonly keys = computed(() => this.main.value === null ? [] : keysToShow(this.main.value));
   /** The key that the pictures show. Null if the run has no keys. */
   readonly shownKey = computed(() => this.key.value ?? this.keys.value[0] ?? null);
-  readonly message = signal<Selected | null>(null);
-  readonly why = signal<Asked | null>(null);
+  readonly message = signal<SelectedMessage | null>(null);
+  readonly why = signal<WhyQuestion | null>(null);
   readonly titles = signal<Readonly<Record<Side, string>>>({ main: AS_IT_WAS, other: AS_IT_WAS });
   /** How the main run came about: its source and its edits. */
   private readonly origin = signal<Origin>({
@@ -135,8 +135,8 @@ export class TimeMachine {
     past: [],
   });
   /** The origin of the run that is being simulated, or else that of the main run. */
-  private readonly wanted = signal(this.origin.value);
-  readonly past = computed(() => this.wanted.value.past);
+  private readonly pendingOrigin = signal(this.origin.value);
+  readonly past = computed(() => this.pendingOrigin.value.past);
   /** True if the next edit keeps the current run beside the new one, for comparison. */
   readonly forking = signal(false);
   /**
@@ -152,11 +152,11 @@ export class TimeMachine {
   /**
    * The time to go to when the run that is being opened is ready. Null if no run is being opened.
    */
-  private goal: number | null = null;
+  private pendingAt: number | null = null;
 
   constructor(private readonly worker: Calls<TimelineServer>) {
     this.loader = new FrameLoader(this, worker);
-    this.key.subscribe(() => this.loader.look());
+    this.key.subscribe(() => this.loader.refresh());
   }
 
   // Runs ------------------------------------------------------------------------------------------
@@ -172,7 +172,7 @@ export class TimeMachine {
 
   /** True if the main run, or the run that is being simulated, is this scenario without edits. */
   isOf(scenario: unknown): boolean {
-    return [this.origin.value, this.wanted.value]
+    return [this.origin.value, this.pendingOrigin.value]
       .some(({ source, past }) => source === scenario && past.length === 0);
   }
 
@@ -218,7 +218,7 @@ export class TimeMachine {
   undo(): void {
     const origin = this.origin.value;
     const last = origin.past.at(-1);
-    if (last === undefined || this.goal !== null) return;
+    if (last === undefined || this.pendingAt !== null) return;
     if (last.scenario === this.other.value?.scenario) this.join();
     const past = origin.past.slice(0, -1);
     void this.start({ ...origin, title: last.title, past }, last.scenario);
@@ -239,7 +239,7 @@ export class TimeMachine {
     const origin = this.origin.value;
     const run = this.main.value;
     const fork = this.forking.value;
-    if (run === null || this.goal !== null) return;
+    if (run === null || this.pendingAt !== null) return;
     // Outside a comparison, an edited run keeps the title "As it happened".
     const isPlain = !fork && this.other.value === null && origin.title === AS_IT_WAS;
     title ??= isPlain ? AS_IT_WAS : BY_HAND;
@@ -254,8 +254,8 @@ export class TimeMachine {
   private async start(origin: Origin, edited?: Scenario, fork = false): Promise<void> {
     const run = ++this.runs;
     const { faults, operations, mutant } = origin.link;
-    this.wanted.value = origin;
-    this.goal = edited ? null : origin.link.at;
+    this.pendingOrigin.value = origin;
+    this.pendingAt = edited ? null : origin.link.at;
     this.refusal.value = null;
     this.progress.value = 0;
     this.message.value = null;
@@ -271,26 +271,26 @@ export class TimeMachine {
     );
     if (outcome === null || run !== this.runs) return;
     if (typeof outcome === "string") return this.onRefused(outcome);
-    const isByHand = this.goal === null || isFile(origin);
+    const isByHand = this.pendingAt === null || isFile(origin);
     batch(() => this.onReady(outcome, fork));
-    this.goTo(this.goal ?? this.at.value);
-    this.goal = null;
+    this.goTo(this.pendingAt ?? this.at.value);
+    this.pendingAt = null;
     this.onRun?.(outcome, isByHand);
   }
 
   private onRefused(reason: string): void {
     this.progress.value = null;
     this.refusal.value = reason;
-    this.wanted.value = this.origin.value;
-    this.goal = null;
+    this.pendingOrigin.value = this.origin.value;
+    this.pendingAt = null;
   }
 
   private onReady(view: RunView, fork: boolean): void {
-    const origin = this.wanted.value;
+    const origin = this.pendingOrigin.value;
     this.origin.value = origin;
     const { source, link, title, past } = origin;
     const titles = this.titles.value;
-    if (this.goal !== null) this.join();
+    if (this.pendingAt !== null) this.join();
     // The old run moves aside with its current frame, so that each title appears together with its
     // own picture.
     if (fork) {
@@ -298,7 +298,7 @@ export class TimeMachine {
       this.frames.other.value = this.frames.main.value;
       this.forking.value = false;
     }
-    const isNewFile = this.goal !== null && typeof source === "string";
+    const isNewFile = this.pendingAt !== null && typeof source === "string";
     if (fork || isNewFile || title !== titles.main) this.frames.main.value = null;
     const kept = titles.main === AS_IT_WAS ? AS_IT_WAS : EARLIER;
     this.titles.value = { main: title, other: fork ? kept : titles.other };
@@ -319,11 +319,11 @@ export class TimeMachine {
   // Time ------------------------------------------------------------------------------------------
 
   goTo(at: number): void {
-    if (this.goal !== null) this.goal = at;
+    if (this.pendingAt !== null) this.pendingAt = at;
     const end = this.main.value?.shownUntil ?? 0;
     this.at.value = Math.min(end, Math.max(0, at));
     if (this.at.value === end) this.playing.value = false;
-    this.loader.look();
+    this.loader.refresh();
   }
 
   /** Advances the playing run by `ms` of real time, and shows any frames that have arrived. */
@@ -372,7 +372,7 @@ export class TimeMachine {
     this.playing.value = false;
     if (key !== undefined) this.key.value = key;
     this.goTo(at);
-    const asked: Asked = { request: ++this.requests, title, at, explanation: null };
+    const asked: WhyQuestion = { request: ++this.requests, title, at, explanation: null };
     this.why.value = asked;
     return (explanation) => {
       if (this.why.value !== asked) return;
@@ -386,7 +386,7 @@ export class TimeMachine {
       this.message.value = null;
       return;
     }
-    const selected: Selected = { message, story: null };
+    const selected: SelectedMessage = { message, story: null };
     this.message.value = selected;
     void this.worker.describe(message).then((story) => {
       if (this.message.value === selected) this.message.value = { message, story };

@@ -3,7 +3,7 @@
  * delayed.
  */
 import { Arrowhead } from "../../../components/stage/arrowhead.tsx";
-import { type Layout, type Way, wayPath } from "../../../components/stage/layout.ts";
+import { type Curve, curvePath, type Layout } from "../../../components/stage/layout.ts";
 import type { FaultOrder } from "../../../contract/api.ts";
 import { isSplit, ownSide } from "../../../contract/cluster/splits.ts";
 
@@ -25,7 +25,7 @@ export function FaultLayer({ faults, layout }: { faults: readonly FaultOrder[]; 
         );
         return own.flatMap((from) =>
           ends.map((to) => (
-            <Link key={`${i} ${from} ${to}`} fault={fault} way={layout.way(from, to)} />
+            <Link key={`${i} ${from} ${to}`} fault={fault} curve={layout.curve(from, to)} />
           ))
         );
       })}
@@ -33,13 +33,13 @@ export function FaultLayer({ faults, layout }: { faults: readonly FaultOrder[]; 
   );
 }
 
-function Link({ fault, way }: { readonly fault: FaultOrder; readonly way: Way }) {
+function Link({ fault, curve }: { readonly fault: FaultOrder; readonly curve: Curve }) {
   const { direction = "both" } = fault;
   return (
     <g class="fault-link">
-      <path class="fault-line" d={wayPath(way)} />
+      <path class="fault-line" d={curvePath(curve)} />
       {direction !== "both" && (
-        <Arrowhead from={way[1]} to={way[direction === "in" ? 0 : 2]} size={14} />
+        <Arrowhead from={curve[1]} to={curve[direction === "in" ? 0 : 2]} size={14} />
       )}
     </g>
   );

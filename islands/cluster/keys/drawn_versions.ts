@@ -52,15 +52,15 @@ export function drawnVersions(mode: VersionMode, known: readonly KnownVersion[])
 
   const clocks = notationOf(mode, known);
   return ordered.map((version) => {
-    const heir = ordered.find((other) => pastOf(other).includes(version));
+    const replacedBy = ordered.find((other) => pastOf(other).includes(version));
     return {
       write: version.id,
       chip: chipOf(version),
       version: clockedOf(version),
       clock: clocks.of(clockedOf(version)),
       coordinator: nodeOf(version.dot[0]),
-      fate: heir === undefined ? "latest seen" : "replaced",
-      heir: heir && chipOf(heir),
+      fate: replacedBy === undefined ? "latest seen" : "replaced",
+      replacedBy: replacedBy && chipOf(replacedBy),
       parents: parentsOf(version).map((parent) => ordered.indexOf(parent)),
     };
   });

@@ -5,14 +5,14 @@ import { RequestTimes } from "../requests/request_times.tsx";
 
 export function KeyDetails({ model }: ModelProps) {
   const outcome = model.keys.outcome.value;
-  const waterfall = model.keys.waterfall.value;
+  const timing = model.keys.timing.value;
   return (
     <>
       <div aria-live="polite">
         <KeyOutcome model={model} />
       </div>
-      {waterfall !== null && <RequestTimes waterfall={waterfall} />}
-      {outcome === null && waterfall === null && (
+      {timing !== null && <RequestTimes timing={timing} />}
+      {outcome === null && timing === null && (
         <p class="empty">
           Put a value, then get it. The result, the nodes that answered, and how long each took
           appear here.

@@ -18,10 +18,10 @@ import { KeyHistory, seenWith } from "./key_history.ts";
 import { KeyListModel } from "./key_list_model.ts";
 import { type SiblingCard, siblingCards } from "./siblings.ts";
 import {
-  type Waterfall,
-  waterfallOf,
-  waterfallOfReply,
-} from "../../../components/plots/waterfall.ts";
+  type RequestTiming,
+  timingOf,
+  timingOfReply,
+} from "../../../components/plots/request_timing.ts";
 
 /** The result of a get, put or delete by this page. */
 export type KeyRequestResult =
@@ -73,7 +73,7 @@ export class KeysModel {
   );
   readonly busy = signal<Method | null>(null);
   readonly outcome = signal<KeyRequestResult | null>(null);
-  readonly waterfall = signal<Waterfall | null>(null);
+  readonly timing = signal<RequestTiming | null>(null);
   /**
    * The id in `history` of the version that the last request wrote. Null if it wrote none, or the
    * id is unknown.
@@ -87,15 +87,15 @@ export class KeysModel {
   constructor(api: ClusterApi, start: KeysStart) {
     this.#api = api;
     this.key.value = start.key;
-    if (start.outcome !== null) this.#take(start.outcome);
+    if (start.outcome !== null) this.#applyResult(start.outcome);
   }
 
-  #take(outcome: KeyRequestResult): void {
+  #applyResult(outcome: KeyRequestResult): void {
     this.outcome.value = outcome;
     if (outcome.kind === "problem") {
       // The timing on show belongs to an earlier request, unless the event stream has already
       // reported this one.
-      if (this.#awaited !== null) this.waterfall.value = null;
+      if (this.#awaited !== null) this.timing.value = null;
       return;
     }
     const result = outcome.kind === "read" ? outcome.read : outcome.written;
@@ -105,16 +105,16 @@ export class KeysModel {
     const method = outcome.kind === "read" ? "get" : outcome.method;
     // The reply's partial timing must not overwrite the complete one, if the event stream has sent
     // that already.
-    const known = this.waterfall.value !== null && this.#awaited === null;
+    const known = this.timing.value !== null && this.#awaited === null;
     if (coordinator !== null && replicas !== undefined && replicas.length > 0 && !known) {
-      this.waterfall.value = waterfallOfReply({ method, key, coordinator, replicas });
+      this.timing.value = timingOfReply({ method, key, coordinator, replicas });
     }
   }
 
   /** Clears all results, because the cluster that they came from is gone. */
   forget(): void {
     this.outcome.value = null;
-    this.waterfall.value = null;
+    this.timing.value = null;
     this.held.value = null;
     this.#awaited = null;
     this.history.forget();
@@ -138,7 +138,7 @@ export class KeysModel {
     const answer = await this.#api.get(key, this.#readOptions());
     batch(() => {
       this.busy.value = null;
-      this.#take(getResult(key, answer));
+      this.#applyResult(getResult(key, answer));
     });
   }
 
@@ -196,7 +196,7 @@ export class KeysModel {
       this.busy.value = null;
       this.list.noteWrite(key);
       if (answer.ok) this.#noteWritten(method, value, held, answer.value);
-      this.#take(writeResult(method, answer));
+      this.#applyResult(writeResult(method, answer));
     });
   }
 
@@ -229,7 +229,7 @@ export class KeysModel {
   observe(event: Extract<ProtocolEvent, { type: "request" }>): void {
     if (event.method !== this.#awaited?.method || event.key !== this.#awaited.key) return;
     this.#awaited = null;
-    this.waterfall.value = waterfallOf(event);
+    this.timing.value = timingOf(event);
   }
 }
 

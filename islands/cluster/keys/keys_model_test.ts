@@ -143,7 +143,7 @@ Deno.test("a refusal does not stay beside the replicas of the request before it"
   );
   keys.key.value = "k";
   await keys.get();
-  const drawn = () => keys.waterfall.value?.outcome;
+  const drawn = () => keys.timing.value?.outcome;
   assert.equal(drawn(), "ok");
   isUp = false;
   await keys.get();
@@ -160,7 +160,7 @@ Deno.test("a server that does not answer is reported as a problem", async () => 
   assert.match(keys.outcome.value.problem.title, /did not answer/);
 });
 
-Deno.test("the page's own request gets its waterfall, whether answer or event comes first", async () => {
+Deno.test("the page's own request gets its timing, whether answer or event comes first", async () => {
   const replicas = [
     { node: "n1", primary: true, outcome: "answered", sentUs: 0, answeredUs: 800 },
     { node: "n2", primary: true, outcome: "pending", sentUs: 0 },
@@ -171,11 +171,11 @@ Deno.test("the page's own request gets its waterfall, whether answer or event co
   const answerFirst = keysOf(() => Response.json(envelope)).keys;
   answerFirst.key.value = "k";
   await answerFirst.get();
-  assert.equal(answerFirst.waterfall.value?.bars.length, 2);
+  assert.equal(answerFirst.timing.value?.replicaTimings.length, 2);
   answerFirst.observe(requestEvent({ key: "other" }));
-  assert.equal(answerFirst.waterfall.value?.bars.length, 2);
+  assert.equal(answerFirst.timing.value?.replicaTimings.length, 2);
   answerFirst.observe(whole);
-  assert.equal(answerFirst.waterfall.value?.bars.length, 3);
+  assert.equal(answerFirst.timing.value?.replicaTimings.length, 3);
 
   const { keys } = keysOf(() => {
     keys.observe(whole);
@@ -183,8 +183,8 @@ Deno.test("the page's own request gets its waterfall, whether answer or event co
   });
   keys.key.value = "k";
   await keys.get();
-  assert.equal(keys.waterfall.value?.bars.length, 3);
+  assert.equal(keys.timing.value?.replicaTimings.length, 3);
   // A later request for the same key is not the page's own, so it is ignored.
   keys.observe(requestEvent({ key: "k", method: "get", replicas: [] }));
-  assert.equal(keys.waterfall.value?.bars.length, 3);
+  assert.equal(keys.timing.value?.replicaTimings.length, 3);
 });

@@ -49,13 +49,13 @@ export function KeysPanel({ model }: ModelProps) {
         />
       </label>
       <div class="buttons">
-        {BUTTONS.map(({ op, label, look }) => (
+        {BUTTONS.map(({ op, label, className }) => (
           <button
             key={op}
             type="submit"
             name="op"
             value={op}
-            class={look}
+            class={className}
             aria-busy={keys.busy.value === op}
           >
             {label}
@@ -69,10 +69,10 @@ export function KeysPanel({ model }: ModelProps) {
 }
 
 const BUTTONS = [
-  { op: "get", label: "Get", look: undefined },
-  { op: "put", label: "Put", look: "secondary" },
-  { op: "sibling", label: "Put as sibling", look: "secondary" },
-  { op: "delete", label: "Delete", look: "quiet" },
+  { op: "get", label: "Get", className: undefined },
+  { op: "put", label: "Put", className: "secondary" },
+  { op: "sibling", label: "Put as sibling", className: "secondary" },
+  { op: "delete", label: "Delete", className: "quiet" },
 ] as const;
 
 function KeyOptions({ model }: ModelProps) {

@@ -65,26 +65,26 @@ export class LoadModel {
       this.#selected.value = null;
       // The event stream may already have reported the run, even its end. Do not overwrite that.
       const isKnown = answer.ok && this.runs.value.some((run) => run.run === answer.value.run);
-      this.#take(answer, isKnown ? undefined : (run) => this.update(run));
+      this.#applyResult(answer, isKnown ? undefined : (run) => this.update(run));
     });
   }
 
   async stop(run: number): Promise<void> {
-    this.#take(await this.#api.stopLoad(run), (stopped) => this.update(stopped));
+    this.#applyResult(await this.#api.stopLoad(run), (stopped) => this.update(stopped));
   }
 
   /** Renames a run, or sets whether it is kept from eviction. */
   async edit(run: number, change: { readonly name?: string; readonly kept?: boolean }) {
-    this.#take(await this.#api.changeLoad(run, change), (changed) => this.update(changed));
+    this.#applyResult(await this.#api.changeLoad(run, change), (changed) => this.update(changed));
   }
 
   async delete(run: number): Promise<void> {
-    this.#take(await this.#api.deleteLoad(run), () => this.forget([run]));
+    this.#applyResult(await this.#api.deleteLoad(run), () => this.forget([run]));
   }
 
   async clear(): Promise<void> {
     const cleared = this.finished.value.filter(({ kept }) => !kept).map(({ run }) => run);
-    this.#take(await this.#api.clearLoads(), () => this.forget(cleared));
+    this.#applyResult(await this.#api.clearLoads(), () => this.forget(cleared));
   }
 
   /** Returns the URL of one file of a run's report. */
@@ -94,13 +94,13 @@ export class LoadModel {
 
   async show(run: number): Promise<void> {
     this.#selected.value = run;
-    await this.#complete(run);
+    await this.#fetchTimeSeries(run);
   }
 
   /** Compares the shown run with the run of this number. Null ends the comparison. */
   async compare(run: number | null): Promise<void> {
     this.#beside.value = run;
-    if (run !== null) await this.#complete(run);
+    if (run !== null) await this.#fetchTimeSeries(run);
   }
 
   async findOthers(): Promise<void> {
@@ -124,10 +124,10 @@ export class LoadModel {
   }
 
   /** Fetches a run's time series if it is missing, as it is in the list of all runs. */
-  async #complete(run: number): Promise<void> {
+  async #fetchTimeSeries(run: number): Promise<void> {
     const known = this.runs.value.find((other) => other.run === run);
     if (known?.findings?.points.length !== 0) return;
-    this.#take(await this.#api.load(run), (whole) => this.update(whole));
+    this.#applyResult(await this.#api.load(run), (whole) => this.update(whole));
   }
 
   /** Stores the server's latest report on a run. */
@@ -147,7 +147,7 @@ export class LoadModel {
     // take precedence.
     const reported = this.runs.value.filter((run) => !before.includes(run));
     this.refresh(reported.reduce(withRun, answer.value.runs));
-    if (this.shown.value !== null) await this.#complete(this.shown.value.run);
+    if (this.shown.value !== null) await this.#fetchTimeSeries(this.shown.value.run);
   }
 
   /**
@@ -158,8 +158,8 @@ export class LoadModel {
     const known = new Map(this.runs.value.map((run) => [`${run.run} ${run.startedAt}`, run]));
     this.runs.value = runs.map((run) => {
       const before = known.get(`${run.run} ${run.startedAt}`);
-      const isPoorer = run.findings?.points.length === 0 && before?.state === run.state;
-      return isPoorer ? { ...run, findings: before.findings } : run;
+      const lacksTimeSeries = run.findings?.points.length === 0 && before?.state === run.state;
+      return lacksTimeSeries ? { ...run, findings: before.findings } : run;
     });
   }
 
@@ -167,7 +167,7 @@ export class LoadModel {
     this.runs.value = this.runs.value.filter(({ run }) => !runs.includes(run));
   }
 
-  #take<T>(answer: Answer<T>, use: ((value: T) => void) | undefined): void {
+  #applyResult<T>(answer: Answer<T>, use: ((value: T) => void) | undefined): void {
     batch(() => {
       this.problem.value = answer.ok ? null : answer.problem;
       if (answer.ok) use?.(answer.value);

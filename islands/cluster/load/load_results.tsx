@@ -56,7 +56,7 @@ export function LoadResults({ load, run, isSeen }: ResultsProps) {
       {failure !== null && <p class="problem" role="alert">{failure}</p>}
       {isMeasured(run) && (
         <>
-          <Answer run={run} compared={compared} isSeen={isSeen} />
+          <Summary run={run} compared={compared} isSeen={isSeen} />
           <p class="no-js-only">
             The plots are in <a href={load.fileUrl(run.run, "report.html")}>the report</a>.
           </p>
@@ -78,7 +78,7 @@ interface FindingsProps extends Pick<ResultsProps, "isSeen"> {
   readonly compared: MeasuredLoad | null;
 }
 
-function Answer({ run, compared, isSeen }: FindingsProps) {
+function Summary({ run, compared, isSeen }: FindingsProps) {
   const { findings } = run;
   const settings = settingsTable([run, compared ?? run]);
   const differing = settings.rows.filter(([, mine, other]) => mine !== other);

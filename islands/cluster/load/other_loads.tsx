@@ -9,10 +9,10 @@ export function OtherLoads({ model }: ModelProps) {
   useEffect(() => {
     if (!isWanted) return;
     // The list is refreshed on focus, because the user may have run a load in another browser tab.
-    const look = () => void load.findOthers();
-    look();
-    addEventListener("focus", look);
-    return () => removeEventListener("focus", look);
+    const refresh = () => void load.findOthers();
+    refresh();
+    addEventListener("focus", refresh);
+    return () => removeEventListener("focus", refresh);
   }, [isWanted]);
   if (!isWanted) return null;
   const others = load.others.value;

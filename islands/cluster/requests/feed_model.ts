@@ -7,7 +7,7 @@ import { signal } from "@preact/signals";
 import { DEPRECATED_EVENTS } from "../../../lib/deprecated_names.ts";
 import { describeDownCause } from "../../../lib/dynamo/gossip/down_cause.ts";
 import type { ProtocolEvent } from "../../../contract/api.ts";
-import { servedUs } from "../../../components/plots/waterfall.ts";
+import { servedUs } from "../../../components/plots/request_timing.ts";
 import { formatMs, plural } from "../../../lib/text/format.ts";
 
 /**

@@ -4,7 +4,7 @@ import { QuietButton } from "../../../components/buttons.tsx";
 import { formatAbout, formatClock, listed, plural, wordFor } from "../../../lib/text/format.ts";
 import type { ModelProps } from "../cluster_model.ts";
 import { FEED_KINDS, type FeedEntry, type FeedModel } from "./feed_model.ts";
-import { waterfallOf } from "../../../components/plots/waterfall.ts";
+import { timingOf } from "../../../components/plots/request_timing.ts";
 
 /** The most lines that are rendered, to limit the cost of each update. */
 const LINES_MAX = 150;
@@ -118,7 +118,7 @@ function Line({ entry, model }: ModelProps & { readonly entry: FeedEntry }) {
       </span>
       {event.type === "request" && (
         <QuietButton
-          onClick={() => model.selection.value = { kind: "request", waterfall: waterfallOf(event) }}
+          onClick={() => model.selection.value = { kind: "request", timing: timingOf(event) }}
           aria-label={`Show the answers to ${event.method} ${event.key}`}
         >
           answers

@@ -7,7 +7,7 @@
 import { signal } from "@preact/signals";
 import type { NodeId } from "../../../lib/dynamo/types/ids.ts";
 import type { ProtocolEvent } from "../../../contract/api.ts";
-import { type Waterfall, waterfallOf } from "../../../components/plots/waterfall.ts";
+import { type RequestTiming, timingOf } from "../../../components/plots/request_timing.ts";
 import { instantAt, placeOf, type Steps, stepsBetween } from "../../../components/time_scale.ts";
 
 /** The sender or receiver of a message: a node, or null for the client. */
@@ -50,14 +50,14 @@ const CLIENT_SHARE = 0.15;
 const REQUEST = { isReply: false, isLost: false };
 const REPLY = { isReply: true, isLost: false };
 
-export function motionOf(waterfall: Waterfall): RequestMotion {
-  const { coordinator, servedMs, endMs, method, bars } = waterfall;
+export function motionOf(timing: RequestTiming): RequestMotion {
+  const { coordinator, servedMs, endMs, method, replicaTimings } = timing;
   const leadMs = endMs * CLIENT_SHARE;
   const messages: RequestMessage[] = [
     { ...REQUEST, from: null, to: coordinator, sentMs: -leadMs, endMs: 0 },
     { ...REPLY, from: coordinator, to: null, sentMs: servedMs, endMs: servedMs + leadMs },
   ];
-  for (const { node, outcome, fromMs, toMs } of bars) {
+  for (const { node, outcome, fromMs, toMs } of replicaTimings) {
     if (node === coordinator) continue;
     const asked = { ...REQUEST, from: coordinator, to: node, sentMs: fromMs };
     if (outcome === "failed" || toMs === null) {
@@ -71,7 +71,7 @@ export function motionOf(waterfall: Waterfall): RequestMotion {
   }
   const instants = [
     ...messages.flatMap((message) => [message.sentMs, message.endMs]),
-    ...bars.flatMap((bar) => bar.toMs ?? []),
+    ...replicaTimings.flatMap((replica) => replica.toMs ?? []),
   ];
   const fromMs = -leadMs;
   const toMs = Math.max(...instants);
@@ -108,7 +108,7 @@ export class RequestsInMotion {
   add(event: Extract<ProtocolEvent, { type: "request" }>, now: number): void {
     this.#shown = this.#shown.filter(({ since }) => now - since < SHOWN_MS);
     if (this.#shown.length >= AT_ONCE_MAX) return;
-    this.#shown.push({ motion: motionOf(waterfallOf(event)), since: now });
+    this.#shown.push({ motion: motionOf(timingOf(event)), since: now });
     this.isMoving.value = true;
   }
 
@@ -124,7 +124,7 @@ export class RequestsInMotion {
 
 /** The state of a request's slow-motion replay. */
 export interface Replay {
-  readonly waterfall: Waterfall;
+  readonly timing: RequestTiming;
   readonly motion: RequestMotion;
   /** The time within the request that is currently shown. */
   readonly atMs: number;
@@ -135,16 +135,16 @@ export interface Replay {
 export const REPLAY_MS = 6_000;
 
 /** Returns a replay that is playing from the request's beginning. */
-export function replayOf(waterfall: Waterfall): Replay {
-  const motion = motionOf(waterfall);
-  return { waterfall, motion, atMs: motion.fromMs, isPlaying: true };
+export function replayOf(timing: RequestTiming): Replay {
+  const motion = motionOf(timing);
+  return { timing, motion, atMs: motion.fromMs, isPlaying: true };
 }
 
 /**
  * Advances a replay by `passedMs` of real time, with each step taking equally long. Returns null at
  * its end.
  */
-export function playedOn(replay: Replay, passedMs: number): Replay | null {
+export function advanceReplay(replay: Replay, passedMs: number): Replay | null {
   const { motion: { steps }, atMs, isPlaying } = replay;
   if (!isPlaying) return replay;
   const last = steps.length - 1;

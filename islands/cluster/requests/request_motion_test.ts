@@ -2,15 +2,15 @@ import assert from "node:assert/strict";
 import { placeOf } from "../../../components/time_scale.ts";
 import { requestEvent } from "../../../tests/dashboard/page_examples.ts";
 import {
+  advanceReplay,
   AT_ONCE_MAX,
   motionOf,
   movingAt,
-  playedOn,
   REPLAY_MS,
   replayOf,
   RequestsInMotion,
 } from "./request_motion.ts";
-import { waterfallOf } from "../../../components/plots/waterfall.ts";
+import { timingOf } from "../../../components/plots/request_timing.ts";
 
 const event = requestEvent({
   replicas: [
@@ -26,10 +26,10 @@ const event = requestEvent({
     },
   ],
 });
-const waterfall = waterfallOf(event);
+const timing = timingOf(event);
 
 Deno.test("a request goes from the client over its coordinator to the replicas, and back", () => {
-  const motion = motionOf(waterfall);
+  const motion = motionOf(timing);
   const ways = (ms: number) =>
     movingAt(motion, ms).map(({ from, to, isReply, isLost }) =>
       `${from ?? "client"}>${to ?? "client"}${isReply ? " reply" : ""}${isLost ? " lost" : ""}`
@@ -55,12 +55,12 @@ Deno.test("under load a sample of the requests is drawn, and none stays", () => 
 });
 
 Deno.test("a replay takes seconds instead of milliseconds, can stand still, and ends", () => {
-  const replay = replayOf(waterfall);
-  const half = playedOn(replay, REPLAY_MS / 2);
+  const replay = replayOf(timing);
+  const half = advanceReplay(replay, REPLAY_MS / 2);
   assert.ok(half !== null);
   const { steps } = replay.motion;
   assert.ok(Math.abs(placeOf(steps, half.atMs) - (steps.length - 1) / 2) < 1e-9);
   const paused = { ...half, isPlaying: false };
-  assert.equal(playedOn(paused, REPLAY_MS), paused);
-  assert.equal(playedOn(half, REPLAY_MS), null);
+  assert.equal(advanceReplay(paused, REPLAY_MS), paused);
+  assert.equal(advanceReplay(half, REPLAY_MS), null);
 });

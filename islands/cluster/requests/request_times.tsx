@@ -1,19 +1,19 @@
 /** Lists when each node answered a request. The view "Quorums and hints" draws the same request. */
-import { describeAnswer, type Waterfall } from "../../../components/plots/waterfall.ts";
+import { describeAnswer, type RequestTiming } from "../../../components/plots/request_timing.ts";
 
-export function RequestTimes({ waterfall }: { readonly waterfall: Waterfall }) {
+export function RequestTimes({ timing }: { readonly timing: RequestTiming }) {
   return (
     <section class="request-times">
       <h3>Answers</h3>
-      <p>{describeAnswer(waterfall)}</p>
+      <p>{describeAnswer(timing)}</p>
       <ul class="plain">
-        {waterfall.bars.map(({ node, note }, i) => (
+        {timing.replicaTimings.map(({ node, note }, i) => (
           <li key={i}>
             <b>{node}</b> {note}
           </li>
         ))}
       </ul>
-      <p class="small">Time starts when the request reached {waterfall.coordinator}.</p>
+      <p class="small">Time starts when the request reached {timing.coordinator}.</p>
     </section>
   );
 }

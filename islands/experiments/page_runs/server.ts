@@ -100,7 +100,7 @@ export class RunServer {
       failure: null,
       command: commandOf(plan),
     };
-    const tell = (change: Partial<PageRun>) => {
+    const update = (change: Partial<PageRun>) => {
       run = { ...run, ...change };
       // A run that has been replaced by a newer one reports nothing more.
       if (this.started === started) onRun(run);
@@ -119,7 +119,7 @@ export class RunServer {
           this.report(started, onReport);
           reportedMs = performance.now();
         },
-        onProgress: (progress) => tell({ progress }),
+        onProgress: (progress) => update({ progress }),
       });
     } catch (error) {
       if (!(error instanceof PointFailure)) throw error;
@@ -127,8 +127,8 @@ export class RunServer {
     }
     this.report(started, onReport);
     const isComplete = started.points.length === prepared.pointCount;
-    if (failure !== null) tell({ state: "failed", failure });
-    else tell({ state: isComplete ? "done" : "stopped", failure });
+    if (failure !== null) update({ state: "failed", failure });
+    else update({ state: isComplete ? "done" : "stopped", failure });
   }
 
   private report(started: Started, onReport: (report: ReportView) => void): void {

@@ -1,5 +1,5 @@
 /**
- * The actions of a node's menu in any run other than the front page's script. Each action edits the
+ * The actions of a node's menu in any run other than the front page's own. Each action edits the
  * scenario.
  */
 import type { NodeActs } from "../../../components/stage/node_acts.ts";

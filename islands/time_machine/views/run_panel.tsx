@@ -42,30 +42,30 @@ interface RunPanelProps extends RunProps {
 function LinkButton(
   { machine, isInLesson = false }: { readonly machine: TimeMachine; readonly isInLesson?: boolean },
 ) {
-  const said = useSignal<ComponentChildren>(null);
+  const status = useSignal<ComponentChildren>(null);
   const run = machine.main.value;
   useEffect(() => {
-    said.value = null;
+    status.value = null;
   }, [run]);
   const share = async () => {
     const { linked } = machine;
     if (linked === null) return;
     const fragment = await linkTo(linked);
     if (fragment === null) {
-      said.value = "This run is too large for a link. Save it as a file instead.";
+      status.value = "This run is too large for a link. Save it as a file instead.";
     } else if (isInLesson) {
-      said.value = <a href={`/simulate${fragment}`}>This run and instant in the time machine</a>;
+      status.value = <a href={`/simulate${fragment}`}>This run and instant in the time machine</a>;
     } else {
       const view = new URLSearchParams(location.search).get("view");
       const query = view === null ? "" : `?${new URLSearchParams({ view })}`;
       history.replaceState(null, "", location.pathname + query + fragment);
-      said.value = "The address of this page now holds the run and this instant. Copy it.";
+      status.value = "The address of this page now holds the run and this instant. Copy it.";
     }
   };
   return (
     <>
       <SecondaryButton onClick={() => void share()}>Link to this</SecondaryButton>
-      {said.value !== null && <p class="small link-said" role="status">{said.value}</p>}
+      {status.value !== null && <p class="small link-said" role="status">{status.value}</p>}
     </>
   );
 }

@@ -57,7 +57,7 @@ export function RunStage(props: RunStageProps) {
   const asked = side === "main" ? machine.why.value?.explanation?.operations : undefined;
   const scene = Scenes.of(run, key).sceneOf(frame, at, {
     requests: asked?.length ? asked : props.requests,
-    areAlone: Boolean(asked?.length),
+    onlyRequests: Boolean(asked?.length),
     isQuiet: props.isQuiet ?? false,
     differing: differingNodes(machine.frames.main.value, machine.frames.other.value),
   });

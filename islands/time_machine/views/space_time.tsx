@@ -11,7 +11,7 @@ import { messagesWithin, type MessageView } from "../messages.ts";
 import type { RunView } from "../protocol.ts";
 import { Scenes } from "../scene.ts";
 import type { RunProps } from "../time_machine.ts";
-import { axisTicks } from "../../../components/plots/waterfall.ts";
+import { axisTicks } from "../../../components/plots/request_timing.ts";
 
 const LANE_HEIGHT_MAX = 36;
 const HEIGHT_MAX = 420;
@@ -165,10 +165,10 @@ function colourOf(
   ink: Ink,
   style: CSSStyleDeclaration,
 ): string {
-  const cargo = run.cargo[index];
+  const payload = run.payloads[index];
   if (isLost) return ink.bad;
-  if (!cargo || (cargo.key ?? item) !== item) return ink.background;
-  const chip = Scenes.of(run, item).chipOf(Math.max(0, ...cargo.writes));
+  if (!payload || (payload.key ?? item) !== item) return ink.background;
+  const chip = Scenes.of(run, item).chipOf(Math.max(0, ...payload.writes));
   return style.getPropertyValue(`--${chipClass(chip)}`) || ink.text;
 }
 

@@ -4,7 +4,7 @@
  */
 import type { RecordedMessage } from "../../lib/simulation/time_machine/recorder.ts";
 import type { Timeline } from "../../lib/simulation/time_machine/timeline.ts";
-import type { Cargo } from "./protocol.ts";
+import type { Payload } from "./protocol.ts";
 
 /**
  * The fields that requests and replies have in common. A forwarded message wraps another in
@@ -18,7 +18,7 @@ interface Content {
   readonly reply?: Content;
 }
 
-export function cargoOf(message: RecordedMessage, timeline: Timeline): Cargo | null {
+export function payloadOf(message: RecordedMessage, timeline: Timeline): Payload | null {
   const { things, requests, operations } = timeline;
   const outer = message.content as Content;
   const content = outer.request ?? outer.reply ?? outer;

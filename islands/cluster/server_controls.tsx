@@ -2,6 +2,8 @@
 import type { ComponentChildren } from "preact";
 import type { ModelProps } from "./cluster_model.ts";
 
-export function Acting({ model, children }: ModelProps & { readonly children: ComponentChildren }) {
+export function ServerControls(
+  { model, children }: ModelProps & { readonly children: ComponentChildren },
+) {
   return <fieldset class="acting" disabled={!model.canAct.value}>{children}</fieldset>;
 }

@@ -6,7 +6,7 @@ import type { ReplicaTrace } from "../../lib/dynamo/types/client_messages.ts";
 import type { ProtocolEvent } from "../../contract/api.ts";
 import { formatMs } from "../../lib/text/format.ts";
 
-export interface WaterfallBar {
+export interface ReplicaTiming {
   readonly node: string;
   readonly primary: boolean;
   readonly outcome: ReplicaTrace["outcome"];
@@ -19,7 +19,7 @@ export interface WaterfallBar {
   readonly note: string;
 }
 
-export interface Waterfall {
+export interface RequestTiming {
   readonly method: string;
   readonly key: string;
   readonly coordinator: string;
@@ -29,17 +29,17 @@ export interface Waterfall {
   /** A time shortly after the last answer. In a replay, unanswered calls end at this time. */
   readonly endMs: number;
   readonly outcome: string;
-  readonly bars: readonly WaterfallBar[];
+  readonly replicaTimings: readonly ReplicaTiming[];
 }
 
 /**
  * Returns the timing of a complete request, from the event that its coordinator reports when every
  * replica has answered or failed.
  */
-export function waterfallOf(event: Extract<ProtocolEvent, { type: "request" }>): Waterfall {
+export function timingOf(event: Extract<ProtocolEvent, { type: "request" }>): RequestTiming {
   const { method, key, node, needed, outcome, replicas } = event;
   const servedMs = servedUs(event) / 1000;
-  return makeWaterfall({ method, key, coordinator: node, needed, servedMs, outcome }, replicas);
+  return makeTiming({ method, key, coordinator: node, needed, servedMs, outcome }, replicas);
 }
 
 /**
@@ -59,34 +59,41 @@ export function servedUs(event: Extract<ProtocolEvent, { type: "request" }>): nu
  * Returns the timing of a request from the reply that its client got. The reply was sent when the
  * last needed replica had answered, so the other replicas are still pending.
  */
-export function waterfallOfReply(
+export function timingOfReply(
   reply: {
     readonly method: string;
     readonly key: string;
     readonly coordinator: string;
     readonly replicas: readonly ReplicaTrace[];
   },
-): Waterfall {
+): RequestTiming {
   const { method, key, coordinator, replicas } = reply;
   const answered = replicas.flatMap((trace) =>
     trace.outcome === "answered" && trace.answeredUs !== undefined ? [trace.answeredUs] : []
   );
   const servedMs = Math.max(0, ...answered) / 1000;
   const needed = answered.length;
-  return makeWaterfall({ method, key, coordinator, needed, servedMs, outcome: "ok" }, replicas);
+  return makeTiming({ method, key, coordinator, needed, servedMs, outcome: "ok" }, replicas);
 }
 
-function makeWaterfall(
-  request: Omit<Waterfall, "bars" | "endMs">,
+function makeTiming(
+  request: Omit<RequestTiming, "replicaTimings" | "endMs">,
   replicas: readonly ReplicaTrace[],
-): Waterfall {
+): RequestTiming {
   const { coordinator, servedMs } = request;
-  const bars = replicas.map((trace) => barOf(trace, coordinator, servedMs));
-  const latest = Math.max(servedMs, ...bars.map((bar) => bar.toMs ?? bar.fromMs));
-  return { ...request, bars, endMs: Math.max(latest * 1.08, 0.05) };
+  const replicaTimings = replicas.map((trace) => replicaTimingOf(trace, coordinator, servedMs));
+  const latest = Math.max(
+    servedMs,
+    ...replicaTimings.map((replica) => replica.toMs ?? replica.fromMs),
+  );
+  return { ...request, replicaTimings, endMs: Math.max(latest * 1.08, 0.05) };
 }
 
-function barOf(trace: ReplicaTrace, coordinator: string, servedMs: number): WaterfallBar {
+function replicaTimingOf(
+  trace: ReplicaTrace,
+  coordinator: string,
+  servedMs: number,
+): ReplicaTiming {
   const toMs = trace.answeredUs === undefined ? null : trace.answeredUs / 1000;
   return {
     node: trace.node,
@@ -123,12 +130,16 @@ function noteOf(
  * Summarises a request, as in "2 needed, client answered at 2.10 ms". After an error, it also says
  * how many replicas answered.
  */
-export function describeAnswer({ needed, servedMs, outcome, bars }: Waterfall): string {
+export function describeAnswer(
+  { needed, servedMs, outcome, replicaTimings }: RequestTiming,
+): string {
   const at = formatMs(servedMs);
   if (outcome === "ok" || outcome === "absent") return `${needed} needed, client answered at ${at}`;
   if (outcome === "range-lost") return `no value in a lost range: error at ${at}`;
   const got =
-    bars.filter(({ outcome, toMs }) => outcome === "answered" && toMs !== null && toMs <= servedMs)
+    replicaTimings.filter(({ outcome, toMs }) =>
+      outcome === "answered" && toMs !== null && toMs <= servedMs
+    )
       .length;
   return `${needed} needed, ${got} answered: error at ${at}`;
 }

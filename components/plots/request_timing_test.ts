@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { requestEvent } from "../../tests/dashboard/page_examples.ts";
-import { axisTicks, describeAnswer, servedUs, waterfallOf, waterfallOfReply } from "./waterfall.ts";
+import { axisTicks, describeAnswer, servedUs, timingOf, timingOfReply } from "./request_timing.ts";
 
 Deno.test("the client was answered when the last needed replica had answered", () => {
   assert.equal(servedUs(requestEvent()), 2_100);
@@ -10,7 +10,7 @@ Deno.test("the client was answered when the last needed replica had answered", (
 });
 
 Deno.test("bars show late replicas, fallbacks, and failures with their reason", () => {
-  const waterfall = waterfallOf(requestEvent({
+  const timing = timingOf(requestEvent({
     replicas: [
       ...requestEvent().replicas,
       { node: "n4", primary: false, outcome: "answered", sentUs: 500, answeredUs: 2_000 },
@@ -25,7 +25,7 @@ Deno.test("bars show late replicas, fallbacks, and failures with their reason", 
       { node: "n6", primary: true, outcome: "pending", sentUs: 0 },
     ],
   }));
-  assert.deepEqual(waterfall.bars.map((bar) => bar.note), [
+  assert.deepEqual(timing.replicaTimings.map((bar) => bar.note), [
     "the coordinator, answered at 400 µs",
     "owner, answered at 9.00 ms, after the client",
     "owner, answered at 2.10 ms, after the client",
@@ -33,13 +33,13 @@ Deno.test("bars show late replicas, fallbacks, and failures with their reason", 
     "owner, failed: refused",
     "owner, no answer yet",
   ]);
-  assert.equal(waterfall.servedMs, 2);
-  assert.ok(waterfall.endMs > 9);
+  assert.equal(timing.servedMs, 2);
+  assert.ok(timing.endMs > 9);
 });
 
 Deno.test("a refused request is not drawn as an answered one", () => {
   assert.equal(
-    describeAnswer(waterfallOf(requestEvent())),
+    describeAnswer(timingOf(requestEvent())),
     "2 needed, client answered at 2.10 ms",
   );
   const refused = requestEvent({
@@ -57,13 +57,13 @@ Deno.test("a refused request is not drawn as an answered one", () => {
     ],
   });
   assert.equal(
-    describeAnswer(waterfallOf(refused)),
+    describeAnswer(timingOf(refused)),
     "2 needed, 1 answered: error at 9.00 ms",
   );
 });
 
 Deno.test("a client's answer shows the request as far as it is known", () => {
-  const waterfall = waterfallOfReply({
+  const timing = timingOfReply({
     method: "put",
     key: "k",
     coordinator: "n1",
@@ -73,9 +73,9 @@ Deno.test("a client's answer shows the request as far as it is known", () => {
       { node: "n3", primary: true, outcome: "pending", sentUs: 0 },
     ],
   });
-  assert.equal(waterfall.servedMs, 2.5);
-  assert.equal(waterfall.needed, 2);
-  assert.equal(waterfall.bars[2]?.toMs, null);
+  assert.equal(timing.servedMs, 2.5);
+  assert.equal(timing.needed, 2);
+  assert.equal(timing.replicaTimings[2]?.toMs, null);
 });
 
 Deno.test("axes have round steps from 0, and at most the given number", () => {

@@ -7,7 +7,7 @@ import { at, SIZE } from "../stage/layout.ts";
 import { BAND, radiusOf, Tracks, type TracksProps } from "../stage/partitions.tsx";
 import { isWithinSpan, rangesInView, type RingZoom, tracksOf } from "./track_geometry.ts";
 
-export function NearRanges({ zoom, ...tracks }: TracksProps & { readonly zoom: RingZoom }) {
+export function ZoomedRanges({ zoom, ...tracks }: TracksProps & { readonly zoom: RingZoom }) {
   const { ring } = tracks;
   const arcs = useMemo(() => tracksOf(ring), [ring]);
   const size = SIZE / zoom.factor;
